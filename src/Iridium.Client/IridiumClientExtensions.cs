@@ -47,8 +47,7 @@ public static class IridiumClientExtensions
             .Configure(configure)
             .Validate(
                 options =>
-                    options.Addresses.Count > 0
-                    && options.Addresses.All(url => ApiTransport.AddressOf(url) is not null),
+                    options.Addresses.Count > 0 && options.Addresses.All(url => ApiClient.AddressOf(url) is not null),
                 "IridiumClientOptions.Addresses needs one or more URLs such as https://iridium.example.com/api."
             )
             .Validate(
@@ -63,7 +62,7 @@ public static class IridiumClientExtensions
         ));
         return services
             .AddHttpClient(ApiConnection.ClientName, http => http.Timeout = Timeout.InfiniteTimeSpan)
-            .ConfigurePrimaryHttpMessageHandler(provider => ApiTransport.CreateHandler(OptionsOf(provider).Addresses));
+            .ConfigurePrimaryHttpMessageHandler(provider => ApiClient.CreateHandler(OptionsOf(provider).Addresses));
     }
 
     private static IridiumClientOptions OptionsOf(IServiceProvider provider) =>

@@ -59,8 +59,8 @@ public sealed class DependencyTests
         [
             "Commands",
             "Operations",
-            "Client",
             "Hosting",
+            "Client",
             "Demo",
             "Endpoints",
             "Programs",

@@ -102,7 +102,6 @@ public sealed class HttpClientRetryTests(SecuredApplication node) : IClassFixtur
 
     [Theory]
     [InlineData(400, """ "cause": "InvalidScript" """)]
-    [InlineData(409, """ "reason": "ofANewerRelease" """)]
     [InlineData(422, """ "cause": "OfANewerRelease" """)]
     [InlineData(422, """ "cause": "Limit", "exception": {"type": ""} """)]
     [InlineData(504, """ "cause": "CallTimeout", "callId": "?" """)]
@@ -115,6 +114,19 @@ public sealed class HttpClientRetryTests(SecuredApplication node) : IClassFixtur
         var failure = await Assert.ThrowsAsync<HttpRequestException>(() => cart.QueryAsync<int>("1"));
 
         Assert.Equal(((HttpStatusCode)status, "Why."), (failure.StatusCode, failure.Message));
+    }
+
+    [Theory]
+    [InlineData(""" "reason": "ofANewerRelease" """)]
+    [InlineData(""" "plan": 7 """)]
+    public async Task A_rejection_with_details_of_a_newer_release_is_a_rejection_with_its_text(string rest)
+    {
+        string json = $$"""{"type": "{{Problem.TypePrefix}}x", "status": 409, "detail": "Why.", {{rest}}}""";
+        IProgramHandle cart = Connect([Answer(409, JsonElement.Parse(json), 40)]).GetProgram("cart");
+
+        var failure = await Assert.ThrowsAsync<ProgramRejectedException>(() => cart.QueryAsync<int>("1"));
+
+        Assert.Equal("Why.", failure.Message);
     }
 
     [Fact]

@@ -20,7 +20,15 @@ public static partial class IridiumHostingExtensions
     {
         ArgumentNullException.ThrowIfNull(options);
         ArgumentNullException.ThrowIfNull(config);
-        foreach (Setting setting in Setting.All(options).Where(setting => config.HasPath(setting.Key)))
+        Bind(options, "", config);
+        return options;
+    }
+
+    /// <summary>Sets the properties of a section from their keys.</summary>
+    /// <param name="prefix">The section's path below <c>iridium</c> in C#, such as <c>Shell.</c>.</param>
+    internal static void Bind(object section, string prefix, Config config)
+    {
+        foreach (Setting setting in Setting.All(section, prefix).Where(setting => config.HasPath(setting.Key)))
         {
             // The text of an object or list is not shown: for the store's location it could contain a password.
             var raw = config.GetValue(setting.Key);
@@ -36,7 +44,6 @@ public static partial class IridiumHostingExtensions
                 );
             setting.Property.SetValue(setting.Owner, value);
         }
-        return options;
     }
 
     /// <returns>Null if the text is not of the property's type.</returns>

@@ -2,6 +2,7 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
+using Iridium.Client.Http;
 
 namespace Iridium.AspNetCore.Responses;
 
@@ -64,23 +65,5 @@ internal static class ApiJson
 
         public override void Write(Utf8JsonWriter writer, JsonElement value, JsonSerializerOptions options) =>
             writer.WriteRawValue(value.GetRawText());
-    }
-
-    private sealed class ProgramIdConverter : JsonConverter<ProgramId>
-    {
-        public override ProgramId Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
-            throw new NotSupportedException("Requests name programs in their paths.");
-
-        public override void Write(Utf8JsonWriter writer, ProgramId value, JsonSerializerOptions options) =>
-            writer.WriteStringValue(value.Name);
-    }
-
-    private sealed class CallIdConverter : JsonConverter<CallId>
-    {
-        public override CallId Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
-            throw new NotSupportedException("Requests have call ids as strings.");
-
-        public override void Write(Utf8JsonWriter writer, CallId value, JsonSerializerOptions options) =>
-            writer.WriteStringValue(value.ToString());
     }
 }

@@ -125,12 +125,11 @@ internal sealed class CallRoutes(IServiceProvider services)
         return new AcceptedCall(id.ToString());
     }
 
-    private Task<JsonElement> QueryAsync(ApiRequest request, QueryBody body)
+    private async Task<JsonElement> QueryAsync(ApiRequest request, QueryBody body)
     {
         request.RenewDeadline(Runtime.Limits.CallTimeout < MaxWait ? Runtime.Limits.CallTimeout : MaxWait);
-        return request
-            .Client.GetProgram(request.Segment("deployment"), request.Segment("key"))
-            .QueryAsync<JsonElement>(body.Expression, request.Cancellation);
+        ProgramHandle program = await ProgramRoutes.FindAsync(request);
+        return await program.QueryAsync<JsonElement>(body.Expression, request.Cancellation);
     }
 
     public static CallId CallIdOf(ApiRequest request) =>

@@ -34,7 +34,7 @@ internal sealed record Dismissal(long Dismissed);
 /// Inspects and manages programs. The segment <c>-</c> separates a program's name, whose key is optional, from
 /// the action.
 /// </summary>
-internal sealed class ProgramRoutes(IServiceProvider services)
+internal sealed class ProgramRoutes
 {
     private const string Program = "/programs/{deployment}[/{key}]";
 
@@ -205,7 +205,7 @@ internal sealed class ProgramRoutes(IServiceProvider services)
             ),
         ];
 
-    private async Task<Dismissal> DismissAsync(ApiRequest request)
+    private static async Task<Dismissal> DismissAsync(ApiRequest request)
     {
         ProgramHandle program = await FindAsync(request);
         long dismissed = await program.DismissFailuresAsync(request.Cancellation);
@@ -213,7 +213,7 @@ internal sealed class ProgramRoutes(IServiceProvider services)
         return new Dismissal(dismissed);
     }
 
-    private async Task<RetryResult> RetryAsync(ApiRequest request)
+    private static async Task<RetryResult> RetryAsync(ApiRequest request)
     {
         RetryRequest body = await request.ReadAsync(whenEmpty: new RetryRequest());
         CallId? call = null;
@@ -238,7 +238,7 @@ internal sealed class ProgramRoutes(IServiceProvider services)
         return await (await FindAsync(request)).RetryAsync(options, request.Cancellation);
     }
 
-    private async Task ReadOutputAsync(ApiRequest request)
+    private static async Task ReadOutputAsync(ApiRequest request)
     {
         long offset = request.Number(LastEventId, 0, long.MaxValue) ?? request.Number(Offset, 0, long.MaxValue) ?? 0;
         bool follow = request.Flag(Follow);
@@ -253,7 +253,7 @@ internal sealed class ProgramRoutes(IServiceProvider services)
         );
     }
 
-    private async Task WriteInputAsync(ApiRequest request, ProgramInput input)
+    private static async Task WriteInputAsync(ApiRequest request, ProgramInput input)
     {
         if (input is { Line: null, Close: false })
             throw ApiProblem.BadRequest("The body must have 'line', 'close': true, or both.");
@@ -264,13 +264,13 @@ internal sealed class ProgramRoutes(IServiceProvider services)
             await program.CloseInputAsync(request.Cancellation);
     }
 
-    private async Task MoveAsync(ApiRequest request, NodeRequest target)
+    private static async Task MoveAsync(ApiRequest request, NodeRequest target)
     {
         request.AuditDetail = $"to {target.Node}";
         await (await FindAsync(request)).MoveAsync(target.Node, request.Cancellation);
     }
 
-    private async Task<ProgramDescription> RestoreAsync(ApiRequest request, RestoreRequest body)
+    private static async Task<ProgramDescription> RestoreAsync(ApiRequest request, RestoreRequest body)
     {
         RestorePoint point = RestorePoint.Parse(body.To);
         request.AuditDetail = $"to {point}";
@@ -279,7 +279,7 @@ internal sealed class ProgramRoutes(IServiceProvider services)
         return await program.DescribeAsync(request.Cancellation);
     }
 
-    private async Task DeleteAsync(ApiRequest request)
+    private static async Task DeleteAsync(ApiRequest request)
     {
         ProgramHandle program = await FindAsync(request);
         if (!await program.DeleteAsync(request.Cancellation))
@@ -287,14 +287,14 @@ internal sealed class ProgramRoutes(IServiceProvider services)
     }
 
     /// <summary><c>node2/3</c> is an unnamed script if <c>node2</c> is a node's alias and not a deployment.</summary>
-    private async Task<ProgramHandle> FindAsync(ApiRequest request)
+    public static async Task<ProgramHandle> FindAsync(ApiRequest request)
     {
         string name = request.Segment("deployment");
         string key = request.Segment("key");
         ProgramHandle named = request.Client.GetProgram(name, key);
         if (!long.TryParse(key, NumberStyles.None, CultureInfo.InvariantCulture, out long number) || number == 0)
             return named;
-        var cluster = services.GetRequiredService<IridiumCluster>();
+        var cluster = request.Context.RequestServices.GetRequiredService<IridiumCluster>();
         bool isUnknown =
             name != cluster.Alias
             && !(await cluster.GetMembersAsync(request.Cancellation)).Any(member => member.Alias == name);

@@ -17,7 +17,7 @@ internal sealed class RouteTable
         [
             .. new CallRoutes(services).All,
             .. ListRoutes.All,
-            .. new ProgramRoutes(services).All,
+            .. new ProgramRoutes().All,
             .. FailureRoutes.All,
             .. PendingRoutes.All,
             .. FileRoutes.All,

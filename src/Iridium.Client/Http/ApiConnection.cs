@@ -1,13 +1,12 @@
 using System.Net;
 using System.Text.Json;
-using System.Text.Json.Serialization;
 using Microsoft.Extensions.Options;
 
 namespace Iridium.Client.Http;
 
 /// <summary>A request that may be sent several times, to several nodes.</summary>
 /// <param name="Path">Gets the time for which this attempt may ask the node to wait.</param>
-internal sealed record ApiOperation(string Tenant, HttpMethod Method, Func<TimeSpan, string> Path, string? Json = null)
+internal sealed record ApiOperation(string Tenant, HttpMethod Method, Func<TimeSpan, string> Path, object? Body = null)
 {
     /// <summary>The program and the idempotency key of a call or a send.</summary>
     public (ProgramId Program, string Key)? Call { get; init; }
@@ -30,12 +29,6 @@ internal sealed class ApiConnection(
 {
     public const string ClientName = "Iridium";
 
-    /// <summary>Unlike the server's format, this ignores unknown properties, which a newer node can send.</summary>
-    public static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web)
-    {
-        Converters = { new JsonStringEnumConverter(JsonNamingPolicy.CamelCase) },
-    };
-
     /// <summary>A longer wait is made in parts, so that a node that has vanished costs only one of them.</summary>
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(10);
 
@@ -47,10 +40,7 @@ internal sealed class ApiConnection(
     /// <summary>The index of the address in use. If requests race to change it, any of their values will do.</summary>
     private int _node;
 
-    public async Task<(HttpStatusCode Status, JsonElement Body)> SendAsync(
-        ApiOperation operation,
-        CancellationToken cancellationToken
-    )
+    public async Task<Received<T>> SendAsync<T>(ApiOperation operation, CancellationToken cancellationToken)
     {
         TimeSpan timeout = operation.Timeout ?? options.Value.Timeout;
         long began = _time.GetTimestamp();
@@ -60,7 +50,7 @@ internal sealed class ApiConnection(
             int node = _node;
             try
             {
-                return await SendOnceAsync(operation, node, Left(), cancellationToken).ConfigureAwait(false);
+                return await SendOnceAsync<T>(operation, node, Left(), cancellationToken).ConfigureAwait(false);
             }
             catch (Exception failure) when (failure is ApiException || IsLost(failure))
             {
@@ -93,8 +83,7 @@ internal sealed class ApiConnection(
 
     /// <summary>A quota for which waiting does not help has a time only in the header, for other clients.</summary>
     private static bool IsTransient(ApiException rejection) =>
-        rejection.Status is 503 or 504
-        || (rejection.Status == 429 && rejection.Problem.TextOrNull("retryAfter") is not null);
+        rejection.Status is 503 or 504 || (rejection.Status == 429 && rejection.Problem.RetryAfter is not null);
 
     private static bool HadNoEffect(Exception failure) =>
         failure
@@ -111,7 +100,7 @@ internal sealed class ApiConnection(
     {
         try
         {
-            return ProblemTable.ToException(rejection.Problem.Deserialize<Problem>(Json)!);
+            return ProblemTable.ToException(rejection.Problem);
         }
         catch (Exception unreadable) when (unreadable is JsonException or ArgumentException or FormatException)
         {
@@ -137,7 +126,7 @@ internal sealed class ApiConnection(
         return new CallTimeoutException($"{cause} The call may have run, or may still run. Its id is {id}.", id);
     }
 
-    private async Task<(HttpStatusCode, JsonElement)> SendOnceAsync(
+    private async Task<Received<T>> SendOnceAsync<T>(
         ApiOperation operation,
         int node,
         TimeSpan left,
@@ -145,25 +134,24 @@ internal sealed class ApiConnection(
     )
     {
         TimeSpan wait = TimeSpan.FromTicks(Math.Clamp(left.Ticks, TimeSpan.TicksPerMillisecond, MaxWait.Ticks));
-        string url = ApiTransport.AddressOf(options.Value.Addresses[node]) + operation.Path(wait);
-        using HttpRequestMessage request = ApiTransport.RequestOf(
-            operation.Method,
-            url,
-            operation.Json,
-            operation.Call?.Key
-        );
-        request.Headers.Add(ApiTransport.TenantHeader, operation.Tenant);
-        if (options.Value.Token is { Length: > 0 } token)
-            request.Headers.Authorization = new("Bearer", token.Trim());
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         if (!operation.IsDeploy)
             patience.CancelAfter((operation.IsPrompt ? wait : options.Value.Timeout) + Grace);
         using HttpClient http = clients.CreateClient(ClientName);
-        using HttpResponseMessage response = await ApiTransport
-            .OpenAsync(http, request, patience.Token)
+        var api = new ApiClient(http, ApiClient.AddressOf(options.Value.Addresses[node])!, patience.Token)
+        {
+            Tenant = operation.Tenant,
+            Token = options.Value.Token,
+        };
+        using HttpResponseMessage response = await api.OpenAsync(
+                operation.Method,
+                operation.Path(wait),
+                operation.Body,
+                operation.Call?.Key
+            )
             .ConfigureAwait(false);
         // A large result needs time of its own.
         patience.CancelAfter(options.Value.Timeout + Grace);
-        return (response.StatusCode, await ApiTransport.ReadAsync(response, patience.Token).ConfigureAwait(false));
+        return await api.ReadAsync<T>(response).ConfigureAwait(false);
     }
 }

@@ -36,10 +36,11 @@ internal sealed class HttpIridiumClient : IIridiumClient
     {
         Names.ValidateDeployment(name, nameof(name));
         ProgramSource.Validate(source);
-        string json = JsonSerializer.Serialize(DeployRequest.Of(source, options ?? new()), ApiConnection.Json);
-        var operation = new ApiOperation(Tenant, HttpMethod.Put, _ => $"/deployments/{Segment(name)}", json);
-        (_, JsonElement body) = await _api.SendAsync(operation, cancellationToken).ConfigureAwait(false);
-        DeployResult result = body.Deserialize<DeployResult>(ApiConnection.Json)!;
+        DeployRequest body = DeployRequest.Of(source, options ?? new());
+        var operation = new ApiOperation(Tenant, HttpMethod.Put, _ => $"/deployments/{Segment(name)}", body);
+        DeployResult result = (
+            await _api.SendAsync<DeployResult>(operation, cancellationToken).ConfigureAwait(false)
+        ).Value;
         return result.Deployment with { Warnings = [.. result.Warnings.Select(warning => warning.ToError())] };
     }
 
@@ -54,10 +55,9 @@ internal sealed class HttpIridiumClient : IIridiumClient
         {
             try
             {
-                if (
-                    await _api.SendAsync(poll, cancellationToken).ConfigureAwait(false) is (HttpStatusCode.OK, var json)
-                )
-                    return Read<T>(json);
+                var result = await _api.SendAsync<JsonElement>(poll, cancellationToken).ConfigureAwait(false);
+                if (result.Status == HttpStatusCode.OK)
+                    return Read<T>(result);
             }
             catch (IridiumTimeoutException)
             {
@@ -70,8 +70,9 @@ internal sealed class HttpIridiumClient : IIridiumClient
     {
         try
         {
-            return await _api.SendAsync(OperationOn(id, HttpMethod.Get), cancellationToken).ConfigureAwait(false)
-                is (HttpStatusCode.OK, _);
+            return await _api.SendAsync<JsonElement>(OperationOn(id, HttpMethod.Get), cancellationToken)
+                .ConfigureAwait(false)
+                is { Status: HttpStatusCode.OK };
         }
         // The call's own failure is its result.
         catch (Exception failure) when (failure is PythonException or ProgramEndedException)
@@ -81,20 +82,23 @@ internal sealed class HttpIridiumClient : IIridiumClient
     }
 
     public async Task<bool> CancelAsync(CallId id, CancellationToken cancellationToken = default) =>
-        (await _api.SendAsync(OperationOn(id, HttpMethod.Delete), cancellationToken).ConfigureAwait(false)).Body.Flag(
-            "cancelled"
-        );
+        (
+            await _api.SendAsync<Cancellation>(OperationOn(id, HttpMethod.Delete), cancellationToken)
+                .ConfigureAwait(false)
+        )
+            .Value
+            .Cancelled;
 
     private static string Segment(string name) => Uri.EscapeDataString(name);
 
     private static string Format(TimeSpan time) =>
         string.Create(CultureInfo.InvariantCulture, $"{Math.Ceiling(time.TotalMilliseconds)}ms");
 
-    private static T Read<T>(JsonElement result)
+    private static T Read<T>(Received<JsonElement> result)
     {
         try
         {
-            return result.Deserialize<T>(PythonJson.Default)!;
+            return result.Json.Deserialize<T>(PythonJson.Default)!;
         }
         catch (Exception mismatch) when (mismatch is JsonException or NotSupportedException)
         {
@@ -144,7 +148,11 @@ internal sealed class HttpIridiumClient : IIridiumClient
             IReadOnlyList<object?> arguments,
             CallOptions? options = null,
             CancellationToken cancellationToken = default
-        ) => Read<T>(await InvokeAsync("call", function, arguments, options, cancellationToken).ConfigureAwait(false));
+        ) =>
+            Read<T>(
+                await InvokeAsync<JsonElement>("call", function, arguments, options, cancellationToken)
+                    .ConfigureAwait(false)
+            );
 
         public async Task<CallId> SendAsync(
             string function,
@@ -153,22 +161,25 @@ internal sealed class HttpIridiumClient : IIridiumClient
             CancellationToken cancellationToken = default
         ) =>
             CallId.Parse(
-                (await InvokeAsync("send", function, arguments, options, cancellationToken).ConfigureAwait(false)).Text(
-                    "callId"
+                (
+                    await InvokeAsync<AcceptedCall>("send", function, arguments, options, cancellationToken)
+                        .ConfigureAwait(false)
                 )
+                    .Value
+                    .CallId
             );
 
         public async Task<T> QueryAsync<T>(string expression, CancellationToken cancellationToken = default)
         {
             ArgumentException.ThrowIfNullOrWhiteSpace(expression);
-            string json = JsonSerializer.Serialize(new QueryBody { Expression = expression }, ApiConnection.Json);
-            var query = new ApiOperation(id.Tenant, HttpMethod.Post, _ => $"/query/{Path}", json) { IsPrompt = false };
-            return Read<T>((await api.SendAsync(query, cancellationToken).ConfigureAwait(false)).Body);
+            var body = new QueryBody { Expression = expression };
+            var query = new ApiOperation(id.Tenant, HttpMethod.Post, _ => $"/query/{Path}", body) { IsPrompt = false };
+            return Read<T>(await api.SendAsync<JsonElement>(query, cancellationToken).ConfigureAwait(false));
         }
 
         public override string ToString() => id.ToString();
 
-        private async Task<JsonElement> InvokeAsync(
+        private async Task<Received<T>> InvokeAsync<T>(
             string route,
             string function,
             IReadOnlyList<object?> arguments,
@@ -188,11 +199,11 @@ internal sealed class HttpIridiumClient : IIridiumClient
             string path = $"/{route}/{Path}/{Segment(function)}?delay={Format(options?.Delay ?? TimeSpan.Zero)}";
             var operation = new ApiOperation(id.Tenant, HttpMethod.Post, wait => $"{path}&timeout={Format(wait)}")
             {
-                Json = Write(arguments, options?.NamedArguments),
+                Body = Write(arguments, options?.NamedArguments),
                 Call = (id, key),
                 Timeout = options?.Timeout,
             };
-            return (await api.SendAsync(operation, cancellationToken).ConfigureAwait(false)).Body;
+            return await api.SendAsync<T>(operation, cancellationToken).ConfigureAwait(false);
         }
     }
 }

@@ -1,7 +1,6 @@
 using System.CommandLine;
-using System.Text.Json;
-using System.Text.Json.Nodes;
 using Iridium.Actors;
+using Iridium.AspNetCore.Routes;
 using Iridium.Node.Options;
 using Iridium.Node.Terminal;
 
@@ -12,9 +11,9 @@ internal static class ArchiveCommands
 {
     private const string StandardStream = "-";
 
-    public static Command[] Create(ClientCommands commands) => [Export(commands), Import(commands), Resume(commands)];
+    public static Command[] Create() => [Export(), Import(), Resume()];
 
-    private static Command Export(ClientCommands commands)
+    private static Command Export()
     {
         var file = new Argument<string>("file") { Description = "The archive to write, or - for standard output" };
         var deployment = new Option<string>("--deployment") { Description = "Only this deployment", HelpName = "name" };
@@ -33,7 +32,7 @@ internal static class ArchiveCommands
                 "Read this SQLite file or PostgreSQL database instead of asking a node, such as a restored backup",
             HelpName = "location",
         };
-        return commands.Define(
+        return new ClientCommand(
             "export",
             "Write a tenant, a deployment or a program to an archive",
             [file, deployment, program, move, store],
@@ -52,10 +51,10 @@ internal static class ArchiveCommands
         );
     }
 
-    private static Command Import(ClientCommands commands)
+    private static Command Import()
     {
         var file = new Argument<string>("file") { Description = "The archive to read, or - for standard input" };
-        return commands.Define(
+        return new ClientCommand(
             "import",
             "Add an archive's programs, suspended, to the tenant that they came from or to --tenant",
             [file],
@@ -63,7 +62,7 @@ internal static class ArchiveCommands
         );
     }
 
-    private static Command Resume(ClientCommands commands)
+    private static Command Resume()
     {
         var program = new Argument<string?>("program")
         {
@@ -83,7 +82,7 @@ internal static class ArchiveCommands
         var batch = new BatchOptions("resume", "Resumed");
         batch.All.Description =
             "All faulted and suspended programs of the deployment; without one, all that is suspended in the tenant";
-        return commands.Define(
+        return new ClientCommand(
             "resume",
             "Let a faulted program run again, or programs that an import or a move has suspended",
             [program, skip, import, deployment, .. batch.Options],
@@ -97,7 +96,7 @@ internal static class ArchiveCommands
                 };
                 bool isForSuspended = options != new ResumeOptions();
                 if (name is not null && !isForSuspended && batch.AreGiven(words))
-                    return batch.RunAsync(words, session, name, new JsonObject { ["skip"] = words.GetValue(skip) });
+                    return batch.RunAsync(words, session, name, body => body with { Skip = words.GetValue(skip) });
                 bool isMany = words.GetValue(batch.All) || isForSuspended;
                 bool hasOthers = name is not null || words.GetValue(skip) || batch.AreGivenBesideAll(words);
                 if (isMany ? hasOthers : name is null)
@@ -124,7 +123,7 @@ internal static class ArchiveCommands
             await using var file = new ArchiveFile(path == StandardStream ? null : path);
             using (ProgressBar bar = session.ShowProgress("Exporting", "programs"))
             {
-                options = options with { Progress = new StoreProgressBar(bar) };
+                options = options with { Progress = bar };
                 string tenant = session.Tenant ?? ProgramId.DefaultTenant;
                 archive = store is null
                     ? await DownloadAsync(session, file.Stream, options)
@@ -147,10 +146,7 @@ internal static class ArchiveCommands
             throw new UserErrorException(new(message, where, next, ExitCode.Stopped), failure);
         }
         ClientSession report = path == StandardStream ? session with { Output = session.Errors } : session;
-        report.Print(
-            JsonSerializer.SerializeToElement(archive, JsonSerializerOptions.Web),
-            DescribeExport(archive, path)
-        );
+        report.Print(archive, DescribeExport(archive, path));
     }
 
     /// <summary>
@@ -158,13 +154,13 @@ internal static class ArchiveCommands
     /// </summary>
     private static async Task<ArchiveSummary> DownloadAsync(ClientSession session, Stream file, ExportOptions options)
     {
-        string path = ApiClient.WithQuery(
+        string path = ApiPath.WithQuery(
             "/export",
             ("deployment", options.Deployment),
             ("program", options.Program),
-            ("move", options.Move ? "true" : null)
+            ("move", options.Move)
         );
-        using HttpResponseMessage response = await session.Api.DownloadAsync(path);
+        using HttpResponseMessage response = await session.Api.OpenAsync(HttpMethod.Post, path);
         Stream body = await response.Content.ReadAsStreamAsync(session.Interrupted);
         return await IridiumArchive.CheckAsync(body, file, options.Progress, session.Interrupted);
     }
@@ -188,14 +184,15 @@ internal static class ArchiveCommands
 
     private static async Task ImportAsync(ClientSession session, string path)
     {
-        JsonElement import;
+        Received<ImportSummary> imported;
         try
         {
             await using Stream file = path == StandardStream ? Console.OpenStandardInput() : File.OpenRead(path);
             string tenant = session.Tenant ?? await ReadTenantAsync(file, path, session.Interrupted);
             using ProgressBar bar = session.ShowProgress("Importing", "KiB");
             using var content = new UploadContent(file, bar);
-            import = await session.Api.UploadAsync("/import", content, tenant);
+            ApiClient api = session.Api with { Tenant = ApiPath.Header(tenant, "the tenant") };
+            imported = await api.PostAsync<ImportSummary>("/import", content);
         }
         catch (Exception failure)
             when (failure is InvalidArchiveException or IOException or UnauthorizedAccessException)
@@ -205,7 +202,7 @@ internal static class ArchiveCommands
                 failure
             );
         }
-        catch (UserErrorException lost) when (lost.Code == ExitCode.NotReached)
+        catch (Exception lost) when (ClientSession.IsUnreachable(lost))
         {
             if (!session.Json)
                 session.Errors.WriteLine(
@@ -214,16 +211,17 @@ internal static class ArchiveCommands
                 );
             throw;
         }
-        JsonElement archive = import.Field("archive");
-        string caution = archive.Flag("isMove")
+        session.Print(imported, DescribeImport);
+    }
+
+    private static string DescribeImport(ImportSummary import)
+    {
+        string caution = import.Archive.IsMove
             ? ""
             : "\nThe export did not suspend the originals. Make sure that they no longer run.";
-        string programs = ClientSession.Count(archive.Number("programs"), "program");
-        session.Print(
-            import,
-            $"Imported {programs} into the tenant {import.Text("tenant")}, suspended.{caution}\n"
-                + $"`iridium resume --import {import.Text("id")} --tenant {import.Text("tenant")}` lets them run."
-        );
+        string programs = ClientSession.Count(import.Archive.Programs, "program");
+        return $"Imported {programs} into the tenant {import.Tenant}, suspended.{caution}\n"
+            + $"`iridium resume --import {import.Id} --tenant {import.Tenant}` lets them run.";
     }
 
     private static async Task<string> ReadTenantAsync(Stream file, string path, CancellationToken interrupted)
@@ -237,17 +235,16 @@ internal static class ArchiveCommands
 
     private static async Task ResumeAsync(ClientSession session, string program, bool skip)
     {
-        string path = $"/programs/{ApiClient.PathOf(program)}/-/resume";
-        await session.Api.PostAsync(ApiClient.WithQuery(path, ("skip", skip ? "true" : null)));
-        session.Confirm($"Resumed {program}.");
+        string path = $"/programs/{ApiPath.Of(program)}/-/resume";
+        await session.Api.SendAsync(HttpMethod.Post, ApiPath.WithQuery(path, ("skip", skip)));
+        session.Report($"Resumed {program}.");
     }
 
     private static async Task ResumeAsync(ClientSession session, ResumeOptions options)
     {
-        JsonElement result = await session.Api.PostAsync(
-            ApiClient.WithQuery("/resume", ("import", options.Import), ("deployment", options.Deployment))
+        string path = ApiPath.WithQuery("/resume", ("import", options.Import), ("deployment", options.Deployment));
+        session.Print(await session.Api.PostAsync<ResumeResult>(path), result =>
+            $"Resumed {ClientSession.Count(result.Programs, "program")}."
         );
-        long programs = result.Number("programs");
-        session.Print(result, $"Resumed {ClientSession.Count(programs, "program")}.");
     }
 }

@@ -1,6 +1,8 @@
+using System.Collections.Immutable;
 using System.CommandLine;
-using System.Text.Json;
-using System.Text.Json.Nodes;
+using Iridium.Actors;
+using Iridium.AspNetCore.Http;
+using Iridium.AspNetCore.Routes;
 using Iridium.Node.Options;
 
 namespace Iridium.Node.Client;
@@ -14,7 +16,7 @@ internal sealed class BatchOptions(string action, string done)
 
     private readonly FilterOptions _filters = new();
 
-    private readonly Option<bool> _yes = Confirmation.NewOption();
+    private readonly Option<bool> _yes = ClientCommand.NewYesOption();
 
     private readonly Option<bool> _dryRun = new("--dry-run")
     {
@@ -50,13 +52,13 @@ internal sealed class BatchOptions(string action, string done)
 
     /// <summary>Shows what a batch would act on, asks, and runs it.</summary>
     /// <param name="target">A deployment, or one program.</param>
-    /// <param name="details">The batch's properties that belong to its action.</param>
+    /// <param name="withDetails">Adds the properties that belong to the batch's action.</param>
     /// <param name="impliesAll">Whether another option has made a name without a key mean the whole deployment.</param>
     public async Task RunAsync(
         ParseResult words,
         ClientSession session,
         string target,
-        JsonObject? details = null,
+        Func<BatchBody, BatchBody>? withDetails = null,
         string? idempotencyKey = null,
         bool impliesAll = false
     )
@@ -66,22 +68,30 @@ internal sealed class BatchOptions(string action, string done)
             throw new UserErrorException(
                 new($"--all needs a deployment, and `{target}` is a program", $"iridium {action}", "leave out the key")
             );
-        string body = BodyOf(words, target, isOne, details ?? []);
+        BatchBody body = _filters.ToBatch(words, action, target.Split('/')[0]) with
+        {
+            Rate = words.GetValue(_rate),
+            Programs = isOne ? [target] : null,
+        };
+        body = withDetails?.Invoke(body) ?? body;
         if (isOne)
             await RequireProgramAsync(session, target);
         if (words.GetValue(_dryRun))
         {
-            PrintDryRun(session, await PreviewAsync(session, body, dryRun: true), target);
+            Received<BatchPreview> tried = await PreviewAsync(session, body, dryRun: true);
+            session.Print(tried, preview => DescribeDryRun(preview, target));
+            if (tried.Value.Trials.Any(trial => trial.Status == JobOutcomeStatus.Failed))
+                throw new CommandFailedException();
             return;
         }
         bool isConfirmed = isOne || words.GetValue(_yes);
         bool isForScript = session.Json || words.GetValue(_noWait);
         if (!isOne && !(isConfirmed && isForScript))
         {
-            JsonElement preview = await PreviewAsync(session, body, dryRun: false);
-            if (preview.Number("count") == 0 && !isForScript)
+            BatchPreview preview = (await PreviewAsync(session, body, dryRun: false)).Value;
+            if (preview.Count == 0 && !isForScript)
             {
-                session.Confirm(Describe(preview, target));
+                session.Report(Describe(preview, target));
                 return;
             }
             // Standard output is for the result, and the programs belong to the question.
@@ -89,30 +99,33 @@ internal sealed class BatchOptions(string action, string done)
             writer.WriteLine(ClientSession.Sanitize(Describe(preview, target)));
             writer.Flush();
             if (!isConfirmed)
-                await Confirmation.RequireAsync(session, $"{Capitalize(action)} {Programs(preview.Number("count"))}");
+                await session.ConfirmAsync($"{Capitalize(action)} {Programs(preview.Count)}");
         }
-        JsonElement job = await JobCommands.StartAsync(session, HttpMethod.Post, "/jobs", body, idempotencyKey);
-        bool resumesFailures = action == "retry" && details?["waiting"]?.GetValue<bool>() != true;
+        Received<JobDescription> job = await JobCommands.StartAsync(
+            session,
+            HttpMethod.Post,
+            "/jobs",
+            body,
+            idempotencyKey
+        );
+        bool resumesFailures = action == "retry" && !body.Waiting;
         await JobCommands.FollowAsync(session, job, words.GetValue(_noWait), ended =>
-            ReportAsync(session, ended, resumesFailures ? target.Split('/')[0] : null)
+            ReportAsync(session, ended, resumesFailures ? body.Deployment : null)
         );
     }
 
-    private static string Programs(long count) => count == 1 ? "1 program" : $"{count:N0} programs";
+    private static string Programs(long count) => ClientSession.Count(count, "program");
 
     private static string Capitalize(string word) => $"{char.ToUpperInvariant(word[0])}{word[1..]}";
 
-    private static string LineOf(JsonElement outcome)
-    {
-        string detail = outcome.Text("detail").ReplaceLineEndings(" ");
-        return $"  {outcome.Text("program")}  {outcome.Text("status")}  {detail}".TrimEnd();
-    }
+    private static string LineOf(JobOutcome outcome) =>
+        $"  {outcome.Program}  {outcome.Status.ToName()}  {outcome.Detail.ReplaceLineEndings(" ")}".TrimEnd();
 
     private static async Task RequireProgramAsync(ClientSession session, string program)
     {
         try
         {
-            await session.Api.GetAsync($"/programs/{ApiClient.PathOf(program)}");
+            await session.Api.GetAsync<ProgramDescription>($"/programs/{ApiPath.Of(program)}");
         }
         catch (ApiException rejected) when (rejected.Status == 403)
         {
@@ -120,99 +133,79 @@ internal sealed class BatchOptions(string action, string done)
         }
     }
 
-    private static async Task<JsonElement> PreviewAsync(ClientSession session, string body, bool dryRun)
+    private static async Task<Received<BatchPreview>> PreviewAsync(ClientSession session, BatchBody body, bool dryRun)
     {
-        string path = ApiClient.WithQuery("/jobs/preview", ("dryRun", dryRun ? "true" : null));
-        JsonElement preview = (await session.Api.SendAsync(HttpMethod.Post, path, body)).Body;
-        JsonElement search = preview.Field("search");
-        SearchPrinter.WarnOfErrors(session, search);
-        if (search.TextOrNull("status") is null or "completed")
+        string path = ApiPath.WithQuery("/jobs/preview", ("dryRun", dryRun));
+        Received<BatchPreview> preview = await session.Api.PostAsync<BatchPreview>(path, body);
+        if (preview.Value.Search is not { } search)
             return preview;
-        string resource = search.Text("status") == "outOfBytes" ? "bytes" : "fuel";
-        throw new UserErrorException(
-            new(
-                $"the filter ran out of {resource} at {search.Text("last")}, and nothing was changed",
-                session.Api.Address,
-                "check that the filter does not loop, or add other filters",
-                ExitCode.Stopped
-            )
-        );
+        SearchPrinter.WarnOfErrors(session, search);
+        return search.Status == SearchStatus.Completed
+            ? preview
+            : throw session.Stopped(
+                $"the filter {SearchPrinter.DescribeExhaustion(search)}, and nothing was changed",
+                "check that the filter does not loop, or add other filters"
+            );
     }
 
     private bool HasFilterOrPace(ParseResult words) =>
         _filters.AreGiven(words) || words.GetValue(_noWait) || words.GetValue(_rate) is not null;
 
-    private string BodyOf(ParseResult words, string target, bool isOne, JsonObject details)
+    private string Describe(BatchPreview preview, string target)
     {
-        JsonObject body = _filters.ToJson(words);
-        body["action"] = action;
-        body["deployment"] = target.Split('/')[0];
-        body["rate"] = words.GetValue(_rate);
-        if (isOne)
-            body["programs"] = new JsonArray(JsonValue.Create(target));
-        foreach ((string name, JsonNode? value) in details)
-            body[name] = value?.DeepClone();
-        return body.ToJsonString();
-    }
-
-    private string Describe(JsonElement preview, string target)
-    {
-        long count = preview.Number("count");
+        long count = preview.Count;
         if (count == 0)
             return $"No program of {target} matches and has anything to {action}.";
-        JsonElement[] sample = preview.Items("sample");
-        int width = sample.Max(program => (int?)program.Text("id").Length) ?? 0;
+        ImmutableArray<ProgramDescription> sample = preview.Sample;
+        int width = sample.Max(program => (int?)program.Id.Name.Length) ?? 0;
         List<string> lines =
         [
             $"{Programs(count)} of {target} to {action}:",
-            .. sample.Select(program => $"  {program.Text("id").PadRight(width)}  {ListCommand.StatusOf(program)}"),
+            .. sample.Select(program => $"  {program.Id.Name.PadRight(width)}  {ListCommand.StatusOf(program)}"),
         ];
         if (count > sample.Length)
             lines.Add($"  and {count - sample.Length:N0} more");
         return string.Join('\n', lines);
     }
 
-    private void PrintDryRun(ClientSession session, JsonElement preview, string target)
+    private string DescribeDryRun(BatchPreview preview, string target)
     {
         List<string> lines = [Describe(preview, target)];
-        JsonElement[] trials = preview.Items("trials");
-        JsonElement[] failed = [.. trials.Where(trial => trial.Text("status") == "failed")];
+        ImmutableArray<JobOutcome> trials = preview.Trials;
+        JobOutcome[] failed = [.. trials.Where(trial => trial.Status == JobOutcomeStatus.Failed)];
         if (trials.Length > 0)
         {
-            int succeeded = trials.Count(trial => trial.Text("status") == "succeeded");
+            int succeeded = trials.Count(trial => trial.Status == JobOutcomeStatus.Succeeded);
             lines.Add(
                 $"On copies of {Programs(trials.Length)}, {succeeded:N0} succeeded and {failed.Length:N0} failed:"
             );
             lines.AddRange(failed.Take(MaxShownOutcomes).Select(LineOf));
-            lines.AddRange(
-                trials.Where(trial => trial.Text("status") != "failed").Take(MaxShownOutcomes).Select(LineOf)
-            );
+            lines.AddRange(trials.Except(failed).Take(MaxShownOutcomes).Select(LineOf));
         }
         lines.Add("This was a dry run. Nothing was changed.");
-        session.Print(preview, string.Join('\n', lines));
-        if (failed.Length > 0)
-            throw new CommandFailedException();
+        return string.Join('\n', lines);
     }
 
     /// <param name="resumed">The deployment whose failed calls go on after the batch; otherwise null.</param>
-    private async Task ReportAsync(ClientSession session, JsonElement job, string? resumed)
+    private async Task ReportAsync(ClientSession session, Received<JobDescription> ended, string? resumed)
     {
+        JobDescription job = ended.Value;
         string failed = resumed is null ? "failed" : "failed at once";
         List<string> lines =
         [
-            $"{done} {Programs(job.Number("succeeded"))}; {job.Number("failed"):N0} {failed}, and "
-                + $"{job.Number("skipped"):N0} skipped (job {job.Text("id")}).",
+            $"{done} {Programs(job.Succeeded)}; {job.Failed:N0} {failed}, and "
+                + $"{job.Skipped:N0} skipped (job {job.Id}).",
         ];
-        foreach (string status in ((string[])["failed", "skipped"]).Where(one => job.Number(one) > 0 && !session.Json))
+        foreach ((string status, long count) in new[] { ("failed", job.Failed), ("skipped", job.Skipped) })
         {
-            string path =
-                $"/jobs/{ApiClient.Segment(job.Text("id"))}/outcomes?status={status}&limit={MaxShownOutcomes}";
-            lines.AddRange((await session.Api.GetAsync(path)).Items("items").Select(LineOf));
+            string path = $"/jobs/{ApiPath.Segment(job.Id)}/outcomes?status={status}&limit={MaxShownOutcomes}";
+            if (count > 0 && !session.Json)
+                lines.AddRange((await session.Api.GetAsync<Page<JobOutcome>>(path)).Value.Items.Select(LineOf));
         }
-        if (resumed is not null && job.Number("succeeded") > 0)
+        if (resumed is not null && job.Succeeded > 0)
             lines.Add($"The calls go on, and can still fail: `iridium ps {resumed} --status failed` lists those.");
-        if (resumed is not null && job.Number("failed") > 0)
+        if (resumed is not null && job.Failed > 0)
             lines.Add("For one that has failed, `iridium retry PROGRAM --dry-run` says what you can do.");
-        session.Print(job, string.Join('\n', lines));
+        session.Print(ended, _ => string.Join('\n', lines));
     }
 }

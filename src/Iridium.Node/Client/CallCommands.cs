@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Net;
 using System.Text.Json;
-using System.Text.Json.Nodes;
+using Iridium.AspNetCore.Routes;
 using Iridium.Node.Options;
 
 namespace Iridium.Node.Client;
@@ -10,9 +10,9 @@ namespace Iridium.Node.Client;
 internal static class CallCommands
 {
     /// <summary>Proxies commonly close a request that is silent for a minute.</summary>
-    private const string PollTime = "30s";
+    public const string PollTime = "30s";
 
-    public static Command[] Create(ClientCommands commands)
+    public static Command[] Create()
     {
         var program = new Argument<string>("program") { Description = "The instance: deployment, or deployment/key" };
         var function = new Argument<string>("function") { Description = "One of its functions" };
@@ -43,8 +43,7 @@ internal static class CallCommands
         };
 
         string PathOf(ParseResult words) =>
-            $"{ApiClient.PathOf(words.GetRequiredValue(program))}/"
-            + ApiClient.Segment(words.GetRequiredValue(function));
+            $"{ApiPath.Of(words.GetRequiredValue(program))}/" + ApiPath.Segment(words.GetRequiredValue(function));
         string BodyOf(ParseResult words) => CallArguments.ToJson(words.GetValue(arguments) ?? []);
         var calls = new BatchOptions("call", "Called");
         var cancellations = new BatchOptions("cancel", "Cancelled the calls of");
@@ -58,17 +57,25 @@ internal static class CallCommands
                 throw new UserErrorException(
                     new("a batch has no --timeout", "iridium call", "leave it out, or use --no-wait")
                 );
-            var details = new JsonObject
-            {
-                ["function"] = words.GetRequiredValue(function),
-                ["arguments"] = ParseArguments(BodyOf(words)),
-            };
-            return calls.RunAsync(words, session, words.GetRequiredValue(program), details, words.GetValue(key));
+            JsonElement given = ParseArguments(BodyOf(words));
+            BatchBody WithCall(BatchBody body) =>
+                body with
+                {
+                    Function = words.GetRequiredValue(function),
+                    Arguments = given,
+                };
+            return calls.RunAsync(
+                words,
+                session,
+                words.GetRequiredValue(program),
+                WithCall,
+                ApiPath.IdempotencyKey(words.GetValue(key))
+            );
         }
 
         return
         [
-            commands.Define(
+            new ClientCommand(
                 "call",
                 "Call a function and print its result: iridium call cart/ada add tea 2",
                 [program, function, arguments, key, timeout, .. calls.Options],
@@ -77,43 +84,38 @@ internal static class CallCommands
                     if (calls.AreGiven(words))
                         await CallBatchAsync(words, session);
                     else
-                        session.PrintValue(
+                        session.PrintJson(
                             await CallAsync(
-                                session.Api,
+                                session,
                                 PathOf(words),
                                 BodyOf(words),
-                                words.GetValue(key),
+                                ApiPath.IdempotencyKey(words.GetValue(key)),
                                 words.GetValue(timeout)
                             )
                         );
                 }
             ),
-            commands.Define(
+            new ClientCommand(
                 "send",
                 "Queue a call and print its id",
                 [program, function, arguments, key, delay],
                 async (words, session) =>
                 {
-                    string path = ApiClient.WithQuery($"/send/{PathOf(words)}", ("delay", words.GetValue(delay)));
-                    (_, JsonElement sent) = await session.Api.SendAsync(
-                        HttpMethod.Post,
-                        path,
-                        BodyOf(words),
-                        words.GetValue(key)
+                    string path = ApiPath.WithQuery($"/send/{PathOf(words)}", ("delay", words.GetValue(delay)));
+                    string? once = ApiPath.IdempotencyKey(words.GetValue(key));
+                    session.Print(await session.Api.PostAsync<AcceptedCall>(path, BodyOf(words), once), sent =>
+                        sent.CallId
                     );
-                    session.Print(sent, sent.Text("callId"));
                 }
             ),
-            commands.Define(
+            new ClientCommand(
                 "result",
                 "Wait for the result of a call that was sent, and print it",
                 [id, timeout],
                 async (words, session) =>
-                    session.PrintValue(
-                        await WaitAsync(session.Api, words.GetRequiredValue(id), words.GetValue(timeout))
-                    )
+                    session.PrintJson(await WaitAsync(session, words.GetRequiredValue(id), words.GetValue(timeout)))
             ),
-            commands.Define(
+            new ClientCommand(
                 "cancel",
                 "Remove a queued call, or raise CancelledError in one that has started",
                 [cancelled, .. cancellations.Options],
@@ -124,22 +126,15 @@ internal static class CallCommands
                     return isCall ? CancelAsync(session, target) : cancellations.RunAsync(words, session, target);
                 }
             ),
-            commands.Define(
+            new ClientCommand(
                 "query",
                 "Print the value of an expression, and change nothing: iridium query order/7 status",
                 [program, expression],
                 async (words, session) =>
                 {
-                    string body = new JsonObject { ["expression"] = words.GetRequiredValue(expression) }.ToJsonString();
-                    session.PrintValue(
-                        (
-                            await session.Api.SendAsync(
-                                HttpMethod.Post,
-                                $"/query/{ApiClient.PathOf(words.GetRequiredValue(program))}",
-                                body
-                            )
-                        ).Body
-                    );
+                    string path = $"/query/{ApiPath.Of(words.GetRequiredValue(program))}";
+                    var body = new QueryBody { Expression = words.GetRequiredValue(expression) };
+                    session.PrintJson((await session.Api.PostAsync<JsonElement>(path, body)).Json);
                 }
             ),
         ];
@@ -148,7 +143,7 @@ internal static class CallCommands
     /// <param name="path">The program and the function, as segments.</param>
     /// <param name="timeout">Null to wait without a limit.</param>
     public static async Task<JsonElement> CallAsync(
-        ApiClient api,
+        ClientSession session,
         string path,
         string body,
         string? idempotencyKey = null,
@@ -157,19 +152,12 @@ internal static class CallCommands
     {
         try
         {
-            return (
-                await api.SendAsync(
-                    HttpMethod.Post,
-                    ApiClient.WithQuery($"/call/{path}", ("timeout", timeout)),
-                    body,
-                    idempotencyKey
-                )
-            ).Body;
+            string call = ApiPath.WithQuery($"/call/{path}", ("timeout", timeout));
+            return (await session.Api.PostAsync<JsonElement>(call, body, idempotencyKey)).Json;
         }
-        catch (ApiException late)
-            when (timeout is null && late.Status == 504 && late.Problem.TextOrNull("callId") is { } id)
+        catch (ApiException late) when (timeout is null && late.Status == 504 && late.Problem.CallId is { } id)
         {
-            return await WaitAsync(api, id, null);
+            return await WaitAsync(session, id, null);
         }
     }
 
@@ -177,15 +165,11 @@ internal static class CallCommands
     private static bool IsCallId(string target) =>
         target.StartsWith("call_", StringComparison.Ordinal) && !target.Contains('/');
 
-    private static JsonNode? ParseArguments(string json)
+    private static JsonElement ParseArguments(string json)
     {
         try
         {
-            return JsonNode.Parse(
-                json,
-                null,
-                new JsonDocumentOptions { MaxDepth = 48, AllowDuplicateProperties = false }
-            );
+            return JsonElement.Parse(json, new JsonDocumentOptions { MaxDepth = 48, AllowDuplicateProperties = false });
         }
         catch (JsonException invalid)
         {
@@ -195,35 +179,21 @@ internal static class CallCommands
         }
     }
 
-    private static async Task CancelAsync(ClientSession session, string id)
-    {
-        (_, JsonElement outcome) = await session.Api.SendAsync(HttpMethod.Delete, $"/calls/{ApiClient.Segment(id)}");
+    private static async Task CancelAsync(ClientSession session, string id) =>
         session.Print(
-            outcome,
-            outcome.Flag("cancelled")
-                ? "Cancelled the call."
-                : "The call had already completed; its result is unchanged."
+            await session.Api.SendAsync<Cancellation>(HttpMethod.Delete, $"/calls/{ApiPath.Segment(id)}"),
+            outcome =>
+                outcome.Cancelled ? "Cancelled the call." : "The call had already completed; its result is unchanged."
         );
-    }
 
-    private static async Task<JsonElement> WaitAsync(ApiClient api, string id, string? timeout)
+    private static async Task<JsonElement> WaitAsync(ClientSession session, string id, string? timeout)
     {
+        string path = ApiPath.WithQuery($"/calls/{ApiPath.Segment(id)}", ("wait", timeout ?? PollTime));
         do
         {
-            (HttpStatusCode status, JsonElement result) = await api.SendAsync(
-                HttpMethod.Get,
-                ApiClient.WithQuery($"/calls/{ApiClient.Segment(id)}", ("wait", timeout ?? PollTime))
-            );
-            if (status == HttpStatusCode.OK)
-                return result;
+            if (await session.Api.GetAsync<JsonElement>(path) is { Status: HttpStatusCode.OK } result)
+                return result.Json;
         } while (timeout is null);
-        throw new UserErrorException(
-            new(
-                $"the call is still pending after {timeout}",
-                api.Address,
-                "run the command again to keep waiting",
-                ExitCode.Stopped
-            )
-        );
+        throw session.Stopped($"the call is still pending after {timeout}", "run the command again to keep waiting");
     }
 }

@@ -6,7 +6,7 @@ namespace Iridium.Node.Client;
 /// <remarks>
 /// It polls, because editors save by replacing files, and notifications do not cross the mounts of containers.
 /// </remarks>
-internal sealed class DeployWatcher(SourceBundle sources, ClientSession session, TextReader input)
+internal sealed class DeployWatcher(SourceBundle sources, ClientSession session)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(200);
 
@@ -18,7 +18,7 @@ internal sealed class DeployWatcher(SourceBundle sources, ClientSession session,
         {
             try
             {
-                await session.RunAsync(_ => deploy(ConfirmAsync));
+                await session.RunAsync(() => deploy(ConfirmAsync));
             }
             catch (UserErrorException failed) when (failed.Code != ExitCode.Usage)
             {
@@ -26,7 +26,7 @@ internal sealed class DeployWatcher(SourceBundle sources, ClientSession session,
                     session.Errors.Write(error.ToText());
             }
             session.Interrupted.ThrowIfCancellationRequested();
-            session.Errors.WriteLine(ClientSession.Sanitize($"Watching {sources.File} and its imports. Ctrl+C stops."));
+            session.Warn($"Watching {sources.File} and its imports. Ctrl+C stops.");
             while (await poll.WaitForNextTickAsync(session.Interrupted) && !sources.HasChanged())
                 continue;
             // The editor may still be writing.
@@ -36,15 +36,12 @@ internal sealed class DeployWatcher(SourceBundle sources, ClientSession session,
 
     private async Task<bool> ConfirmAsync(string[] migrations)
     {
-        session.Errors.Write(
-            ClientSession.Sanitize(
-                $"Run {string.Join(", ", migrations.Select(name => $"{name}()"))} on every instance? A "
-                    + $"migration runs only once, even if you edit it later. [y/N] "
+        string names = string.Join(", ", migrations.Select(name => $"{name}()"));
+        if (
+            await session.AskAsync(
+                $"Run {names} on every instance? A migration runs only once, even if you edit it later."
             )
-        );
-        // Console.In blocks even in its asynchronous methods.
-        string? reply = await Task.Run(input.ReadLine, CancellationToken.None).WaitAsync(session.Interrupted);
-        if (reply?.Trim().ToLowerInvariant() is "y" or "yes")
+        )
             return true;
         session.Errors.WriteLine("Nothing was deployed.");
         return false;

@@ -2,6 +2,8 @@ using System.CommandLine;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
+using Iridium.Actors;
+using Iridium.AspNetCore.Routes;
 using Iridium.Node.Options;
 
 namespace Iridium.Node.Client;
@@ -9,7 +11,7 @@ namespace Iridium.Node.Client;
 /// <summary><c>deployments</c> and <c>stubs</c>.</summary>
 internal static partial class DeploymentCommands
 {
-    public static Command[] Create(ClientCommands commands)
+    public static Command[] Create()
     {
         var deployment = new Argument<string>("deployment") { Description = "The deployment's name" };
         var folder = new Argument<string>("folder")
@@ -19,56 +21,48 @@ internal static partial class DeploymentCommands
         };
 
         string PathOf(ParseResult words) => RolloutCommands.PathOf(words.GetRequiredValue(deployment));
-        Command show = commands.Define("show", "Show a deployment's functions", [deployment], async (words, session) =>
-        {
-            JsonElement details = await session.Api.GetAsync(PathOf(words));
-            session.Print(
-                details,
-                string.Join(
-                    "\n  ",
-                    [
-                        Title(details.Field("deployment")),
-                        .. details.Items("functions").Select(one => one.Text("signature")),
-                    ]
-                )
-            );
-        });
-        Command versions = commands.Define(
+        Command show = new ClientCommand(
+            "show",
+            "Show a deployment's functions",
+            [deployment],
+            async (words, session) =>
+                session.Print(await session.Api.GetAsync<DeploymentDetails>(PathOf(words)), Describe)
+        );
+        Command versions = new ClientCommand(
             "versions",
             "List a deployment's versions",
             [deployment],
             async (words, session) =>
                 await session.PrintTableAsync(
-                    (await session.Api.GetAsync($"{PathOf(words)}/versions")).Items().ToAsyncEnumerable(),
+                    (await session.Api.GetAsync<Deployment[]>($"{PathOf(words)}/versions")).Items<Deployment>(),
                     "",
                     ("VERSION", VersionOf),
-                    ("FILE", row => row.Text("file")),
-                    ("DEPLOYED", row => ClientSession.Format(row.Time("deployedAt"))),
-                    ("ROLLBACK TO", row => row.TextOrNull("rolledBackTo") ?? "-"),
-                    ("AUTHOR", row => row.TextOrNull("author") ?? "-"),
-                    ("NOTE", row => row.TextOrNull("note") ?? "-")
+                    ("FILE", row => row.File),
+                    ("DEPLOYED", row => row.DeployedAt),
+                    ("ROLLBACK TO", row => row.RolledBackTo),
+                    ("AUTHOR", row => row.Author),
+                    ("NOTE", row => row.Note)
                 )
         );
         Command delete = JobCommands.DefineStart(
-            commands,
             "delete",
             "Delete a deployment and all its instances, with their data",
             deployment,
             defaultRate: "no limit",
             HttpMethod.Delete,
             RolloutCommands.PathOf,
-            (session, job) => session.Confirm($"Deleted the deployment {job.Text("deployment")}."),
+            (session, job) => session.Report($"Deleted the deployment {job.Deployment}."),
             DescribeLossAsync
         );
         return
         [
-            commands.Define(
+            new ClientCommand(
                 "deployments",
                 "List deployments, and the versions that their instances are on",
                 [show, versions, delete],
                 (_, session) => ListAsync(session)
             ),
-            commands.Define(
+            new ClientCommand(
                 "stubs",
                 "Write .pyi files of what the server offers its programs, for editors and `iridium check`",
                 [folder],
@@ -77,76 +71,63 @@ internal static partial class DeploymentCommands
         ];
     }
 
-    private static string Title(JsonElement deployment) =>
-        $"{deployment.Text("name")}, version {deployment.Number("version")}";
+    private static string Describe(DeploymentDetails details) =>
+        $"{details.Deployment.Name}, version {details.Deployment.Version}"
+        + string.Concat(details.Functions.Select(function => $"\n  {function.Signature}"));
 
     private static async Task ListAsync(ClientSession session)
     {
-        List<string> rejections = [];
-        IAsyncEnumerable<JsonElement> rows = session
-            .Api.ListAsync("/deployments")
-            .Select(
-                async (JsonElement deployment, CancellationToken _) =>
-                {
-                    JsonElement rollout = await session.Api.GetAsync(
-                        $"{RolloutCommands.PathOf(deployment.Text("name"))}/rollout"
-                    );
-                    rejections.AddRange(
-                        rollout
-                            .Items("rejections")
-                            .Select(one =>
-                                $"{one.Text("program")} rejected version {one.Number("version")}: {one.Text("reason")}"
-                            )
-                    );
-                    JsonObject row = JsonObject.Create(deployment)!;
-                    row["versions"] = JsonArray.Create(rollout.Field("versions"));
-                    row["rejections"] = JsonArray.Create(rollout.Field("rejections"));
-                    return JsonElement.Parse(row.ToJsonString());
-                }
-            );
+        Dictionary<string, RolloutStatus> rollouts = [];
         await session.PrintTableAsync(
-            rows,
+            WithRolloutsAsync(),
             "There are no deployments. `iridium deploy FILE` creates one.",
-            ("NAME", row => row.Text("name")),
+            ("NAME", row => row.Name),
             ("VERSION", VersionOf),
-            ("KIND", row => row.Text("kind")),
-            ("FILE", row => row.Text("file")),
-            ("DEPLOYED", row => ClientSession.Format(row.Time("deployedAt"))),
-            ("INSTANCES", InstancesOf)
+            ("KIND", row => row.Kind),
+            ("FILE", row => row.File),
+            ("DEPLOYED", row => row.DeployedAt),
+            ("INSTANCES", row => string.Join(", ", rollouts[row.Name].Versions.Select(InstancesOf).DefaultIfEmpty("0")))
         );
-        foreach (string rejection in rejections)
-            session.Confirm(rejection);
+        foreach (UpgradeRejection one in rollouts.Values.SelectMany(rollout => rollout.Rejections))
+            session.Report($"{one.Program} rejected version {one.Version}: {one.Reason}");
 
-        static string InstancesOf(JsonElement row) =>
-            row.Items("versions") is { Length: > 0 } versions
-                ? string.Join(
-                    ", ",
-                    versions.Select(one =>
-                        $"{one.Number("instances"):N0} on v{one.Number("version")}"
-                        + (one.Number("rejected") is > 0 and var count ? $" ({count:N0} rejected)" : "")
-                    )
-                )
-                : "0";
+        // In JSON, each deployment also has the versions and the rejections of its rollout.
+        async IAsyncEnumerable<Received<Deployment>> WithRolloutsAsync()
+        {
+            await foreach (Received<Deployment> deployment in session.ListAsync<Deployment>("/deployments"))
+            {
+                string name = deployment.Value.Name;
+                Received<RolloutStatus> rollout = await session.Api.GetAsync<RolloutStatus>(
+                    $"{RolloutCommands.PathOf(name)}/rollout"
+                );
+                rollouts[name] = rollout.Value;
+                JsonObject row = JsonObject.Create(deployment.Json)!;
+                row["versions"] = JsonArray.Create(rollout.Part<VersionUsage[]>(nameof(RolloutStatus.Versions)).Json);
+                row["rejections"] = JsonArray.Create(
+                    rollout.Part<UpgradeRejection[]>(nameof(RolloutStatus.Rejections)).Json
+                );
+                yield return new(JsonElement.Parse(row.ToJsonString()));
+            }
+        }
     }
 
-    private static string VersionOf(JsonElement deployment) =>
-        deployment.Text("version")
-        + (deployment.Field("canary").Number("percent") is > 0 and var percent ? $" (canary, {percent} %)" : "");
+    private static string InstancesOf(VersionUsage used) =>
+        $"{used.Instances:N0} on v{used.Version}" + (used.Rejected > 0 ? $" ({used.Rejected:N0} rejected)" : "");
+
+    private static string VersionOf(Deployment deployment) =>
+        deployment.Version + (deployment.Canary is { } canary ? $" (canary, {canary.Percent} %)" : "");
 
     private static async Task WriteStubsAsync(ClientSession session, string folder)
     {
+        SourceFile[] stubs = (await session.Api.GetAsync<SourceFile[]>("/stubs")).Value;
         // The server is trusted with the contents, not with paths outside the folder.
-        foreach (
-            JsonElement stub in (await session.Api.GetAsync("/stubs"))
-                .Items()
-                .Where(stub => StubFile().IsMatch(stub.Text("file")))
-        )
+        foreach (SourceFile stub in stubs.Where(stub => StubFile().IsMatch(stub.File)))
         {
-            string file = Path.Combine(folder, stub.Text("file"));
+            string file = Path.Combine(folder, stub.File);
             try
             {
                 Directory.CreateDirectory(Path.GetDirectoryName(Path.GetFullPath(file))!);
-                File.WriteAllText(file, stub.Text("text"));
+                File.WriteAllText(file, stub.Text);
             }
             catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
             {
@@ -154,7 +135,7 @@ internal static partial class DeploymentCommands
                     new(failure.Message, file, "give a folder that you can write to", ExitCode.Stopped)
                 );
             }
-            session.Output.WriteLine(session.Json ? new JsonObject { ["file"] = file }.ToJsonString() : file);
+            session.Print(new { file }, file);
         }
     }
 
@@ -165,8 +146,7 @@ internal static partial class DeploymentCommands
     {
         try
         {
-            string path = ApiClient.WithQuery("/programs", ("deployment", deployment), ("limit", "1"));
-            long programs = (await session.Api.GetAsync(path)).Number("total");
+            long programs = await ListCommand.CountAsync(session, ("deployment", deployment));
             return $"Delete the deployment {deployment} and its {ClientSession.Count(programs, "program")}";
         }
         catch (ApiException forbidden) when (forbidden.Status == 403)

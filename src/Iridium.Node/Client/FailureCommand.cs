@@ -1,5 +1,6 @@
 using System.CommandLine;
-using System.Text.Json;
+using Iridium.Actors;
+using Iridium.AspNetCore.Routes;
 using Iridium.Palladium.Errors;
 
 namespace Iridium.Node.Client;
@@ -11,7 +12,7 @@ internal static class FailureCommand
 
     private const int MaxIntervals = 20;
 
-    public static Command Create(ClientCommands commands)
+    public static Command Create()
     {
         var group = new Argument<string?>("group")
         {
@@ -29,7 +30,7 @@ internal static class FailureCommand
             HelpName = "name",
         };
         var follow = new Option<bool>("--follow", "-f") { Description = "After the list, wait for new groups" };
-        return commands.Define(
+        return new ClientCommand(
             "failures",
             "List failures in groups by deployment, exception and line, the most frequent first",
             [group, since, deployment, follow],
@@ -43,71 +44,68 @@ internal static class FailureCommand
     private static async Task ListAsync(ClientSession session, string? since, string? deployment, bool follows)
     {
         // Groups that appear while the list is read are printed twice rather than never.
-        JsonElement[] known = follows ? (await session.Api.GetAsync("/failures")).Items("items") : [];
-        JsonElement list = await session.Api.GetAsync(
-            ApiClient.WithQuery("/failures", ("since", since), ("deployment", deployment))
-        );
+        IReadOnlyList<FailureGroup> known = follows
+            ? (await session.Api.GetAsync<FailureList>("/failures")).Value.Items
+            : [];
+        string path = ApiPath.WithQuery("/failures", ("since", since), ("deployment", deployment));
         await session.PrintTableAsync(
-            list.Items("items").ToAsyncEnumerable(),
+            (await session.Api.GetAsync<FailureList>(path)).Items<FailureGroup>(nameof(FailureList.Items)),
             since is null ? "Nothing has failed." : "Nothing has failed in that period.",
-            ("GROUP", row => row.Text("id")),
-            ("DEPLOYMENT", row => row.Text("deployment")),
-            ("EXCEPTION", row => row.Text("exception")),
+            ("GROUP", row => row.Id),
+            ("DEPLOYMENT", row => row.Deployment),
+            ("EXCEPTION", row => row.Exception),
             ("AT", PlaceOf),
-            ("COUNT", row => row.Text("count")),
-            ("LAST", row => ClientSession.Format(row.Time("lastAt"))),
+            ("COUNT", row => row.Count),
+            ("LAST", row => row.LastAt),
             ("MESSAGE", SummaryOf)
         );
         if (!follows)
             return;
         session.Output.Flush();
-        long after = known.Select(one => one.Number("number")).DefaultIfEmpty().Max();
-        await foreach (JsonElement added in session.Api.ReadEventsAsync($"/failures/events?after={after}"))
+        long after = known.Select(one => one.Number).DefaultIfEmpty().Max();
+        await foreach (
+            Received<FailureGroup> added in session.Api.ReadEventsAsync<FailureGroup>($"/failures/events?after={after}")
+        )
         {
-            string text =
-                $"{added.Text("id")}  {added.Text("deployment")}  {added.Text("exception")}  {PlaceOf(added)}";
-            if (deployment is null || added.Text("deployment") == deployment)
-                session.Print(added, $"{text}  {SummaryOf(added)}");
+            if (deployment is null || added.Value.Deployment == deployment)
+                session.Print(added, one =>
+                    $"{one.Id}  {one.Deployment}  {one.Exception}  {PlaceOf(one)}  {SummaryOf(one)}"
+                );
         }
     }
 
     private static async Task ShowAsync(ClientSession session, string id, string? since)
     {
-        JsonElement group = await session.Api.GetAsync(
-            ApiClient.WithQuery($"/failures/{ApiClient.Segment(id)}", ("since", since))
-        );
-        JsonElement programs = await session.Api.GetAsync(
-            ApiClient.WithQuery("/programs", ("failure", id), ("limit", "1"))
-        );
-        (string Label, string Value)[] rows =
-        [
-            ("Group", id),
-            ("Deployment", group.Text("deployment")),
-            ("Versions", string.Join(", ", group.Texts("versions"))),
-            ("Exception", $"{group.Text("exception")} at {PlaceOf(group)}"),
-            ("Message", group.Text("message")),
-            ("Count", $"{group.Number("count"):N0}"),
-            ("First", ClientSession.Format(group.Time("firstAt"))),
-            ("Last", $"{ClientSession.Format(group.Time("lastAt"))} in {group.Text("lastProgram")}"),
-            ("Programs", $"{programs.Number("total"):N0}; `iridium ps --failure {id}` lists them"),
-        ];
-        IEnumerable<string> counts = group
-            .Items("counts")
-            .TakeLast(MaxIntervals)
-            .Select(count => $"  {ClientSession.Format(count.Time("start"))}  {count.Number("count"), 9:N0}");
-        session.Print(
-            group,
-            string.Join('\n', rows.Select(row => $"{row.Label + ":", -12}{row.Value}").Concat(counts))
-        );
+        string path = ApiPath.WithQuery($"/failures/{ApiPath.Segment(id)}", ("since", since));
+        Received<FailureGroup> found = await session.Api.GetAsync<FailureGroup>(path);
+        long programs = await ListCommand.CountAsync(session, ("failure", id));
+        session.Print(found, group => Describe(group, programs));
     }
 
-    private static string PlaceOf(JsonElement group) =>
-        group.Number("line") > 0 ? $"{group.Text("file")}:{group.Number("line")}" : "-";
+    private static string Describe(FailureGroup group, long programs) =>
+        ClientSession.Facts(
+            ("Group", group.Id),
+            ("Deployment", group.Deployment),
+            ("Versions", string.Join(", ", group.Versions)),
+            ("Exception", $"{group.Exception} at {PlaceOf(group)}"),
+            ("Message", group.Message),
+            ("Count", $"{group.Count:N0}"),
+            ("First", group.FirstAt),
+            ("Last", $"{ClientSession.Format(group.LastAt)} in {group.LastProgram}"),
+            ("Programs", $"{programs:N0}; `iridium ps --failure {group.Id}` lists them")
+        )
+        + string.Concat(
+            group
+                .Counts.TakeLast(MaxIntervals)
+                .Select(count => $"\n  {ClientSession.Format(count.Start)}  {count.Count, 9:N0}")
+        );
 
-    private static string SummaryOf(JsonElement group)
+    private static string PlaceOf(FailureGroup group) => group.Line > 0 ? $"{group.File}:{group.Line}" : "-";
+
+    private static string SummaryOf(FailureGroup group)
     {
-        string message = group.Text("message").Split('\n')[0];
-        string type = $"{group.Text("exception")}: ";
+        string message = group.Message.Split('\n')[0];
+        string type = $"{group.Exception}: ";
         if (message.StartsWith(type, StringComparison.Ordinal))
             message = message[type.Length..];
         return Excerpt.Of(message, MaxMessageWidth, "...");

@@ -1,8 +1,7 @@
 using System.CommandLine;
-using System.Globalization;
-using System.Text.Json;
 using Iridium.Node.Options;
 using Iridium.Node.Terminal;
+using Iridium.Palladium;
 
 namespace Iridium.Node.Client;
 
@@ -11,16 +10,15 @@ internal static class FileCommands
 {
     private const string StandardStream = "-";
 
-    public static Command Create(ClientCommands commands)
+    public static Command Create()
     {
         var program = new Argument<string>("program") { Description = "The instance: deployment, or deployment/key" };
         return Create(
-            commands,
             program,
             "Read and change the files in a program's own file system",
             "files",
             "report/may",
-            words => $"/programs/{ApiClient.PathOf(words.GetRequiredValue(program))}/-/files"
+            words => $"/programs/{ApiPath.Of(words.GetRequiredValue(program))}/-/files"
         );
     }
 
@@ -29,7 +27,6 @@ internal static class FileCommands
     /// <param name="example">A value of <paramref name="program"/>, for the examples.</param>
     /// <param name="filesOf">Returns the route of the list of files.</param>
     public static Command Create(
-        ClientCommands commands,
         Argument<string> program,
         string description,
         string command,
@@ -45,51 +42,49 @@ internal static class FileCommands
             DefaultValueFactory = _ => StandardStream,
         };
 
-        string FileOf(ParseResult words) => $"{filesOf(words)}/{ApiClient.Segment(words.GetRequiredValue(path))}";
+        string FileOf(ParseResult words) => $"{filesOf(words)}/{ApiPath.Segment(words.GetRequiredValue(path))}";
         return new Command("files", description)
         {
-            commands.Define("list", "List the files that have been written", [program], (words, session) =>
+            new ClientCommand("list", "List the files that have been written", [program], (words, session) =>
                 ListAsync(session, filesOf(words))
             ),
-            commands.Define(
+            new ClientCommand(
                 "get",
                 $"Print or save a file: iridium {command} get {example} orders.csv",
                 [program, path, target],
                 (words, session) => GetAsync(session, FileOf(words), words.GetRequiredValue(target))
             ),
-            commands.Define(
+            new ClientCommand(
                 "put",
                 $"Create or replace a file: iridium {command} put {example} rates.csv ~/rates.csv",
                 [program, path, source],
                 async (words, session) =>
                 {
                     await PutAsync(session, FileOf(words), words.GetRequiredValue(source));
-                    session.Confirm($"Wrote {words.GetValue(path)}.");
+                    session.Report($"Wrote {words.GetValue(path)}.");
                 }
             ),
-            commands.Define("delete", "Remove a file", [program, path], async (words, session) =>
+            new ClientCommand("delete", "Remove a file", [program, path], async (words, session) =>
             {
                 await session.Api.SendAsync(HttpMethod.Delete, FileOf(words));
-                session.Confirm($"Deleted {words.GetValue(path)}.");
+                session.Report($"Deleted {words.GetValue(path)}.");
             }),
         };
     }
 
-    private static async Task ListAsync(ClientSession session, string route)
-    {
-        JsonElement files = await session.Api.GetAsync(route);
+    private static async Task ListAsync(ClientSession session, string route) =>
         await session.PrintTableAsync(
-            files.Items().ToAsyncEnumerable(),
+            (await session.Api.GetAsync<ProgramFile[]>(route)).Items<ProgramFile>(),
             "The program has written no files.",
-            ("PATH", file => file.Text("path")),
-            ("BYTES", file => file.Number("size").ToString(CultureInfo.InvariantCulture)),
-            ("MODIFIED", file => ClientSession.Format(file.Time("modifiedAt")))
+            ("PATH", file => file.Path),
+            ("BYTES", file => file.Size),
+            ("MODIFIED", file => file.ModifiedAt)
         );
-    }
 
     private static async Task GetAsync(ClientSession session, string route, string target)
     {
-        byte[] content = await session.Api.GetBytesAsync(route);
+        using HttpResponseMessage response = await session.Api.OpenAsync(HttpMethod.Get, route);
+        byte[] content = await response.Content.ReadAsByteArrayAsync(session.Interrupted);
         // A program chooses the content, so it must not reach a terminal with its control characters.
         if (target == StandardStream && !Console.IsOutputRedirected)
         {
@@ -114,7 +109,7 @@ internal static class FileCommands
         });
         bytes.Position = 0;
         using ProgressBar bar = session.ShowProgress("Uploading", "KiB");
-        await session.Api.PutAsync(route, new UploadContent(bytes, bar));
+        await session.Api.SendAsync(HttpMethod.Put, route, new UploadContent(bytes, bar));
     }
 
     private static async Task UseLocalAsync(string file, Func<Task> use)

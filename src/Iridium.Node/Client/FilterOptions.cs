@@ -1,6 +1,6 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
 using Iridium.Actors;
+using Iridium.AspNetCore.Routes;
 using Iridium.Node.Options;
 
 namespace Iridium.Node.Client;
@@ -69,53 +69,51 @@ internal sealed class FilterOptions
 
     public string? WhereOf(ParseResult words) => words.GetValue(_where);
 
-    public bool AreGiven(ParseResult words) => ToJson(words).Count > 0;
+    public bool AreGiven(ParseResult words) =>
+        All.Any(option => words.GetResult(option) is { Implicit: false } && option != _withFailures)
+        || words.GetValue(_withFailures);
 
     /// <summary>Returns the indexed filters as a query string; empty if there are none.</summary>
-    public string ToQuery(ParseResult words, string? deployment)
-    {
-        IEnumerable<(string, string?)> labels = (words.GetValue(_labels) ?? []).Select(label =>
-            ("label", (string?)label)
-        );
-        string? hasFailure = words.GetValue(_withFailures) ? "true" : null;
-        return ApiClient.WithQuery(
+    public string ToQuery(ParseResult words, string? deployment) =>
+        ApiPath.WithQuery(
             "",
-            [("deployment", deployment), .. TextsOf(words), ("hasFailure", hasFailure), .. labels]
+            [
+                ("deployment", deployment),
+                ("status", words.GetValue(_status)),
+                ("waitingAt", words.GetValue(_waitingAt)),
+                ("failure", words.GetValue(_failure)),
+                ("parent", words.GetValue(_parent)),
+                ("createdSince", words.GetValue(_createdSince)),
+                ("createdBefore", words.GetValue(_createdBefore)),
+                ("hasFailure", words.GetValue(_withFailures)),
+                .. (words.GetValue(_labels) ?? []).Select(label => ("label", (object?)label)),
+            ]
         );
-    }
 
-    /// <summary>Returns the filters that are given, as the properties of a batch.</summary>
-    public JsonObject ToJson(ParseResult words)
+    /// <summary>Returns a batch with the filters that are given.</summary>
+    public BatchBody ToBatch(ParseResult words, string action, string deployment)
     {
-        var json = new JsonObject();
-        foreach ((string name, string? value) in TextsOf(words).Append(("where", WhereOf(words))))
-        {
-            if (value is not null)
-                json[name] = value;
-        }
-        if (words.GetValue(_withFailures))
-            json["hasFailure"] = true;
-        var labels = new JsonObject();
+        Dictionary<string, string> labels = [];
         foreach (string label in words.GetValue(_labels) ?? [])
         {
-            if (label.Split('=', 2) is not [var key, var value] || labels.ContainsKey(key))
+            if (label.Split('=', 2) is not [var key, var value] || !labels.TryAdd(key, value))
                 throw new UserErrorException(
                     new($"`{label}` is not a further label", "--label", "give each name once, as in customer=ada")
                 );
-            labels[key] = value;
         }
-        if (labels.Count > 0)
-            json["labels"] = labels;
-        return json;
+        return new BatchBody
+        {
+            Action = action,
+            Deployment = deployment,
+            Where = WhereOf(words),
+            Status = words.GetValue(_status),
+            WaitingAt = words.GetValue(_waitingAt),
+            Failure = words.GetValue(_failure),
+            Parent = words.GetValue(_parent),
+            CreatedSince = words.GetValue(_createdSince),
+            CreatedBefore = words.GetValue(_createdBefore),
+            HasFailure = words.GetValue(_withFailures),
+            Labels = labels.Count > 0 ? labels : null,
+        };
     }
-
-    private (string Name, string? Value)[] TextsOf(ParseResult words) =>
-        [
-            ("status", words.GetValue(_status)),
-            ("waitingAt", words.GetValue(_waitingAt)),
-            ("failure", words.GetValue(_failure)),
-            ("parent", words.GetValue(_parent)),
-            ("createdSince", words.GetValue(_createdSince)),
-            ("createdBefore", words.GetValue(_createdBefore)),
-        ];
 }

@@ -1,5 +1,5 @@
-using System.Text.Json;
 using System.Text.Json.Nodes;
+using Iridium.Actors;
 using Iridium.Node.Options;
 
 namespace Iridium.Node.Client;
@@ -33,16 +33,22 @@ internal static class GrantArguments
     }
 
     /// <summary>Returns one line for each grant, in the form that <see cref="Apply"/> reads.</summary>
-    public static IEnumerable<string> Describe(JsonElement grants) =>
-        [
-            .. Lists.Select(name => $"{name}={TextOf(grants.Field(PropertyOf(name)))}"),
-            .. Switches.Select(name => $"{name}={(grants.Flag(PropertyOf(name)) ? "yes" : "no")}"),
-        ];
+    public static string Describe(Grants grants) =>
+        string.Join(
+            '\n',
+            Lists
+                .Zip([grants.HostModules, grants.HttpHosts, grants.PrivateHosts], (name, list) =>
+                    $"{name}={TextOf(list)}"
+                )
+                .Concat(
+                    Switches.Zip([grants.CallPrograms, grants.StartPrograms, grants.EndPrograms], (name, isOn) =>
+                        $"{name}={(isOn ? "yes" : "no")}"
+                    )
+                )
+        );
 
-    private static string TextOf(JsonElement list) =>
-        list.ValueKind != JsonValueKind.Array ? "default"
-        : list.GetArrayLength() == 0 ? "none"
-        : string.Join(',', list.Items());
+    private static string TextOf(IReadOnlyList<string>? list) =>
+        list is null ? "default" : string.Join(',', list.DefaultIfEmpty("none"));
 
     private static JsonArray? ListOf(string value) =>
         value switch

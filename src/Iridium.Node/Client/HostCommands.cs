@@ -1,5 +1,5 @@
 using System.CommandLine;
-using System.Text.Json;
+using Iridium.Actors;
 using Iridium.Node.Options;
 
 namespace Iridium.Node.Client;
@@ -9,12 +9,12 @@ internal static class HostCommands
 {
     private const int MaxListedDeployments = 10;
 
-    public static Command Create(ClientCommands commands)
+    public static Command Create()
     {
         var file = new Argument<string>("file") { Description = "What the release writes with WriteHostContractAsync" };
         return new Command("host", "Check a release of an application's host functions")
         {
-            commands.Define(
+            new ClientCommand(
                 "check",
                 "Compare a release's contract with every version in use, in all tenants; exit with 1 if it breaks any",
                 [file],
@@ -37,15 +37,17 @@ internal static class HostCommands
                 new($"the contract cannot be read: {unreadable.Message}", file, "check the path")
             );
         }
-        JsonElement report = (await session.Api.SendAsync(HttpMethod.Post, "/host/check", contract)).Body;
-        JsonElement[] changes = report.Items("changes");
-        if (changes.Length == 0)
-        {
-            string versions = ClientSession.Count(report.Number("versions"), "version");
-            session.Print(report, $"The release can serve {versions} in use, and breaks none.");
+        Received<HostContractReport> received = await session.Api.PostAsync<HostContractReport>(
+            "/host/check",
+            contract
+        );
+        session.Print(received, report =>
+            report.Changes.Count == 0
+                ? $"The release can serve {ClientSession.Count(report.Versions, "version")} in use, and breaks none."
+                : string.Join('\n', report.Changes.Select(Describe))
+        );
+        if (received.Value.Changes.Count == 0)
             return;
-        }
-        session.Print(report, string.Join('\n', changes.Select(Describe)));
         throw new UserErrorException(
             new(
                 "this release would stall instances",
@@ -57,10 +59,10 @@ internal static class HostCommands
         );
     }
 
-    private static string Describe(JsonElement change)
+    private static string Describe(BreakingChange change)
     {
-        string[] all = change.Texts("deployments");
-        string more = all.Length > MaxListedDeployments ? ", and more; --output json lists all" : "";
-        return $"{change.Text("message")}\n  {string.Join(", ", all.Take(MaxListedDeployments))}{more}".TrimEnd();
+        IReadOnlyList<string> all = change.Deployments;
+        string more = all.Count > MaxListedDeployments ? ", and more; --output json lists all" : "";
+        return $"{change.Message}\n  {string.Join(", ", all.Take(MaxListedDeployments))}{more}".TrimEnd();
     }
 }

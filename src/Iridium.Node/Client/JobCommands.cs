@@ -1,6 +1,6 @@
 using System.CommandLine;
-using System.Text.Json;
-using Iridium.Node.Options;
+using Iridium.Actors;
+using Iridium.AspNetCore.Routes;
 using Iridium.Node.Terminal;
 
 namespace Iridium.Node.Client;
@@ -8,31 +8,28 @@ namespace Iridium.Node.Client;
 /// <summary><c>jobs</c> and its subcommands, and the commands that start a job.</summary>
 internal static class JobCommands
 {
-    private const int MaxReconnects = 30;
-
-    private static readonly TimeSpan ReconnectDelay = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MinPoll = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan MaxPoll = TimeSpan.FromMilliseconds(250);
 
-    public static Command Create(ClientCommands commands)
+    public static Command Create()
     {
         var id = new Argument<string>("job") { Description = "The job's id" };
-        Command show = commands.Define("show", "Show a job's status and progress", [id], async (words, session) =>
-            Print(session, await session.Api.GetAsync(PathOf(words.GetRequiredValue(id))))
+        Command show = new ClientCommand("show", "Show a job's status and progress", [id], async (words, session) =>
+            session.Print(await GetAsync(session, words.GetRequiredValue(id)), Describe)
         );
-        Command wait = commands.Define(
+        Command wait = new ClientCommand(
             "wait",
             "Show a job's progress until it ends; the exit code is 1 unless it completes without failures",
             [id],
             async (words, session) =>
             {
-                JsonElement job = await WaitAsync(
+                Received<JobDescription> job = await WaitAsync(
                     session,
-                    await session.Api.GetAsync(PathOf(words.GetRequiredValue(id)))
+                    await GetAsync(session, words.GetRequiredValue(id))
                 );
-                Print(session, job);
-                ThrowUnlessCompleted(session, job);
-                ThrowIfAnyFailed(session, job);
+                session.Print(job, Describe);
+                ThrowUnlessCompleted(session, job.Value);
+                ThrowIfAnyFailed(session, job.Value);
             }
         );
         var count = new Argument<int?>("count")
@@ -40,28 +37,29 @@ internal static class JobCommands
             Description = "The most programs to act on in a second; without it, there is no limit",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        Command rate = commands.Define(
+        Command rate = new ClientCommand(
             "rate",
             "Change the rate of a running job",
             [id, count],
             async (words, session) =>
             {
-                string path = ApiClient.WithQuery(
+                string path = ApiPath.WithQuery(
                     $"{PathOf(words.GetRequiredValue(id))}/rate",
-                    ("rate", words.GetValue(count) is { } given ? $"{given}" : null)
+                    ("rate", words.GetValue(count))
                 );
-                JsonElement job = (await session.Api.SendAsync(HttpMethod.Put, path)).Body;
-                session.Print(job, $"The rate of job {job.Text("id")} is now: {RateOf(job)}.");
+                session.Print(await session.Api.SendAsync<JobDescription>(HttpMethod.Put, path), job =>
+                    $"The rate of job {job.Id} is now: {RateOf(job)}."
+                );
             }
         );
-        Command cancel = commands.Define(
+        Command cancel = new ClientCommand(
             "cancel",
             "Cancel a batch or an upgrade; what it has done stays done",
             [id],
             async (words, session) =>
             {
                 await session.Api.SendAsync(HttpMethod.Delete, PathOf(words.GetRequiredValue(id)));
-                session.Confirm($"Cancelled job {words.GetValue(id)}.");
+                session.Report($"Cancelled job {words.GetValue(id)}.");
             }
         );
         var status = new Option<string>("--status")
@@ -70,13 +68,13 @@ internal static class JobCommands
             HelpName = "outcome",
         };
         status.CompletionSources.Add("succeeded", "failed", "skipped");
-        Command outcomes = commands.Define(
+        Command outcomes = new ClientCommand(
             "outcomes",
             "List what a batch has done to each program",
             [id, status],
             (words, session) => ListOutcomesAsync(session, words.GetRequiredValue(id), words.GetValue(status))
         );
-        return commands.Define(
+        return new ClientCommand(
             "jobs",
             "List batches, upgrades and deletions that are running or have ended recently",
             [show, outcomes, wait, rate, cancel],
@@ -90,14 +88,13 @@ internal static class JobCommands
     /// <param name="report">Prints the result of a job that has completed.</param>
     /// <param name="describeLoss">For a job that destroys data: returns the question that a terminal is asked.</param>
     public static Command DefineStart(
-        ClientCommands commands,
         string name,
         string description,
         Argument<string> target,
         string defaultRate,
         HttpMethod method,
         Func<string, string> pathOf,
-        Action<ClientSession, JsonElement> report,
+        Action<ClientSession, JobDescription> report,
         Func<ClientSession, string, Task<string>>? describeLoss = null
     )
     {
@@ -110,45 +107,46 @@ internal static class JobCommands
         {
             Description = "Print the job's id instead of waiting for the job",
         };
-        Option<bool> yes = Confirmation.NewOption();
+        Option<bool> yes = ClientCommand.NewYesOption();
         Symbol[] symbols = describeLoss is null ? [target, rate, noWait] : [target, rate, noWait, yes];
-        return commands.Define(name, description, symbols, async (words, session) =>
+        return new ClientCommand(name, description, symbols, async (words, session) =>
         {
-            if (describeLoss is not null && Confirmation.CanAsk && !words.GetValue(yes))
-                await Confirmation.RequireAsync(session, await describeLoss(session, words.GetRequiredValue(target)));
-            string path = ApiClient.WithQuery(
+            if (describeLoss is not null && session.CanAsk && !words.GetValue(yes))
+                await session.ConfirmAsync(await describeLoss(session, words.GetRequiredValue(target)));
+            string path = ApiPath.WithQuery(
                 pathOf(words.GetRequiredValue(target)),
                 ("wait", "false"),
-                ("rate", words.GetValue(rate) is { } given ? $"{given}" : null)
+                ("rate", words.GetValue(rate))
             );
-            JsonElement job = await StartAsync(session, method, path);
-            if (words.GetValue(rate) is { } wanted && wanted != job.Number("rate"))
+            Received<JobDescription> started = await StartAsync(session, method, path);
+            JobDescription job = started.Value;
+            if (words.GetValue(rate) is { } wanted && wanted != job.Rate)
                 Note(
                     session,
-                    $"Job {job.Text("id")} was already running, and keeps its rate: {RateOf(job)}. "
+                    $"Job {job.Id} was already running, and keeps its rate: {RateOf(job)}. "
                         + $"`iridium jobs rate` changes it."
                 );
-            await FollowAsync(session, job, words.GetValue(noWait), completed =>
+            await FollowAsync(session, started, words.GetValue(noWait), completed =>
             {
-                report(session, completed);
+                report(session, completed.Value);
                 return Task.CompletedTask;
             });
         });
     }
 
-    public static async Task<JsonElement> StartAsync(
+    public static async Task<Received<JobDescription>> StartAsync(
         ClientSession session,
         HttpMethod method,
         string path,
-        string? body = null,
+        BatchBody? body = null,
         string? idempotencyKey = null
     )
     {
         try
         {
-            return (await session.Api.SendAsync(method, path, body, idempotencyKey)).Body;
+            return await session.Api.SendAsync<JobDescription>(method, path, body, idempotencyKey);
         }
-        catch (OperationCanceledException)
+        catch (OperationCanceledException) when (session.Interrupted.IsCancellationRequested)
         {
             session.Errors.WriteLine(
                 $"The job may have started. `iridium jobs{TenantOption(session)}` lists it if so."
@@ -161,177 +159,154 @@ internal static class JobCommands
     /// <param name="report">Prints the result of the job if it completes.</param>
     public static async Task FollowAsync(
         ClientSession session,
-        JsonElement job,
+        Received<JobDescription> job,
         bool noWait,
-        Func<JsonElement, Task> report
+        Func<Received<JobDescription>, Task> report
     )
     {
         if (noWait)
         {
-            session.Print(job, job.Text("id"));
-            Note(session, HowToFollow(session, job));
+            session.Print(job, started => started.Id);
+            Note(session, HowToFollow(session, job.Value));
             return;
         }
         job = await WaitAsync(session, job);
-        ThrowUnlessCompleted(session, job);
+        ThrowUnlessCompleted(session, job.Value);
         await report(job);
-        ThrowIfAnyFailed(session, job);
+        ThrowIfAnyFailed(session, job.Value);
     }
 
     /// <summary>Standard output has only the job's id, so that a script can take it.</summary>
     private static void Note(ClientSession session, string text)
     {
         if (!session.Json)
-            session.Errors.WriteLine(ClientSession.Sanitize(text));
+            session.Warn(text);
     }
 
-    private static string PathOf(string job) => $"/jobs/{ApiClient.Segment(job)}";
+    private static string PathOf(string job) => $"/jobs/{ApiPath.Segment(job)}";
+
+    private static Task<Received<JobDescription>> GetAsync(ClientSession session, string job) =>
+        session.Api.GetAsync<JobDescription>(PathOf(job));
 
     private static string TenantOption(ClientSession session) =>
         session.Tenant is { } tenant ? $" --tenant {tenant}" : "";
 
-    private static string HowToFollow(ClientSession session, JsonElement job) =>
-        $"`iridium jobs wait "
-        + $"{job.Text("id")}{(job.Text("action") == "deleteTenant" ? "" : TenantOption(session))}` follows it.";
+    private static string HowToFollow(ClientSession session, JobDescription job) =>
+        $"`iridium jobs wait {job.Id}"
+        + $"{(job.Action == JobAction.DeleteTenant ? "" : TenantOption(session))}` follows it.";
 
-    private static string TitleOf(JsonElement job) =>
-        job.Text("action") switch
+    private static string TitleOf(JobDescription job) =>
+        job.Action switch
         {
-            "upgrade" => $"upgrade {job.Text("deployment")}",
-            "deleteDeployment" => $"delete deployment {job.Text("deployment")}",
-            "deleteTenant" => $"delete tenant {job.Text("tenant")}",
-            "call" => $"call {job.Text("deployment")} {job.Text("function")}",
-            var other => $"{other} {job.Text("deployment")}",
+            JobAction.Upgrade => $"upgrade {job.Deployment}",
+            JobAction.DeleteDeployment => $"delete deployment {job.Deployment}",
+            JobAction.DeleteTenant => $"delete tenant {job.Tenant}",
+            JobAction.Call => $"call {job.Deployment} {job.Function}",
+            var other => $"{other.ToName()} {job.Deployment}",
         };
 
-    private static string RateOf(JsonElement job) =>
-        job.Number("rate") is > 0 and var rate ? $"{rate:N0} a second" : "no limit";
+    private static string RateOf(JobDescription job) =>
+        job.Rate is > 0 and var rate ? $"{rate:N0} a second" : "no limit";
 
-    private static string ProgressOf(JsonElement job) => $"{job.Number("processed"):N0} of {job.Number("total"):N0}";
+    private static string ProgressOf(JobDescription job) => $"{job.Processed:N0} of {job.Total:N0}";
 
     private static Task ListAsync(ClientSession session) =>
         session.PrintTableAsync(
-            session.Api.ListAsync("/jobs"),
+            session.ListAsync<JobDescription>("/jobs"),
             "There are no jobs. A batch, `iridium upgrade` and the deletion of a deployment or tenant start one.",
-            ("JOB", row => row.Text("id")),
+            ("JOB", row => row.Id),
             ("ACTION", TitleOf),
-            ("STATUS", row => row.Text("status")),
+            ("STATUS", row => row.Status),
             ("PROGRAMS", ProgressOf),
-            ("FAILED", row => $"{row.Number("failed"):N0}"),
-            ("STARTED", row => ClientSession.Format(row.Time("createdAt")))
+            ("FAILED", row => $"{row.Failed:N0}"),
+            ("STARTED", row => row.CreatedAt)
         );
 
     private static Task ListOutcomesAsync(ClientSession session, string job, string? status) =>
         session.PrintTableAsync(
-            session.Api.ListAsync(ApiClient.WithQuery($"{PathOf(job)}/outcomes", ("status", status))),
+            session.ListAsync<JobOutcome>(ApiPath.WithQuery($"{PathOf(job)}/outcomes", ("status", status))),
             "The job has no such outcomes. Only a batch keeps them.",
-            ("PROGRAM", row => row.Text("program")),
-            ("OUTCOME", row => row.Text("status")),
-            ("DETAIL", row => row.Text("detail"))
+            ("PROGRAM", row => row.Program),
+            ("OUTCOME", row => row.Status),
+            ("DETAIL", row => row.Detail)
         );
 
-    private static void Print(ClientSession session, JsonElement job)
-    {
-        (string Label, string? Value)[] rows =
-        [
-            ("Job", job.Text("id")),
+    private static string Describe(JobDescription job) =>
+        ClientSession.Facts(
+            ("Job", job.Id),
             ("Action", TitleOf(job)),
-            ("Filter", job.TextOrNull("filter")),
-            ("Status", job.Text("status")),
-            ("Reason", job.TextOrNull("error")),
+            ("Filter", job.Filter),
+            ("Status", job.Status),
+            ("Reason", job.Error),
             ("Programs", ProgressOf(job)),
-            (
-                "Outcomes",
-                $"{job.Number("succeeded"):N0} succeeded, {job.Number("failed"):N0} failed, "
-                    + $"{job.Number("skipped"):N0} skipped"
-            ),
+            ("Outcomes", $"{job.Succeeded:N0} succeeded, {job.Failed:N0} failed, {job.Skipped:N0} skipped"),
             ("Rate", RateOf(job)),
-            ("Started", ClientSession.Format(job.Time("createdAt"))),
-            ("Ended", job.Time("endedAt") is { } end ? ClientSession.Format(end) : null),
-        ];
-        session.Print(
-            job,
-            string.Join(
-                '\n',
-                rows.Where(row => row.Value is not null).Select(row => $"{row.Label + ":", -12}{row.Value}")
-            )
+            ("Started", job.CreatedAt),
+            ("Ended", job.EndedAt)
         );
-    }
 
-    private static async Task<JsonElement> WaitAsync(ClientSession session, JsonElement job)
+    private static async Task<Received<JobDescription>> WaitAsync(ClientSession session, Received<JobDescription> job)
     {
         try
         {
-            using ProgressBar bar = session.ShowProgress(TitleOf(job), "programs");
-            for (TimeSpan poll = MinPoll; job.Text("status") == "running"; poll = poll < MaxPoll ? poll * 1.5 : poll)
+            using ProgressBar bar = session.ShowProgress(TitleOf(job.Value), "programs");
+            for (TimeSpan poll = MinPoll; job.Value.Status == JobStatus.Running; poll *= poll < MaxPoll ? 1.5 : 1)
             {
-                bar.Report(job.Number("processed"), job.Number("total"));
+                bar.Report(job.Value.Processed, job.Value.Total);
                 await Task.Delay(poll, session.Interrupted);
-                job = await ReadAgainAsync(session, job);
+                job = await ReadAgainAsync(session, job.Value.Id);
             }
             return job;
         }
-        catch (Exception stopped) when (stopped is OperationCanceledException || IsOutage(stopped))
+        catch (Exception stopped) when (stopped is OperationCanceledException || ClientSession.IsOutage(stopped))
         {
-            session.Errors.WriteLine(
-                ClientSession.Sanitize($"Job {job.Text("id")} continues. {HowToFollow(session, job)}")
-            );
+            session.Warn($"Job {job.Value.Id} continues. {HowToFollow(session, job.Value)}");
             throw;
         }
     }
 
     /// <summary>A job survives the restart of a node, and so does the wait for it.</summary>
-    private static async Task<JsonElement> ReadAgainAsync(ClientSession session, JsonElement job)
+    private static async Task<Received<JobDescription>> ReadAgainAsync(ClientSession session, string job)
     {
         for (int failures = 0; ; failures++)
         {
             try
             {
-                return await session.Api.GetAsync(PathOf(job.Text("id")));
+                return await GetAsync(session, job);
             }
-            catch (Exception failure) when (failures < MaxReconnects && IsOutage(failure))
+            catch (Exception failure) when (ClientSession.IsOutage(failure))
             {
-                await Task.Delay(ReconnectDelay, session.Interrupted);
+                if (!await session.WaitToReconnectAsync(failures))
+                    throw;
             }
         }
     }
 
-    private static bool IsOutage(Exception failure) =>
-        failure is ApiException { Status: 429 or 503 or 504 } or UserErrorException { Code: ExitCode.NotReached };
-
-    private static void ThrowUnlessCompleted(ClientSession session, JsonElement job)
+    private static void ThrowUnlessCompleted(ClientSession session, JobDescription job)
     {
-        bool hasReachedAll = job.Number("failed") > 0 && job.Number("processed") == job.Number("total");
-        if (job.Text("status") == "completed" || (hasReachedAll && job.Text("action") == "upgrade"))
+        bool hasReachedAll = job.Failed > 0 && job.Processed == job.Total;
+        if (job.Status == JobStatus.Completed || (hasReachedAll && job.Action == JobAction.Upgrade))
             return;
-        string ending = job.Text("status") == "cancelled" ? "was cancelled" : "failed";
-        string reason = job.TextOrNull("error") is { } error ? $": {error.TrimEnd('.')}" : "";
-        throw new UserErrorException(
-            new(
-                ClientSession.Sanitize($"job {job.Text("id")} {ending} after {ProgressOf(job)} programs{reason}"),
-                session.Api.Address,
-                "what it has done stays done; start it again for the other programs",
-                ExitCode.Stopped
-            )
+        string ending = job.Status == JobStatus.Cancelled ? "was cancelled" : "failed";
+        string reason = job.Error is { } error ? $": {error.TrimEnd('.')}" : "";
+        throw session.Stopped(
+            $"job {job.Id} {ending} after {ProgressOf(job)} programs{reason}",
+            "what it has done stays done; start it again for the other programs"
         );
     }
 
-    private static void ThrowIfAnyFailed(ClientSession session, JsonElement job)
+    private static void ThrowIfAnyFailed(ClientSession session, JobDescription job)
     {
-        if (job.Number("failed") == 0)
+        if (job.Failed == 0)
             return;
-        bool isUpgrade = job.Text("action") == "upgrade";
-        throw new UserErrorException(
-            new(
-                isUpgrade
-                    ? "some instances are still behind"
-                    : $"the action failed for {ClientSession.Count(job.Number("failed"), "program")}",
-                session.Api.Address,
-                isUpgrade
-                    ? "`iridium deployments` lists them with their reasons"
-                    : $"`iridium jobs outcomes {job.Text("id")} --status failed{TenantOption(session)}` lists them",
-                ExitCode.Stopped
-            )
+        bool isUpgrade = job.Action == JobAction.Upgrade;
+        throw session.Stopped(
+            isUpgrade
+                ? "some instances are still behind"
+                : $"the action failed for {ClientSession.Count(job.Failed, "program")}",
+            isUpgrade
+                ? "`iridium deployments` lists them with their reasons"
+                : $"`iridium jobs outcomes {job.Id} --status failed{TenantOption(session)}` lists them"
         );
     }
 }

@@ -1,6 +1,6 @@
 using System.CommandLine;
-using System.Text.Json;
 using Iridium.Actors;
+using Iridium.AspNetCore.Routes;
 using Iridium.Node.Options;
 
 namespace Iridium.Node.Client;
@@ -8,15 +8,15 @@ namespace Iridium.Node.Client;
 /// <summary><c>ps</c>.</summary>
 internal sealed class ListCommand
 {
-    private static readonly (string, Func<JsonElement, string>)[] Columns =
+    private static readonly (string, Func<ProgramDescription, object?>)[] Columns =
     [
-        ("PROGRAM", row => row.Text("id")),
+        ("PROGRAM", row => row.Id),
         ("STATUS", StatusOf),
-        ("NODE", row => row.TextOrNull("node") ?? "-"),
-        ("VERSION", row => row.Number("version") > 0 ? row.Text("version") : "-"),
-        ("CALLS", row => row.Text("calls")),
-        ("FAILURES", row => row.Text("failures")),
-        ("CREATED", row => ClientSession.Format(row.Time("createdAt"))),
+        ("NODE", row => row.Node),
+        ("VERSION", row => row.Version > 0 ? row.Version : null),
+        ("CALLS", row => row.Calls),
+        ("FAILURES", row => row.Failures),
+        ("CREATED", row => row.CreatedAt),
     ];
 
     private readonly Argument<string?> _deployment = new("deployment")
@@ -55,10 +55,10 @@ internal sealed class ListCommand
         HelpName = "variables",
     };
 
-    public Command Create(ClientCommands commands)
+    public Command Create()
     {
         _sort.CompletionSources.Add(_ => Enum.GetNames<ProgramOrder>().Select(name => name.ToLowerInvariant()));
-        return commands.Define(
+        return new ClientCommand(
             "ps",
             "List programs",
             [_deployment, .. _filters.All, _sort, _after, _count, _summary, _show],
@@ -67,16 +67,15 @@ internal sealed class ListCommand
     }
 
     /// <summary>Returns a program's status, with the line at which it waits.</summary>
-    public static string StatusOf(JsonElement program)
-    {
-        JsonElement place = program.Field("waitingAt");
-        return program.Text("status") == "waiting" && place.Number("line") > 0
-            ? $"waiting at {PlaceOf(place)}"
-            : program.Text("status");
-    }
+    public static string StatusOf(ProgramDescription program) =>
+        program is { Status: ProgramStatus.Waiting, WaitingAt: { Line: > 0 } place }
+            ? $"waiting at {place}"
+            : program.Status.ToName();
 
-    private static (string, Func<JsonElement, string>) ColumnOf(string variable) =>
-        (variable, row => row.Field("variables").Text(variable));
+    /// <summary>Counts the named programs that match one filter.</summary>
+    public static async Task<long> CountAsync(ClientSession session, (string Name, object? Value) filter) =>
+        (await session.Api.GetAsync<ProgramPage>(ApiPath.WithQuery("/programs", filter, ("limit", 1)))).Value.Total
+        ?? 0;
 
     private static async Task SummarizeAsync(ClientSession session, string filters, bool isSearch)
     {
@@ -89,23 +88,23 @@ internal sealed class ListCommand
                     ExitCode.Usage
                 )
             );
-        JsonElement summary = await session.Api.GetAsync($"/summary{filters}");
-        IEnumerable<(long Count, string Name)> rows =
-        [
-            .. summary.Items("statuses").Select(one => (one.Number("count"), one.Text("status"))),
-            (summary.Number("total"), "in all"),
-            .. summary
-                .Items("lines")
-                .Select(one => (one.Number("count"), $"waiting at {PlaceOf(one.Field("waitingAt"))}")),
-        ];
-        session.Print(summary, string.Join('\n', rows.Select(row => $"{row.Count, 9:N0}  {row.Name}")));
+        session.Print(await session.Api.GetAsync<ProgramSummary>($"/summary{filters}"), Describe);
     }
 
-    private static string PlaceOf(JsonElement place) => $"{place.Text("file")}:{place.Number("line")}";
+    private static string Describe(ProgramSummary summary)
+    {
+        IEnumerable<(long Count, string Name)> rows =
+        [
+            .. summary.Statuses.Select(one => (one.Count, one.Status.ToName())),
+            (summary.Total, "in all"),
+            .. summary.Lines.Select(one => (one.Count, $"waiting at {one.WaitingAt}")),
+        ];
+        return string.Join('\n', rows.Select(row => $"{row.Count, 9:N0}  {row.Name}"));
+    }
 
     private async Task RunAsync(ParseResult words, ClientSession session)
     {
-        string filters = ApiClient.WithQuery(
+        string filters = ApiPath.WithQuery(
             _filters.ToQuery(words, words.GetValue(_deployment)),
             ("order", words.GetValue(_sort))
         );
@@ -119,15 +118,13 @@ internal sealed class ListCommand
         }
         if (where is not null)
         {
-            string search = ApiClient.WithQuery(
+            string search = ApiPath.WithQuery(
                 $"/search{filters}",
                 ("where", where),
                 ("after", after),
                 ("show", words.GetValue(_show))
             );
-            (string, Func<JsonElement, string>)[] columns =
-                variables.Length == 0 ? Columns : [.. Columns[..2], .. variables.Select(ColumnOf)];
-            await new SearchPrinter(session, columns) { Variables = variables }.RunAsync(
+            await new SearchPrinter(session, variables.Length == 0 ? Columns : Columns[..2], variables).RunAsync(
                 search,
                 words.GetValue(_count)
             );
@@ -135,17 +132,19 @@ internal sealed class ListCommand
         }
         if (words.GetValue(_count))
         {
-            JsonElement page = await session.Api.GetAsync(ApiClient.WithQuery($"/programs{filters}", ("limit", "1")));
-            session.PrintValue(page.Field("total"));
+            string first = ApiPath.WithQuery($"/programs{filters}", ("limit", 1));
+            session.Output.WriteLine((await session.Api.GetAsync<ProgramPage>(first)).Value.Total);
             return;
         }
         bool isWhole = filters.Length == 0 && after is null;
-        JsonElement scripts = isWhole ? await session.Api.GetAsync("/scripts") : default;
-        foreach (string node in scripts.Texts("unresponsiveNodes"))
-            session.Errors.WriteLine(ClientSession.Sanitize($"The node {node} did not list its scripts in time."));
-        string path = ApiClient.WithQuery($"/programs{filters}", ("total", "false"));
+        Received<ScriptList>? list = isWhole ? await session.Api.GetAsync<ScriptList>("/scripts") : null;
+        foreach (string node in list?.Value.UnresponsiveNodes ?? [])
+            session.Warn($"The node {node} did not list its scripts in time.");
+        IEnumerable<Received<ProgramDescription>> scripts = list?.Items<ProgramDescription>(nameof(ScriptList.Scripts))
+            ?? [];
+        string path = ApiPath.WithQuery($"/programs{filters}", ("total", "false"));
         await session.PrintTableAsync(
-            scripts.Items("scripts").ToAsyncEnumerable().Concat(session.Api.ListAsync(path, after)),
+            scripts.ToAsyncEnumerable().Concat(session.ListAsync<ProgramDescription>(path, after)),
             isWhole ? "There are no programs. The first call to a deployment creates one." : "No program matches.",
             Columns
         );

@@ -1,8 +1,6 @@
 using System.CommandLine;
-using System.Globalization;
-using System.Text.Json;
-using System.Text.Json.Nodes;
-using Iridium.Node.Options;
+using Iridium.Actors;
+using Iridium.AspNetCore.Routes;
 using Iridium.Node.Terminal;
 
 namespace Iridium.Node.Client;
@@ -10,10 +8,7 @@ namespace Iridium.Node.Client;
 /// <summary><c>notebooks</c>, and its commands for cells and files.</summary>
 internal static class NotebookCommands
 {
-    /// <summary>Proxies commonly close a request that is silent for a minute.</summary>
-    private const string PollTime = "30s";
-
-    public static Command Create(ClientCommands commands)
+    public static Command Create()
     {
         var name = new Argument<string>("notebook") { Description = "The notebook's name" };
         var code = new Argument<string>("code") { Description = "Python, or - to read it from standard input" };
@@ -30,11 +25,11 @@ internal static class NotebookCommands
         };
         var noWait = new Option<bool>("--no-wait") { Description = "Stop waiting when the cell needs an approval" };
 
-        string PathOf(ParseResult words) => $"/notebooks/{ApiClient.Segment(words.GetRequiredValue(name))}";
+        string PathOf(ParseResult words) => $"/notebooks/{ApiPath.Segment(words.GetRequiredValue(name))}";
         Waiting WaitingOf(ParseResult words) => new(words.GetValue(timeout), !words.GetValue(noWait));
         Symbol[] subcommands =
         [
-            commands.Define(
+            new ClientCommand(
                 "run",
                 "Run a cell, and print its output and value: iridium notebooks run scratch '1 + 1'",
                 [name, code, key, timeout, noWait],
@@ -43,62 +38,65 @@ internal static class NotebookCommands
                         session,
                         PathOf(words),
                         words.GetRequiredValue(code),
-                        words.GetValue(key),
+                        ApiPath.IdempotencyKey(words.GetValue(key)),
                         WaitingOf(words)
                     )
             ),
-            commands.Define(
+            new ClientCommand(
                 "result",
                 "Wait for a cell, and print its output and value; `iridium cancel` cancels it",
                 [id, timeout, noWait],
                 async (words, session) =>
                 {
                     Waiting waiting = WaitingOf(words);
-                    JsonElement cell = await GetAsync(session, words.GetRequiredValue(id), waiting.Timeout, false);
+                    Received<CellResponse> cell = await GetAsync(
+                        session,
+                        words.GetRequiredValue(id),
+                        waiting.Timeout,
+                        false
+                    );
                     await FinishAsync(session, cell, waiting, printed: "");
                 }
             ),
-            commands.Define("cells", "Print a notebook's latest cells with their results", [name], (words, session) =>
+            new ClientCommand("cells", "Print a notebook's latest cells with their results", [name], (words, session) =>
                 PrintCellsAsync(session, PathOf(words))
             ),
-            commands.Define(
+            new ClientCommand(
                 "tools",
                 "Print what a model is told about a notebook's tools",
                 [name],
                 async (words, session) =>
-                {
-                    JsonElement tools = await session.Api.GetAsync($"{PathOf(words)}/tools");
-                    session.Print(tools, tools.Text("description"));
-                }
+                    session.Print(await session.Api.GetAsync<NotebookTools>($"{PathOf(words)}/tools"), tools =>
+                        tools.Description
+                    )
             ),
-            FileCommands.Create(
-                commands,
-                name,
-                "Read and change a notebook's files",
-                "notebooks files",
-                "chat-7",
-                words => $"{PathOf(words)}/files"
+            FileCommands.Create(name, "Read and change a notebook's files", "notebooks files", "chat-7", words =>
+                $"{PathOf(words)}/files"
             ),
-            commands.Define(
+            new ClientCommand(
                 "delete",
                 "Remove a notebook with its variables and files",
                 [name],
                 async (words, session) =>
                 {
                     await session.Api.SendAsync(HttpMethod.Delete, PathOf(words));
-                    session.Confirm($"Deleted the notebook {words.GetValue(name)}.");
+                    session.Report($"Deleted the notebook {words.GetValue(name)}.");
                 }
             ),
         ];
-        return commands.Define("notebooks", "List notebooks, or run and read their cells", subcommands, (_, session) =>
-            session.PrintTableAsync(
-                session.Api.ListAsync("/notebooks"),
-                "There are no notebooks. `iridium notebooks run NAME CODE` creates one.",
-                ("NAME", notebook => notebook.Text("name")),
-                ("STATUS", notebook => notebook.Text("status")),
-                ("CALLS", notebook => notebook.Number("calls").ToString(CultureInfo.InvariantCulture)),
-                ("CREATED", notebook => ClientSession.Format(notebook.Time("createdAt")))
-            )
+        return new ClientCommand(
+            "notebooks",
+            "List notebooks, or run and read their cells",
+            subcommands,
+            (_, session) =>
+                session.PrintTableAsync(
+                    session.ListAsync<NotebookSummary>("/notebooks"),
+                    "There are no notebooks. `iridium notebooks run NAME CODE` creates one.",
+                    ("NAME", notebook => notebook.Name),
+                    ("STATUS", notebook => notebook.Status),
+                    ("CALLS", notebook => notebook.Calls),
+                    ("CREATED", notebook => notebook.CreatedAt)
+                )
         );
     }
 
@@ -112,13 +110,13 @@ internal static class NotebookCommands
             using var input = new StreamReader(StandardStreams.OpenInput());
             code = await input.ReadToEndAsync(session.Interrupted);
         }
-        string route = ApiClient.WithQuery($"{path}/cells/stream", ("timeout", waiting.Timeout ?? "60m"));
-        string body = new JsonObject { ["code"] = code }.ToJsonString();
+        string route = ApiPath.WithQuery($"{path}/cells/stream", ("timeout", waiting.Timeout ?? "60m"));
+        var body = new CellBody { Code = code };
         string printed = "";
-        await foreach (JsonElement next in session.Api.ReadEventsAsync(route, HttpMethod.Post, body, key))
+        await foreach (Received<CellEvent> next in session.Api.ReadEventsAsync<CellEvent>(route, body, key))
         {
-            if (next.TextOrNull("output") is not { } output)
-                await FinishAsync(session, next.Field("result"), waiting, printed);
+            if (next.Value.Output is not { } output)
+                await FinishAsync(session, next.Part<CellResponse>(nameof(CellEvent.Result)), waiting, printed);
             else if (!session.Json)
             {
                 printed += output;
@@ -128,75 +126,83 @@ internal static class NotebookCommands
         }
     }
 
-    private static Task<JsonElement> GetAsync(ClientSession session, string id, string? wait, bool waitsForApprovals) =>
-        session.Api.GetAsync(
-            ApiClient.WithQuery(
-                $"/cells/{ApiClient.Segment(id)}",
-                ("wait", wait ?? PollTime),
-                ("waitForApprovals", waitsForApprovals ? "true" : null)
+    private static Task<Received<CellResponse>> GetAsync(
+        ClientSession session,
+        string id,
+        string? wait,
+        bool waitsForApprovals
+    ) =>
+        session.Api.GetAsync<CellResponse>(
+            ApiPath.WithQuery(
+                $"/cells/{ApiPath.Segment(id)}",
+                ("wait", wait ?? CallCommands.PollTime),
+                ("waitForApprovals", waitsForApprovals)
             )
         );
 
     /// <summary>Waits for a cell as far as the options say, and prints what has not been streamed.</summary>
-    private static async Task FinishAsync(ClientSession session, JsonElement cell, Waiting waiting, string printed)
+    private static async Task FinishAsync(
+        ClientSession session,
+        Received<CellResponse> cell,
+        Waiting waiting,
+        string printed
+    )
     {
         HashSet<string> announced = [];
-        while (cell.Text("status") is "running" or "waitingForApproval")
+        while (cell.Value is { Status: CellStatus.Running or CellStatus.WaitingForApproval } running)
         {
-            foreach (
-                JsonElement call in cell.Items("pending").Where(call => !session.Json && announced.Add(call.Text("id")))
-            )
-            {
-                string line =
-                    $"Waiting for the approval of {call.Text("function")} {call.Text("arguments")}: "
-                    + $"iridium pending complete|fail {call.Text("id")}";
-                await session.Errors.WriteLineAsync(ClientSession.Sanitize(line));
-            }
-            bool isPaused = cell.Items("pending").Length > 0;
+            foreach (PendingCall call in running.Pending.Where(call => !session.Json && announced.Add(call.Id)))
+                session.Warn(
+                    $"Waiting for the approval of {call.Function} {call.Arguments}: "
+                        + $"iridium pending complete|fail {call.Id}"
+                );
+            bool isPaused = running.Pending.Count > 0;
             if (waiting.Timeout is not null || (isPaused && !waiting.WaitsForApprovals))
                 break;
-            cell = await GetAsync(session, cell.Text("callId"), isPaused ? "2s" : null, isPaused);
+            cell = await GetAsync(session, running.CallId, isPaused ? "2s" : null, isPaused);
         }
+
         if (session.Json)
-            session.PrintValue(cell);
+            session.PrintJson(cell.Json);
         else
-            PrintRest(session, cell, printed);
+            PrintRest(session, cell.Value, printed);
         await session.Output.FlushAsync(session.Interrupted);
-        if (cell.Text("status") == "failed")
+        if (cell.Value.Status == CellStatus.Failed)
             throw new CommandFailedException();
-        if (cell.Text("status") != "completed")
-        {
-            string next = $"`iridium notebooks result {cell.Text("callId")}` waits for it";
-            throw new UserErrorException(new("the cell has not ended", session.Api.Address, next, ExitCode.Stopped));
-        }
+        if (cell.Value.Status != CellStatus.Completed)
+            throw session.Stopped(
+                "the cell has not ended",
+                $"`iridium notebooks result {cell.Value.CallId}` waits for it"
+            );
     }
 
-    private static void PrintRest(ClientSession session, JsonElement cell, string printed)
+    private static void PrintRest(ClientSession session, CellResponse cell, string printed)
     {
         // Output that was cut does not continue what was streamed, so it is printed from where the two differ.
-        string output = cell.Text("output");
+        string output = cell.Output;
         session.Output.Write(ClientSession.Sanitize(output[output.AsSpan().CommonPrefixLength(printed)..]));
-        if (cell.TextOrNull("value") is { } value)
+        if (cell.Value is { } value)
             session.Output.WriteLine(ClientSession.Sanitize(output is "" or [.., '\n'] ? value : $"\n{value}"));
         session.Output.Flush();
         // The text for a model has the output and the value, and then the error and the notes on tool calls.
-        string shown = string.Join('\n', new[] { output.TrimEnd('\n'), cell.Text("value") }.Where(part => part != ""));
-        string text = cell.Text("text");
+        string shown = string.Join('\n', new[] { output.TrimEnd('\n'), cell.Value ?? "" }.Where(part => part != ""));
+        string text = cell.Text;
         bool hasNotes =
-            cell.Text("status") == "failed" || cell.Items("toolCalls").Any(call => call.Text("status") == "notAwaited");
+            cell.Status == CellStatus.Failed || cell.ToolCalls.Any(call => call.Status == ToolCallStatus.NotAwaited);
         if (hasNotes && text.StartsWith(shown, StringComparison.Ordinal))
-            session.Errors.WriteLine(ClientSession.Sanitize(text[shown.Length..].TrimStart('\n')));
+            session.Warn(text[shown.Length..].TrimStart('\n'));
     }
 
     private static async Task PrintCellsAsync(ClientSession session, string path)
     {
-        foreach (JsonElement cell in (await session.Api.GetAsync($"{path}/cells")).Items())
-        {
-            JsonElement result = cell.Field("result");
-            string startedAt = ClientSession.Format(cell.Time("startedAt"));
-            string heading = $"# Cell {cell.Number("number")}, {startedAt}, {result.Text("status")}";
-            string reply = string.Concat(result.Text("text").Split('\n').Select(line => $"#> {line}\n"));
-            session.Print(cell, $"{heading}\n{cell.Text("code").TrimEnd()}\n{reply}");
-        }
+        foreach (Received<PastCell> cell in (await session.Api.GetAsync<PastCell[]>($"{path}/cells")).Items<PastCell>())
+            session.Print(cell, Describe);
+    }
+
+    private static string Describe(PastCell cell)
+    {
+        string heading = $"# Cell {cell.Number}, {ClientSession.Format(cell.StartedAt)}, {cell.Result.Status.ToName()}";
+        string reply = string.Concat(cell.Result.Text.Split('\n').Select(line => $"#> {line}\n"));
+        return $"{heading}\n{cell.Code.TrimEnd()}\n{reply}";
     }
 }

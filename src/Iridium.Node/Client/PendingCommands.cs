@@ -1,6 +1,6 @@
 using System.CommandLine;
-using System.Text.Json;
-using System.Text.Json.Nodes;
+using Iridium.Actors;
+using Iridium.AspNetCore.Routes;
 using Iridium.Palladium.Errors;
 
 namespace Iridium.Node.Client;
@@ -10,7 +10,7 @@ internal static class PendingCommands
 {
     private const int MaxListedDescription = 100;
 
-    public static Command Create(ClientCommands commands)
+    public static Command Create()
     {
         var id = new Argument<string>("id") { Description = "The id that `iridium pending` shows" };
         var program = new Option<string>("--program")
@@ -28,38 +28,41 @@ internal static class PendingCommands
             Description = "The message of the exception that the program gets",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        string PathOf(ParseResult words) => $"/pending/{ApiClient.Segment(words.GetRequiredValue(id))}";
+        string PathOf(ParseResult words) => $"/pending/{ApiPath.Segment(words.GetRequiredValue(id))}";
 
-        Command show = commands.Define(
+        Command show = new ClientCommand(
             "show",
             "Show a pending call with all its arguments, and who has decided it",
             [id],
-            async (words, session) => Show(await session.Api.GetAsync(PathOf(words)), session)
+            async (words, session) => session.Print(await session.Api.GetAsync<PendingCall>(PathOf(words)), Describe)
         );
-        Command complete = commands.Define(
+        Command complete = new ClientCommand(
             "complete",
             "Approve a call, or supply the result of a callback",
             [id, result],
             async (words, session) =>
             {
                 string json = words.GetValue(result) is { } word ? CallArguments.ValueOf(word) : "null";
-                string body = $"{{\"result\":{json}}}";
-                (_, JsonElement call) = await session.Api.SendAsync(HttpMethod.Post, $"{PathOf(words)}/complete", body);
-                Confirm(call, IsApproval(call) ? "Approved" : "Completed", session);
+                await DecideAsync(
+                    session,
+                    $"{PathOf(words)}/complete",
+                    $"{{\"result\":{json}}}",
+                    "Approved",
+                    "Completed"
+                );
             }
         );
-        Command fail = commands.Define(
+        Command fail = new ClientCommand(
             "fail",
             "Reject a call, or fail a callback",
             [id, message],
             async (words, session) =>
             {
-                var body = new JsonObject { ["message"] = words.GetValue(message) ?? "" };
-                JsonElement call = await session.Api.PostAsync($"{PathOf(words)}/fail", body);
-                Confirm(call, IsApproval(call) ? "Rejected" : "Failed", session);
+                var body = new PendingFailure { Message = words.GetValue(message) ?? "" };
+                await DecideAsync(session, $"{PathOf(words)}/fail", body, "Rejected", "Failed");
             }
         );
-        return commands.Define(
+        return new ClientCommand(
             "pending",
             "List the host calls that wait for an approval or a callback",
             [program, show, complete, fail],
@@ -67,45 +70,49 @@ internal static class PendingCommands
         );
     }
 
-    private static bool IsApproval(JsonElement call) => call.Text("kind") == "approval";
-
-    private static void Confirm(JsonElement call, string verb, ClientSession session) =>
-        session.Print(call, $"{verb} {call.Text("function")}() of {call.Text("program")}.");
+    private static async Task DecideAsync(
+        ClientSession session,
+        string path,
+        object body,
+        string approval,
+        string callback
+    ) =>
+        session.Print(await session.Api.PostAsync<PendingCall>(path, body), call =>
+            $"{(call.Kind == PendingCallKind.Approval ? approval : callback)} {call.Function}() of {call.Program}."
+        );
 
     private static Task ListAsync(string? program, ClientSession session) =>
         session.PrintTableAsync(
-            session.Api.ListAsync(ApiClient.WithQuery("/pending", ("program", program))),
+            session.ListAsync<PendingCall>(ApiPath.WithQuery("/pending", ("program", program))),
             "No call is pending.",
-            ("ID", row => row.Text("id")),
-            ("PROGRAM", row => row.Text("program")),
-            ("KIND", row => row.Text("kind")),
-            ("EXPIRES", row => ClientSession.Format(row.Time("expiresAt"))),
-            ("DESCRIPTION", row => Shorten(row.Text("description").ReplaceLineEndings(" ")))
+            ("ID", row => row.Id),
+            ("PROGRAM", row => row.Program),
+            ("KIND", row => row.Kind),
+            ("EXPIRES", row => row.ExpiresAt),
+            ("DESCRIPTION", row => Shorten(row.Description.ReplaceLineEndings(" ")))
         );
 
     private static string Shorten(string text) => Excerpt.Of(text, MaxListedDescription);
 
-    private static void Show(JsonElement call, ClientSession session)
+    private static string Describe(PendingCall call)
     {
-        string decision = call.Time("decidedAt") is { } time
-            ? $" by {call.Text("decidedBy")} at {ClientSession.Format(time)}"
-            : "";
+        string decision = call.DecidedAt is { } time ? $" by {call.DecidedBy} at {ClientSession.Format(time)}" : "";
         (string Name, string? Value)[] facts =
         [
-            ("Program", call.Text("program")),
-            ("Kind", call.Text("kind")),
-            ("Status", call.Text("status") + decision),
-            ("Message", call.TextOrNull("message")),
-            ("Created", ClientSession.Format(call.Time("createdAt"))),
-            ("Expires", ClientSession.Format(call.Time("expiresAt"))),
-            ("Description", call.Text("description")),
-            ("Function", call.Text("function")),
-            ("Arguments", call.Text("arguments")),
+            ("Program", call.Program),
+            ("Kind", call.Kind.ToName()),
+            ("Status", call.Status.ToName() + decision),
+            ("Message", call.Message),
+            ("Created", ClientSession.Format(call.CreatedAt)),
+            ("Expires", ClientSession.Format(call.ExpiresAt)),
+            ("Description", call.Description),
+            ("Function", call.Function),
+            ("Arguments", $"{call.Arguments}"),
         ];
         // A line break in a program's text must not be able to pass for another fact.
         IEnumerable<string> lines = facts
             .Where(fact => fact.Value is not null)
             .Select(fact => $"{fact.Name, -13}{fact.Value!.ReplaceLineEndings(" ")}");
-        session.Print(call, string.Join('\n', lines));
+        return string.Join('\n', lines);
     }
 }

@@ -1,7 +1,7 @@
 using System.CommandLine;
-using System.Globalization;
-using System.Text.Json;
-using Iridium.Node.Options;
+using Iridium.Actors;
+using Iridium.AspNetCore.Http;
+using Iridium.AspNetCore.Routes;
 
 namespace Iridium.Node.Client;
 
@@ -10,11 +10,7 @@ namespace Iridium.Node.Client;
 /// </summary>
 internal static class ProgramCommands
 {
-    private const int MaxReconnects = 30;
-
-    private static readonly TimeSpan ReconnectDelay = TimeSpan.FromSeconds(1);
-
-    public static Command[] Create(ClientCommands commands)
+    public static Command[] Create()
     {
         var program = new Argument<string>("program")
         {
@@ -36,18 +32,18 @@ internal static class ProgramCommands
             DefaultValueFactory = _ => 20,
         };
 
-        string PathOf(ParseResult words) => $"/programs/{ApiClient.PathOf(words.GetRequiredValue(program))}";
-        string TargetOf(ParseResult words) => $"/programs/{ApiClient.PathOf(words.GetRequiredValue(target))}";
+        string PathOf(ParseResult words) => $"/programs/{ApiPath.Of(words.GetRequiredValue(program))}";
+        string TargetOf(ParseResult words) => $"/programs/{ApiPath.Of(words.GetRequiredValue(target))}";
         async Task ChangeAsync(ParseResult words, ClientSession session, HttpMethod method, string action, string done)
         {
             await session.Api.SendAsync(method, TargetOf(words) + action);
-            session.Confirm($"{done} {words.GetValue(target)}.");
+            session.Report($"{done} {words.GetValue(target)}.");
         }
 
         Command WithBatch(string name, string done, string description, Func<ParseResult, ClientSession, Task> one)
         {
             var batch = new BatchOptions(name, done);
-            return commands.Define(name, description, [target, .. batch.Options], (words, session) =>
+            return new ClientCommand(name, description, [target, .. batch.Options], (words, session) =>
                 batch.AreGiven(words)
                     ? batch.RunAsync(words, session, words.GetRequiredValue(target))
                     : one(words, session)
@@ -56,8 +52,8 @@ internal static class ProgramCommands
 
         return
         [
-            new ListCommand().Create(commands),
-            commands.Define(
+            new ListCommand().Create(),
+            new ClientCommand(
                 "describe",
                 "Show a program's status, its waiting tasks and its last failure",
                 [program, variables],
@@ -66,17 +62,17 @@ internal static class ProgramCommands
                         ? ShowVariablesAsync(session, PathOf(words))
                         : DescribeAsync(session, PathOf(words))
             ),
-            commands.Define("logs", "Print what a program has printed", [program, follow], (words, session) =>
+            new ClientCommand("logs", "Print what a program has printed", [program, follow], (words, session) =>
                 PrintOutputAsync(session, PathOf(words), words.GetValue(follow))
             ),
-            commands.Define(
+            new ClientCommand(
                 "history",
                 "List a durable program's calls, timers, host calls and upgrades, the latest first",
                 [program, limit],
                 (words, session) =>
                     ShowHistoryAsync(session, $"{PathOf(words)}/-/history?limit={words.GetValue(limit)}")
             ),
-            RetryCommand.Create(commands),
+            RetryCommand.Create(),
             WithBatch(
                 "dismiss",
                 "Dismissed the failures of",
@@ -102,150 +98,115 @@ internal static class ProgramCommands
     /// <summary>Names the programs that a deleted one leaves behind.</summary>
     private static async Task ShowChildrenAsync(ClientSession session, string parent)
     {
-        JsonElement page = await session.Api.GetAsync(
-            ApiClient.WithQuery("/programs", [("parent", parent), ("limit", "10")])
-        );
-        string[] names = [.. page.Items("items").Select(child => child.Text("id"))];
+        string path = ApiPath.WithQuery("/programs", ("parent", parent), ("limit", 10));
+        string[] names =
+        [
+            .. (await session.Api.GetAsync<ProgramPage>(path)).Value.Items.Select(child => child.Id.Name),
+        ];
         if (names.Length > 0)
-            session.Confirm(
+            session.Report(
                 $"The programs that it has started under names stay, such as {string.Join(", ", names)}. "
                     + $"`iridium ps --parent {parent}` lists them all."
             );
     }
 
-    private static async Task DismissAsync(ClientSession session, string path, string name)
-    {
-        JsonElement result = await session.Api.PostAsync($"{path}/-/dismiss");
-        session.Print(
-            result,
-            result.Number("dismissed") switch
+    private static async Task DismissAsync(ClientSession session, string path, string name) =>
+        session.Print(await session.Api.PostAsync<Dismissal>($"{path}/-/dismiss"), result => result.Dismissed switch
             {
                 0 => $"{name} has no open failure.",
                 1 => $"Dismissed the failure of {name}.",
                 var count => $"Dismissed {count:N0} failures of {name}.",
-            }
-        );
-    }
+            });
 
     private static async Task DescribeAsync(ClientSession session, string path)
     {
-        JsonElement program = await session.Api.GetAsync(path),
-            failure = program.Field("lastFailure");
-        (string Label, string? Value)[] rows =
-        [
-            ("Program", program.Text("id")),
-            (
-                "Status",
-                ListCommand.StatusOf(program) + (program.TextOrNull("detail") is { } detail ? $" ({detail})" : "")
-            ),
-            ("Kind", $"{program.Text("kind")}, {(program.Flag("isDurable") ? "durable" : "in memory")}"),
+        Received<ProgramDescription> found = await session.Api.GetAsync<ProgramDescription>(path);
+        // A description computes these two from what only a node has.
+        bool isDurable = found.Part<bool>(nameof(ProgramDescription.IsDurable)).Value;
+        var labels = found.Part<OrderedDictionary<string, string>?>(nameof(ProgramDescription.Labels)).Value;
+        session.Print(found, program => Describe(program, isDurable, labels));
+    }
+
+    private static string Describe(ProgramDescription program, bool isDurable, IDictionary<string, string>? labels)
+    {
+        string facts = ClientSession.Facts([
+            ("Program", program.Id),
+            ("Status", ListCommand.StatusOf(program) + (program.Detail is { } detail ? $" ({detail})" : "")),
+            ("Kind", $"{program.Kind.ToName()}, {(isDurable ? "durable" : "in memory")}"),
             (
                 "Code",
-                program.Text("file")
-                    + (
-                        program.Number("version") > 0
-                            ? $", version {program.Number("version")} of {program.Text("deployment")}"
-                            : ""
-                    )
+                program.File + (program.Version > 0 ? $", version {program.Version} of {program.Deployment}" : "")
             ),
             (
                 "Rejected",
-                program.Field("rejection") is var rejection && rejection.TextOrNull("reason") is { } reason
-                    ? $"version {rejection.Number("version")}: {reason}"
-                    : null
+                program.Rejection is { } rejection ? $"version {rejection.Version}: {rejection.Reason}" : null
             ),
             (
                 "Labels",
-                program.Field("labels") is { ValueKind: JsonValueKind.Object } labels && labels.GetPropertyCount() > 0
-                    ? string.Join(", ", labels.EnumerateObject().Select(label => $"{label.Name}={label.Value}"))
-                    : null
+                labels is { Count: > 0 } ? string.Join(", ", labels.Select(one => $"{one.Key}={one.Value}")) : null
             ),
-            ("Node", program.TextOrNull("node")),
+            ("Node", program.Node),
             // Only an active program knows its pending calls.
             (
                 "Calls",
-                $"{program.Number("calls"):N0} completed"
-                    + (program.TextOrNull("node") is null ? "" : $", {program.Number("pending"):N0} pending")
+                $"{program.Calls:N0} completed" + (program.Node is null ? "" : $", {program.Pending:N0} pending")
             ),
-            ("Fuel", $"{program.Number("fuel"):N0}"),
-            ("Created", ClientSession.Format(program.Time("createdAt"))),
-            ("Next timer", program.Time("nextWakeUp") is { } due ? ClientSession.Format(due) : null),
-            (
-                "Ended",
-                program.Time("endedAt") is { } end
-                    ? $"{ClientSession.Format(end)}, exit code {program.Number("exitCode")}"
-                    : null
-            ),
+            ("Fuel", $"{program.Fuel:N0}"),
+            ("Created", program.CreatedAt),
+            ("Next timer", program.NextWakeUp),
+            ("Ended", program.EndedAt is { } end ? $"{ClientSession.Format(end)}, exit code {program.ExitCode}" : null),
             (
                 "Open",
-                program.Number("openFailures") is > 0 and var open
-                    ? $"{ClientSession.Count(open, "failure")} that no caller has seen; "
+                program.OpenFailures > 0
+                    ? $"{ClientSession.Count(program.OpenFailures, "failure")} that no caller has seen; "
                         + "use `iridium retry` or `iridium dismiss`"
                     : null
             ),
-            (
-                "Failures",
-                failure.Time("time") is not { } time ? null
-                : program.Number("failures") is > 0 and var count
-                    ? $"{count:N0}, the last at {ClientSession.Format(time)}"
-                : failure.Text("type") == "Undelivered"
-                    ? $"messages that were not delivered, the last at {ClientSession.Format(time)}"
-                : $"only exceptions that callers received, the last at {ClientSession.Format(time)}"
-            ),
-        ];
-        IEnumerable<string> lines = rows.Where(row => row.Value is not null)
-            .Select(row => $"{row.Label + ":", -12}{row.Value}")
-            .Concat(program.Items("tasks").Select(DescribeTask));
-        string cause = failure.Text("traceback") is { Length: > 0 } traceback
+            ("Failures", program.LastFailure is { } last ? DescribeFailures(program.Failures, last) : null),
+            .. program.Tasks.Select(task => ("Waiting", (object?)DescribeTask(task))),
+        ]);
+        string? cause = program.LastFailure?.Traceback is { Length: > 0 } traceback
             ? traceback.TrimEnd()
-            : failure.Text("message");
-        session.Print(program, string.Join('\n', cause.Length > 0 ? lines.Append(cause) : lines));
+            : program.LastFailure?.Message;
+        return cause is { Length: > 0 } ? $"{facts}\n{cause}" : facts;
     }
 
-    private static string DescribeTask(JsonElement task) =>
-        $"{"Waiting:", -12}{task.Text("name")} in {task.Text("function")}() for {task.Text("waitsFor")}"
-        + (task.Time("until") is { } until ? $" until {ClientSession.Format(until)}" : "")
-        + (task.TextOrNull("call") is { } call ? $" (call {call})" : "")
-        + (
-            task.Number("line") > 0
-                ? $"\n{"", -12}  {task.Text("file")}:{task.Number("line")}  {task.Text("source")}"
-                : ""
-        );
+    private static string DescribeFailures(long count, ProgramFailure last) =>
+        (
+            count > 0 ? $"{count:N0}"
+            : last.Type == "Undelivered" ? "messages that were not delivered"
+            : "only exceptions that callers received"
+        ) + $", the last at {ClientSession.Format(last.Time)}";
+
+    private static string DescribeTask(ProgramTask task) =>
+        $"{task.Name} in {task.Function}() for {task.WaitsFor}"
+        + (task.Until is { } until ? $" until {ClientSession.Format(until)}" : "")
+        + (task.Call is { } call ? $" (call {call})" : "")
+        + (task.Line > 0 ? $"\n{"", -12}  {task.File}:{task.Line}  {task.Source}" : "");
 
     private static async Task ShowVariablesAsync(ClientSession session, string path) =>
         await session.PrintTableAsync(
-            (await session.Api.GetAsync($"{path}/-/variables")).Items().ToAsyncEnumerable(),
+            (await session.Api.GetAsync<ProgramVariable[]>($"{path}/-/variables")).Items<ProgramVariable>(),
             "The program has no variables.",
-            ("NAME", row => row.Text("name")),
-            ("VALUE", row => row.Text("value"))
+            ("NAME", row => row.Name),
+            ("VALUE", row => row.Value)
         );
 
     private static async Task ShowHistoryAsync(ClientSession session, string path) =>
         await session.PrintTableAsync(
-            (await session.Api.GetAsync(path)).Items("items").ToAsyncEnumerable(),
+            (await session.Api.GetAsync<Page<TimelineEntry>>(path)).Items<TimelineEntry>(nameof(Page<>.Items)),
             "The program has no history yet.",
-            ("EVENT", row => row.TextOrNull("sequenceNr") ?? "-"),
-            ("TIME", row => ClientSession.Format(row.Time("time"))),
+            ("EVENT", row => row.SequenceNr),
+            ("TIME", row => row.Time),
             ("DURATION", DurationOf),
-            ("KIND", row => row.Text("kind")),
-            ("WHAT", row =>
-                row.Flag("hasArguments") ? $"{row.Text("name")}({row.Text("arguments")})" : row.Text("name")
-            ),
-            ("OUTCOME", row =>
-                row.Field("failure").TextOrNull("message")
-                ?? row.TextOrNull("result")
-                ?? (row.TextOrNull("end") is null ? "in flight" : "")
-            )
+            ("KIND", row => row.Kind),
+            ("WHAT", row => row.HasArguments ? $"{row.Name}({row.Arguments})" : row.Name),
+            ("OUTCOME", row => row.Failure?.Message ?? row.Result ?? (row.End is null ? "in flight" : ""))
         );
 
     /// <summary>Returns how long an entry of the history took, or has taken so far.</summary>
-    private static string DurationOf(JsonElement entry)
-    {
-        TimeSpan? duration =
-            entry.TextOrNull("duration") is { } text ? TimeSpan.Parse(text, CultureInfo.InvariantCulture)
-            : entry.TextOrNull("end") is null ? DateTimeOffset.UtcNow - entry.Time("time")
-            : null;
-        return duration switch
+    private static string DurationOf(TimelineEntry entry) =>
+        (entry.Duration ?? (entry.End is null ? DateTimeOffset.UtcNow - entry.Time : null)) switch
         {
             null => "-",
             { TotalSeconds: < 1 } time => $"{Math.Max(0, time.TotalMilliseconds):0} ms",
@@ -254,7 +215,6 @@ internal static class ProgramCommands
             { TotalDays: < 1 } time => $"{time.Hours} h {time.Minutes} min",
             { } time => $"{time.Days} d {time.Hours} h",
         };
-    }
 
     private static async Task PrintOutputAsync(ClientSession session, string path, bool follow)
     {
@@ -263,32 +223,26 @@ internal static class ProgramCommands
         {
             try
             {
-                await foreach (
-                    JsonElement chunk in session.Api.ReadEventsAsync($"{path}/-/output?offset={offset}&follow={follow}")
-                )
+                string output = $"{path}/-/output?offset={offset}&follow={follow}";
+                await foreach (Received<OutputChunk> chunk in session.Api.ReadEventsAsync<OutputChunk>(output))
                 {
-                    offset = chunk.Number("end");
+                    offset = chunk.Value.End;
                     failures = 0;
-                    string text = chunk.Text("text");
-                    session.Output.Write(
-                        session.Json ? $"{ClientSession.Sanitize(chunk)}\n"
-                        : Console.IsOutputRedirected ? text
-                        : ClientSession.Sanitize(text)
-                    );
+                    string text = chunk.Value.Text;
+                    if (session.Json)
+                        session.PrintJson(chunk.Json);
+                    else
+                        session.Output.Write(Console.IsOutputRedirected ? text : ClientSession.Sanitize(text));
                     session.Output.Flush();
                 }
                 return;
             }
-            catch (Exception lost) when (follow && CanResume(failures) && IsInterruption(lost))
+            catch (Exception lost) when (follow && offset > 0 && ClientSession.IsOutage(lost))
             {
                 // Offsets survive restarts, so following continues without a gap.
-                await Task.Delay(ReconnectDelay, session.Interrupted);
+                if (!await session.WaitToReconnectAsync(failures))
+                    throw;
             }
         }
-
-        bool CanResume(int failures) => offset > 0 && failures < MaxReconnects;
-
-        static bool IsInterruption(Exception failure) =>
-            failure is ApiException { Status: 503 } or UserErrorException { Code: ExitCode.NotReached };
     }
 }

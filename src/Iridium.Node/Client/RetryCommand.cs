@@ -1,7 +1,6 @@
 using System.CommandLine;
-using System.Text.Json;
-using System.Text.Json.Nodes;
 using Iridium.Actors;
+using Iridium.AspNetCore.Routes;
 using Iridium.Node.Options;
 
 namespace Iridium.Node.Client;
@@ -13,7 +12,7 @@ internal static class RetryCommand
         "Deploy a fix, and retry again. If the code is right, --again sends the call anew, and repeats its effects; "
         + "`iridium dismiss` closes the failure.";
 
-    public static Command Create(ClientCommands commands)
+    public static Command Create()
     {
         var target = new Argument<string>("call")
         {
@@ -34,7 +33,7 @@ internal static class RetryCommand
             Description = "Send the same call anew, on today's variables, which repeats its effects",
         };
         var batch = new BatchOptions("retry", "Retried");
-        return commands.Define(
+        return new ClientCommand(
             "retry",
             "Resume a failed, cancelled or waiting call on the current version, without repeating its effects",
             [target, waiting, repeatStep, again, .. batch.Options],
@@ -45,7 +44,12 @@ internal static class RetryCommand
         {
             string name = words.GetRequiredValue(target);
             bool isWaiting = words.GetValue(waiting);
-            var how = new JsonObject { ["waiting"] = isWaiting, ["repeatStep"] = words.GetValue(repeatStep) };
+            var how = new RetryRequest(
+                Waiting: isWaiting,
+                RepeatStep: words.GetValue(repeatStep),
+                DryRun: batch.IsDryRun(words)
+            );
+            BatchBody WithHow(BatchBody body) => body with { Waiting = how.Waiting, RepeatStep = how.RepeatStep };
             bool movesAll = isWaiting && !name.Contains('/') && !CallId.TryParse(name, out _);
             return (movesAll || batch.AreGivenBesideDryRun(words), words.GetValue(again)) switch
             {
@@ -59,96 +63,97 @@ internal static class RetryCommand
                 (true, true) => throw new UserErrorException(
                     new("--again takes one call", "iridium retry", "to call many programs anew, use `iridium call`")
                 ),
-                (true, false) => batch.RunAsync(words, session, name, how, impliesAll: movesAll),
-                (false, true) => SendAgainAsync(session, name, batch.IsDryRun(words), batch.IsConfirmed(words)),
-                (false, false) => ResumeAsync(session, name, how, batch.IsDryRun(words)),
+                (true, false) => batch.RunAsync(words, session, name, WithHow, impliesAll: movesAll),
+                (false, true) => SendAgainAsync(session, name, how.DryRun, batch.IsConfirmed(words)),
+                (false, false) => ResumeAsync(session, name, how),
             };
         }
     }
 
     /// <summary>Returns the commands that can follow a retry that has been rejected for a reason of the API.</summary>
-    public static string AdviceFor(string reason) =>
+    public static string AdviceFor(RetryRejection reason) =>
         reason switch
         {
-            "noFailure" => "`iridium describe PROGRAM` shows its status; --waiting moves a call that waits to new code",
-            "notRetryable" => "`iridium describe PROGRAM` shows its status and its last failure",
-            "stepWouldRepeat" => "add --repeat-step to allow that",
-            "effectNotRepeated" or "argumentsChanged" or "upgradeRejected" =>
+            RetryRejection.NoFailure =>
+                "`iridium describe PROGRAM` shows its status; --waiting moves a call that waits to new code",
+            RetryRejection.NotRetryable => "`iridium describe PROGRAM` shows its status and its last failure",
+            RetryRejection.StepWouldRepeat => "add --repeat-step to allow that",
+            RetryRejection.EffectNotRepeated or RetryRejection.ArgumentsChanged or RetryRejection.UpgradeRejected =>
                 "after `iridium deploy`, --dry-run shows whether the retry is accepted",
-            "historyGone" => "use `iridium call` or `iridium dismiss`",
+            RetryRejection.HistoryGone => "use `iridium call` or `iridium dismiss`",
             _ => "--again sends the call anew, and repeats its effects; `iridium dismiss` closes the failure",
         };
 
-    private static async Task ResumeAsync(ClientSession session, string target, JsonObject how, bool isDryRun)
+    private static async Task ResumeAsync(ClientSession session, string target, RetryRequest how)
     {
-        JsonElement retry = await PostAsync(session, target, how, isDryRun);
-        bool failsAgain = retry.Flag("failsAgain");
-        string? outcome = retry.TextOrNull("outcome");
-        string verb = isDryRun ? "A retry would resume" : "Resumed";
+        Received<RetryResult> result = await PostAsync(session, target, how);
+        session.Print(result, retry => DescribeRetry(retry, how));
+        if (result.Value.FailsAgain)
+            throw new CommandFailedException();
+    }
+
+    private static string DescribeRetry(RetryResult retry, RetryRequest how)
+    {
+        string verb = how.DryRun ? "A retry would resume" : "Resumed";
         // A call that waits is not resumed, and an earlier retry may have moved it already.
         string heading =
-            how["waiting"]!.GetValue<bool>() && retry.Text("failure").Length == 0
-                ? $"{NameOf(retry)} {(isDryRun ? "would be" : "is now")}"
+            how.Waiting && retry.Failure.Length == 0
+                ? $"{NameOf(retry)} {(how.DryRun ? "would be" : "is now")}"
                 : $"{verb} {NameOf(retry)}";
         string[] lines =
         [
-            $"{heading} on version {retry.Number("version")}.",
-            .. Rows("Had raised", retry.Text("failure") is { Length: > 0 } failure ? [failure] : []),
-            .. Rows("Not repeated", retry.Texts("effects")),
-            .. Rows("Also retried", retry.Texts("callees")),
-            .. Rows("Made anew", retry.Texts("repeatedSteps")),
-            .. Rows("Repeats", retry.Texts("repeatedEffects")),
-            .. Rows("Continues at", retry.Texts("next")),
-            .. Rows(failsAgain ? "Fails again" : "Returns", outcome is null ? [] : [outcome]),
-            .. failsAgain ? [AfterFailure] : (string[])[],
-            .. isDryRun ? ["Nothing was changed."]
-            : outcome is null ? WaitHint(retry)
+            $"{heading} on version {retry.Version}.",
+            .. Rows("Had raised", retry.Failure is { Length: > 0 } failure ? [failure] : []),
+            .. Rows("Not repeated", retry.Effects),
+            .. Rows("Also retried", retry.Callees),
+            .. Rows("Made anew", retry.RepeatedSteps),
+            .. Rows("Repeats", retry.RepeatedEffects),
+            .. Rows("Continues at", retry.Next),
+            .. Rows(retry.FailsAgain ? "Fails again" : "Returns", retry.Outcome is null ? [] : [retry.Outcome]),
+            .. retry.FailsAgain ? [AfterFailure] : (string[])[],
+            .. how.DryRun ? ["Nothing was changed."]
+            : retry.Outcome is null ? WaitHint(retry)
             : [],
         ];
-        session.Print(retry, string.Join('\n', lines));
-        if (failsAgain)
-            throw new CommandFailedException();
+        return string.Join('\n', lines);
     }
 
     private static async Task SendAgainAsync(ClientSession session, string target, bool isDryRun, bool isConfirmed)
     {
-        JsonElement attempt = await PostAsync(session, target, new JsonObject { ["again"] = true }, isDryRun: true);
+        Received<RetryResult> tried = await PostAsync(session, target, new RetryRequest(Again: true, DryRun: true));
+        RetryResult attempt = tried.Value;
         string[] lines =
         [
-            $"{NameOf(attempt)} has failed with {attempt.Text("failure")}",
-            .. Rows("Had changed", attempt.Texts("changes")),
-            .. Rows("Had called", attempt.Texts("effects")),
+            $"{NameOf(attempt)} has failed with {attempt.Failure}",
+            .. Rows("Had changed", attempt.Changes),
+            .. Rows("Had called", attempt.Effects),
             .. isDryRun ? (string[])["Nothing was changed."] : [],
         ];
         if (isDryRun || !session.Json)
-            session.Print(attempt, string.Join('\n', lines));
+            session.Print(tried, _ => string.Join('\n', lines));
         if (isDryRun)
             return;
-        if (!isConfirmed && attempt.Texts("changes").Length + attempt.Texts("effects").Length > 0)
-            await Confirmation.RequireAsync(session, "Send the call again, and repeat all of that");
+        if (!isConfirmed && attempt.Changes.Length + attempt.Effects.Length > 0)
+            await session.ConfirmAsync("Send the call again, and repeat all of that");
         // The program may have failed again since, and only the call that was shown is sent.
-        JsonElement sent = await PostAsync(
+        Received<RetryResult> sent = await PostAsync(
             session,
-            attempt.TextOrNull("call") ?? target,
-            new JsonObject { ["again"] = true },
-            isDryRun: false
+            attempt.Call?.ToString() ?? target,
+            new RetryRequest(Again: true)
         );
-        session.Print(sent, string.Join('\n', [$"Sent {NameOf(sent)} again.", .. WaitHint(sent)]));
+        session.Print(sent, call => string.Join('\n', [$"Sent {NameOf(call)} again.", .. WaitHint(call)]));
     }
 
-    private static async Task<JsonElement> PostAsync(
-        ClientSession session,
-        string target,
-        JsonObject body,
-        bool isDryRun
-    )
+    private static async Task<Received<RetryResult>> PostAsync(ClientSession session, string target, RetryRequest body)
     {
-        body["dryRun"] = isDryRun;
         if (CallId.TryParse(target, out CallId? call))
-            body["call"] = target;
+            body = body with { Call = target };
         try
         {
-            return await session.Api.PostAsync($"/programs/{ApiClient.PathOf(call?.Program ?? target)}/-/retry", body);
+            return await session.Api.PostAsync<RetryResult>(
+                $"/programs/{ApiPath.Of(call?.Program ?? target)}/-/retry",
+                body
+            );
         }
         catch (ApiException missing) when (missing.Status == 404 && call is null && !target.Contains('/'))
         {
@@ -157,11 +162,11 @@ internal static class RetryCommand
         }
     }
 
-    private static string NameOf(JsonElement retry) => $"{retry.Text("function")}() of {retry.Text("program")}";
+    private static string NameOf(RetryResult retry) => $"{retry.Function}() of {retry.Program}";
 
-    private static string[] WaitHint(JsonElement retry) =>
-        retry.TextOrNull("call") is { } call ? [$"To wait for its result: iridium result {call}"] : [];
+    private static string[] WaitHint(RetryResult retry) =>
+        retry.Call is { } call ? [$"To wait for its result: iridium result {call}"] : [];
 
-    private static IEnumerable<string> Rows(string label, string[] values) =>
+    private static IEnumerable<string> Rows(string label, IEnumerable<string> values) =>
         values.Select((value, index) => $"{(index == 0 ? $"{label}:" : ""), -14}{value}");
 }

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text.Json;
-using System.Text.Json.Nodes;
+using Iridium.Actors;
+using Iridium.AspNetCore.Routes;
 using Iridium.Node.Options;
 using Iridium.Node.Programs;
 using Iridium.Node.Terminal;
@@ -45,9 +46,9 @@ internal sealed class RolloutCommands
 
     private Symbol[] Shared => [_note, _dryRun, _force, _allowFailures, _noPlan, _all, _prune, _canary];
 
-    public static string PathOf(string deployment) => $"/deployments/{ApiClient.Segment(deployment)}";
+    public static string PathOf(string deployment) => $"/deployments/{ApiPath.Segment(deployment)}";
 
-    public Command[] Create(ClientCommands commands)
+    public Command[] Create()
     {
         var file = new Argument<string>("file")
         {
@@ -86,9 +87,12 @@ internal sealed class RolloutCommands
             Func<string[], Task<bool>>? confirm
         )
         {
-            JsonObject body = sources.Read();
+            DeployRequest body = sources.Read();
             if (words.GetValue(grants) is { Length: > 0 } changes)
-                body["grants"] = GrantArguments.Apply([], changes, "--grant");
+                body = body with
+                {
+                    Grants = GrantArguments.Apply([], changes, "--grant").Deserialize<Grants>(ClientJson.Options),
+                };
             string path = PathOf(
                 words.GetValue(name) ?? Path.GetFileNameWithoutExtension(words.GetRequiredValue(file))
             );
@@ -97,21 +101,25 @@ internal sealed class RolloutCommands
 
         return
         [
-            commands.Define(
+            new ClientCommand(
                 "deploy",
                 "Deploy a Python module, or upgrade its instances to changed source",
                 [file, name, .. _dependencies.All, grants, watch, .. Shared],
                 (words, session) =>
                 {
-                    var sources = new SourceBundle(words.GetRequiredValue(file), _dependencies.Read(words));
+                    var sources = new SourceBundle(
+                        words.GetRequiredValue(file),
+                        _dependencies.Read(words),
+                        session.MaxSourceBytes
+                    );
                     return words.GetValue(watch)
-                        ? new DeployWatcher(sources, session, Console.In).RunAsync(confirm =>
+                        ? new DeployWatcher(sources, session).RunAsync(confirm =>
                             DeployFileAsync(words, session, sources, confirm)
                         )
                         : DeployFileAsync(words, session, sources, null);
                 }
             ),
-            commands.Define(
+            new ClientCommand(
                 "rollback",
                 "Deploy a deployment's previous source as a new version",
                 [deployment, .. Shared],
@@ -120,23 +128,18 @@ internal sealed class RolloutCommands
                         words,
                         session,
                         $"{PathOf(words.GetRequiredValue(deployment))}/rollback",
-                        [],
+                        new RolloutRequest(),
                         null,
                         null
                     )
             ),
-            commands.Define("promote", "Give a canary version to all keys", [deployment], async (words, session) =>
-            {
-                JsonElement promoted = await session.Api.PostAsync(
-                    $"{PathOf(words.GetRequiredValue(deployment))}/promote"
-                );
+            new ClientCommand("promote", "Give a canary version to all keys", [deployment], async (words, session) =>
                 session.Print(
-                    promoted,
-                    $"All keys of {promoted.Text("name")} get version {promoted.Number("version")}."
-                );
-            }),
+                    await session.Api.PostAsync<Deployment>($"{PathOf(words.GetRequiredValue(deployment))}/promote"),
+                    promoted => $"All keys of {promoted.Name} get version {promoted.Version}."
+                )
+            ),
             JobCommands.DefineStart(
-                commands,
                 "upgrade",
                 "Upgrade the instances that are behind, including passivated ones",
                 deployment,
@@ -145,103 +148,93 @@ internal sealed class RolloutCommands
                 target => $"{PathOf(target)}/upgrade",
                 PrintUpgrade
             ),
-            commands.Define(
+            new ClientCommand(
                 "restore",
                 "Return an instance's code and state to a point in its history",
                 [program, point],
                 async (words, session) =>
                 {
-                    JsonElement restored = await session.Api.PostAsync(
-                        $"/programs/{ApiClient.PathOf(words.GetRequiredValue(program))}/-/restore",
-                        new JsonObject { ["to"] = words.GetValue(point) }
-                    );
+                    string path = $"/programs/{ApiPath.Of(words.GetRequiredValue(program))}/-/restore";
                     session.Print(
-                        restored,
-                        $"Restored {restored.Text("id")}. "
-                            + $"It stays on version {restored.Number("version")} until the next deploy."
+                        await session.Api.PostAsync<ProgramDescription>(
+                            path,
+                            new RestoreRequest(words.GetRequiredValue(point))
+                        ),
+                        restored =>
+                            $"Restored {restored.Id}. It stays on version {restored.Version} until the next deploy."
                     );
                 }
             ),
         ];
     }
 
-    private static void PrintUpgrade(ClientSession session, JsonElement job)
-    {
-        var summary = new JsonObject
-        {
-            ["upgraded"] = job.Number("succeeded"),
-            ["rejected"] = job.Number("failed"),
-            ["skipped"] = job.Number("skipped"),
-        };
+    private static void PrintUpgrade(ClientSession session, JobDescription job) =>
         session.Print(
-            JsonElement.Parse(summary.ToJsonString()),
-            $"Upgraded {job.Number("succeeded"):N0} instances; {job.Number("failed"):N0} rejected the "
-                + $"version; {job.Number("skipped"):N0} were skipped."
+            new UpgradeSummary(job.Succeeded, job.Failed, job.Skipped),
+            $"Upgraded {job.Succeeded:N0} instances; {job.Failed:N0} rejected the version; "
+                + $"{job.Skipped:N0} were skipped."
         );
-    }
 
     /// <summary>Runs a plan, and shows its progress.</summary>
-    private static async Task<JsonElement> PlanAsync(ClientSession session, string path, JsonObject body)
+    private static async Task<Received<PlanResult>> PlanAsync(ClientSession session, string path, RolloutRequest body)
     {
-        JsonElement result = default;
         using ProgressBar bar = session.ShowProgress("plan", "instances");
-        await foreach (JsonElement progress in session.Api.ReadEventsAsync(path, HttpMethod.Post, body.ToJsonString()))
+        Received<PlanResult> result = new(default);
+        await foreach (var progress in session.Api.ReadEventsAsync<ProgressEvent<PlanResult>>(path, body))
         {
-            result = progress.Field("result");
-            if (progress.Number("total") > 0)
-                bar.Report(progress.Number("completed"), progress.Number("total"));
+            result = progress.Part<PlanResult>(nameof(ProgressEvent<>.Result));
+            if (progress.Value.Total > 0)
+                bar.Report(progress.Value.Completed, progress.Value.Total);
         }
         return result;
     }
 
-    private static string Describe(JsonElement deployment)
+    private static string Describe(Deployment deployment)
     {
-        string title = $"{deployment.Text("name")} version {deployment.Number("version")}";
-        string source = deployment.Number("rolledBackTo") is > 0 and var earlier
-            ? $", with the source of version {earlier}"
+        string title = $"{deployment.Name} version {deployment.Version}";
+        string source = deployment.RolledBackTo is > 0 and var earlier ? $", with the source of version {earlier}" : "";
+        string share = deployment.Canary?.Percent is > 0 and var percent
+            ? $"; {percent} % of keys get it until `iridium promote {deployment.Name}`"
             : "";
-        string share = deployment.Field("canary").Number("percent") is > 0 and var percent
-            ? $"; {percent} % of keys get it until `iridium promote {deployment.Text("name")}`"
-            : "";
-        return deployment.Flag("isNew") ? $"Deployed {title}{source}{share}" : $"{title} is up to date{share}";
+        return deployment.IsNew ? $"Deployed {title}{source}{share}" : $"{title} is up to date{share}";
     }
 
-    private void PrintWarnings(ParseResult words, ClientSession session, JsonElement[] warnings, string file)
+    private void PrintWarnings(
+        ParseResult words,
+        ClientSession session,
+        IEnumerable<SourceProblem> warnings,
+        string file
+    )
     {
         var packages = new PackageWarnings();
         string folder = Path.GetDirectoryName(file) ?? "";
-        string[] own =
-        [
-            .. warnings
-                .Where(one => !packages.TryCount(one.Text("file"), file, folder))
-                .Select(one => one.Text("text")),
-        ];
+        string[] own = [.. warnings.Where(one => !packages.TryCount(one.File, file, folder)).Select(one => one.Text)];
         IEnumerable<string> options = _dependencies.Read(words).Packages.Select(path => $"--packages {path}");
         foreach (string text in own.Concat(packages.Summarize([.. options, file])))
-            session.Errors.WriteLine(ClientSession.Sanitize(text));
+            session.Warn(text);
     }
 
     /// <summary>
     /// Returns what the plan has found that the options do not allow; null if the version may be deployed.
     /// </summary>
-    private (string Problem, string Advice)? FindObstacle(ParseResult words, JsonElement plan)
+    private (string Problem, string Advice)? FindObstacle(ParseResult words, DeploymentPlan plan)
     {
-        if (plan.Flag("hasRejections") && !words.GetValue(_force))
+        if (plan.HasRejections && !words.GetValue(_force))
         {
-            return plan.Number("rejected") == 0
+            return plan.Rejected == 0
                 ? ("a new instance could not start", "correct the top-level code; --force deploys anyway")
                 : (
-                    $"{plan.Number("rejected"):N0} of {plan.Number("tried"):N0} instances would reject the upgrade",
+                    $"{plan.Rejected:N0} of {plan.Tried:N0} instances would reject the upgrade",
                     "correct the source or add a migration; --force deploys anyway, and leaves such instances "
                         + "on their version"
                 );
         }
-        if (!plan.Flag("hasFailures") || words.GetValue(_allowFailures))
+        if (!plan.HasFailures || words.GetValue(_allowFailures))
             return null;
-        long failing = plan.Number("newlyFailingCalls");
+        long failing = plan.NewlyFailingCalls;
         string problem =
             failing > 0
-                ? $"{failing:N0} of {plan.Number("replayedCalls"):N0} recent calls would newly fail"
+                ? $"{failing:N0} of {plan.ReplayedCalls:N0} recent calls would newly fail"
                 : "the source uses an undefined name";
         return (problem, "correct the source; --allow-failures deploys anyway");
     }
@@ -252,7 +245,7 @@ internal sealed class RolloutCommands
         ParseResult words,
         ClientSession session,
         string path,
-        JsonObject body,
+        RolloutRequest body,
         string? file,
         Func<string[], Task<bool>>? confirm
     )
@@ -264,43 +257,43 @@ internal sealed class RolloutCommands
             throw new UserErrorException(
                 new("--dry-run, --all and --watch need a plan", "option --no-plan", "leave out one of the options")
             );
-        body["canaryPercent"] = words.GetValue(_canary);
-        body["prune"] = words.GetValue(_prune);
-        body["planInstances"] = words.GetValue(_all) ? int.MaxValue : null;
-        body["note"] = words.GetValue(_note);
-        body["allowFailures"] = words.GetValue(_allowFailures);
+        body = body with
+        {
+            CanaryPercent = words.GetValue(_canary),
+            Prune = words.GetValue(_prune),
+            PlanInstances = words.GetValue(_all) ? int.MaxValue : null,
+            Note = words.GetValue(_note),
+            AllowFailures = words.GetValue(_allowFailures),
+        };
         if (!skipsPlan)
         {
-            JsonElement result = await PlanAsync(session, $"{path}/plan", body),
-                plan = result.Field("plan");
-            long from = plan.Number("fromVersion");
-            bool isUpgrade = from > 0 && from != plan.Number("toVersion");
-            bool hasProblems = plan.Flag("hasRejections") || plan.Flag("hasFailures");
+            Received<PlanResult> result = await PlanAsync(session, $"{path}/plan", body);
+            DeploymentPlan plan = result.Value.Plan;
+            int from = plan.FromVersion;
+            bool isUpgrade = from > 0 && from != plan.ToVersion;
+            bool hasProblems = plan.HasRejections || plan.HasFailures;
             if (isDryRun || isUpgrade || hasProblems)
-                session.Print(result, result.Text("text"));
+                session.Print(result, planned => planned.Text);
             if (FindObstacle(words, plan) is var (problem, advice))
                 throw new UserErrorException(
                     new($"{problem}, so nothing was deployed", "the plan", advice, ExitCode.Stopped)
                 );
             if (isDryRun)
                 return;
-            if (confirm is not null && plan.Texts("newMigrations") is { Length: > 0 } migrations)
-            {
-                bool isConfirmed = await confirm(migrations);
-                if (!isConfirmed)
-                    return;
-            }
+            if (confirm is not null && !plan.NewMigrations.IsEmpty && !await confirm([.. plan.NewMigrations]))
+                return;
             // The plan of a new deployment tries no upgrade, so a concurrent first deploy must not pass for its base.
-            body["expectedVersion"] = from;
+            body = body with { ExpectedVersion = from };
         }
-        body["skipPlan"] = true;
-        (_, JsonElement deployed) = await session.Api.SendAsync(
-            file is null ? HttpMethod.Post : HttpMethod.Put,
-            path,
-            body.ToJsonString()
-        );
-        if (file is not null && !session.Json)
-            PrintWarnings(words, session, deployed.Items("warnings"), file);
-        session.Print(deployed, Describe(file is null ? deployed : deployed.Field("deployment")));
+        body = body with { SkipPlan = true };
+        if (file is null)
+        {
+            session.Print(await session.Api.PostAsync<Deployment>(path, body), Describe);
+            return;
+        }
+        Received<DeployResult> deployed = await session.Api.SendAsync<DeployResult>(HttpMethod.Put, path, body);
+        if (!session.Json)
+            PrintWarnings(words, session, deployed.Value.Warnings, file);
+        session.Print(deployed, result => Describe(result.Deployment));
     }
 }

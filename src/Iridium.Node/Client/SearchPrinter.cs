@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Iridium.Actors;
 using Iridium.Node.Options;
 using Iridium.Node.Terminal;
 using Iridium.Node.Text;
@@ -9,98 +10,94 @@ namespace Iridium.Node.Client;
 /// <summary>
 /// Prints the matches of a search as they arrive, with its progress and its summary on standard error.
 /// </summary>
-internal sealed class SearchPrinter(ClientSession session, (string Heading, Func<JsonElement, string> Cell)[] columns)
+/// <param name="variables">
+/// The variables to show, as further columns, or in JSON as the object <c>variables</c>.
+/// </param>
+internal sealed class SearchPrinter(
+    ClientSession session,
+    (string Heading, Func<ProgramDescription, object?> Cell)[] columns,
+    string[] variables
+)
 {
     /// <summary>Rows are printed before all are known, so a column can only become wider.</summary>
-    private readonly int[] _widths = [.. columns.Select(column => column.Heading.Length)];
+    private readonly int[] _widths = new int[columns.Length + variables.Length];
 
     private bool _hasHeadings;
 
-    /// <summary>The variables that the search shows. Each match gets them as the object <c>variables</c>.</summary>
-    public string[] Variables { get; init; } = [];
+    public static string DescribeExhaustion(SearchProgress search) =>
+        $"ran out of {(search.Status == SearchStatus.OutOfBytes ? "bytes" : "fuel")} at {search.Last}";
+
+    public static void WarnOfErrors(ClientSession session, SearchProgress search)
+    {
+        if (search.Errors > 0)
+            session.Warn(
+                $"The filter failed for {ClientSession.Count(search.Errors, "program")}, counted as not matching. "
+                    + $"The first is {search.FirstError}"
+            );
+    }
 
     /// <param name="countsOnly">Whether to print the number of matches instead of the matches.</param>
     /// <exception cref="UserErrorException">The search has run out of its budget.</exception>
     public async Task RunAsync(string path, bool countsOnly)
     {
-        JsonElement progress = default;
+        var search = new SearchProgress();
         using (ProgressBar bar = session.ShowProgress("Searching", "programs"))
         {
-            await foreach (JsonElement update in session.Api.ReadEventsAsync(path))
+            await foreach (Received<SearchUpdate> update in session.Api.ReadEventsAsync<SearchUpdate>(path))
             {
-                progress = update.Field("progress");
-                if (!countsOnly && update.Items("matches") is [_, ..] matches)
+                search = update.Value.Progress;
+                if (!countsOnly && !update.Value.Matches.IsEmpty)
                 {
                     bar.Erase();
-                    Print(Variables.Length == 0 ? matches : [.. matches.Zip(update.Items("values"), WithVariables)]);
+                    Print(update);
                 }
-                long examined = progress.Number("examined");
-                bar.Report(examined, Math.Max(examined, progress.Number("candidates")));
+                bar.Report(search.Examined, Math.Max(search.Examined, search.Candidates));
             }
         }
-        Summarize(progress);
-        if (countsOnly)
-            session.PrintValue(progress.Field("matched"));
-    }
 
-    private JsonElement WithVariables(JsonElement match, JsonElement values)
-    {
-        JsonObject variables = [];
-        foreach ((string name, JsonElement value) in Variables.Zip(values.EnumerateArray()))
-            variables[name] = value.GetString();
-        JsonObject program = JsonObject.Create(match)!;
-        program["variables"] = variables;
-        return JsonSerializer.SerializeToElement(program);
-    }
-
-    private void Print(JsonElement[] matches)
-    {
-        string[][] rows = [.. matches.Select(row => columns.Select(one => TextSanitizer.Of(one.Cell(row))).ToArray())];
-        for (int column = 0; column < _widths.Length; column++)
-            _widths[column] = Math.Max(_widths[column], rows.Max(row => row[column].Length));
-        if (!_hasHeadings)
-            session.Confirm(LineOf(columns.Select(column => column.Heading)));
-        _hasHeadings = true;
-        foreach ((JsonElement match, string[] row) in matches.Zip(rows))
-            session.Print(match, LineOf(row));
-    }
-
-    private string LineOf(IEnumerable<string> cells) =>
-        string.Join("  ", cells.Select((cell, column) => cell.PadRight(_widths[column]))).TrimEnd();
-
-    public static void WarnOfErrors(ClientSession session, JsonElement progress)
-    {
-        if (progress.Number("errors") is > 0 and var errors)
-        {
-            session.Errors.WriteLine(
-                ClientSession.Sanitize(
-                    $"The filter failed for {ClientSession.Count(errors, "program")}, counted as not matching. "
-                        + $"The first is {progress.Text("firstError")}"
-                )
+        WarnOfErrors(session, search);
+        if (search.Status != SearchStatus.Completed)
+            throw session.Stopped(
+                $"the search {DescribeExhaustion(search)}, after {search.Examined:N0} of "
+                    + $"{search.Candidates:N0} programs",
+                $"check that the filter does not loop, add other filters, or continue with --after {search.Last}"
             );
-        }
+        if (!session.Json)
+            session.Warn($"{search.Matched:N0} of {search.Examined:N0} programs match.");
+        if (countsOnly)
+            session.Output.WriteLine(search.Matched);
     }
 
-    private void Summarize(JsonElement progress)
+    private void Print(Received<SearchUpdate> update)
     {
-        WarnOfErrors(session, progress);
-        long examined = progress.Number("examined");
-        if (progress.Text("status") == "completed")
-        {
-            if (!session.Json)
-                session.Errors.WriteLine($"{progress.Number("matched"):N0} of {examined:N0} programs match.");
-            return;
-        }
-        string last = progress.Text("last");
-        string resource = progress.Text("status") == "outOfBytes" ? "bytes" : "fuel";
-        throw new UserErrorException(
-            new(
-                $"the search ran out of {resource} at {last}, after {examined:N0} of "
-                    + $"{progress.Number("candidates"):N0} programs",
-                session.Api.Address,
-                $"check that the filter does not loop, add other filters, or continue with --after {last}",
-                ExitCode.Stopped
-            )
-        );
+        IEnumerable<string> ValuesOf(int match) => variables.Length == 0 ? [] : update.Value.Values[match];
+
+        string[] headings = [.. columns.Select(column => column.Heading), .. variables];
+        string[][] rows = [.. update.Value.Matches.Select((match, index) => CellsOf(match, ValuesOf(index)))];
+        for (int column = 0; column < _widths.Length; column++)
+            _widths[column] = Math.Max(_widths[column], rows.Append(headings).Max(row => row[column].Length));
+        if (!_hasHeadings)
+            session.Report(LineOf(headings));
+        _hasHeadings = true;
+        foreach ((int index, var match) in update.Items<ProgramDescription>(nameof(SearchUpdate.Matches)).Index())
+            session.Print(variables.Length == 0 ? match : WithVariables(match, ValuesOf(index)), _ =>
+                LineOf(rows[index])
+            );
     }
+
+    private string[] CellsOf(ProgramDescription match, IEnumerable<string> values) =>
+        [.. columns.Select(column => ClientSession.Format(column.Cell(match))).Concat(values).Select(TextSanitizer.Of)];
+
+    private Received<ProgramDescription> WithVariables(Received<ProgramDescription> match, IEnumerable<string> values)
+    {
+        JsonObject shown = [];
+        foreach ((string name, string value) in variables.Zip(values))
+            shown[name] = value;
+        JsonObject program = JsonObject.Create(match.Json)!;
+        program["variables"] = shown;
+        return new(JsonSerializer.SerializeToElement(program));
+    }
+
+    private string LineOf(string[] cells) =>
+        string.Join("  ", cells.Select((cell, column) => cell.PadRight(_widths[column]))).TrimEnd();
 }

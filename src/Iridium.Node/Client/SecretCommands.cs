@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Text;
-using System.Text.Json;
-using System.Text.Json.Nodes;
+using Iridium.Actors;
+using Iridium.AspNetCore.Routes;
 using Iridium.Node.Options;
 
 namespace Iridium.Node.Client;
@@ -9,7 +9,7 @@ namespace Iridium.Node.Client;
 /// <summary><c>secrets set</c>, <c>list</c>, <c>delete</c> and <c>rotate</c>.</summary>
 internal static class SecretCommands
 {
-    public static Command Create(ClientCommands commands)
+    public static Command Create()
     {
         var name = new Argument<string>("name") { Description = "The name that programs pass as secret=" };
         var host = new Option<string>("--host")
@@ -38,45 +38,59 @@ internal static class SecretCommands
             HelpName = "file",
         };
 
-        string PathOf(ParseResult words) => $"/secrets/{ApiClient.Segment(words.GetRequiredValue(name))}";
+        string PathOf(ParseResult words) => $"/secrets/{ApiPath.Segment(words.GetRequiredValue(name))}";
         return new Command("secrets", "Manage credentials that programs can send but not read")
         {
-            commands.Define(
+            new ClientCommand(
                 "set",
                 "Store a secret, whose value is read from standard input",
                 [name, host, paths, header, template, basic, query, tokenUrl, clientId, scope, audience, file],
                 async (words, session) =>
                 {
-                    var oauth = new JsonObject
+                    bool hasOAuth = new[] { tokenUrl, clientId, scope, audience }.Any(one =>
+                        words.GetValue(one) is not null
+                    );
+                    OAuthClient? oauth = (words.GetValue(tokenUrl), words.GetValue(clientId)) is ({ } url, { } client)
+                        ? new()
+                        {
+                            TokenUrl = url,
+                            ClientId = client,
+                            Scope = words.GetValue(scope),
+                            Audience = words.GetValue(audience),
+                        }
+                        : null;
+                    int places = new[] { header, basic, query }.Count(one => words.GetValue(one) is not null);
+                    // The node checks this too, but only after the user has typed the value.
+                    if (hasOAuth ? places > 0 || oauth is null : places != 1)
+                        throw new UserErrorException(
+                            new(
+                                "a secret needs exactly one place in the request",
+                                "iridium secrets set",
+                                "pass one of --header, --basic, --query, and --oauth-token-url with --oauth-client-id"
+                            )
+                        );
+                    var body = new SecretRequest
                     {
-                        ["tokenUrl"] = words.GetValue(tokenUrl),
-                        ["clientId"] = words.GetValue(clientId),
-                        ["scope"] = words.GetValue(scope),
-                        ["audience"] = words.GetValue(audience),
+                        Host = words.GetRequiredValue(host),
+                        Paths = words.GetValue(paths) is [_, ..] given ? given : null,
+                        Header = words.GetValue(header),
+                        Template = words.GetValue(template),
+                        Basic = words.GetValue(basic),
+                        Query = words.GetValue(query),
+                        OAuth = oauth,
+                        Value = await ReadValueAsync(words.GetValue(file), session),
                     };
-                    var body = new JsonObject
-                    {
-                        ["host"] = words.GetValue(host),
-                        ["paths"] = words.GetValue(paths) is [_, ..] given ? new JsonArray([.. given]) : null,
-                        ["header"] = words.GetValue(header),
-                        ["template"] = words.GetValue(template),
-                        ["basic"] = words.GetValue(basic),
-                        ["query"] = words.GetValue(query),
-                        ["oauth"] = oauth.Any(field => field.Value is not null) ? oauth : null,
-                    };
-                    RequireOnePlace(body);
-                    body["value"] = await ReadValueAsync(words.GetValue(file), session);
-                    await session.Api.SendAsync(HttpMethod.Put, PathOf(words), body.ToJsonString());
-                    session.Confirm($"Stored the secret {words.GetValue(name)} for https://{words.GetValue(host)}.");
+                    await session.Api.SendAsync(HttpMethod.Put, PathOf(words), body);
+                    session.Report($"Stored the secret {words.GetValue(name)} for https://{words.GetValue(host)}.");
                 }
             ),
-            commands.Define("list", "List secrets, without their values", [], (_, session) => ListAsync(session)),
-            commands.Define("delete", "Delete a secret", [name], async (words, session) =>
+            new ClientCommand("list", "List secrets, without their values", [], (_, session) => ListAsync(session)),
+            new ClientCommand("delete", "Delete a secret", [name], async (words, session) =>
             {
                 await session.Api.SendAsync(HttpMethod.Delete, PathOf(words));
-                session.Confirm($"Deleted the secret {words.GetValue(name)}.");
+                session.Report($"Deleted the secret {words.GetValue(name)}.");
             }),
-            commands.Define("rotate", "Encrypt all tenants' secrets with the node's first key", [], (_, session) =>
+            new ClientCommand("rotate", "Encrypt all tenants' secrets with the node's first key", [], (_, session) =>
                 RotateAsync(session)
             ),
         };
@@ -84,20 +98,6 @@ internal static class SecretCommands
 
     private static Option<string> Text(string name, string helpName, string description) =>
         new(name) { Description = description, HelpName = helpName };
-
-    /// <summary>The node checks this too, but only after the user has typed the value.</summary>
-    private static void RequireOnePlace(JsonObject body)
-    {
-        bool isOne = ((string[])["header", "basic", "query", "oauth"]).Count(place => body[place] is not null) == 1;
-        if (!isOne || (body["oauth"] is { } oauth && (oauth["tokenUrl"] is null || oauth["clientId"] is null)))
-            throw new UserErrorException(
-                new(
-                    "a secret needs exactly one place in the request",
-                    "iridium secrets set",
-                    "pass one of --header, --basic, --query, and --oauth-token-url with --oauth-client-id"
-                )
-            );
-    }
 
     /// <remarks>The value is never an argument, which other users and the shell's history would see.</remarks>
     private static async Task<string> ReadValueAsync(string? file, ClientSession session)
@@ -138,29 +138,23 @@ internal static class SecretCommands
 
     private static Task ListAsync(ClientSession session) =>
         session.PrintTableAsync(
-            session.Api.ListAsync("/secrets"),
+            session.ListAsync<SecretSummary>("/secrets"),
             "There are no secrets. `iridium secrets set NAME --host HOST --header HEADER` stores one.",
-            ("NAME", row => row.Text("name")),
-            ("HOST", row => row.Text("host")),
-            ("PATHS", row =>
-                row.Field("paths").ValueKind == JsonValueKind.Array ? string.Join(',', row.Items("paths")) : "all"
-            ),
-            ("PLACE", row => row.Text("place")),
-            ("UPDATED", row => ClientSession.Format(row.Time("updatedAt")))
+            ("NAME", row => row.Name),
+            ("HOST", row => row.Host),
+            ("PATHS", row => string.Join(',', row.Paths ?? ["all"])),
+            ("PLACE", row => row.Place),
+            ("UPDATED", row => row.UpdatedAt)
         );
 
     private static async Task RotateAsync(ClientSession session)
     {
-        JsonElement rotation = await session.Api.PostAsync("/store/rotate-secrets");
-        session.Print(rotation, $"Encrypted {rotation.Number("rotated"):N0} secret(s) with the node's first key.");
-        if (rotation.Number("unreadable") is > 0 and var unreadable)
-            throw new UserErrorException(
-                new(
-                    $"{unreadable:N0} secret(s) cannot be decrypted with the node's keys",
-                    session.Api.Address,
-                    "add their key to iridium.secrets.keys and rotate again, or set them again",
-                    ExitCode.Stopped
-                )
+        Received<SecretRotation> result = await session.Api.PostAsync<SecretRotation>("/store/rotate-secrets");
+        session.Print(result, rotation => $"Encrypted {rotation.Rotated:N0} secret(s) with the node's first key.");
+        if (result.Value.Unreadable is > 0 and var unreadable)
+            throw session.Stopped(
+                $"{unreadable:N0} secret(s) cannot be decrypted with the node's keys",
+                "add their key to iridium.secrets.keys and rotate again, or set them again"
             );
     }
 }

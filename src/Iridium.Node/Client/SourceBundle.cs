@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Text.Json.Nodes;
 using Iridium.Node.Options;
 using Iridium.Node.Programs;
 using Iridium.Node.Shell;
@@ -10,7 +9,7 @@ using Iridium.Vm.Image;
 namespace Iridium.Node.Client;
 
 /// <summary>A main module with the modules, packages and data files that it needs, as a deploy uploads them.</summary>
-internal sealed class SourceBundle(string file, PythonDependencies dependencies)
+internal sealed class SourceBundle(string file, PythonDependencies dependencies, int maxBytes)
 {
     /// <summary>The files and folders that the program depends on.</summary>
     private readonly Dictionary<string, (DateTime, long)> _stamps = [];
@@ -44,7 +43,7 @@ internal sealed class SourceBundle(string file, PythonDependencies dependencies)
     }
 
     /// <summary>Returns the body of a deploy request.</summary>
-    public JsonObject Read()
+    public DeployRequest Read()
     {
         // Files stay on the list, because a main module that is being edited may import nothing.
         string main = Path.GetFullPath(SourceFiles.Expand(file));
@@ -53,23 +52,17 @@ internal sealed class SourceBundle(string file, PythonDependencies dependencies)
         _source = ReadMain();
         ProgramFiles files = Collect(_source);
         _paths = files.Paths;
-        JsonObject contents = [];
-        JsonObject modules = [];
+        Dictionary<string, byte[]> contents = [];
+        Dictionary<string, string> modules = [];
         foreach (string path in files.Paths)
         {
             files.TryGetValue(path, out ReadOnlyMemory<byte> content);
-            contents[path] = JsonValue.Create(content.ToArray());
+            contents[path] = content.ToArray();
             // As in `iridium run`, the compiler then reports an error in this module if it is imported.
             if (IsOwnModule(path) && !SourceEncoding.TryDecode(content.Span, path, out _, out _))
                 modules[path] = "\0";
         }
-        return new JsonObject
-        {
-            ["source"] = _source,
-            ["file"] = Path.GetFileName(file),
-            ["modules"] = modules,
-            ["files"] = contents,
-        };
+        return new DeployRequest(_source, Path.GetFileName(file), modules, contents);
 
         bool IsOwnModule(string path) =>
             path.EndsWith(".py", StringComparison.Ordinal)
@@ -83,14 +76,13 @@ internal sealed class SourceBundle(string file, PythonDependencies dependencies)
         : default;
 
     private ProgramFiles Collect(string source) =>
-        new PythonFiles(file, SourceFiles.MaxProgramBytes) { Dependencies = dependencies }.Collect(
-            [source],
-            onRead: path => _stamps.TryAdd(path, StampOf(path))
+        new PythonFiles(file, maxBytes) { Dependencies = dependencies }.Collect([source], onRead: path =>
+            _stamps.TryAdd(path, StampOf(path))
         );
 
     private string ReadMain()
     {
-        SourceFile read = SourceFiles.ReadNow(file, SourceFiles.MaxProgramBytes);
+        SourceFile read = SourceFiles.ReadNow(file, maxBytes);
         if (read is SourceFile.Unreadable unreadable)
             throw new UserErrorException(
                 new(unreadable.Reason, file, "give the path of the main module", ExitCode.Stopped)

@@ -5,6 +5,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Iridium.Actors;
+using Iridium.AspNetCore.Routes;
 using Iridium.Node.Options;
 
 namespace Iridium.Node.Client;
@@ -12,7 +13,7 @@ namespace Iridium.Node.Client;
 /// <summary><c>tenants</c> and its subcommands.</summary>
 internal static partial class TenantCommands
 {
-    public static Command Create(ClientCommands commands)
+    public static Command Create()
     {
         var name = new Argument<string>("name") { Description = "The tenant's name" };
         var changes = new Argument<string[]>("limits")
@@ -47,44 +48,43 @@ internal static partial class TenantCommands
             HelpName = "duration",
         };
 
-        string PathOf(ParseResult words) => $"/tenants/{ApiClient.Segment(words.GetRequiredValue(name))}";
+        string PathOf(ParseResult words) => $"/tenants/{ApiPath.Segment(words.GetRequiredValue(name))}";
         Command Change(string verb, string description, string action, string done) =>
-            commands.Define(verb, description, [name], async (words, session) =>
+            new ClientCommand(verb, description, [name], async (words, session) =>
             {
-                await session.Api.PostAsync(PathOf(words) + action);
-                session.Confirm($"{done} the tenant {words.GetValue(name)}.");
+                await session.Api.SendAsync(HttpMethod.Post, PathOf(words) + action);
+                session.Report($"{done} the tenant {words.GetValue(name)}.");
             });
 
-        return commands.Define(
+        return new ClientCommand(
             "tenants",
             "List tenants with their usage, or only the one of --tenant or IRIDIUM_TENANT",
             [
-                commands.Define("usage", "Show a tenant's usage by day", [name, since, interval], (words, session) =>
+                new ClientCommand("usage", "Show a tenant's usage by day", [name, since, interval], (words, session) =>
                     ShowUsageAsync(session, PathOf(words), words.GetValue(since), words.GetValue(interval))
                 ),
-                commands.Define("limits", "Show or change a tenant's limits", [name, changes], (words, session) =>
+                new ClientCommand("limits", "Show or change a tenant's limits", [name, changes], (words, session) =>
                     ChangeLimitsAsync(session, PathOf(words), words.GetValue(changes) ?? [])
                 ),
-                commands.Define(
+                new ClientCommand(
                     "grants",
                     "Show or change what a tenant's programs may use",
                     [name, grants],
                     (words, session) => ChangeGrantsAsync(session, PathOf(words), words.GetValue(grants) ?? [])
                 ),
-                commands.Define("set", "Set a tenant's isolation", [name, isolation], (words, session) =>
+                new ClientCommand("set", "Set a tenant's isolation", [name, isolation], (words, session) =>
                     SetIsolationAsync(session, words.GetRequiredValue(name), words.GetRequiredValue(isolation))
                 ),
                 Change("suspend", "Stop a tenant's programs, and reject calls to them", "/suspend", "Suspended"),
                 Change("resume", "End a suspension", "/resume", "Resumed"),
                 JobCommands.DefineStart(
-                    commands,
                     "delete",
                     "Delete a tenant with all its data, and revoke its tokens",
                     name,
                     defaultRate: "no limit",
                     HttpMethod.Delete,
-                    tenant => $"/tenants/{ApiClient.Segment(tenant)}",
-                    (session, job) => session.Confirm($"Deleted the tenant {job.Text("tenant")}."),
+                    tenant => $"/tenants/{ApiPath.Segment(tenant)}",
+                    (session, job) => session.Report($"Deleted the tenant {job.Tenant}."),
                     DescribeLossAsync
                 ),
             ],
@@ -92,48 +92,41 @@ internal static partial class TenantCommands
         );
     }
 
-    private static Task ListAsync(ClientSession session)
-    {
-        static Func<JsonElement, string> Usage(string name) => row => $"{row.Field("usage").Number(name):N0}";
-        static Func<JsonElement, string> Requests(string name, string format = "N0") =>
-            row => row.Field("requests").Field(name).GetDouble().ToString(format, CultureInfo.InvariantCulture);
-        return session.PrintTableAsync(
+    private static Task ListAsync(ClientSession session) =>
+        session.PrintTableAsync(
             session
-                .Api.ListAsync("/tenants")
-                .Where(row => session.Tenant is null || row.Text("name") == session.Tenant),
+                .ListAsync<TenantDescription>("/tenants")
+                .Where(row => session.Tenant is null || row.Value.Name == session.Tenant),
             "There are no tenants. A tenant exists from its first use.",
-            ("TENANT", row => row.Text("name")),
-            ("STATUS", row => row.Flag("isSuspended") ? "suspended" : "active"),
-            ("ISOLATION", row => row.TextOrNull("isolation") ?? "default"),
-            ("PROGRAMS", Usage("programs")),
-            ("CALLS", Usage("calls")),
-            ("FUEL", Usage("fuel")),
-            ("STORED BYTES", Usage("storedBytes")),
-            ("REQUESTS", Requests("count")),
-            ("REJECTED", Requests("rejected")),
-            ("NODE CPU S", Requests("cpuSeconds", "N1")),
-            ("STORE S", Requests("storeSeconds", "N1")),
-            ("BUFFERED", Requests("bufferedBytes"))
+            ("TENANT", row => row.Name),
+            ("STATUS", row => row.IsSuspended ? "suspended" : "active"),
+            ("ISOLATION", row => row.Isolation?.ToString() ?? "default"),
+            ("PROGRAMS", row => $"{row.Usage.Programs:N0}"),
+            ("CALLS", row => $"{row.Usage.Calls:N0}"),
+            ("FUEL", row => $"{row.Usage.Fuel:N0}"),
+            ("STORED BYTES", row => $"{row.Usage.StoredBytes:N0}"),
+            ("REQUESTS", row => $"{row.Requests.Count:N0}"),
+            ("REJECTED", row => $"{row.Requests.Rejected:N0}"),
+            ("NODE CPU S", row => $"{row.Requests.CpuSeconds:N1}"),
+            ("STORE S", row => $"{row.Requests.StoreSeconds:N1}"),
+            ("BUFFERED", row => $"{row.Requests.BufferedBytes:N0}")
         );
-    }
 
     private static async Task ShowUsageAsync(ClientSession session, string path, string? since, string? interval)
     {
-        static Func<JsonElement, string> Number(string name) => row => $"{row.Number(name):N0}";
-        JsonElement history = await session.Api.GetAsync(
-            ApiClient.WithQuery($"{path}/usage", ("since", since), ("interval", interval))
+        Received<UsageHistory> history = await session.Api.GetAsync<UsageHistory>(
+            ApiPath.WithQuery($"{path}/usage", ("since", since), ("interval", interval))
         );
         await session.PrintTableAsync(
             history
-                .Items("intervals")
-                .SkipWhile(row => row.Number("fuel") == 0 && row.Number("storedBytes") == 0)
-                .ToAsyncEnumerable(),
+                .Items<UsageInterval>(nameof(UsageHistory.Intervals))
+                .SkipWhile(row => row.Value is { Fuel: 0, StoredBytes: 0 }),
             "The tenant has used nothing in that period.",
-            ("FROM", row => ClientSession.Format(row.Time("start"))),
-            ("CALLS", Number("calls")),
-            ("FUEL", Number("fuel")),
-            ("FAILURES", Number("failures")),
-            ("STORED BYTES", Number("storedBytes"))
+            ("FROM", row => row.Start),
+            ("CALLS", row => $"{row.Calls:N0}"),
+            ("FUEL", row => $"{row.Fuel:N0}"),
+            ("FAILURES", row => $"{row.Failures:N0}"),
+            ("STORED BYTES", row => $"{row.StoredBytes:N0}")
         );
     }
 
@@ -147,60 +140,54 @@ internal static partial class TenantCommands
                     "write dedicated, shared:NAME, in-process or default"
                 )
             );
-        var body = new JsonObject { ["isolation"] = isolation == "default" ? null : isolation };
-        await session.Api.SendAsync(
-            HttpMethod.Put,
-            $"/tenants/{ApiClient.Segment(tenant)}/isolation",
-            body.ToJsonString()
-        );
-        session.Confirm($"The isolation of the tenant {tenant} is now {isolation}.");
+        var body = new IsolationRequest(isolation == "default" ? null : isolation);
+        await session.Api.SendAsync(HttpMethod.Put, $"/tenants/{ApiPath.Segment(tenant)}/isolation", body);
+        session.Report($"The isolation of the tenant {tenant} is now {isolation}.");
     }
 
     private static async Task ChangeGrantsAsync(ClientSession session, string path, string[] changes)
     {
         if (changes.Length > 0)
         {
-            JsonObject grants = await ReadSettingAsync(session, path, "grants");
+            JsonObject grants = await ReadSettingAsync(session, path, nameof(TenantDescription.Grants));
             GrantArguments.Apply(grants, changes, "iridium tenants grants");
-            await session.Api.SendAsync(HttpMethod.Put, $"{path}/grants", grants.ToJsonString());
+            await session.Api.SendAsync(HttpMethod.Put, $"{path}/grants", grants);
         }
-        JsonElement current = (await session.Api.GetAsync(path)).Field("grants");
-        session.Print(current, string.Join('\n', GrantArguments.Describe(current)));
+        Received<TenantDescription> tenant = await session.Api.GetAsync<TenantDescription>(path);
+        session.Print(tenant.Part<Grants>(nameof(TenantDescription.Grants)), GrantArguments.Describe);
     }
 
     private static async Task ChangeLimitsAsync(ClientSession session, string path, string[] changes)
     {
         if (changes.Length > 0)
         {
-            JsonObject limits = await ReadSettingAsync(session, path, "limits");
+            JsonObject limits = await ReadSettingAsync(session, path, nameof(TenantDescription.Limits));
             foreach (string change in changes)
                 Apply(limits, change);
-            await session.Api.SendAsync(HttpMethod.Put, $"{path}/limits", limits.ToJsonString());
+            await session.Api.SendAsync(HttpMethod.Put, $"{path}/limits", limits);
         }
-        JsonElement tenant = await session.Api.GetAsync(path),
-            current = tenant.Field("limits");
-        session.Print(
-            current,
-            string.Join(
-                '\n',
-                current
-                    .EnumerateObject()
-                    .Select(limit =>
-                    {
-                        string set = current.TextOrNull(limit.Name) ?? "default";
-                        string effective = tenant.Field("effectiveLimits").TextOrNull(limit.Name) ?? "no limit";
-                        string name = JsonNamingPolicy.KebabCaseLower.ConvertName(limit.Name);
-                        return effective == set ? $"{name}={set}" : $"{name}={set} ({effective})";
-                    })
-            )
+        Received<TenantDescription> tenant = await session.Api.GetAsync<TenantDescription>(path);
+        session.Print(tenant.Part<TenantLimits>(nameof(TenantDescription.Limits)), _ =>
+            string.Join('\n', typeof(TenantLimits).GetProperties().Select(limit => DescribeLimit(limit, tenant.Value)))
         );
     }
 
+    private static string DescribeLimit(PropertyInfo limit, TenantDescription tenant)
+    {
+        string set = $"{limit.GetValue(tenant.Limits) ?? "default"}";
+        string effective = $"{limit.GetValue(tenant.EffectiveLimits) ?? "no limit"}";
+        string name = JsonNamingPolicy.KebabCaseLower.ConvertName(limit.Name);
+        return effective == set ? $"{name}={set}" : $"{name}={set} ({effective})";
+    }
+
+    /// <summary>
+    /// A change replaces the whole setting, so it starts from JSON, which keeps what only a newer node knows.
+    /// </summary>
     private static async Task<JsonObject> ReadSettingAsync(ClientSession session, string path, string setting)
     {
         try
         {
-            return JsonObject.Create((await session.Api.GetAsync(path)).Field(setting))!;
+            return (await session.Api.GetAsync<TenantDescription>(path)).Part<JsonObject>(setting).Value;
         }
         catch (ApiException missing) when (missing.Status == 404)
         {
@@ -264,7 +251,9 @@ internal static partial class TenantCommands
 
     private static async Task<string> DescribeLossAsync(ClientSession session, string tenant)
     {
-        JsonElement usage = (await session.Api.GetAsync($"/tenants/{ApiClient.Segment(tenant)}")).Field("usage");
-        return $"Delete the tenant {tenant} and its {ClientSession.Count(usage.Number("programs"), "program")}";
+        TenantUsage usage = (await session.Api.GetAsync<TenantDescription>($"/tenants/{ApiPath.Segment(tenant)}"))
+            .Value
+            .Usage;
+        return $"Delete the tenant {tenant} and its {ClientSession.Count(usage.Programs, "program")}";
     }
 }

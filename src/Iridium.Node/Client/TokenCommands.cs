@@ -1,13 +1,12 @@
 using System.CommandLine;
-using System.Text.Json;
-using System.Text.Json.Nodes;
+using Iridium.AspNetCore.Routes;
 
 namespace Iridium.Node.Client;
 
 /// <summary><c>token create</c>, <c>token list</c> and <c>token revoke</c>.</summary>
 internal static class TokenCommands
 {
-    public static Command Create(ClientCommands commands)
+    public static Command Create()
     {
         var name = new Argument<string>("name") { Description = "Who or what uses the token, for the audit log" };
         var roles = new Option<string[]>("--role")
@@ -25,38 +24,30 @@ internal static class TokenCommands
         var id = new Argument<string>("id") { Description = "The id that `token list` shows" };
         return new Command("token", "Manage access tokens for the HTTP API")
         {
-            commands.Define(
+            new ClientCommand(
                 "create",
                 "Create a token and print its secret, once; --tenant binds it to a tenant",
                 [name, roles, lifetime],
                 async (words, session) =>
                 {
-                    JsonElement created = await session.Api.PostAsync(
-                        "/tokens",
-                        new JsonObject
-                        {
-                            ["name"] = words.GetValue(name),
-                            ["tenant"] = session.Tenant,
-                            ["expiresIn"] = words.GetValue(lifetime),
-                            ["roles"] = new JsonArray([
-                                .. words
-                                    .GetRequiredValue(roles)
-                                    .SelectMany(list => list.Split(','))
-                                    .Select(role => (JsonNode)role),
-                            ]),
-                        }
+                    string[] all = [.. words.GetRequiredValue(roles).SelectMany(list => list.Split(','))];
+                    var body = new TokenRequest(
+                        words.GetRequiredValue(name),
+                        all,
+                        session.Tenant,
+                        words.GetValue(lifetime)
                     );
-                    session.Print(created, created.Text("secret"));
+                    session.Print(await session.Api.PostAsync<NewToken>("/tokens", body), created => created.Secret);
                 }
             ),
-            commands.Define("list", "List tokens, without their secrets", [], (_, session) => ListAsync(session)),
-            commands.Define("revoke", "Make a token invalid for good", [id], async (words, session) =>
+            new ClientCommand("list", "List tokens, without their secrets", [], (_, session) => ListAsync(session)),
+            new ClientCommand("revoke", "Make a token invalid for good", [id], async (words, session) =>
             {
                 await session.Api.SendAsync(
                     HttpMethod.Delete,
-                    $"/tokens/{ApiClient.Segment(words.GetRequiredValue(id))}"
+                    $"/tokens/{ApiPath.Segment(words.GetRequiredValue(id))}"
                 );
-                session.Confirm($"Revoked the token {words.GetValue(id)}.");
+                session.Report($"Revoked the token {words.GetValue(id)}.");
             }),
         };
     }
@@ -64,14 +55,14 @@ internal static class TokenCommands
     private static Task ListAsync(ClientSession session) =>
         session.PrintTableAsync(
             session
-                .Api.ListAsync("/tokens")
-                .Where(row => session.Tenant is null || row.Text("tenant") == session.Tenant),
+                .ListAsync<TokenDetails>("/tokens")
+                .Where(row => session.Tenant is null || row.Value.Tenant == session.Tenant),
             "There are no tokens. `iridium token create NAME --role admin` creates the first.",
-            ("ID", row => row.Text("id")),
-            ("NAME", row => row.Text("name")),
-            ("ROLES", row => string.Join(',', row.Texts("roles"))),
-            ("TENANT", row => row.TextOrNull("tenant") ?? "*"),
-            ("CREATED", row => ClientSession.Format(row.Time("createdAt"))),
-            ("EXPIRES", row => row.Flag("isRevoked") ? "revoked" : ClientSession.Format(row.Time("expiresAt")))
+            ("ID", row => row.Id),
+            ("NAME", row => row.Name),
+            ("ROLES", row => string.Join(',', row.Roles)),
+            ("TENANT", row => row.Tenant ?? "*"),
+            ("CREATED", row => row.CreatedAt),
+            ("EXPIRES", row => row.IsRevoked ? "revoked" : ClientSession.Format(row.ExpiresAt))
         );
 }

@@ -62,21 +62,25 @@ internal sealed class DemoShop(IIridiumAdmin client, IridiumCluster cluster)
 
     private long _progressedAt = Stopwatch.GetTimestamp();
 
-    /// <summary>Opens the shop, and sends customers until it is cancelled.</summary>
-    /// <param name="nodes">The size of the cluster to wait for, so that the programs are spread over it.</param>
+    /// <summary>Waits until the cluster has its nodes, so that the programs are spread over it, or gives up.</summary>
     /// <param name="report">Receives what the user should read.</param>
-    public async Task RunAsync(int nodes, Action<string> report, CancellationToken cancellationToken)
+    public async Task WaitForNodesAsync(int nodes, Action<string> report, CancellationToken cancellationToken)
+    {
+        report($"Waiting for {nodes} nodes, and then opening the shop...");
+        for (
+            TimeSpan waited = default;
+            waited < JoinTimeout && await CountNodesAsync(cancellationToken) < nodes;
+            waited += Pace
+        )
+            await Task.Delay(Pace, cancellationToken);
+    }
+
+    /// <summary>Opens the shop, and sends customers until it is cancelled.</summary>
+    /// <param name="report">Receives what the user should read.</param>
+    public async Task RunAsync(Action<string> report, CancellationToken cancellationToken)
     {
         try
         {
-            if (nodes > 1)
-                report($"Waiting for {nodes} nodes, and then opening the shop...");
-            for (
-                TimeSpan waited = default;
-                waited < JoinTimeout && await CountNodesAsync(cancellationToken) < nodes;
-                waited += Pace
-            )
-                await Task.Delay(Pace, cancellationToken);
             await OpenAsync(cancellationToken);
             report(
                 "The demo shop is open. Some orders have failed after their charge: find the bug from the dashboard's "

@@ -6,6 +6,7 @@ using Iridium.AspNetCore;
 using Iridium.Dashboard;
 using Iridium.Mcp;
 using Iridium.Node.Options;
+using Iridium.Node.Terminal;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Diagnostics.HealthChecks;
@@ -58,7 +59,7 @@ internal sealed class EndpointServer(WebApplication application) : IAsyncDisposa
             .AddSingleton(node.GetRequiredService<IIridiumTenants>())
             .AddSingleton(node.GetRequiredService<IIridiumTokens>())
             .AddSingleton(node.GetRequiredService<IOptions<IridiumOptions>>())
-            .AddSingleton<IHostLifetime, DependentLifetime>()
+            .AddSingleton<IHostLifetime, UnattendedLifetime>()
             .Configure<HostOptions>(options => options.ShutdownTimeout = StopTimeout)
             .Configure<IridiumApiOptions>(options =>
                 options.MaxBodyBytes = node.GetRequiredService<IOptions<IridiumOptions>>().Value.Limits.MaxPayloadBytes
@@ -159,14 +160,6 @@ internal sealed class EndpointServer(WebApplication application) : IAsyncDisposa
             : null;
         context.Response.ContentType = "text/plain; charset=utf-8";
         return context.Response.WriteAsync(reason is null ? $"{report.Status}" : $"{report.Status}: {reason}");
-    }
-
-    /// <summary>The node's own host handles signals, and decides when this one stops.</summary>
-    private sealed class DependentLifetime : IHostLifetime
-    {
-        public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
     }
 
     /// <summary>The options of the MCP server, over HTTP and on the standard streams.</summary>

@@ -101,8 +101,8 @@ internal sealed class DevCluster : IAsyncDisposable
         if (options.ConfigFile is { } file)
             start.ArgumentList.Add($"--config={file}");
         // Not an argument, because it can contain a password.
-        start.Environment[SettingTable.Store.Variable] = options.Store;
-        start.Environment[SettingTable.SecretKeys.Variable] = options.SecretKeys;
+        start.Environment[SettingAttribute.Of(nameof(options.Store)).Variable] = options.Store;
+        start.Environment[SettingAttribute.Of(nameof(options.SecretKeys)).Variable] = options.SecretKeys;
         start.Environment[NodeService.EndsWithInput] = "1";
         start.Environment[NodeHocon.DevChildVariable] = "1";
         start.RedirectStandardInput = true;

@@ -16,7 +16,7 @@ internal sealed class McpService(NodeSettings settings, IServiceProvider service
     private static readonly IridiumCaller Owner = new("local user", IridiumRoles.Admin, ProgramId.DefaultTenant, []);
 
     /// <summary>Runs a node whose standard output carries nothing but MCP.</summary>
-    public static Task<ExitCode> RunAsync(NodeSettings settings, Akka.Configuration.Config file)
+    public static Task<ExitCode> RunAsync(NodeSettings settings)
     {
         Console.SetOut(Console.Error);
         settings = settings with { ServesMcp = true, DaemonMode = true };
@@ -24,14 +24,9 @@ internal sealed class McpService(NodeSettings settings, IServiceProvider service
         if (settings is { Store: null, IsDataRootExplicit: false })
         {
             string shared = DataDirectory.Open(settings, Environment.GetEnvironmentVariable).Path;
-            settings = settings with
-            {
-                DataRoot = Path.Combine(shared, "mcp"),
-                IsDataRootExplicit = true,
-                HasOwnStore = true,
-            };
+            settings = settings.WithDataRoot(Path.Combine(shared, "mcp")) with { HasOwnStore = true };
         }
-        return NodeApplication.Run(settings, file);
+        return NodeApplication.Run(settings);
     }
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)

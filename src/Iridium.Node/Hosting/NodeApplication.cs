@@ -28,9 +28,8 @@ internal static class NodeApplication
     /// <summary>How long a graceful shutdown may take. It usually takes a second or two.</summary>
     public static readonly TimeSpan LeaveTimeout = TimeSpan.FromSeconds(10);
 
-    /// <param name="file">The user's configuration file.</param>
     /// <exception cref="UserErrorException">The node could not start or join.</exception>
-    public static async Task<ExitCode> Run(NodeSettings options, Config file)
+    public static async Task<ExitCode> Run(NodeSettings options)
     {
         // SQLite calls block their threads, and heartbeats must not wait for the pool to grow.
         ThreadPool.SetMinThreads(Environment.ProcessorCount + 2, 1);
@@ -44,7 +43,7 @@ internal static class NodeApplication
         }
         // The other nodes of `iridium dev` never outlive this one.
         resources.FormerMembers = options.DevNodes > 1 ? [] : await MemberFile.FindListening(resources);
-        using IHost host = Start(options, file, resources);
+        using IHost host = Start(options, resources);
         var result = host.Services.GetRequiredService<ShutdownResult>();
         await host.StartAsync();
         await result.Ending;
@@ -53,14 +52,14 @@ internal static class NodeApplication
         return result.Error is null ? result.Code ?? ExitCode.Ok : throw result.Error;
     }
 
-    private static IHost Start(NodeSettings options, Config file, NodeResources resources)
+    private static IHost Start(NodeSettings options, NodeResources resources)
     {
         for (int attempt = 1; ; attempt++)
         {
             int port = PortCheck.FreePort(options.Server, ClusterEndpoint);
             try
             {
-                return Start(options, file, resources, port);
+                return Start(options, resources, port);
             }
             catch (Exception taken) when (IsTaken(taken) && attempt < MaxBindAttempts)
             {
@@ -69,9 +68,9 @@ internal static class NodeApplication
         }
     }
 
-    private static IHost Start(NodeSettings options, Config file, NodeResources resources, int port)
+    private static IHost Start(NodeSettings options, NodeResources resources, int port)
     {
-        Config config = NodeHocon.Of(options, resources.Alias, port, file, resources.FormerMembers);
+        Config config = NodeHocon.Of(options, resources.Alias, port, options.File.Config, resources.FormerMembers);
         if (RemotingSecurity.Check(config, PortCheck.IsLoopback) is { } open)
             throw new UserErrorException(open);
         NodeCertificate? certificate = options.Tls is null ? null : NodeCertificate.Load(options.Tls);
@@ -93,7 +92,7 @@ internal static class NodeApplication
                 ? Path.Combine(resources.Folder, $"programs-{resources.Alias}.db")
                 : StoreCommand.LocationOf(options, () => resources.Folder);
         });
-        runtime.AddMcpServers(options.McpServers);
+        runtime.AddMcpServers(options.File.McpServers);
         builder.Services.AddAkka(NodeHocon.SystemName, akka =>
         {
             akka.ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory())

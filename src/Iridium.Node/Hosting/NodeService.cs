@@ -112,7 +112,7 @@ internal sealed class NodeService(
         if (options.DevNodes > 1 || options.IsDemo || isInteractive)
             resources.Notes.Add($"The dashboard is at {LocalUrlOf(http)}/");
         Socket? remote = options.RemoteAccess ? Open(options.RemoteShell, "the remote shell") : null;
-        var shell = new RemoteShell(RemoteShellLimits.From(system.Settings.Config), screen => sessions.Open(screen));
+        var shell = new RemoteShell(ShellOptions.From(system.Settings.Config).Remote, screen => sessions.Open(screen));
         // The sockets already queue connections, so an interactive node can show its prompt before ASP.NET Core starts.
         var endpoints = new Lazy<Task<EndpointServer>>(() =>
             Task.Run(() => EndpointServer.StartAsync(services, http, remote, shell))
@@ -177,16 +177,22 @@ internal sealed class NodeService(
         });
         if (options.Join is { } peer)
             await JoinAsync(peer, screen, stopping);
+        DemoShop? demo = options.IsDemo ? new(services.GetRequiredService<IridiumClient>(), cluster) : null;
+        void Report(string text) => screen.Write(ScreenLine.Lines(text));
+        // The README's first command places a program on node2, so the prompt waits for it. The dashboard does not.
+        if (demo is not null && options.DevNodes > 1)
+        {
+            _ = startEndpoints();
+            await StartClusterAsync(stopping);
+            firstLine = null;
+            await demo.WaitForNodesAsync(options.DevNodes, Report, stopping);
+        }
+
         lock (opening)
             session = sessions.Open(screen, firstLine);
         await startEndpoints();
         resources.Startup?.Dispose();
-        if (options.IsDemo)
-            _ = new DemoShop(services.GetRequiredService<IridiumClient>(), cluster).RunAsync(
-                options.DevNodes,
-                text => screen.Write(ScreenLine.Lines(text)),
-                stopping
-            );
+        _ = demo?.RunAsync(Report, stopping);
 
         await Task.WhenAny(screen.Closed, Task.Delay(Timeout.Infinite, stopping));
         if (screen.Closed.IsCompleted)
@@ -273,7 +279,7 @@ internal sealed class NodeService(
     /// </summary>
     private async Task JoinWithRetriesAsync(Endpoint peer, ILocalScreen screen, CancellationToken stopping)
     {
-        TimeSpan timeout = ShellOptions.From(system.Settings.Config).JoinTimeout;
+        TimeSpan timeout = ShellOptions.From(system.Settings.Config).Host.JoinTimeout;
         long started = Stopwatch.GetTimestamp();
         bool wasConflictShown = false;
         while (true)

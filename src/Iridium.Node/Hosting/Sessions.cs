@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Iridium.Actors;
+using Iridium.Node.Client;
 using Iridium.Node.Options;
 using Iridium.Node.Programs;
 using Iridium.Node.Shell;
@@ -8,7 +9,12 @@ using Iridium.Node.Terminal;
 namespace Iridium.Node.Hosting;
 
 /// <summary>Opens shell sessions on this node, local and remote, and supplies completions for the local one.</summary>
-internal sealed class Sessions(ActorSystem system, IridiumClient client, IridiumCluster cluster)
+internal sealed class Sessions(
+    ActorSystem system,
+    IridiumClient client,
+    IridiumCluster cluster,
+    IServiceProvider services
+)
 {
     private int _count;
     private IActorRef _local = ActorRefs.Nobody;
@@ -20,8 +26,9 @@ internal sealed class Sessions(ActorSystem system, IridiumClient client, Iridium
     public Action<ShellEffect> Open(IScreen screen, string? firstLine = null)
     {
         ShellOptions options = ShellOptions.From(system.Settings.Config) with { FirstLine = firstLine };
+        var tool = new ShellTool(services, options);
         IActorRef session = system.ActorOf(
-            ReplActor.Props(options, client, cluster, screen, new SourceFiles(client.HostFunctions)),
+            ReplActor.Props(options, client, cluster, screen, new SourceFiles(client.HostFunctions), tool.RunAsync),
             $"session-{Interlocked.Increment(ref _count)}"
         );
         if (screen is ILocalScreen)
@@ -44,6 +51,7 @@ internal sealed class Sessions(ActorSystem system, IridiumClient client, Iridium
             ArgumentKind.Alias => WithinTimeout(async token =>
                 (await cluster.GetMembersAsync(token)).Select(member => member.Alias).OfType<string>()
             ),
+            ArgumentKind.Tool => ShellTool.Complete(prefix),
             ArgumentKind.NamedProgram => NamedPrograms(prefix, _ => true),
             _ => NamedPrograms(prefix, _ => true)
                 .Concat(

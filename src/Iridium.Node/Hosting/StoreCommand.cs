@@ -12,24 +12,50 @@ internal static class StoreCommand
     public static string LocationOf(NodeSettings settings, Func<string> dataDirectory) =>
         settings.Store ?? Path.Combine(dataDirectory(), DefaultFile);
 
+    /// <summary>Runs an operation on the store's location.</summary>
+    /// <exception cref="UserErrorException">The store cannot be used.</exception>
+    public static async Task<ExitCode> UseAsync(
+        NodeSettings settings,
+        Func<string, Task> operation,
+        string advice = "correct this and try again"
+    )
+    {
+        try
+        {
+            await operation(
+                LocationOf(settings, () => DataDirectory.Open(settings, Environment.GetEnvironmentVariable).Path)
+            );
+            return ExitCode.Ok;
+        }
+        catch (StoreUnavailableException error)
+        {
+            throw new UserErrorException(
+                new(error.Message, "--store or iridium.store.location", advice, ExitCode.NotStarted),
+                error
+            );
+        }
+    }
+
     /// <param name="printsScript">Whether to print the SQL instead of running it.</param>
-    /// <exception cref="UserErrorException">The store cannot be migrated.</exception>
-    public static async Task<ExitCode> MigrateAsync(
+    public static Task<ExitCode> MigrateAsync(
         NodeSettings settings,
         bool printsScript,
         TextWriter output,
         CancellationToken interrupted
     )
     {
-        string location = LocationOf(settings, () =>
-            DataDirectory.Open(settings, Environment.GetEnvironmentVariable).Path
+        return UseAsync(
+            settings,
+            MigrateAtAsync,
+            "correct this, or give the output of --script to a database administrator"
         );
-        try
+
+        async Task MigrateAtAsync(string location)
         {
             if (printsScript)
             {
                 output.Write(IridiumStore.GetMigrationScript(location));
-                return ExitCode.Ok;
+                return;
             }
             await IridiumStore.MigrateAsync(location, interrupted);
             // A configured location can contain a password.
@@ -38,23 +64,6 @@ internal static class StoreCommand
                     ? $"The schema of {location} is up to date."
                     : "The store's schema is up to date."
             );
-            return ExitCode.Ok;
-        }
-        catch (StoreUnavailableException error)
-        {
-            throw new UserErrorException(
-                new(
-                    error.Message,
-                    "--store or iridium.store.location",
-                    "correct this, or give the output of --script to a database administrator",
-                    ExitCode.NotStarted
-                ),
-                error
-            );
-        }
-        catch (OperationCanceledException)
-        {
-            return ExitCode.Interrupted;
         }
     }
 
@@ -66,33 +75,15 @@ internal static class StoreCommand
         CancellationToken interrupted
     )
     {
-        string location = LocationOf(settings, () =>
-            DataDirectory.Open(settings, Environment.GetEnvironmentVariable).Path
-        );
         try
         {
-            output.WriteLine((await IridiumStore.CreateAdminTokenAsync(location, name, interrupted)).Secret);
-            return ExitCode.Ok;
+            return await UseAsync(settings, async location =>
+                output.WriteLine((await IridiumStore.CreateAdminTokenAsync(location, name, interrupted)).Secret)
+            );
         }
         catch (ArgumentException invalid)
         {
             throw new UserErrorException(new(invalid.Message, "iridium store token", "choose another name"), invalid);
-        }
-        catch (StoreUnavailableException error)
-        {
-            throw new UserErrorException(
-                new(
-                    error.Message,
-                    "--store or iridium.store.location",
-                    "correct this and try again",
-                    ExitCode.NotStarted
-                ),
-                error
-            );
-        }
-        catch (OperationCanceledException)
-        {
-            return ExitCode.Interrupted;
         }
     }
 }

@@ -42,25 +42,18 @@ internal sealed class DoctorCommand(
 
     public async Task<ExitCode> RunAsync()
     {
-        try
-        {
-            Config config = NodeHocon.Of(settings, settings.Alias ?? "doctor", settings.Server.Endpoint.Port, file, []);
-            Check("TLS", CheckCertificate);
-            Check("address", () => CheckAddress(config));
-            Check("HTTP", () =>
-                new HttpSecurity(settings).UsesHttps
-                    ? $"https://{settings.Http.Endpoint}"
-                    : $"http://{settings.Http.Endpoint}"
-            );
-            await CheckWorkersAsync(RuntimeOptions.From(config));
-            RegisteredNode[] nodes = await CheckStoreAsync();
-            await CheckPeersAsync(config, nodes);
-            CheckNodes(nodes);
-        }
-        catch (OperationCanceledException) when (interrupted.IsCancellationRequested)
-        {
-            return ExitCode.Interrupted;
-        }
+        Config config = NodeHocon.Of(settings, settings.Alias ?? "doctor", settings.ServerPort, file, []);
+        Check("TLS", CheckCertificate);
+        Check("address", () => CheckAddress(config));
+        Check("HTTP", () =>
+            new HttpSecurity(settings).UsesHttps
+                ? $"https://{settings.Http.Endpoint}"
+                : $"http://{settings.Http.Endpoint}"
+        );
+        await CheckWorkersAsync(new IridiumOptions().ReadHocon(config));
+        RegisteredNode[] nodes = await CheckStoreAsync();
+        await CheckPeersAsync(config, nodes);
+        CheckNodes(nodes);
         output.WriteLine(_problems == 0 ? "No problem was found." : $"Problems: {_problems}.");
         return _problems == 0 ? ExitCode.Ok : ExitCode.Stopped;
     }

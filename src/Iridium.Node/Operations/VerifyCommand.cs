@@ -1,5 +1,3 @@
-using System.Text.Json;
-using System.Text.Json.Serialization;
 using Iridium.Actors;
 using Iridium.Node.Hosting;
 using Iridium.Node.Options;
@@ -11,26 +9,29 @@ namespace Iridium.Node.Operations;
 /// <summary><c>iridium store verify</c>: checks the store that a node with the same settings would use.</summary>
 internal sealed class VerifyCommand(NodeSettings settings, TextWriter output, TextWriter errors)
 {
-    private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web)
-    {
-        Converters = { new JsonStringEnumConverter(JsonNamingPolicy.CamelCase) },
-    };
-
     /// <returns><see cref="ExitCode.Stopped"/> if damage remains.</returns>
     /// <exception cref="UserErrorException">The store cannot be read, or has no such tenant.</exception>
     public async Task<ExitCode> RunAsync(string? tenant, bool repair, CancellationToken interrupted)
     {
-        StoreVerification result;
+        StoreVerification result = null!;
         try
         {
-            result = await VerifyAsync(new VerifyOptions { Tenant = tenant, Repair = repair }, interrupted);
-        }
-        catch (StoreUnavailableException error)
-        {
-            const string Where = "--store or iridium.store.location";
-            throw new UserErrorException(
-                new(error.Message, Where, "correct this and try again", ExitCode.NotStarted),
-                error
+            TextWriter progress = settings.Json ? TextWriter.Null : errors;
+            using var bar = new ProgressBar(
+                progress,
+                ProgressBar.ErrorColumns,
+                TimeProvider.System,
+                "Verifying",
+                "programs"
+            );
+            var options = new VerifyOptions
+            {
+                Tenant = tenant,
+                Repair = repair,
+                Progress = bar,
+            };
+            await StoreCommand.UseAsync(settings, async location =>
+                result = await IridiumStore.VerifyAsync(location, options, interrupted)
             );
         }
         catch (Exception error) when (error is ProgramNotFoundException or ArgumentException)
@@ -38,38 +39,11 @@ internal sealed class VerifyCommand(NodeSettings settings, TextWriter output, Te
             string message = error.Message.Split(" (Parameter '")[0];
             throw new UserErrorException(new(message, "option --tenant", "`iridium tenants` lists them"), error);
         }
-        catch (OperationCanceledException)
-        {
-            return ExitCode.Interrupted;
-        }
         if (settings.Json)
-            output.WriteLine(JsonSerializer.Serialize(result, Json));
+            output.WriteJsonLine(result);
         else
             Print(result);
         return result.Unrepaired == 0 ? ExitCode.Ok : ExitCode.Stopped;
-    }
-
-    private async Task<StoreVerification> VerifyAsync(VerifyOptions options, CancellationToken interrupted)
-    {
-        string location = StoreCommand.LocationOf(settings, () =>
-            DataDirectory.Open(settings, Environment.GetEnvironmentVariable).Path
-        );
-        TextWriter progress = settings.Json ? TextWriter.Null : errors;
-        using var bar = new ProgressBar(
-            progress,
-            ProgressBar.ErrorColumns,
-            TimeProvider.System,
-            "Verifying",
-            "programs"
-        );
-        return await IridiumStore.VerifyAsync(
-            location,
-            options with
-            {
-                Progress = new StoreProgressBar(bar),
-            },
-            interrupted
-        );
     }
 
     private void Print(StoreVerification result)

@@ -7,7 +7,7 @@ using Iridium.Vm.Assembly;
 namespace Iridium.Node.Options;
 
 /// <summary>A configuration file that was parsed and validated against the reference configurations.</summary>
-public sealed class ConfigFile : FileSettings
+public sealed class ConfigFile
 {
     /// <summary>Stops a cycle of includes.</summary>
     private const int MaxIncludeDepth = 16;
@@ -16,13 +16,15 @@ public sealed class ConfigFile : FileSettings
 
     private readonly string _name;
 
-    private ConfigFile(string name, Config config)
-    {
-        _name = name;
-        Config = config;
-    }
+    private ConfigFile(string name, Config config) => (_name, Config) = (name, config);
 
-    public override Config Config { get; }
+    /// <summary>Stands for no file. </summary>
+    public static ConfigFile None { get; } = new("", Config.Empty);
+
+    public Config Config { get; }
+
+    /// <summary>The file's <c>mcpServers</c>.</summary>
+    public IReadOnlyList<McpServerDefinition> McpServers { get; private init; } = [];
 
     /// <param name="name">The path as the user specified it.</param>
     /// <param name="variable">Reads the environment variable for a <c>${NAME}</c> substitution.</param>
@@ -47,10 +49,9 @@ public sealed class ConfigFile : FileSettings
         return new ConfigFile(name, config) { McpServers = servers };
     }
 
-    public override SettingValue? ValueOf(Setting setting) =>
-        setting.Key is not null && Config.HasPath(setting.Key) && Config.GetString(setting.Key) is { } text
-            ? new SettingValue(text, Origin.File, $"{_name}: {setting.Key}")
-            : null;
+    /// <returns>Null if the file does not set the key.</returns>
+    public (string Text, string Where)? Find(string key) =>
+        !Config.IsEmpty && Config.HasPath(key) && Config.GetString(key) is { } text ? (text, $"{_name}: {key}") : null;
 
     /// <summary>Validates at startup the values that the node would otherwise read only later.</summary>
     private static void CheckRanges(string name, Config config)
@@ -58,7 +59,6 @@ public sealed class ConfigFile : FileSettings
         try
         {
             ShellOptions.From(config);
-            RemoteShellLimits.From(config);
         }
         catch (ConfigurationException error)
         {

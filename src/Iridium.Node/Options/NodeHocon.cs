@@ -51,7 +51,7 @@ internal static class NodeHocon
             ["iridium.vm.threads"] = $"{options.Threads}",
         };
         if (options.SecretKeys is { } keys)
-            chosen[SettingTable.SecretKeys.Key!] = keys;
+            chosen["iridium.secrets.keys"] = keys;
         if (options.Tls is not null || file.GetBoolean("akka.remote.dot-netty.tcp.enable-ssl", false))
         {
             chosen["akka.remote.dot-netty.tcp.enable-ssl"] = "on";

@@ -1,84 +1,202 @@
+using System.Collections.Immutable;
+using System.ComponentModel;
+using System.Globalization;
 using Iridium.Actors;
-using Iridium.Mcp;
 
 namespace Iridium.Node.Options;
 
 /// <summary>A host and a port. Port 0 means any free port.</summary>
 public readonly record struct Endpoint(string Host, int Port)
 {
+    /// <summary>Parses <c>host:port</c>. An IPv6 address must be in brackets.</summary>
+    public static Endpoint? Parse(string text)
+    {
+        int colon = text.LastIndexOf(':');
+        if (colon <= 0)
+            return null;
+        string host = text[..colon];
+        if (host.StartsWith('[') && host.EndsWith(']'))
+            host = host[1..^1];
+        else if (host.Contains(':'))
+            return null;
+        return IsHost(host) && ParsePort(text[(colon + 1)..]) is int port and > 0 ? new Endpoint(host, port) : null;
+    }
+
+    public static int? ParsePort(string text) =>
+        ushort.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out ushort port) ? port : null;
+
+    public static bool IsHost(string text) => Uri.CheckHostName(text) != UriHostNameType.Unknown;
+
     public override string ToString() => Host.Contains(':') && Host[0] != '[' ? $"[{Host}]:{Port}" : $"{Host}:{Port}";
 }
 
 /// <summary>An endpoint to listen on. If its port is in use and not explicit, a free port is used instead.</summary>
 /// <param name="HostWhere">The source of the host, for errors.</param>
 /// <param name="PortWhere">The source of the port, for errors.</param>
-public readonly record struct ListenOptions(Endpoint Endpoint, bool IsExplicit, string HostWhere, string PortWhere)
-{
-    public static ListenOptions Default(int port) => new(new("127.0.0.1", port), false, "default", "default");
-}
+public readonly record struct ListenOptions(Endpoint Endpoint, bool IsExplicit, string HostWhere, string PortWhere);
 
-/// <summary>The validated settings from the command line, the environment and the configuration file.</summary>
+/// <summary>
+/// The settings of the tool, with their defaults. Options, environment variables, configuration keys and help follow
+/// from the properties that have a <see cref="SettingAttribute"/>.
+/// </summary>
 public sealed record NodeSettings
 {
-    /// <summary>The node's alias; <see langword="null"/> to use the id in the data directory.</summary>
+    private const string Loopback = "127.0.0.1";
+
+    [Setting("node-alias", SettingKind.Alias, "iridium.node.alias")]
+    [Description("This node's name in the cluster; the default is the id saved in the data directory")]
     public string? Alias { get; init; }
 
-    public int Threads { get; init; } = new VmOptions().Threads;
+    [Setting("start-cluster", SettingKind.Flag, "iridium.cluster.start")]
+    [Description("Start a cluster of one, as !start_cluster does")]
+    public bool StartCluster { get; init; }
 
-    public string DefaultIsolation { get; init; } = new IsolationOptions().Default;
+    [Setting("join", SettingKind.Peer)]
+    [Description("Join the cluster of the node at host:port, as !join_cluster does; overrides --start-cluster")]
+    public Endpoint? Join { get; init; }
 
-    public string Confinement { get; init; } = SettingTable.Confinement.Default;
+    [Setting("config", SettingKind.Path)]
+    [Description("HOCON file with iridium.* and akka.* keys")]
+    public string? ConfigFile { get; init; }
 
-    public ListenOptions Server { get; init; } = ListenOptions.Default(2254);
+    [Setting("server-bind-host", SettingKind.Host, "akka.remote.dot-netty.tcp.hostname", Letter = 'H')]
+    [Description("Address of the cluster's endpoint")]
+    public string ServerHost { get; init; } = Loopback;
 
-    /// <summary>
-    /// The host name at which other nodes reach <see cref="Server"/>; <see langword="null"/> if it is the listening
-    /// address.
-    /// </summary>
+    [Setting("server-bind-port", SettingKind.Port, "akka.remote.dot-netty.tcp.port", Letter = 'P')]
+    [Description("Port of the cluster's endpoint; if the default is in use, a free port is chosen")]
+    public int ServerPort { get; init; } = 2254;
+
+    [Setting("public-host", SettingKind.Host, "akka.remote.dot-netty.tcp.public-hostname")]
+    [Description("Address at which other nodes reach the cluster's endpoint, if it differs")]
     public string? PublicHost { get; init; }
 
-    /// <summary>The folder with the node's certificate; <see langword="null"/> for none.</summary>
+    [Setting("tls", SettingKind.Path, "iridium.cluster.tls")]
+    [Description(
+        "A node's folder from `iridium certs`; turns on mutual TLS between nodes, and HTTPS on other addresses "
+            + "than loopback"
+    )]
     public string? Tls { get; init; }
 
+    [Setting("insecure", SettingKind.Flag, "iridium.node.insecure")]
+    [Description("Allow a non-loopback cluster endpoint without TLS")]
     public bool Insecure { get; init; }
+
+    [Setting("default-isolation", SettingKind.Isolation, "iridium.isolation.default")]
+    [Description("Where a tenant's programs run unless it has its own setting: dedicated, shared:NAME or in-process")]
+    public string DefaultIsolation { get; init; } = "dedicated";
+
+    [Setting("confinement", SettingKind.Confinement, "iridium.isolation.confinement")]
+    [Description(
+        "required: do not start unless the operating system confines workers; preferred: log a warning instead"
+    )]
+    public string Confinement { get; init; } = "preferred";
+
+    [Setting("enable-remote-access", SettingKind.Flag, "iridium.shell.remote.enabled", Letter = 'r')]
+    [Description("Serve the shell over TCP, by default on the loopback address only")]
     public bool RemoteAccess { get; init; }
-    public ListenOptions RemoteShell { get; init; } = ListenOptions.Default(2244);
-    public ListenOptions Http { get; init; } = ListenOptions.Default(9110);
+
+    // This has no short option, because -h means help.
+    [Setting("bind-host", SettingKind.Host, "iridium.shell.remote.host")]
+    [Description("Address of the remote shell")]
+    public string RemoteShellHost { get; init; } = Loopback;
+
+    [Setting("bind-port", SettingKind.Port, "iridium.shell.remote.port", Letter = 'p')]
+    [Description("Port of the remote shell")]
+    public int RemoteShellPort { get; init; } = 2244;
+
+    [Setting("http-host", SettingKind.Host, "iridium.http.host")]
+    [Description(
+        "Address of the HTTP API, metrics and health checks; other than loopback, it needs HTTPS and authentication"
+    )]
+    public string HttpHost { get; init; } = Loopback;
+
+    [Setting("http-port", SettingKind.Port, "iridium.http.port")]
+    [Description("Port of the HTTP endpoint; if the default is in use, a free port is chosen")]
+    public int HttpPort { get; init; } = 9110;
+
+    [Setting("http-certificate", SettingKind.Path, "iridium.http.certificate")]
+    [Description("PEM file with the HTTP endpoint's certificate and its chain; turns on HTTPS")]
     public string? HttpCertificate { get; init; }
+
+    [Setting("http-key", SettingKind.Path, "iridium.http.key")]
+    [Description("PEM file with that certificate's private key, if it is not in the same file")]
     public string? HttpKey { get; init; }
+
+    [Setting("jwt-authority", SettingKind.Text, "iridium.http.jwt-authority")]
+    [Description("Issuer URL of an OpenID Connect provider whose tokens the HTTP API accepts")]
     public string? JwtAuthority { get; init; }
+
+    [Setting("jwt-audience", SettingKind.Text, "iridium.http.jwt-audience")]
+    [Description("Audience that those tokens must have")]
     public string? JwtAudience { get; init; }
 
-    /// <summary>The deployments that are published as MCP tools, separated by spaces or commas.</summary>
+    [Setting("mcp-deployments", SettingKind.Text, "iridium.mcp.deployments")]
+    [Description(
+        "Deployments whose functions MCP clients get as tools, separated by spaces or commas; tool-* matches a prefix"
+    )]
     public string McpDeployments { get; init; } = "";
 
-    /// <summary>The MCP servers whose tools notebooks get. It is internal, because they can have credentials.</summary>
-    internal IReadOnlyList<McpServerDefinition> McpServers { get; init; } = [];
+    [Setting("data-root-dir", SettingKind.Path, "iridium.node.data-root-dir")]
+    [Description("Directory for the node's id, log and default store")]
+    public string DataRoot { get; init; } = "/var/lib/iridium";
+
+    [Setting("store", SettingKind.Location, "iridium.store.location")]
+    [Description(
+        "SQLite file, or PostgreSQL connection string or URL; the default is programs.db in the data directory"
+    )]
+    public string? Store { get; init; }
+
+    // It is internal, so that ToString does not show it.
+    [Setting("secret-keys", SettingKind.Text, "iridium.secrets.keys")]
+    [Description("Base64 keys that encrypt tenants' secrets; use the variable, because other users can see options")]
+    internal string? SecretKeys { get; init; }
+
+    [Setting("threads", SettingKind.Count, "iridium.vm.threads", Letter = 't')]
+    [Description("The number of threads that run programs")]
+    public int Threads { get; init; } = new VmOptions().Threads;
+
+    [Setting("daemon-mode", SettingKind.Flag, "iridium.node.daemon-mode")]
+    [Description("Run without a shell until SIGTERM, then leave the cluster gracefully")]
+    public bool DaemonMode { get; init; }
+
+    [Setting("log-level", SettingKind.Level, "akka.loglevel")]
+    [Description("Log level: DEBUG, INFO, WARNING, ERROR or OFF")]
+    public string LogLevel { get; init; } = "WARNING";
+
+    [Setting("log-file", SettingKind.Path, "iridium.log.file")]
+    [Description(
+        "File that the log is appended to, or - for standard error; the default is standard error in daemon mode, "
+            + "and otherwise a file in the data directory"
+    )]
+    public string? LogFile { get; init; }
+
+    [Setting("output", SettingKind.Format)]
+    [Description("Output format: text or json")]
+    public string Output { get; init; } = "text";
+
+    /// <summary>The content of <see cref="ConfigFile"/>.</summary>
+    internal ConfigFile File { get; init; } = Options.ConfigFile.None;
+
+    /// <summary>Where the user has given each setting, by its property. One that is missing has its default.</summary>
+    internal ImmutableDictionary<string, string> Sources { get; init; } = [];
+
+    public bool Json => Output == "json";
+
+    public bool IsDataRootExplicit => Sources.ContainsKey(nameof(DataRoot));
+
+    public ListenOptions Server => Listen(new(ServerHost, ServerPort), nameof(ServerHost), nameof(ServerPort));
+
+    public ListenOptions RemoteShell =>
+        Listen(new(RemoteShellHost, RemoteShellPort), nameof(RemoteShellHost), nameof(RemoteShellPort));
+
+    public ListenOptions Http => Listen(new(HttpHost, HttpPort), nameof(HttpHost), nameof(HttpPort));
 
     /// <summary>Whether the node serves MCP on its standard streams, as <c>iridium mcp</c> does.</summary>
     public bool ServesMcp { get; init; }
 
     /// <summary>Whether the default store is this node's alone, and is not shared within the data directory.</summary>
     public bool HasOwnStore { get; init; }
-
-    public string DataRoot { get; init; } = "/var/lib/iridium";
-    public bool IsDataRootExplicit { get; init; }
-
-    /// <summary>The store's location; <see langword="null"/> for a SQLite file in the data directory.</summary>
-    public string? Store { get; init; }
-
-    /// <summary>
-    /// The keys that encrypt tenants' secrets. It is internal, so that <c>ToString</c> does not show them.
-    /// </summary>
-    internal string? SecretKeys { get; init; }
-
-    public bool StartCluster { get; init; }
-    public Endpoint? Join { get; init; }
-    public bool DaemonMode { get; init; }
-    public string LogLevel { get; init; } = "WARNING";
-    public string? LogFile { get; init; }
-    public string? ConfigFile { get; init; }
-    public bool Json { get; init; }
 
     /// <summary>
     /// The number of nodes of <c>iridium dev</c>, including this one. The others are child processes.
@@ -93,4 +211,20 @@ public sealed record NodeSettings
     /// input.
     /// </summary>
     public bool IgnoresInput { get; init; }
+
+    /// <summary>Returns these settings with a data directory for which no other may be substituted.</summary>
+    public NodeSettings WithDataRoot(string folder) =>
+        this with
+        {
+            DataRoot = folder,
+            Sources = Sources.SetItem(nameof(DataRoot), "the command"),
+        };
+
+    private ListenOptions Listen(Endpoint endpoint, string host, string port) =>
+        new(
+            endpoint,
+            Sources.ContainsKey(port),
+            Sources.GetValueOrDefault(host, "default"),
+            Sources.GetValueOrDefault(port, "default")
+        );
 }

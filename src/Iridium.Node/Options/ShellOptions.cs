@@ -1,55 +1,71 @@
+using System.ComponentModel.DataAnnotations;
 using Akka.Configuration;
 using Iridium.Actors;
-using Iridium.Vm.Isa;
 
 namespace Iridium.Node.Options;
 
 /// <summary>The settings of a session. <c>iridium.shell</c> in hocon/iridium.conf documents the keys.</summary>
+/// <remarks>As in <see cref="IridiumOptions"/>, each public property is a key.</remarks>
 public sealed record ShellOptions
 {
     /// <summary>A line to execute before the first prompt.</summary>
-    public string? FirstLine { get; init; }
+    internal string? FirstLine { get; init; }
 
     /// <summary>The alias of the node that runs the session.</summary>
-    public string? Node { get; init; }
+    internal string? Node { get; init; }
 
-    /// <summary>The node's <c>iridium.node.join-timeout</c>.</summary>
-    public TimeSpan JoinTimeout { get; init; } = TimeSpan.FromSeconds(10);
+    /// <summary>The node's <c>iridium.node</c>, for the timeouts of joining and listing.</summary>
+    internal NodeOptions Host { get; private init; } = new();
 
-    /// <summary>The node's <c>iridium.node.list-timeout</c>.</summary>
-    public TimeSpan ListTimeout { get; init; } = TimeSpan.FromSeconds(2);
-
+    [PositiveDuration]
     public TimeSpan ForegroundTimeout { get; init; } = TimeSpan.FromSeconds(2);
 
+    [PositiveDuration]
     public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
+    [PositiveDuration]
     public TimeSpan EndOfInputWait { get; init; } = TimeSpan.FromSeconds(2);
 
+    [Range(1, int.MaxValue)]
     public int HistoryLines { get; init; } = 1000;
 
+    [Range(1, int.MaxValue)]
     public int MaxLinesPerSecond { get; init; } = 200;
 
+    [Range(1, int.MaxValue)]
     public int MaxLineLength { get; init; } = 4096;
 
+    [Range(1, int.MaxValue)]
     public int MaxFileBytes { get; init; } = 4 << 20;
+
+    public RemoteShellLimits Remote { get; init; } = new();
 
     /// <exception cref="ConfigurationException">A value is invalid. The message names its key.</exception>
     public static ShellOptions From(Config config)
     {
-        IridiumOptions node = RuntimeOptions.From(config);
-        var shell = new ConfigSection(config, "iridium.shell");
-        var defaults = new ShellOptions();
-        return new ShellOptions
-        {
-            JoinTimeout = node.Node.JoinTimeout,
-            ListTimeout = node.Node.ListTimeout,
-            ForegroundTimeout = shell.Duration("foreground-timeout", defaults.ForegroundTimeout),
-            RequestTimeout = shell.Duration("request-timeout", defaults.RequestTimeout),
-            EndOfInputWait = shell.Duration("end-of-input-wait", defaults.EndOfInputWait),
-            HistoryLines = shell.Count("history-lines", defaults.HistoryLines),
-            MaxLinesPerSecond = shell.Count("max-lines-per-second", defaults.MaxLinesPerSecond),
-            MaxLineLength = shell.Count("max-line-length", defaults.MaxLineLength),
-            MaxFileBytes = shell.Count("max-file-bytes", defaults.MaxFileBytes),
-        };
+        var options = new ShellOptions { Host = new IridiumOptions().ReadHocon(config).Node };
+        IridiumHostingExtensions.Bind(options, "Shell.", config);
+        return options;
     }
+}
+
+/// <summary>The limits of the remote shell.</summary>
+public sealed record RemoteShellLimits
+{
+    /// <summary>The number of concurrent sessions. Each takes about 100 KB.</summary>
+    [Range(1, int.MaxValue)]
+    public int MaxConnections { get; init; } = 16;
+
+    /// <summary>How long a connection may be without input.</summary>
+    [PositiveDuration]
+    public TimeSpan IdleTimeout { get; init; } = TimeSpan.FromMinutes(30);
+
+    /// <summary>The length of a line.</summary>
+    internal int LineBytes { get; init; } = 4096;
+
+    /// <summary>The output that is buffered for a client. A slower client is disconnected.</summary>
+    internal int WaitingBytes { get; init; } = 1 << 20;
+
+    /// <summary>At the connection limit, how long a new client has to send its first input.</summary>
+    internal TimeSpan FirstInputTimeout { get; init; } = TimeSpan.FromSeconds(10);
 }

@@ -9,50 +9,6 @@ namespace Iridium.Node.Options;
 /// <param name="Accepts">Returns whether a value has this type.</param>
 internal sealed record ValueKind(string Name, string Standard, Func<HoconValue, bool> Accepts)
 {
-    private static readonly string[] DurationUnits =
-    [
-        "ns",
-        "nanos",
-        "nanosecond",
-        "nanoseconds",
-        "us",
-        "micros",
-        "microsecond",
-        "microseconds",
-        "ms",
-        "millis",
-        "millisecond",
-        "milliseconds",
-        "s",
-        "second",
-        "seconds",
-        "m",
-        "minute",
-        "minutes",
-        "h",
-        "hour",
-        "hours",
-        "d",
-        "day",
-        "days",
-    ];
-
-    private static readonly string[] SizeUnits =
-    [
-        "b",
-        "byte",
-        "bytes",
-        "k",
-        "kb",
-        "kib",
-        "m",
-        "mb",
-        "mib",
-        "g",
-        "gb",
-        "gib",
-    ];
-
     /// <param name="standard">The key's default value.</param>
     /// <param name="isOurs">
     /// Whether the key is Iridium's. Akka.NET's switches may also take a number or a duration.
@@ -105,15 +61,25 @@ internal sealed record ValueKind(string Name, string Standard, Func<HoconValue, 
     private static bool IsNumber(string text) =>
         double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out _);
 
-    private static bool IsDuration(string text) => IsNumber(text) || HasUnit(text, DurationUnits);
+    private static bool IsDuration(string text) => HasUnit(text, value => value.GetTimeSpan());
 
-    private static bool IsSize(string text) => IsNumber(text) || HasUnit(text, SizeUnits);
+    private static bool IsSize(string text) => HasUnit(text, value => value.GetByteSize());
 
-    private static bool HasUnit(string text, string[] units)
+    /// <summary>Asks Akka.NET, which is going to read the value. The sign is left to the check of ranges.</summary>
+    private static bool HasUnit(string text, Action<Akka.Configuration.Hocon.HoconValue> read)
     {
-        int letter = text.AsSpan().IndexOfAnyInRange('A', 'z');
-        return letter > 0
-            && IsNumber(text[..letter].Trim())
-            && units.Contains(text[letter..].Trim(), StringComparer.OrdinalIgnoreCase);
+        if (text.TrimStart('-') is not [>= '0' and <= '9', ..] amount)
+            return false;
+        var value = new Akka.Configuration.Hocon.HoconValue();
+        value.AppendValue(new Akka.Configuration.Hocon.HoconLiteral { Value = amount });
+        try
+        {
+            read(value);
+            return true;
+        }
+        catch (Exception invalid) when (invalid is FormatException or OverflowException)
+        {
+            return false;
+        }
     }
 }

@@ -1,7 +1,4 @@
 using System.Collections.Immutable;
-using System.Text.Encodings.Web;
-using System.Text.Json;
-using System.Text.Json.Serialization;
 using Iridium.Node.Options;
 using Iridium.Node.Shell;
 using Iridium.Node.Text;
@@ -16,20 +13,11 @@ namespace Iridium.Node.Programs;
 /// <param name="Hint">A suggested correction, if there is one.</param>
 public sealed record ProgramError(string File, int Line, int Column, string Kind, string Message, string? Hint);
 
-[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]
-[JsonSerializable(typeof(ProgramError))]
-internal sealed partial class CheckJson : JsonSerializerContext;
-
 /// <summary>Reports all errors in programs without running them: <c>iridium check rules</c>.</summary>
 /// <param name="json">Whether to write one JSON object per line instead of text.</param>
 /// <param name="allWarnings">Whether the text has each warning in an imported package, as JSON always does.</param>
 internal sealed class CheckCommand(TextWriter output, TextWriter errors, bool json, bool allWarnings = false)
 {
-    // The messages contain many quotes, and are never embedded in HTML.
-    private static readonly CheckJson _json = new(
-        new JsonSerializerOptions(CheckJson.Default.Options) { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping }
-    );
-
     /// <summary>The full paths of the modules that were checked as part of a program.</summary>
     private readonly HashSet<string> _imported = [];
 
@@ -57,13 +45,13 @@ internal sealed class CheckCommand(TextWriter output, TextWriter errors, bool js
                 if (isWarning)
                     warnings++;
                 if (json)
-                    output.WriteLine(JsonSerializer.Serialize(error, _json.ProgramError));
+                    output.WriteJsonLine(error);
                 else if (allWarnings || !isWarning || !packages.TryCount(error.File, named))
-                    Print(text);
+                    output.WriteSanitized(text);
             }
         }
         foreach (string line in packages.Summarize(paths))
-            Print(line);
+            output.WriteSanitized(line);
         output.Flush();
         int found = reported.Count - warnings;
         string programs = files.Length == 1 ? "1 program" : $"{files.Length} programs";
@@ -88,12 +76,6 @@ internal sealed class CheckCommand(TextWriter output, TextWriter errors, bool js
     private static bool IsMistakeOfUser(ProgramError finding, HashSet<string> namedFiles) =>
         finding.Kind != nameof(SourceErrorKind.UnsupportedWarning)
         && namedFiles.Contains(Path.GetFullPath(finding.File));
-
-    private void Print(string text)
-    {
-        foreach (ScreenLine line in ScreenLine.Lines(text))
-            output.WriteLine(line.Text);
-    }
 
     /// <summary>
     /// Lists the files that probably import the others first. A folder without programs is returned itself, to be

@@ -1,6 +1,7 @@
 using Akka.Configuration;
 using Akka.Hosting;
 using Iridium.Actors;
+using Iridium.Node.Terminal;
 using Iridium.Vm.Execution;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -212,13 +213,5 @@ internal sealed class HostedScript(ConsoleHost console, Config config, long maxF
             await (line is null ? script.CloseInputAsync(token) : script.WriteLineAsync(line, token));
         }
         return await script.WaitForExitAsync(token);
-    }
-
-    /// <summary>Replaces the default lifetime, which would take over Ctrl+C and SIGTERM from the command.</summary>
-    private sealed class UnattendedLifetime : IHostLifetime
-    {
-        public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
     }
 }

@@ -59,8 +59,7 @@ internal sealed record LoadedProgram(VerifiedImage Image, SymbolTable Symbols, I
 
     private static LoadedProgram? Reject(string reason, TextWriter errors)
     {
-        foreach (ScreenLine line in ScreenLine.Lines(reason))
-            errors.WriteLine(line.Text);
+        errors.WriteSanitized(reason);
         return null;
     }
 }

@@ -58,10 +58,10 @@ public sealed class RecordedDebugCommand(
         var debugger = new HistoryDebugger(path, history);
         if (exit?.Status == ProgramStatus.Completed)
             history.GoTo(history.Start);
-        Print(
+        output.WriteSanitized(
             $"Recorded {path} {(exit is null ? "until it was interrupted" : "to its end")}. `help` lists the commands."
         );
-        Print(
+        output.WriteSanitized(
             exit?.Status == ProgramStatus.Failed
                 ? debugger.Execute("failure", CancellationToken.None)!
                 : debugger.Location()
@@ -89,10 +89,10 @@ public sealed class RecordedDebugCommand(
             await using FileStream archive = File.OpenRead(path);
             IProgramHistory history = await IridiumArchive.OpenHistoryAsync(archive, program);
             var debugger = new HistoryDebugger(program ?? path, history);
-            Print(
+            output.WriteSanitized(
                 $"The archived history covers positions {history.Start} to {history.End}. `help` lists the commands."
             );
-            Print(debugger.Location());
+            output.WriteSanitized(debugger.Location());
             return ReadCommands(debugger);
         }
         catch (ProgramNotFoundException missing)
@@ -111,7 +111,7 @@ public sealed class RecordedDebugCommand(
     private ExitCode ReadCommands(HistoryDebugger debugger)
     {
         while (ReadCommand() is { } line && Execute(debugger, line) is { } reply)
-            Print(reply);
+            output.WriteSanitized(reply);
         return ExitCode.Ok;
     }
 
@@ -137,12 +137,5 @@ public sealed class RecordedDebugCommand(
             output.Write("(debug) ");
         output.Flush();
         return _input.Read(MaxCommandCharacters) is { IsEnd: false } line ? line.Text : null;
-    }
-
-    /// <remarks>Values and source lines are the program's, and must not control the terminal.</remarks>
-    private void Print(string text)
-    {
-        foreach (ScreenLine line in ScreenLine.Lines(text))
-            output.WriteLine(line.Text);
     }
 }

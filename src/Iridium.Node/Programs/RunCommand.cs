@@ -80,8 +80,8 @@ public sealed class RunCommand(
     /// <param name="arguments">The program's arguments.</param>
     public ExitCode Run(string path, ImmutableArray<string> arguments, CancellationToken interrupted)
     {
-        VmOptions options = Config is null ? new VmOptions() : RuntimeOptions.From(Config).Vm;
-        Limits limits = options.ToLimits();
+        VmOptions options = Config is null ? new VmOptions() : new IridiumOptions().ReadHocon(Config).Vm;
+        Limits limits = LimitsOf(options);
         if (LoadedProgram.Load(path, errors, limits, Dependencies) is not { } file)
             return ExitCode.NotAProgram;
         if (HostedScript.IsNeededFor(file.Image, Config))
@@ -203,6 +203,15 @@ public sealed class RunCommand(
             // A process exit code has only eight bits.
             Stop.Halted => (ExitCode)(result.Code & 0xFF),
             _ => ExitCode.Stopped,
+        };
+
+    /// <summary>Returns the limits of a machine that the tool creates itself.</summary>
+    internal static Limits LimitsOf(VmOptions vm) =>
+        new()
+        {
+            HeapBytes = vm.MaxHeapBytes,
+            StackSlots = vm.MaxStackSlots,
+            OutputBytes = vm.Output.Total,
         };
 
     /// <summary>The program continues in the interpreter while its hot code is compiled on another thread.</summary>

@@ -1,6 +1,4 @@
 using System.Collections.Immutable;
-using System.Text.Encodings.Web;
-using System.Text.Json;
 using System.Text.Json.Serialization;
 using Iridium.Actors;
 using Iridium.Node.Options;
@@ -27,10 +25,6 @@ public sealed record TestReport(
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Skipped = null
 );
 
-[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]
-[JsonSerializable(typeof(TestReport))]
-internal sealed partial class TestJson : JsonSerializerContext;
-
 /// <summary>Runs Python tests, each in its own machine: <c>iridium test rules</c>.</summary>
 /// <param name="output">Receives the failures or, with <paramref name="json"/>, one object per test.</param>
 /// <param name="errors">Receives the summary.</param>
@@ -38,10 +32,6 @@ internal sealed partial class TestJson : JsonSerializerContext;
 /// <param name="limits">The limits of each test.</param>
 internal sealed class TestCommand(TextWriter output, TextWriter errors, bool json, Limits limits)
 {
-    private static readonly TestJson _json = new(
-        new JsonSerializerOptions(TestJson.Default.Options) { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping }
-    );
-
     private int _passed;
     private int _failed;
     private int _skipped;
@@ -104,9 +94,9 @@ internal sealed class TestCommand(TextWriter output, TextWriter errors, bool jso
             return;
         _notRun++;
         if (json)
-            Write(new TestReport(path, null, false, why, null, ""));
+            output.WriteJsonLine(new TestReport(path, null, false, why, null, ""));
         else
-            Print(why);
+            output.WriteSanitized(why);
     }
 
     /// <returns>Why the file could not be run; otherwise <see langword="null"/>.</returns>
@@ -167,7 +157,7 @@ internal sealed class TestCommand(TextWriter output, TextWriter errors, bool jso
             _skipped++;
         if (json)
         {
-            Write(
+            output.WriteJsonLine(
                 new TestReport(
                     path,
                     outcome.Name,
@@ -181,12 +171,12 @@ internal sealed class TestCommand(TextWriter output, TextWriter errors, bool jso
             return;
         }
         if (outcome.Skipped is { } reason)
-            Print($"SKIPPED {path}::{outcome.Name} {reason}");
+            output.WriteSanitized($"SKIPPED {path}::{outcome.Name} {reason}");
         if (!outcome.HasFailed)
             return;
-        Print($"FAILED {path}::{outcome.Name}");
+        output.WriteSanitized($"FAILED {path}::{outcome.Name}");
         // Name the limits as the tool's options and keys do.
-        Print(
+        output.WriteSanitized(
             (
                 outcome.Traceback
                 ?? outcome
@@ -195,15 +185,7 @@ internal sealed class TestCommand(TextWriter output, TextWriter errors, bool jso
             ).TrimEnd('\n')
         );
         if (outcome.Output.Length > 0)
-            Print($"Output:\n{outcome.Output.TrimEnd('\n')}");
+            output.WriteSanitized($"Output:\n{outcome.Output.TrimEnd('\n')}");
         output.WriteLine();
-    }
-
-    private void Write(TestReport report) => output.WriteLine(JsonSerializer.Serialize(report, _json.TestReport));
-
-    private void Print(string text)
-    {
-        foreach (ScreenLine line in ScreenLine.Lines(text))
-            output.WriteLine(line.Text);
     }
 }

@@ -25,6 +25,9 @@ public abstract record CommandLine
         public string? this[string argument] => Values.GetValueOrDefault(argument);
     }
 
+    /// <summary>A command line of the tool, without the word <c>iridium</c>.</summary>
+    public sealed record Tool(ImmutableArray<string> Words) : CommandLine;
+
     /// <summary>No command has this name.</summary>
     /// <param name="Nearest">A command with a similar name, if there is one.</param>
     public sealed record Unknown(string Name, string? Nearest) : CommandLine;

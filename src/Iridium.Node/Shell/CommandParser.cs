@@ -29,14 +29,26 @@ public static class CommandParser
 
         ImmutableArray<Word> words = Split(text);
         string name = words[0].Text;
-        if (CommandTable.Find(name) is not { } entry)
-            return Unknown(name);
-        return Match(entry, words.AsSpan()[1..], text);
+        if (CommandTable.Find(name) is { } entry)
+            return Match(entry, words.AsSpan()[1..], text);
+        bool hasPrefix = name == CommandTable.ToolPrefix && words.Length > 1;
+        string command = hasPrefix ? words[1].Text : name[1..].ToLowerInvariant();
+        return (CommandTable.ToolCommands.Contains(command), command, words[(hasPrefix ? 2 : 1)..]) switch
+        {
+            (false, _, _) => Unknown($"!{command}"),
+            // An expression needs no quotes, and keeps those that it has.
+            (_, "query", [var program, var expression, ..]) => new CommandLine.Tool([
+                command,
+                "--",
+                program.Text,
+                text[expression.Start..],
+            ]),
+            (_, _, var rest) => new CommandLine.Tool([command, .. rest.Select(word => word.Text)]),
+        };
     }
 
     /// <param name="name">The unknown name, with its exclamation mark.</param>
-    internal static CommandLine.Unknown Unknown(string name) =>
-        new(name, Spelling.Nearest(name, CommandTable.Entries.Select(entry => entry.Name)));
+    internal static CommandLine.Unknown Unknown(string name) => new(name, Spelling.Nearest(name, CommandTable.Names));
 
     /// <summary>
     /// Splits a line into words and removes their quotes. An unclosed quote extends to the end of the line.

@@ -15,6 +15,9 @@ public enum ArgumentKind
     Port = 5,
     Command = 6,
     Text = 7,
+
+    /// <summary>Whatever a command of the tool takes next. Its prefix is the whole line.</summary>
+    Tool = 8,
 }
 
 /// <param name="Name">The name that help shows in angle brackets.</param>
@@ -71,12 +74,6 @@ public static class CommandTable
 {
     private static readonly CommandArgument On = new("alias", ArgumentKind.Alias, Required: false, Option: "--on");
     private static readonly CommandArgument Name = new("name", ArgumentKind.Text, Required: false, Option: "--name");
-    private static readonly CommandArgument Canary = new(
-        "percent",
-        ArgumentKind.Text,
-        Required: false,
-        Option: "--canary"
-    );
     private static readonly CommandArgument NamedProgram = new("name", ArgumentKind.NamedProgram);
     private static readonly CommandArgument OptionalProgram = new("program", ArgumentKind.Program, Required: false);
     private static readonly CommandArgument OptionalFile = new("file", ArgumentKind.File, Required: false);
@@ -129,60 +126,14 @@ public static class CommandTable
             The top-level code runs once. The module's variables are then its state, and its functions can be called
             from any node: `iridium call counter add 5`. Calling `counter/KEY` creates a separate instance for that key.
             Instances survive node failures until `!kill` deletes them. Changed source is deployed as the next version:
-            the upgrade is tried on copies first, and every instance keeps its state.
+            the upgrade is tried on copies first, and every instance keeps its state. `!deploy` has more options.
             --name    the deployment's name; the default is the file's name
             --on      the alias of the singleton's preferred node
-            --dry-run print the plan of the upgrade, and deploy nothing
-            --force   deploy even if copies reject the upgrade
-            --allow-failures  deploy even if recent calls would newly fail, or a name is undefined
-            --canary  give the version to this percentage of keys only, until `!promote`
             """,
             OptionalFile,
             Name,
             On,
-            Flag("dry-run"),
-            Flag("force"),
-            Flag("allow-failures"),
-            Canary,
             Rest
-        ),
-        Entry(
-            ShellCommand.Versions,
-            "!versions",
-            "Shows which versions a deployment's instances are on.",
-            "It also lists the instances that rejected the latest version, with their reasons.",
-            NamedProgram
-        ),
-        Entry(ShellCommand.Promote, "!promote", "Gives a deployment's canary version to all keys.", "", NamedProgram),
-        Entry(
-            ShellCommand.Rollback,
-            "!rollback",
-            "Deploys a deployment's previous source as a new version.",
-            """
-            Instances keep their state. Migrations are not undone.
-            --dry-run print the plan, and deploy nothing
-            --force   deploy even if copies reject the upgrade
-            --allow-failures  deploy even if recent calls would newly fail, or a name is undefined
-            """,
-            NamedProgram,
-            Flag("dry-run"),
-            Flag("force"),
-            Flag("allow-failures")
-        ),
-        Entry(
-            ShellCommand.Upgrade,
-            "!upgrade",
-            "Upgrades the instances of a deployment that are behind.",
-            "Passivated instances are activated for it, and those that rejected the version try it again.",
-            NamedProgram
-        ),
-        Entry(
-            ShellCommand.Restore,
-            "!restore",
-            "Returns an instance's code and state to a point in its history.",
-            "The point is an event number, a time such as 2027-01-31T09:30:00Z, or before-upgrade. Pending calls fail.",
-            NamedProgram,
-            new CommandArgument("point", ArgumentKind.Text)
         ),
         Entry(
             ShellCommand.Programs,
@@ -198,33 +149,6 @@ public static class CommandTable
             "Everything after the name is sent verbatim.",
             NamedProgram,
             new CommandArgument("line", ArgumentKind.Text, Required: false, TakesLine: true)
-        ),
-        Entry(
-            ShellCommand.Query,
-            "!query",
-            "Shows the value of a Python expression in a program.",
-            "Everything after the name is the expression: `!query order/7 status`. "
-                + "It runs on a copy, so it changes nothing.",
-            OptionalProgram with
-            {
-                Required = true,
-            },
-            new CommandArgument("expression", ArgumentKind.Text, TakesLine: true)
-        ),
-        Entry(
-            ShellCommand.Result,
-            "!result",
-            "Waits for the result of a call, and shows it.",
-            "`iridium send` prints the id. Ctrl+C ends the wait, and the call continues.",
-            new CommandArgument("id", ArgumentKind.Text)
-        ),
-        Entry(
-            ShellCommand.Cancel,
-            "!cancel",
-            "Cancels a call.",
-            "A queued call is removed. In one that has started, CancelledError is raised. "
-                + "`iridium send` prints the id.",
-            new CommandArgument("id", ArgumentKind.Text)
         ),
         Entry(
             ShellCommand.Attach,
@@ -251,17 +175,6 @@ public static class CommandTable
             "That node becomes the program's preferred node. If it fails, the program resumes elsewhere.",
             NamedProgram,
             new CommandArgument("alias", ArgumentKind.Alias)
-        ),
-        Entry(
-            ShellCommand.Resume,
-            "!resume",
-            "Lets a quarantined program run again.",
-            """
-            A program is quarantined, and listed as faulted, if it repeatedly crashes its node or its replay diverges.
-            --skip    fail the call that caused the quarantine instead of running it again
-            """,
-            NamedProgram,
-            Flag("skip")
         ),
         Entry(
             ShellCommand.Drain,
@@ -337,6 +250,27 @@ public static class CommandTable
         Entry(ShellCommand.Quit, "!quit", "Ends this session.", ""),
     ];
 
+    /// <summary>
+    /// Introduces a command of the tool whose name the shell also has, as in <c>!iridium ps cart</c>.
+    /// </summary>
+    public const string ToolPrefix = "!iridium";
+
+    /// <summary>
+    /// The commands of the tool that the shell passes on. The remote shell has no authentication, so this must have
+    /// none that reads or writes arbitrary files of the node, or that manages tenants, tokens, secrets or approvals.
+    /// </summary>
+    public static ImmutableArray<string> ToolCommands { get; } =
+    [
+        .. (
+            "call cancel delete deploy deployments describe dismiss failures history jobs logs promote ps "
+            + "query restore result resume retry rollback send terminate upgrade"
+        ).Split(' '),
+    ];
+
+    /// <summary>The names of all commands, with their exclamation marks.</summary>
+    public static IEnumerable<string> Names =>
+        Entries.Select(entry => entry.Name).Union(ToolCommands.Select(name => $"!{name}"));
+
     private static readonly Dictionary<string, CommandEntry> ByName = Entries.ToDictionary(
         entry => entry.Name,
         StringComparer.OrdinalIgnoreCase
@@ -344,8 +278,6 @@ public static class CommandTable
 
     /// <param name="name">The name in any case, with or without its exclamation mark.</param>
     public static CommandEntry? Find(string name) => ByName.GetValueOrDefault(name.StartsWith('!') ? name : "!" + name);
-
-    public static CommandEntry Of(ShellCommand command) => Entries.First(entry => entry.Command == command);
 
     private static CommandArgument Flag(string name) =>
         new(name, ArgumentKind.Text, Required: false, Option: $"--{name}", IsFlag: true);

@@ -26,13 +26,21 @@ public static class Completion
         if (before.Length == 0)
         {
             return word.StartsWith('!') || (word.Length == 0 && typed.Length == 0)
-                ? new(start, StartingWith(word, CommandTable.Entries.Select(entry => entry.Name)), ArgumentKind.Command)
+                ? new(start, StartingWith(word, CommandTable.Names), ArgumentKind.Command)
                 : None;
         }
         if (before[0] != '!')
             return None;
         ImmutableArray<string> words = CommandParser.Words(before);
-        return CommandTable.Find(words[0]) is { } entry ? ForArgument(entry, words, start, word, known) : None;
+        if (CommandTable.Find(words[0]) is { } entry)
+            return ForArgument(entry, words, start, word, known);
+        if (CommandParser.Parse(before) is not CommandLine.Tool tool)
+            return None;
+        string[] offered = [.. known(ArgumentKind.Tool, string.Join(' ', [.. tool.Words, word]))];
+        // Where the tool has nothing to offer, most of its commands take a program.
+        return offered.Length > 0
+            ? new(start, StartingWith(word, offered), ArgumentKind.Tool)
+            : Offer(tool.Words[0] == "deploy" ? ArgumentKind.File : ArgumentKind.NamedProgram, start, word, known);
     }
 
     /// <summary>Returns the index of the last word. An open quote groups words.</summary>
@@ -95,7 +103,7 @@ public static class Completion
     {
         IEnumerable<string> candidates = kind switch
         {
-            ArgumentKind.Command => CommandTable.Entries.Select(entry => entry.Name[(word.StartsWith('!') ? 0 : 1)..]),
+            ArgumentKind.Command => CommandTable.Names.Select(name => name[(word.StartsWith('!') ? 0 : 1)..]),
             ArgumentKind.Alias or ArgumentKind.NamedProgram or ArgumentKind.Program => known(kind, word),
             ArgumentKind.Host => ["127.0.0.1"],
             ArgumentKind.Port => ["2254"],

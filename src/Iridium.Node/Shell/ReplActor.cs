@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Event;
 using Iridium.Actors;
 using Iridium.Node.Options;
+using Iridium.Node.Text;
 
 namespace Iridium.Node.Shell;
 
@@ -14,6 +15,7 @@ internal sealed class ReplActor : ReceiveActor, IWithTimers
     private readonly IridiumClient _client;
     private readonly IridiumCluster _cluster;
     private readonly IScreen _screen;
+    private readonly ToolRunner _tool;
     private readonly Session _session;
     private readonly PromptEvaluator _prompt;
     private readonly RequestHandler _requests;
@@ -27,13 +29,15 @@ internal sealed class ReplActor : ReceiveActor, IWithTimers
         IridiumClient client,
         IridiumCluster cluster,
         IScreen screen,
-        ISourceFiles files
+        ISourceFiles files,
+        ToolRunner tool
     )
     {
         IActorRef self = Self;
         _client = client;
         _cluster = cluster;
         _screen = screen;
+        _tool = tool;
         _session = new Session(options with { Node = cluster.Alias }, screen.IsInteractive);
         _prompt = new PromptEvaluator(client, options.RequestTimeout, item => self.Ask(item, _stopped.Token));
         _requests = new RequestHandler(client, cluster, _prompt, files, options);
@@ -44,10 +48,11 @@ internal sealed class ReplActor : ReceiveActor, IWithTimers
         Receive<ReplMessages.Complete>(OnComplete);
         On<TimerFired>(fired => _session.OnTimer(fired.Timer));
         On<Replied>(OnReplied);
-        Receive<PromptEvent>(OnPromptEvent);
+        OnAsked<Printed>(printed => _session.OnOutput(printed.Request, printed.Line));
+        OnAsked<PromptEvent>(_session.OnPromptEvent);
         On<Updated>(OnUpdated);
         On<SubscriptionEnded>(OnSubscriptionEnded);
-        Receive<NodeEvent>(OnNodeEvent);
+        OnAsked<NodeEvent>(nodeEvent => _session.OnNodeEvent(nodeEvent, Now));
     }
 
     private sealed class Subscription(ProgramId program, CancellationTokenSource cancellation)
@@ -63,6 +68,8 @@ internal sealed class ReplActor : ReceiveActor, IWithTimers
     private sealed record TimerFired(SessionTimer Timer);
 
     private sealed record Replied(ShellRequest Request, ShellReply Reply, bool IsUnexpected = false);
+
+    private sealed record Printed(ShellRequest Request, ScreenLine Line);
 
     private sealed record Updated(Subscription Subscription, IProgramUpdate Update);
 
@@ -80,8 +87,9 @@ internal sealed class ReplActor : ReceiveActor, IWithTimers
         IridiumClient client,
         IridiumCluster cluster,
         IScreen screen,
-        ISourceFiles files
-    ) => Akka.Actor.Props.Create(() => new ReplActor(options, client, cluster, screen, files));
+        ISourceFiles files,
+        ToolRunner tool
+    ) => Akka.Actor.Props.Create(() => new ReplActor(options, client, cluster, screen, files, tool));
 
     protected override void PreStart()
     {
@@ -118,6 +126,15 @@ internal sealed class ReplActor : ReceiveActor, IWithTimers
             Perform();
         });
 
+    /// <summary>Acknowledges a message once its effects have been performed.</summary>
+    private void OnAsked<T>(Action<T> decide) =>
+        Receive<T>(message =>
+        {
+            decide(message);
+            Perform();
+            Sender.Tell(Akka.Done.Instance);
+        });
+
     private void OnComplete(ReplMessages.Complete complete) =>
         _prompt
             .CompleteAsync(complete.Typed, _stopped.Token)
@@ -131,20 +148,6 @@ internal sealed class ReplActor : ReceiveActor, IWithTimers
         )
             _log.Error(error, "The shell request {0} failed.", replied.Request.GetType().Name);
         _session.OnReply(replied.Request, replied.Reply);
-    }
-
-    private void OnPromptEvent(PromptEvent promptEvent)
-    {
-        _session.OnPromptEvent(promptEvent);
-        Perform();
-        Sender.Tell(Akka.Done.Instance);
-    }
-
-    private void OnNodeEvent(NodeEvent nodeEvent)
-    {
-        _session.OnNodeEvent(nodeEvent, Now);
-        Perform();
-        Sender.Tell(Akka.Done.Instance);
     }
 
     private void OnUpdated(Updated updated)
@@ -225,13 +228,28 @@ internal sealed class ReplActor : ReceiveActor, IWithTimers
         _request?.Dispose();
         _request = CancellationTokenSource.CreateLinkedTokenSource(_stopped.Token);
         CancellationToken token = _request.Token;
+        IActorRef self = Self;
         // On the thread pool, because some requests compile or replay.
-        Task.Run(() => _requests.ExecuteAsync(request, token))
+        Task.Run(() =>
+                request is ShellRequest.RunTool run
+                    ? RunToolAsync(run, self, token)
+                    : _requests.ExecuteAsync(request, token)
+            )
             .PipeTo(
                 Self,
                 success: reply => new Replied(request, reply),
                 failure: error => new Replied(request, new ShellReply.Failed(error), IsUnexpected: true)
             );
+    }
+
+    private async Task<ShellReply> RunToolAsync(ShellRequest.RunTool run, IActorRef self, CancellationToken token)
+    {
+        void Show(ScreenLine line) => self.Ask(new Printed(run, line), token).GetAwaiter().GetResult();
+
+        using var output = new ScreenWriter(TextStyle.Plain, Show);
+        using var errors = new ScreenWriter(TextStyle.Warning, Show);
+        await _tool(run.Words, output, errors, token);
+        return new ShellReply.Done();
     }
 
     private void Subscribe(ProgramId program, long offset)

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text.Json;
 using Iridium.Actors;
 using Iridium.Node.Options;
 using Iridium.Palladium;
@@ -78,52 +77,17 @@ internal sealed class RequestHandler(
                 ? new ShellReply.Done()
                 : new ShellReply.VmBusy(),
             ShellRequest.Spawn spawn => await SpawnAsync(spawn, token),
-            ShellRequest.Start { IsDryRun: true } start => new ShellReply.Planned(
-                await client.GetDeploymentHandle(start.Name).PlanAsync(start.Source, start.Options, token)
-            ),
-            ShellRequest.ShowVersions show => new ShellReply.Versions(
-                await client.GetDeploymentHandle(show.Deployment).GetStatusAsync(token)
-            ),
-            ShellRequest.Promote promote => new ShellReply.RolledOut(
-                await client.GetDeploymentHandle(promote.Deployment).PromoteAsync(token)
-            ),
-            ShellRequest.Rollback { IsDryRun: true } rollback => new ShellReply.Planned(
-                await client.GetDeploymentHandle(rollback.Deployment).PlanRollbackAsync(null, token)
-            ),
-            ShellRequest.Rollback rollback => new ShellReply.RolledOut(
-                await client.GetDeploymentHandle(rollback.Deployment).RollbackAsync(rollback.Options, token)
-            ),
-            ShellRequest.Upgrade upgrade => new ShellReply.Upgraded(
-                await client.GetDeploymentHandle(upgrade.Deployment).UpgradeAsync(cancellationToken: token)
-            ),
-            ShellRequest.Restore restore => await DoneAsync(
-                (await ResolveAsync(restore.Program, token)).RestoreAsync(RestorePoint.Parse(restore.Point), token)
-            ),
             ShellRequest.Start start => await StartAsync(start, token),
             // The list itself may wait for unresponsive nodes for one ListTimeout.
-            ShellRequest.ListPrograms => await ListAsync(client, cluster, 3 * options.ListTimeout, token),
+            ShellRequest.ListPrograms => await ListAsync(client, cluster, 3 * options.Host.ListTimeout, token),
             ShellRequest.Attach attach => new ShellReply.Found(
                 await (await ResolveAsync(attach.Program, token)).DescribeAsync(token)
             ),
             ShellRequest.WriteLine write => await DoneAsync(
                 (await ResolveAsync(write.Program, token)).WriteLineAsync(write.Line, token)
             ),
-            ShellRequest.Query query => new ShellReply.Returned(
-                (
-                    await (await ResolveAsync(query.Program, token)).QueryAsync<JsonElement>(query.Expression, token)
-                ).GetRawText()
-            ),
-            ShellRequest.GetResult get => new ShellReply.Returned(
-                (await client.GetResultAsync<JsonElement>(CallId.Parse(get.CallId), token)).GetRawText()
-            ),
-            ShellRequest.Cancel cancel => new ShellReply.Cancelled(
-                await client.CancelAsync(CallId.Parse(cancel.CallId), token)
-            ),
             ShellRequest.Move move => await DoneAsync(
                 (await ResolveAsync(move.Program, token)).MoveAsync(move.Node, token)
-            ),
-            ShellRequest.Resume resume => await DoneAsync(
-                (await ResolveAsync(resume.Program, token)).ResumeAsync(resume.Skip, token)
             ),
             ShellRequest.Kill kill => await KillAsync(await ResolveAsync(kill.Program, token), kill.All, token),
             ShellRequest.Inspect inspect => await InspectAsync(

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Globalization;
 using Iridium.Actors;
 using Iridium.Node.Options;
 using Iridium.Node.Text;
@@ -25,6 +24,9 @@ internal sealed partial class Session
         {
             case CommandLine.Code code:
                 Evaluate(code.Text);
+                break;
+            case CommandLine.Tool tool:
+                Send(new ShellRequest.RunTool(tool.Words));
                 break;
             case CommandLine.Unknown unknown:
                 PrintUnknown(unknown);
@@ -89,25 +91,8 @@ internal sealed partial class Session
             ShellCommand.Reset => new ShellRequest.ClearVm(VmPart.All),
             ShellCommand.Programs => new ShellRequest.ListPrograms(),
             ShellCommand.Send => new ShellRequest.WriteLine(command["name"]!, command["line"] ?? ""),
-            ShellCommand.Query => new ShellRequest.Query(command["program"]!, command["expression"]!),
-            ShellCommand.Result => new ShellRequest.GetResult(command["id"]!),
-            ShellCommand.Cancel => new ShellRequest.Cancel(command["id"]!),
             ShellCommand.Attach => new ShellRequest.Attach(command["name"]!),
             ShellCommand.Move => new ShellRequest.Move(command["name"]!, command["alias"]!),
-            ShellCommand.Resume => new ShellRequest.Resume(command["name"]!, command["skip"] is not null),
-            ShellCommand.Versions => new ShellRequest.ShowVersions(command["name"]!),
-            ShellCommand.Promote => new ShellRequest.Promote(command["name"]!),
-            ShellCommand.Rollback => new ShellRequest.Rollback(
-                command["name"]!,
-                command["dry-run"] is not null,
-                new DeployOptions
-                {
-                    Force = command["force"] is not null,
-                    AllowFailures = command["allow-failures"] is not null,
-                }
-            ),
-            ShellCommand.Upgrade => new ShellRequest.Upgrade(command["name"]!),
-            ShellCommand.Restore => new ShellRequest.Restore(command["name"]!, command["point"]!),
             ShellCommand.Drain => new ShellRequest.Drain(command["alias"]!),
             ShellCommand.Debug => new ShellRequest.OpenHistory(command["name"]!),
             ShellCommand.Kill => new ShellRequest.Kill(command["program"]!, command["all"] is not null),
@@ -122,11 +107,16 @@ internal sealed partial class Session
         {
             Print(Texts.Commands);
             Write(Tables.Commands());
+            Write(Tables.ToolCommands());
             Print(Texts.HelpHint, TextStyle.Quiet);
         }
         else if (CommandTable.Find(name) is { } entry)
         {
             Write(Tables.Help(entry));
+        }
+        else if (CommandTable.ToolCommands.Contains(name.TrimStart('!')))
+        {
+            Send(new ShellRequest.RunTool([name.TrimStart('!'), "--help"]));
         }
         else
         {
@@ -180,10 +170,10 @@ internal sealed partial class Session
 
     private void Trace(string program, string? count)
     {
-        int instructions = DefaultTraceInstructions;
-        bool isNumber =
-            count is null || int.TryParse(count, NumberStyles.None, CultureInfo.InvariantCulture, out instructions);
-        if (isNumber && instructions is > 0 and <= MaxTraceInstructions)
+        if (
+            (count is null ? DefaultTraceInstructions : SettingFormat.ParseCount(count, MaxTraceInstructions)) is
+            { } instructions
+        )
             Send(new ShellRequest.Inspect(program, instructions));
         else
             Print(Texts.InvalidCount(count!, MaxTraceInstructions), TextStyle.Bad);
@@ -192,8 +182,8 @@ internal sealed partial class Session
     private void Join(string host, string? port)
     {
         Endpoint? peer =
-            port is null ? SettingParser.PeerOf(host)
-            : SettingParser.PortOf(port) is int number and > 0 ? new Endpoint(host, number)
+            port is null ? Endpoint.Parse(host)
+            : Endpoint.ParsePort(port) is int number and > 0 ? new Endpoint(host, number)
             : null;
         if (peer is null)
         {

@@ -57,6 +57,13 @@ internal sealed partial class Session
         RunPending();
     }
 
+    /// <summary>Shows what a request prints while it runs, unless it has been canceled.</summary>
+    public void OnOutput(ShellRequest request, ScreenLine line)
+    {
+        if (!IsClosed && ReferenceEquals(request, _request))
+            Write([line]);
+    }
+
     private void Send(ShellRequest request)
     {
         _request = request;
@@ -69,13 +76,11 @@ internal sealed partial class Session
         request switch
         {
             ShellRequest.OpenHistory or ShellRequest.HistoryCommand => HistoryTimeout,
-            ShellRequest.Start or ShellRequest.Rollback or ShellRequest.Restore => _options.RequestTimeout
-            > HistoryTimeout
-                ? _options.RequestTimeout
-                : HistoryTimeout,
-            ShellRequest.Upgrade or ShellRequest.GetResult => TimeSpan.FromDays(1),
+            ShellRequest.Start => _options.RequestTimeout > HistoryTimeout ? _options.RequestTimeout : HistoryTimeout,
+            // These can follow a job or a call, and each of their requests has the deadline of the API.
+            ShellRequest.RunTool => TimeSpan.FromDays(1),
             // The node gives up first, and knows the reason.
-            ShellRequest.JoinCluster => _options.JoinTimeout + _options.RequestTimeout,
+            ShellRequest.JoinCluster => _options.Host.JoinTimeout + _options.RequestTimeout,
             _ => _options.RequestTimeout,
         };
 
@@ -143,20 +148,8 @@ internal sealed partial class Session
             Print(Texts.StartNeedsPython(file.Name), TextStyle.Bad);
             return;
         }
-        var options = new DeployOptions
-        {
-            Arguments = command.Rest,
-            Force = command["force"] is not null,
-            AllowFailures = command["allow-failures"] is not null,
-            // The deploy rejects 0 with the valid range.
-            CanaryPercent = command["percent"] is { } percent ? SettingParser.CountOf(percent) ?? 0 : null,
-        };
-        Send(
-            new ShellRequest.Start(NameOf(file.Name, command), source, options, command["alias"])
-            {
-                IsDryRun = command["dry-run"] is not null,
-            }
-        );
+        var options = new DeployOptions { Arguments = command.Rest };
+        Send(new ShellRequest.Start(NameOf(file.Name, command), source, options, command["alias"]));
     }
 
     private static string NameOf(string file, CommandLine.Command command) =>

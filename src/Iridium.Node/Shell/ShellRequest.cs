@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Iridium.Actors;
-using Iridium.Palladium;
 
 namespace Iridium.Node.Shell;
 
@@ -22,20 +21,10 @@ internal abstract record ShellRequest
     public sealed record Spawn(ProgramImage Image, SpawnOptions Options) : ShellRequest;
 
     /// <summary>Deploys a module and starts its singleton.</summary>
-    public sealed record Start(string Name, ProgramSource Source, DeployOptions Options, string? Node) : ShellRequest
-    {
-        public bool IsDryRun { get; init; }
-    }
+    public sealed record Start(string Name, ProgramSource Source, DeployOptions Options, string? Node) : ShellRequest;
 
-    public sealed record ShowVersions(string Deployment) : ShellRequest;
-
-    public sealed record Promote(string Deployment) : ShellRequest;
-
-    public sealed record Rollback(string Deployment, bool IsDryRun, DeployOptions Options) : ShellRequest;
-
-    public sealed record Upgrade(string Deployment) : ShellRequest;
-
-    public sealed record Restore(string Program, string Point) : ShellRequest;
+    /// <summary>Runs a command of the tool, whose output reaches <see cref="Session.OnOutput"/>.</summary>
+    public sealed record RunTool(ImmutableArray<string> Words) : ShellRequest;
 
     public sealed record ListPrograms : ShellRequest;
 
@@ -43,15 +32,7 @@ internal abstract record ShellRequest
 
     public sealed record WriteLine(string Program, string Line) : ShellRequest;
 
-    public sealed record Query(string Program, string Expression) : ShellRequest;
-
-    public sealed record GetResult(string CallId) : ShellRequest;
-
-    public sealed record Cancel(string CallId) : ShellRequest;
-
     public sealed record Move(string Program, string Node) : ShellRequest;
-
-    public sealed record Resume(string Program, bool Skip) : ShellRequest;
 
     /// <param name="All">Whether to delete the deployment of this name with all its instances.</param>
     public sealed record Kill(string Program, bool All) : ShellRequest;
@@ -97,15 +78,6 @@ internal abstract record ShellReply
     /// <param name="IsNew">Whether the singleton was created.</param>
     public sealed record Started(Deployment Deployment, ProgramId Id, bool IsNew) : ShellReply;
 
-    public sealed record Planned(DeploymentPlan Plan) : ShellReply;
-
-    /// <summary>A version was rolled back to or promoted.</summary>
-    public sealed record RolledOut(Deployment Deployment) : ShellReply;
-
-    public sealed record Versions(RolloutStatus Status) : ShellReply;
-
-    public sealed record Upgraded(UpgradeSummary Summary) : ShellReply;
-
     public sealed record Found(ProgramDescription Program) : ShellReply;
 
     /// <param name="HasMore">Whether there are more named programs than the page holds.</param>
@@ -117,11 +89,6 @@ internal abstract record ShellReply
         string? StoreError,
         DateTimeOffset Now
     ) : ShellReply;
-
-    public sealed record Returned(string Json) : ShellReply;
-
-    /// <param name="WasPending"><see langword="false"/> if the call had already completed.</param>
-    public sealed record Cancelled(bool WasPending) : ShellReply;
 
     public sealed record Terminated(ProgramId Id) : ShellReply;
 

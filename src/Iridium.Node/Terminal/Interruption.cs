@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Iridium.Node.Options;
+using Microsoft.Extensions.Hosting;
 
 namespace Iridium.Node.Terminal;
 
@@ -13,7 +14,7 @@ internal sealed class Interruption : IDisposable
     private volatile CancellationTokenSource _source = new();
     private ExitCode _code = ExitCode.Interrupted;
 
-    public Interruption() =>
+    private Interruption() =>
         _signals = [
             PosixSignalRegistration.Create(PosixSignal.SIGINT, OnSignal),
             PosixSignalRegistration.Create(PosixSignal.SIGTERM, OnSignal),
@@ -21,8 +22,19 @@ internal sealed class Interruption : IDisposable
 
     public CancellationToken Token => _source.Token;
 
-    /// <summary>Replaces <see cref="ExitCode.Interrupted"/> by the code of the signal that was received.</summary>
-    public ExitCode CodeOf(ExitCode ended) => ended == ExitCode.Interrupted ? _code : ended;
+    /// <summary>Runs a command. If it ends as interrupted, the exit code is that of the signal.</summary>
+    public static async Task<ExitCode> RunAsync(Func<Interruption, Task<ExitCode>> command)
+    {
+        using var interruption = new Interruption();
+        try
+        {
+            return await command(interruption) is var code and not ExitCode.Interrupted ? code : interruption._code;
+        }
+        catch (OperationCanceledException) when (interruption.Token.IsCancellationRequested)
+        {
+            return interruption._code;
+        }
+    }
 
     /// <summary>
     /// Returns a token for the next Ctrl+C after one was handled; <see langword="null"/> after SIGTERM, which is final.
@@ -44,4 +56,14 @@ internal sealed class Interruption : IDisposable
         StandardStreams.StopWaiting();
         _source.Cancel();
     }
+}
+
+/// <summary>
+/// Replaces the default lifetime of a host, which would take over Ctrl+C and SIGTERM from their owner.
+/// </summary>
+internal sealed class UnattendedLifetime : IHostLifetime
+{
+    public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 }

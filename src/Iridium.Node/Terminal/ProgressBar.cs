@@ -1,4 +1,5 @@
 using System.Globalization;
+using Iridium.Actors;
 
 namespace Iridium.Node.Terminal;
 
@@ -12,7 +13,8 @@ namespace Iridium.Node.Terminal;
 /// </param>
 /// <param name="unit">What is counted, in the plural.</param>
 internal sealed class ProgressBar(TextWriter writer, int? columns, TimeProvider time, string label, string unit)
-    : IDisposable
+    : IProgress<OperationProgress>,
+        IDisposable
 {
     private const int MinCells = 10;
     private const int MaxCells = 30;
@@ -54,6 +56,8 @@ internal sealed class ProgressBar(TextWriter writer, int? columns, TimeProvider 
         else
             writer.WriteLine($"{label}: {counts}");
     }
+
+    public void Report(OperationProgress value) => Report(value.Completed, value.Total);
 
     public void Dispose() => Erase();
 

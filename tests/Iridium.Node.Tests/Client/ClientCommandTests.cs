@@ -373,8 +373,9 @@ public sealed class ClientCommandTests(Daemon node) : IClassFixture<Daemon>
     [Theory]
     [InlineData("cluster sho", "did you mean `cluster show`?")]
     [InlineData("cluster down", "`cluster down` needs -a <address>")]
-    [InlineData("cluster down -a", "`-a` needs a value")]
-    [InlineData("actor hierarchy --dept 3", "`--dept` is not an argument")]
+    [InlineData("cluster down -a", "argument missing for option: '-a'")]
+    [InlineData("cluster down one two", "`two` is not an argument of cluster down")]
+    [InlineData("actor hierarchy --dept 3", "`--dept` is not an option")]
     public async Task A_wrong_pbm_command_is_a_usage_error(string words, string message) =>
         Assert.Contains(
             message,

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Text.Json;
-using Iridium.Node.Client;
 using Iridium.Node.Commands;
 using Iridium.Node.Options;
 
@@ -104,30 +103,12 @@ public class Daemon : IAsyncLifetime
     {
         using StringWriter output = new() { NewLine = "\n" },
             errors = new();
-        using var patience = new CancellationTokenSource(Patience);
+
         try
         {
-            ExitCode code = await (
-                new IridiumCommand(Variables.GetValueOrDefault, _ => FileSettings.None).Read(words) switch
-                {
-                    Invocation.Client client => client.RunAsync(
-                        client.Settings.Resolve().Options!.Json,
-                        output,
-                        errors,
-                        patience.Token
-                    ),
-                    Invocation.Pbm pbm => PbmClient.RunAsync(
-                        pbm.Endpoint,
-                        pbm.Words,
-                        null,
-                        pbm.Settings.Resolve().Options!.Json,
-                        output,
-                        errors,
-                        patience.Token
-                    ),
-                    var other => throw new UserErrorException(Assert.IsType<Invocation.Rejected>(other).Error),
-                }
-            );
+            ExitCode code = await new IridiumCommand(Variables.GetValueOrDefault)
+                .RunAsync(words, output, errors)
+                .WaitAsync(Patience);
             return new Outcome(code, $"{output}", $"{errors}");
         }
         catch (UserErrorException error)

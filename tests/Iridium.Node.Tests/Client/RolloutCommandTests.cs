@@ -180,7 +180,7 @@ public sealed class RolloutCommandTests(Daemon node) : IClassFixture<Daemon>
     public void Watching_notices_a_new_module_and_ignores_other_new_files()
     {
         using var project = new TemporaryFolder();
-        var sources = new SourceBundle(project.File("main.py", "import later"), PythonDependencies.None);
+        var sources = new SourceBundle(project.File("main.py", "import later"), PythonDependencies.None, 1 << 20);
         Directory.SetLastWriteTimeUtc(project.Path, DateTime.UnixEpoch);
         sources.Read();
 

@@ -16,8 +16,6 @@ namespace Iridium.Node.Tests.Client;
 
 public sealed class SecuredNodeTests : IAsyncLifetime
 {
-    private static readonly ListenOptions Everywhere = new(new("0.0.0.0", 0), true, "option --http-host", "default");
-
     private readonly Daemon _node = new();
 
     public Task InitializeAsync() => Task.CompletedTask;
@@ -29,14 +27,14 @@ public sealed class SecuredNodeTests : IAsyncLifetime
     {
         static string Rejection(NodeSettings settings) =>
             Assert.Throws<UserErrorException>(() => new HttpSecurity(settings)).Message;
-        Assert.Contains("needs HTTPS", Rejection(new() { Http = Everywhere }));
+        Assert.Contains("needs HTTPS", Rejection(new() { HttpHost = "0.0.0.0" }));
         Assert.Contains(
             "only on loopback",
             Rejection(
                 new()
                 {
                     RemoteAccess = true,
-                    RemoteShell = Everywhere,
+                    RemoteShellHost = "0.0.0.0",
                     Insecure = true,
                 }
             )

@@ -4,7 +4,6 @@ using System.Text;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Iridium.Actors;
-using Iridium.Node.Client;
 using Iridium.Node.Commands;
 using Iridium.Node.Options;
 using Iridium.Node.Shell;
@@ -66,10 +65,10 @@ internal static partial class References
     public static string NodeOptions() =>
         Table(
             ["Option", "Default", "Meaning"],
-            SettingTable.All.Select(setting =>
+            SettingAttribute.All.Select(setting =>
                 new[]
                 {
-                    Code(setting.Option + (setting.Letter is { } letter ? $", -{letter}" : "")),
+                    Code(setting.Option + (setting.Letter == default ? "" : $", -{setting.Letter}")),
                     DefaultOf(setting.Key, setting.Default),
                     setting.Meaning,
                 }
@@ -77,13 +76,16 @@ internal static partial class References
         );
 
     public static string Commands() =>
-        string.Concat(
-            new IridiumCommand(_ => null, _ => FileSettings.None).Root.Subcommands.Select(command =>
-                Describe(command, "iridium")
-            )
-        );
+        string.Concat(new IridiumCommand(_ => null).Root.Subcommands.Select(command => Describe(command, "iridium")));
 
-    public static string PbmHelp() => $"```text\n{PbmCommands.Help().ReplaceLineEndings("\n").TrimEnd()}\n```";
+    public static string PbmHelp()
+    {
+        using var help = new StringWriter();
+        Assert.True(
+            new IridiumCommand(_ => null).RunAsync(["pbm", "help"], help, TextWriter.Null).IsCompletedSuccessfully
+        );
+        return $"```text\n{$"{help}".ReplaceLineEndings("\n").TrimEnd()}\n```";
+    }
 
     public static string ShellCommands() =>
         string.Concat(
@@ -91,7 +93,7 @@ internal static partial class References
                 $"### {entry.Name}\n\n```text\n"
                 + $"{string.Concat(Tables.Help(entry).Select(line => $"{line.Text}\n"))}```\n\n"
             )
-        );
+        ) + $"### Commands of the tool\n\n```text\n{string.Join('\n', Tables.ToolCommands())}\n```\n\n";
 
     /// <summary>Lists each operation once: a singleton's route is that of an instance without the key.</summary>
     public static string Routes(JsonElement document) =>
@@ -174,13 +176,13 @@ internal static partial class References
             is not null
         )
             yield return string.Join('.', parts);
-        if (SettingTable.All.FirstOrDefault(setting => setting.Key == key) is { } option)
+        if (SettingAttribute.All.FirstOrDefault(setting => setting.Key == key) is { } option)
             yield return option.Option;
     }
 
     /// <summary>The default number of threads depends on the machine, and the page must not.</summary>
     private static string DefaultOf(string? key, string value) =>
-        key == SettingTable.Threads.Key ? "cores - 1"
+        key == "iridium.vm.threads" ? "cores - 1"
         : value is "" or "\"\"" ? ""
         : Code(value);
 
@@ -199,7 +201,8 @@ internal static partial class References
             )
         );
         ILookup<bool, Option> options = command.Options.ToLookup(option =>
-            option.Name is "--server" or "--tenant" || SettingTable.All.Any(setting => setting.Option == option.Name)
+            option.Name is "--server" or "--tenant"
+            || SettingAttribute.All.Any(setting => setting.Option == option.Name)
         );
         string[][] rows =
         [
@@ -221,7 +224,10 @@ internal static partial class References
             + (arguments.Length > 0 ? $"```text\n{name}{arguments}\n```\n\n" : "")
             + (rows.Length > 0 ? $"{Table(["Argument or option", "Meaning"], rows)}\n" : "")
             + (shared.Length > 0 ? $"Common options: {shared}.\n\n" : "")
-            + string.Concat(command.Subcommands.Select(inner => Describe(inner, name)));
+            // The commands of pbm have a section of their own.
+            + string.Concat(
+                command.Subcommands.Where(_ => command.Name != "pbm").Select(inner => Describe(inner, name))
+            );
     }
 
     private static string InputsOf(JsonElement operation, JsonElement document)

@@ -113,6 +113,21 @@ public sealed class FirstHourTests : IAsyncLifetime
 
     private string SharedStore => $"iridium.store.location = \"\"\"{_tool.Folder.File("shared.db")}\"\"\"";
 
+    [Trait("Category", "Long")]
+    [Fact]
+    public async Task The_demos_prompt_waits_until_its_nodes_have_joined()
+    {
+        _tool.Variables["IRIDIUM_ENDS_WITH_INPUT"] = "";
+        using Process demo = _tool.Start(["dev", "--demo", "--nodes=2", "--server-bind-port=0", "--http-port=0"]);
+        await demo.StandardInput.WriteLineAsync("!cluster_members");
+        demo.StandardInput.Close();
+
+        Assert.Matches(
+            @"(?m)^node2 +akka\S+ +Up ",
+            await demo.StandardOutput.ReadToEndAsync().WaitAsync(Daemon.Patience)
+        );
+    }
+
     private static string HttpAddressIn(string output) => Regex.Match(output, @", HTTP ([\d.:]+)").Groups[1].Value;
 
     /// <summary>Returns the output up to the first line that contains a text, and that line.</summary>

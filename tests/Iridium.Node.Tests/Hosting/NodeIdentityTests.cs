@@ -49,7 +49,7 @@ public sealed class NodeIdentityTests : IDisposable
     public void A_directory_that_is_explicit_must_be_usable()
     {
         string file = _folder.File("file", "");
-        NodeSettings options = new() { DataRoot = Path.Combine(file, "below"), IsDataRootExplicit = true };
+        NodeSettings options = new NodeSettings().WithDataRoot(Path.Combine(file, "below"));
         Assert.Equal(
             ExitCode.NotStarted,
             Assert.Throws<UserErrorException>(() => DataDirectory.Open(options, _ => null)).Code

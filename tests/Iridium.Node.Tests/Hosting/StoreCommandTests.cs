@@ -1,5 +1,4 @@
 using Iridium.Node.Commands;
-using Iridium.Node.Hosting;
 using Iridium.Node.Options;
 
 namespace Iridium.Node.Tests.Hosting;
@@ -32,14 +31,8 @@ public sealed class StoreCommandTests
 
     private static async Task<string> RunAsync(params string[] words)
     {
-        var migrate = Assert.IsType<Invocation.MigrateStore>(
-            new IridiumCommand(_ => null, _ => FileSettings.None).Read(words)
-        );
         var output = new StringWriter();
-        Assert.Equal(
-            ExitCode.Ok,
-            await StoreCommand.MigrateAsync(migrate.Settings.Resolve().Options!, migrate.PrintsScript, output, default)
-        );
+        Assert.Equal(ExitCode.Ok, await new IridiumCommand(_ => null).RunAsync(words, output, TextWriter.Null));
         return output.ToString();
     }
 }

@@ -74,11 +74,9 @@ public sealed class DoctorCommandTests : IDisposable
     [Fact]
     public async Task It_checks_the_nodes_own_settings_and_changes_nothing()
     {
-        var everywhere = new ListenOptions(new("0.0.0.0", 0), true, "option", "default");
-
         await ExpectAsync(ExitCode.Ok, "No problem was found.", Alone);
-        await ExpectAsync(ExitCode.Stopped, "set up mutual TLS", Alone with { Server = everywhere });
-        await ExpectAsync(ExitCode.Stopped, "needs HTTPS", Alone with { Http = everywhere });
+        await ExpectAsync(ExitCode.Stopped, "set up mutual TLS", Alone with { ServerHost = "0.0.0.0" });
+        await ExpectAsync(ExitCode.Stopped, "needs HTTPS", Alone with { HttpHost = "0.0.0.0" });
         await ExpectAsync(ExitCode.Stopped, "cannot be loaded", Alone with { Tls = _folder.File("missing") });
         Assert.DoesNotContain(
             "hunter2",

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using Iridium.Node.Client;
 using Iridium.Node.Commands;
-using Iridium.Node.Options;
 
 namespace Iridium.Node.Tests.Options;
 
@@ -10,17 +9,13 @@ public sealed class CompletionTests
     [Fact]
     public void Every_client_command_completes_with_its_options()
     {
-        var tool = new IridiumCommand(_ => null, _ => FileSettings.None);
+        var tool = new IridiumCommand(_ => null);
         string[] Complete(string line) =>
             [.. tool.Root.Parse($"{tool.Root.Name} {line}").GetCompletions().Select(item => item.Label)];
         IEnumerable<string> LinesOf(System.CommandLine.Command command) =>
             command.Subcommands.SelectMany(LinesOf).Select(sub => $"{command.Name} {sub}").DefaultIfEmpty(command.Name);
 
-        foreach (
-            System.CommandLine.Command command in new ClientCommands(
-                new System.CommandLine.Option<string>("--output")
-            ).All
-        )
+        foreach (System.CommandLine.Command command in ClientCommand.CreateAll())
         {
             Assert.Contains(command.Name, Complete(command.Name[..^1]));
             foreach (string line in LinesOf(command))

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Iridium.Actors;
 using Iridium.Node.Options;
 
 namespace Iridium.Node.Tests.Options;
@@ -66,6 +67,8 @@ public sealed class ConfigFileTests : IDisposable
     [InlineData("iridium.vm.slice-fuel = -1", "iridium.vm.slice-fuel is -1, but must be")]
     [InlineData("iridium.shell.request-timeout = -1s", "iridium.shell.request-timeout is -1s, but must be")]
     [InlineData("iridium.shell.remote.max-connections = 99999999999", "max-connections is 99999999999, but must be")]
+    [InlineData("iridium.vm.max-heap-bytes = 64 lots", "is `64 lots`, but must be a size such as 64KiB")]
+    [InlineData("iridium.node.join-timeout = 5 weeks", "is `5 weeks`, but must be a duration such as 5s")]
     [InlineData("iridium = 1", "`iridium` is `1`, but must be an object in braces")]
     public void A_value_of_the_wrong_kind_is_an_error(string text, string what) =>
         Assert.Contains(what, ErrorText(text));
@@ -122,7 +125,7 @@ public sealed class ConfigFileTests : IDisposable
     public void Every_key_of_fast_failover_can_be_overridden()
     {
         using var settings = new StreamReader(
-            typeof(Actors.IridiumOptions).Assembly.GetManifestResourceStream("fast-failover.conf")!
+            typeof(IridiumOptions).Assembly.GetManifestResourceStream("fast-failover.conf")!
         );
         ConfigFile.Open(_folder.File("node.conf", settings.ReadToEnd()), _ => null);
     }
@@ -133,8 +136,8 @@ public sealed class ConfigFileTests : IDisposable
         ConfigFile file = ConfigFile.Open(_folder.File("node.conf", "iridium.node.alias = ${?ALIAS}"), name =>
             name == "ALIAS" ? "n" : null
         );
-        Assert.Equal("n", file.ValueOf(SettingTable.Alias)!.Value.Text);
-        Assert.Null(ConfigFile.Open(_folder.File("node.conf"), _ => null).ValueOf(SettingTable.Alias));
+        Assert.Equal("n", file.Find(KeyOf(nameof(NodeSettings.Alias)))!.Value.Text);
+        Assert.Null(ConfigFile.Open(_folder.File("node.conf"), _ => null).Find(KeyOf(nameof(NodeSettings.Alias))));
     }
 
     [Fact]
@@ -167,24 +170,26 @@ public sealed class ConfigFileTests : IDisposable
             ),
             _ => null
         );
-        Assert.Equal("9999", file.ValueOf(SettingTable.HttpPort)!.Value.Text);
-        Assert.Equal("on", file.ValueOf(SettingTable.DaemonMode)!.Value.Text);
-        Assert.Equal("10.1.2.3", file.ValueOf(SettingTable.ServerBindHost)!.Value.Text);
+        Assert.Equal("9999", file.Find(KeyOf(nameof(NodeSettings.HttpPort)))!.Value.Text);
+        Assert.Equal("on", file.Find(KeyOf(nameof(NodeSettings.DaemonMode)))!.Value.Text);
+        Assert.Equal("10.1.2.3", file.Find(KeyOf(nameof(NodeSettings.ServerHost)))!.Value.Text);
         Assert.EndsWith(
             "node.conf: akka.remote.dot-netty.tcp.port",
-            file.ValueOf(SettingTable.ServerBindPort)!.Value.Where
+            file.Find(KeyOf(nameof(NodeSettings.ServerPort)))!.Value.Where
         );
-        Assert.Null(file.ValueOf(SettingTable.Alias));
+        Assert.Null(file.Find(KeyOf(nameof(NodeSettings.Alias))));
     }
 
     [Fact]
     public void The_reference_configuration_matches_the_defaults_of_options_and_code()
     {
-        var defaults = new Actors.IridiumOptions { Vm = { Threads = 1 } };
-        Assert.Equivalent(defaults, RuntimeOptions.From(ReferenceConfig.Iridium));
+        var defaults = new IridiumOptions { Vm = { Threads = 1 } };
+        Assert.Equivalent(defaults, new IridiumOptions().ReadHocon(ReferenceConfig.Iridium));
         // The default number of threads depends on the machine.
-        IEnumerable<Setting> ours = SettingTable.All.Where(s => s != SettingTable.Threads);
-        foreach (Setting setting in ours.Where(s => s.Key?.StartsWith("iridium.", StringComparison.Ordinal) == true))
+        IEnumerable<SettingAttribute> ours = SettingAttribute.All.Where(s => s.Option != "--threads");
+        foreach (
+            SettingAttribute setting in ours.Where(s => s.Key?.StartsWith("iridium.", StringComparison.Ordinal) == true)
+        )
             Assert.Equal(setting.Default, ReferenceConfig.Iridium.GetString(setting.Key));
     }
 
@@ -212,6 +217,8 @@ public sealed class ConfigFileTests : IDisposable
         Assert.Contains("must be a duration", ErrorText($"{key} = soon"));
         Assert.Contains($"did you mean {key}?", ErrorText($"{key}s = {value}"));
     }
+
+    private static string KeyOf(string property) => SettingAttribute.Of(property).Key!;
 
     private static string Presets([CallerFilePath] string here = "") =>
         Path.GetFullPath(Path.Combine(Path.GetDirectoryName(here)!, "../../../hocon"));

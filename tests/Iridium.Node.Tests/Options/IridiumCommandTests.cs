@@ -1,5 +1,5 @@
+using System.CommandLine;
 using Iridium.Node.Commands;
-using Iridium.Node.Endpoints;
 using Iridium.Node.Options;
 
 namespace Iridium.Node.Tests.Options;
@@ -7,31 +7,28 @@ namespace Iridium.Node.Tests.Options;
 public sealed class IridiumCommandTests
 {
     private static Invocation Read(string words, params (string Name, string Value)[] environment) =>
-        new IridiumCommand(name => environment.FirstOrDefault(e => e.Name == name).Value, _ => FileSettings.None).Read(
-            words.Split(' ', StringSplitOptions.RemoveEmptyEntries)
+        new IridiumCommand(name => environment.FirstOrDefault(e => e.Name == name).Value).Parse(
+            words.Split(' ', StringSplitOptions.RemoveEmptyEntries),
+            TextWriter.Null,
+            TextWriter.Null
         );
 
-    private static NodeSettings OptionsOf(string words, params (string Name, string Value)[] environment)
-    {
-        SettingResolver settings = Assert.IsType<Invocation.Node>(Read(words, environment)).Settings;
-        (NodeSettings? options, var errors) = settings.Resolve();
-        Assert.Empty(errors);
-        return options!;
-    }
+    private static NodeSettings OptionsOf(string words, params (string Name, string Value)[] environment) =>
+        Read(words, environment).Settings;
+
+    private static UserError[] ErrorsOf(string words, params (string Name, string Value)[] environment) =>
+        [.. Assert.Throws<UserErrorException>(() => OptionsOf(words, environment)).Errors];
 
     [Fact]
     public void Without_arguments_the_defaults_of_the_original_apply()
     {
+        static ListenOptions Default(int port) => new(new("127.0.0.1", port), false, "default", "default");
+
+        NodeSettings options = OptionsOf("");
+        Assert.Equal(new NodeSettings { DataRoot = "/var/lib/iridium", LogLevel = "WARNING" }, options);
         Assert.Equal(
-            new NodeSettings
-            {
-                Server = ListenOptions.Default(2254),
-                RemoteShell = ListenOptions.Default(2244),
-                Http = ListenOptions.Default(9110),
-                DataRoot = "/var/lib/iridium",
-                LogLevel = "WARNING",
-            },
-            OptionsOf("")
+            [Default(2254), Default(2244), Default(9110)],
+            [options.Server, options.RemoteShell, options.Http]
         );
     }
 
@@ -70,51 +67,34 @@ public sealed class IridiumCommandTests
             [SettingKind.Count] = "7",
             [SettingKind.Peer] = "10.0.0.2:99",
             [SettingKind.Level] = "debug",
-            [SettingKind.Path] = "/tmp/x",
+
             [SettingKind.Location] = "programs.db",
             [SettingKind.Format] = "json",
             [SettingKind.Isolation] = "shared:free",
             [SettingKind.Confinement] = "required",
         };
-        foreach (Setting setting in SettingTable.All)
+        using var folder = new TemporaryFolder();
+        samples[SettingKind.Path] = folder.File("empty.conf", "");
+        foreach (SettingAttribute setting in SettingAttribute.All)
         {
-            SettingResolver settings = Assert
-                .IsType<Invocation.Node>(Read("", (setting.Variable, samples[setting.Kind])))
-                .Settings;
-            Assert.Equal(
-                new SettingValue(samples[setting.Kind], Origin.Environment, $"environment variable {setting.Variable}"),
-                settings.ValueOf(setting)
-            );
-            Assert.Empty(settings.Resolve().Errors);
+            NodeSettings settings = OptionsOf("", (setting.Variable, samples[setting.Kind]));
+            string expected = setting.Kind == SettingKind.Flag ? "true" : samples[setting.Kind];
+            Assert.Equal(expected, $"{setting.Property.GetValue(settings)}", ignoreCase: true);
+            Assert.Equal($"environment variable {setting.Variable}", Assert.Single(settings.Sources).Value);
         }
     }
 
     [Fact]
     public void An_option_beats_the_environment_which_beats_the_file_which_beats_the_default()
     {
-        SettingResolver With(string? option, string? variable, string? file) =>
-            new(
-                s => s == SettingTable.HttpPort ? option : null,
-                name =>
-                    name == "IRIDIUM_HTTP_PORT" ? variable
-                    : name == "IRIDIUM_CONFIG" ? "some.conf"
-                    : null,
-                _ => new HttpPortFile(file)
-            );
+        using var folder = new TemporaryFolder();
+        (string, string) file = ("IRIDIUM_CONFIG", folder.File("some.conf", "iridium.http.port = 3"));
 
-        Assert.Equal("1", With("1", "2", "3").ValueOf(SettingTable.HttpPort).Text);
-        Assert.Equal("2", With(null, "2", "3").ValueOf(SettingTable.HttpPort).Text);
-        Assert.Equal("3", With(null, null, "3").ValueOf(SettingTable.HttpPort).Text);
-        Assert.Equal("9110", With(null, null, null).ValueOf(SettingTable.HttpPort).Text);
-        Assert.Equal("3", With(null, "", "3").ValueOf(SettingTable.HttpPort).Text);
-    }
-
-    private sealed class HttpPortFile(string? port) : FileSettings
-    {
-        public override Akka.Configuration.Config Config => Akka.Configuration.Config.Empty;
-
-        public override SettingValue? ValueOf(Setting setting) =>
-            setting == SettingTable.HttpPort && port is not null ? new SettingValue(port, Origin.File, "f") : null;
+        Assert.Equal(1, OptionsOf("--http-port 1", ("IRIDIUM_HTTP_PORT", "2"), file).HttpPort);
+        Assert.Equal(2, OptionsOf("", ("IRIDIUM_HTTP_PORT", "2"), file).HttpPort);
+        Assert.Equal(3, OptionsOf("", file).HttpPort);
+        Assert.Equal(9110, OptionsOf("").HttpPort);
+        Assert.Equal(3, OptionsOf("", ("IRIDIUM_HTTP_PORT", ""), file).HttpPort);
     }
 
     [Fact]
@@ -136,12 +116,16 @@ public sealed class IridiumCommandTests
     [InlineData("dev --nodes 0", "`0` is not a number of nodes", "from 1 to 16")]
     [InlineData("dev --nodes many", "`many` is not a number of nodes", "from 1 to 16")]
     [InlineData("pbm", "no node is specified", "cluster show")]
+    [InlineData("jobs sho 7", "unexpected argument `sho`", "did you mean `jobs show`?")]
     [InlineData("completion csh", "'csh'", "iridium completion --help")]
     [InlineData("run", "<program> is missing", "iridium run --help")]
     [InlineData("call counter", "<function> is missing", "iridium call --help")]
-    public void A_wrong_command_line_is_reported_with_what_where_and_next(string words, string what, string next)
+    public async Task A_wrong_command_line_is_reported_with_what_where_and_next(string words, string what, string next)
     {
-        UserError error = Assert.IsType<Invocation.Rejected>(Read(words)).Error;
+        var rejected = await Assert.ThrowsAsync<UserErrorException>(() =>
+            new IridiumCommand(_ => null).RunAsync(words.Split(' '), TextWriter.Null, TextWriter.Null)
+        );
+        UserError error = Assert.Single(rejected.Errors);
         Assert.Equal(ExitCode.Usage, error.Code);
         Assert.Contains(what, error.What);
         Assert.Contains(next, error.Next);
@@ -163,26 +147,21 @@ public sealed class IridiumCommandTests
     [InlineData("--server-bind-host ho/st", "`ho/st` is not a host", "option --server-bind-host")]
     public void A_wrong_value_is_an_error_that_names_its_option(string words, string what, string where)
     {
-        SettingResolver settings = Assert.IsType<Invocation.Node>(Read(words)).Settings;
-        UserError error = Assert.Single(settings.Resolve().Errors);
+        UserError error = Assert.Single(ErrorsOf(words));
         Assert.Equal((what, where), (error.What, error.Where));
     }
 
     [Fact]
     public void All_wrong_values_are_reported_at_once_and_their_sources_named()
     {
-        SettingResolver settings = Assert
-            .IsType<Invocation.Node>(
-                Read("--bind-port x", ("IRIDIUM_HTTP_PORT", "y"), ("IRIDIUM_DAEMON_MODE", "perhaps"))
-            )
-            .Settings;
+        UserError[] errors = ErrorsOf("--bind-port x", ("IRIDIUM_HTTP_PORT", "y"), ("IRIDIUM_DAEMON_MODE", "perhaps"));
         Assert.Equal(
             [
                 "option --bind-port",
                 "environment variable IRIDIUM_HTTP_PORT",
                 "environment variable IRIDIUM_DAEMON_MODE",
             ],
-            settings.Resolve().Errors.Select(e => e.Where)
+            errors.Select(e => e.Where)
         );
     }
 
@@ -195,18 +174,13 @@ public sealed class IridiumCommandTests
               next:  specify a number from 1 to 65535, or 0 for any free port
 
             """,
-            Assert.IsType<Invocation.Node>(Read("--bind-port 70000")).Settings.Resolve().Errors[0].ToText()
+            ErrorsOf("--bind-port 70000")[0].ToText()
         );
 
     [Fact]
     public void A_hostile_value_cannot_control_the_terminal()
     {
-        SettingResolver settings = new(
-            s => s == SettingTable.Alias ? "\e[2J" + new string('x', 500) : null,
-            _ => null,
-            _ => FileSettings.None
-        );
-        string text = Assert.Single(settings.Resolve().Errors).ToText();
+        string text = Assert.Single(ErrorsOf("--node-alias \e[2J" + new string('x', 500))).ToText();
         Assert.DoesNotContain('\e', text);
         Assert.True(text.Length < 400, text);
     }
@@ -217,36 +191,44 @@ public sealed class IridiumCommandTests
     [InlineData("[::1]:2254", "::1", 2254)]
     public void A_peer_is_a_host_and_a_port(string text, string host, int port)
     {
-        Assert.Equal(new Endpoint(host, port), SettingParser.PeerOf(text));
-        Assert.Equal(text, SettingParser.PeerOf(text).ToString());
+        Assert.Equal(new Endpoint(host, port), Endpoint.Parse(text));
+        Assert.Equal(text, Endpoint.Parse(text).ToString());
     }
 
     [Fact]
     public void A_program_file_and_the_subcommands_are_distinguished()
     {
-        Assert.Equal("hello.iasm", Assert.IsType<Invocation.RunProgram>(Read("hello.iasm")).File);
-        Assert.Equal(3, Assert.IsType<Invocation.Dev>(Read("dev")).Nodes);
-        Assert.Equal(5, Assert.IsType<Invocation.Dev>(Read("dev --nodes=5")).Nodes);
-        Invocation.Pbm pbm = Assert.IsType<Invocation.Pbm>(Read("pbm 127.0.0.1:9110 cluster down -a 127.0.0.1:2255"));
-        Assert.Equal("127.0.0.1:9110", pbm.Endpoint);
-        Assert.Equal(["cluster", "down", "-a", "127.0.0.1:2255"], pbm.Words);
+        Invocation program = Read("hello.iasm dev --nodes=5");
+        Assert.Equal("hello.iasm", program.Words.GetValue<string>("program"));
+        Assert.Equal<string>(["dev", "--nodes=5"], program.Arguments);
+        Assert.Equal("3", Read("dev").Words.GetValue<string>("--nodes"));
+        Assert.Equal("5", Read("dev --nodes=5").Words.GetValue<string>("--nodes"));
+        ParseResult pbm = Read("pbm 127.0.0.1:9110 cluster down -a 127.0.0.1:2255").Words;
+        Assert.Equal(
+            ("127.0.0.1:9110", "down", "127.0.0.1:2255"),
+            (pbm.GetValue<string>("server"), pbm.CommandResult.Command.Name, pbm.GetValue<string>("-a"))
+        );
     }
 
-    [Fact]
-    public void Pbm_takes_the_output_option_anywhere()
+    [Theory]
+    [InlineData("pbm h:1 cluster show --output json")]
+    [InlineData("pbm h:1 cluster --output json show")]
+    [InlineData("pbm --output json h:1 cluster show")]
+    public void Pbm_takes_the_output_option_anywhere(string words)
     {
-        Invocation.Pbm pbm = Assert.IsType<Invocation.Pbm>(Read("pbm h:1 cluster show --output json"));
-        Assert.Equal(["cluster", "show"], pbm.Words);
-        Assert.True(pbm.Settings.Resolve().Options!.Json);
+        Invocation pbm = Read(words);
+        Assert.Empty(pbm.Words.Errors);
+        Assert.Equal("show", pbm.Words.CommandResult.Command.Name);
+        Assert.True(pbm.Settings.Json);
     }
 
     [Fact]
     public void No_two_settings_share_a_name_a_letter_a_variable_or_a_key()
     {
-        Assert.Distinct(SettingTable.All.Select(s => s.Name));
-        Assert.Distinct(SettingTable.All.Where(s => s.Letter is not null).Select(s => s.Letter));
-        Assert.Distinct(SettingTable.All.Select(s => s.Variable));
-        Assert.Distinct(SettingTable.All.Where(s => s.Key is not null).Select(s => s.Key));
-        Assert.DoesNotContain(SettingTable.All, s => s.Letter == 'h');
+        Assert.Distinct(SettingAttribute.All.Select(s => s.Option));
+        Assert.Distinct(SettingAttribute.All.Where(s => s.Letter != default).Select(s => s.Letter));
+        Assert.Distinct(SettingAttribute.All.Select(s => s.Variable));
+        Assert.Distinct(SettingAttribute.All.Where(s => s.Key is not null).Select(s => s.Key));
+        Assert.DoesNotContain(SettingAttribute.All, s => s.Letter == 'h');
     }
 }

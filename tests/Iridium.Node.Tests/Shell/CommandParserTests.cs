@@ -28,6 +28,10 @@ public sealed class CommandParserTests
     [InlineData("!spawn a one --on node2 two", "Spawn alias=node2 file=a rest one two")]
     [InlineData("!spawn a -- --on node2", "Spawn file=a rest --on node2")]
     [InlineData("!spawn '--on' x", "Spawn file=--on rest x")]
+    [InlineData("!Rollback cart --note 'too slow'", "tool rollback|cart|--note|too slow")]
+    [InlineData("!query order/7 'a' +  b", "tool query|--|order/7|'a' +  b")]
+    [InlineData("!iridium ps cart", "tool ps|cart")]
+    [InlineData("!rolback cart", "unknown !rolback near !rollback")]
     [InlineData("!load_fiel x", "unknown !load_fiel near !load_file")]
     [InlineData("!registers!", "unknown !registers! near !registers")]
     [InlineData("!", "unknown ! near ")]
@@ -62,13 +66,13 @@ public sealed class CommandParserTests
     }
 
     [Theory]
-    [InlineData("!re", "0: !registers !reset !restore !result !resume")]
+    [InlineData("!re", "0: !registers !reset !restore !result !resume !retry")]
     [InlineData(
         "",
-        "0: !attach !cancel !clear_program !clear_registers !cluster_members !debug !detach !drain !help "
-            + "!history !join_cluster !kill !load_file !move !program !promote !ps !query !quit !registers "
-            + "!reset !restore !result !resume !rollback !send !spawn !start "
-            + "!start_cluster !state !symbols !trace !upgrade !versions"
+        "0: !attach !call !cancel !clear_program !clear_registers !cluster_members !debug !delete !deploy "
+            + "!deployments !describe !detach !dismiss !drain !failures !help !history !jobs !join_cluster !kill "
+            + "!load_file !logs !move !program !promote !ps !query !quit !registers !reset !restore !result !resume "
+            + "!retry !rollback !send !spawn !start !start_cluster !state !symbols !terminate !trace !upgrade"
     )]
     [InlineData("load", "0:")]
     [InlineData("!help sy", "6: symbols")]
@@ -101,6 +105,7 @@ public sealed class CommandParserTests
         {
             CommandLine.Empty => "nothing",
             CommandLine.Code assembly => $"assembly {assembly.Text}",
+            CommandLine.Tool tool => $"tool {string.Join('|', tool.Words)}",
             CommandLine.Unknown unknown => $"unknown {unknown.Name} near {unknown.Nearest}",
             CommandLine.Invalid invalid => $"invalid {invalid.Problem}",
             CommandLine.Command command => string.Join(

@@ -99,7 +99,7 @@ public sealed class ReplActorTests
             .SendAsync("ping", [], new() { Delay = TimeSpan.FromDays(1) });
         at = await node.Type($"!cancel {delayed}", "Cancelled the call.", at);
         at = await node.Type($"!result {delayed}", "ping() was cancelled before it started", at);
-        at = await node.Type("!cancel 7", "not a call id", at);
+        at = await node.Type("!cancel call_7", "not a call id", at);
         await node.Type("!resume alarm", "not faulted", at);
     }
 
@@ -109,15 +109,15 @@ public sealed class ReplActorTests
         await using var node = new ShellNode();
         int at = await node.Type("!start counter.py --name cart", "Started cart.");
         at = await node.Type(
-            "!start alarm.py --name cart --dry-run",
+            $"!deploy '{node.Save("alarm.py")}' --name cart --dry-run",
             "cart: version 1 -> 2, tried on 1 of 1 instances",
             at
         );
         at = await node.Type("!start alarm.py --name cart", "Deployed cart version 2", at);
         at = await node.Type("!upgrade cart", "0 rejected the version", at);
-        at = await node.Type("!versions cart", "version 2: 1 instances", at);
+        at = await node.Type("!deployments", "1 on v2", at);
         at = await node.Type("!rollback cart", "Deployed cart version 3", at);
-        await node.Type("!restore cart 1", "Restored cart.", at);
+        await node.Type("!restore cart --to 1", "Restored cart.", at);
     }
 
     [Fact]
@@ -126,11 +126,44 @@ public sealed class ReplActorTests
         await using var node = new ShellNode();
         int at = await node.Type("!start counter.py --name cart", "Started cart.");
         await node.Client.GetProgram("cart").CallAsync<int>("add", [1]);
-        at = await node.Type("!start alarm.py --name cart --force", "--allow-failures deploys anyway", at);
-        at = await node.Type("!start alarm.py --name cart --allow-failures", "Deployed cart version 2", at);
+        at = await node.Type("!start alarm.py --name cart", "Nothing was deployed.", at);
+        string deploy = $"!deploy '{node.Save("alarm.py")}' --name cart";
+        at = await node.Type($"{deploy} --force", "--allow-failures deploys anyway", at);
+        at = await node.Type($"{deploy} --allow-failures", "Deployed cart version 2", at);
         await node.Client.GetProgram("cart").CallAsync<object>("ping", []);
         at = await node.Type("!rollback cart", "1 newly failing", at);
         await node.Type("!rollback cart --allow-failures", "Deployed cart version 3", at);
+    }
+
+    [Fact]
+    public async Task A_command_of_the_tool_has_its_help_its_errors_and_its_json_and_can_be_interrupted()
+    {
+        await using var node = new ShellNode();
+        int at = await node.Type("!start counter.py", "Started counter.");
+        at = await node.Type("!help rollback", "iridium rollback <deployment>", at);
+        at = await node.Type("!rollback counter --forse", "did you mean --force?", at);
+        at = await node.Type("!call 'counter/a/b %2F' add 41 times=2", "82\n", at);
+        at = await node.Type("!iridium ps --output json", """{"id":"counter/a/b %2F",""", at);
+        at = await node.Type("!delete counter --all", "add --yes to delete 2 programs", at);
+        at = await node.Type("!logs 'counter/a/b %2F' --follow", "now 82\n", at);
+        node.Repl.Tell(ReplMessages.Interrupted.Instance);
+        at = await node.Screen.Shows("Canceled.\n[>>> ]", at);
+        at = await node.Type("!spawn nap.py", "node1/1 | tired", at);
+        at = await node.Type("!query node1/1 hours * 111", "888\n", at);
+        await node.Type("!describe node1/1", "script, in memory", at);
+    }
+
+    /// <summary>A remote shell is such a session too, and has no authentication.</summary>
+    [Fact]
+    public async Task The_commands_of_the_tool_reach_no_other_tenant_no_other_server_and_no_other_files()
+    {
+        await using var node = new ShellNode();
+        int at = 0;
+        foreach (string command in (string[])["export", "import", "files", "secrets", "token", "tenants", "pending"])
+            at = await node.Type($"!iridium {command} --help", "Invalid command!", at);
+        foreach (string option in (string[])["--tenant", "--server", "--data", "--packages", "--watch"])
+            at = await node.Type($"!deploy '{node.Save("counter.py")}' {option} x", $"`{option}` is not an option", at);
+        Assert.Null(await node.Client.GetDeploymentAsync("counter"));
     }
 
     [Fact]

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Iridium.Actors;
 using Iridium.Node.Options;
 using Iridium.Node.Shell;
+using Iridium.Node.Text;
 using Iridium.Vm.Execution;
 
 namespace Iridium.Node.Tests.Shell;
@@ -338,7 +339,7 @@ public sealed class SessionTests
                         Noon
                     ),
                     ShellRequest.Inspect => new ShellReply.Inspected(programs[^1], null),
-                    ShellRequest.Resume { Skip: true } => new ShellReply.Done(),
+
                     ShellRequest.Kill { Program: "node2/11" } => new ShellReply.Terminated(Script("node2", 11)),
                     ShellRequest.Kill { Program: "cart", All: var all } => new ShellReply.Deleted(
                         Named("cart"),
@@ -540,6 +541,18 @@ public sealed class SessionTests
         };
         transcript.Type("!spawn hello.iasm").Publish(id, Chunk(0, string.Concat(Enumerable.Repeat("y\n", 1000))));
         Expect("flood", transcript.Fire(SessionTimer.Suppressed).Type("!quit"));
+    }
+
+    [Fact]
+    public void What_a_canceled_command_of_the_tool_still_prints_is_not_shown()
+    {
+        var session = new Session(new ShellOptions(), isInteractive: true);
+        session.OnLine("!logs cart --follow");
+        ShellRequest logs = session.Effects.OfType<SessionEffect.Send>().Single().Request;
+        session.OnInterrupt();
+        session.Effects.Clear();
+        session.OnOutput(logs, ScreenLine.Of("late"));
+        Assert.Empty(session.Effects);
     }
 
     [Fact]

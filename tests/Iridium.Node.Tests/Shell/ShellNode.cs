@@ -3,6 +3,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Hosting;
 using Iridium.Actors;
+using Iridium.Node.Client;
 using Iridium.Node.Options;
 using Iridium.Node.Shell;
 using Microsoft.Extensions.DependencyInjection;
@@ -51,8 +52,13 @@ internal sealed class ShellNode : IAsyncDisposable
         _host = builder.Build();
         _host.Start();
         Screen = new FakeScreen(interactive);
-        Repl = System.ActorOf(ReplActor.Props(ShellOptions.From(config), Client, Cluster, Screen, new SampleFiles()));
+        ShellOptions shell = ShellOptions.From(config);
+        Repl = System.ActorOf(
+            ReplActor.Props(shell, Client, Cluster, Screen, new SampleFiles(), new ShellTool(Services, shell).RunAsync)
+        );
     }
+
+    public IServiceProvider Services => _host.Services;
 
     public ActorSystem System => _host.Services.GetRequiredService<ActorSystem>();
 
@@ -79,6 +85,9 @@ internal sealed class ShellNode : IAsyncDisposable
             {hocon}
             """
         );
+
+    /// <summary>Writes a sample program to a file, for the commands of the tool.</summary>
+    public string Save(string name) => _folder.File(name, new SampleFiles().TextOf(name));
 
     public void Type(string line) => Repl.Tell(new ReplMessages.LineTyped(line));
 
@@ -109,11 +118,14 @@ internal sealed class SampleFiles : ISourceFiles
             "total = 0\ndef add(number, times=1):\n    global total\n    total += number * times\n"
             + "    print('now', total)\n    return total",
         ["sum.py"] = "total = 0\nwhile line := input():\n    total += int(line)\n    print(total)",
+        ["nap.py"] = "import time\nhours = 8\nprint('tired')\ntime.sleep(hours * 3600)",
         ["error.py"] = "total = {}['key']",
         ["alarm.py"] =
             "from iridium import send\ndef fail():\n    print('failing')\n    1 / 0\ndef ping(): pass\n"
             + "send(fail)\nsend(ping, after=3600)",
     };
+
+    public string TextOf(string name) => _files[name];
 
     public Task<SourceFile> Read(string path, int maxBytes) =>
         Task.FromResult<SourceFile>(

@@ -8,7 +8,7 @@ public sealed class ShellOptionsTests
     [Fact]
     public void The_reference_configuration_has_the_defaults_of_the_code()
     {
-        Assert.Equal(new ShellOptions(), ShellOptions.From(ReferenceConfig.Iridium));
+        Assert.Equivalent(new ShellOptions(), ShellOptions.From(ReferenceConfig.Iridium));
     }
 
     [Fact]

@@ -1,6 +1,7 @@
 using System.Text;
 using Iridium.Actors;
 using Iridium.Node.Options;
+using Iridium.Node.Programs;
 using Iridium.Node.Shell;
 using Iridium.Node.Text;
 using Iridium.Runtime.Prompt;
@@ -19,7 +20,7 @@ internal sealed class Transcript
     private static readonly TimeSpan Now = TimeSpan.FromSeconds(1);
 
     private readonly StringBuilder _text = new();
-    private readonly PromptMachines _machines = new(new VmOptions().ToLimits(), Guid.Empty);
+    private readonly PromptMachines _machines = new(RunCommand.LimitsOf(new VmOptions()), Guid.Empty);
     private readonly HashSet<SessionTimer> _timers = [];
     private Machine? _running;
 
@@ -147,6 +148,9 @@ internal sealed class Transcript
                         ? new SourceFile.Found(Path.GetFileName(read.Path), Encoding.Latin1.GetBytes(text)).Translate()
                         : new SourceFile.Unreadable($"There is no file {read.Path}.")
                 );
+            case ShellRequest.RunTool tool:
+                Session.OnOutput(tool, ScreenLine.Of($"[iridium {string.Join(' ', tool.Words)}]"));
+                return new ShellReply.Done();
             case ShellRequest.ViewVm view:
                 return new ShellReply.VmViewed(_machines.View(view.Part));
             case ShellRequest.ClearVm when _running is not null:

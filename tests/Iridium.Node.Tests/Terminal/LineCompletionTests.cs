@@ -17,16 +17,30 @@ public sealed class LineCompletionTests
         await node.Type("!start counter.py", "Started counter.");
         await node.Type("!spawn hello.iasm", "hello.iasm finished");
         await node.Type("!spawn forever.iasm", "Spawned node1/2");
-        var sessions = new Sessions(node.System, node.Client, node.Cluster)
+        var sessions = new Sessions(node.System, node.Client, node.Cluster, node.Services)
         {
             CompletionTimeout = TimeSpan.FromSeconds(60),
         };
         sessions.Open(new DaemonScreen(TextWriter.Null));
         var completion = new LineCompletion(sessions.Known, sessions.Complete);
 
-        foreach (string command in new[] { "!move", "!send", "!attach", "!detach", "!debug" })
+        foreach (
+            string command in new[]
+            {
+                "!move",
+                "!send",
+                "!attach",
+                "!detach",
+                "!debug",
+                "!rollback",
+                "!iridium history",
+            }
+        )
             Assert.Equal("counter sum", Offered($"{command} "));
         Assert.Equal("counter node1/2 sum", Offered("!kill "));
+        Assert.Equal("--allow-failures", Offered("!rollback counter --allo"));
+        Assert.Equal("show", Offered("!deployments sh"));
+        Assert.Equal("", Offered("!deploy a.py --dat"));
         Assert.Equal("counter", Offered("1 + coun"));
         Assert.Equal("counter.add", Offered("counter.a"));
         await node.Type("!kill sum", "Deleted sum");

@@ -24,7 +24,7 @@ internal static partial class ReplyTexts
             ShellReply.Failed { Error: DeploymentRejectedException { Plan: { } plan } } =>
             [
                 .. Plain(plan.ToText()),
-                .. Bad($"Nothing was deployed. {AdviceFor(plan)}"),
+                .. Bad("Nothing was deployed. Correct the source, or see what `!deploy` advises."),
             ],
             ShellReply.Failed failed => Failed(request, failed.Error),
             ShellReply.FileRead { File: SourceFile.Unreadable unreadable } => Bad(unreadable.Reason),
@@ -33,23 +33,7 @@ internal static partial class ReplyTexts
             // A durable script is announced when its node is known.
             ShellReply.Spawned { Id.Node: not null } spawned => Plain($"Spawned {spawned.Id} {spawned.File}"),
             ShellReply.Started started => Started(started),
-            ShellReply.Planned planned => Plain(planned.Plan.ToText()),
-            ShellReply.RolledOut { Deployment: { IsNew: true } deployment } => Deployed(deployment),
-            ShellReply.RolledOut { Deployment: var deployment } => Plain(
-                Invariant($"All keys of {deployment.Name} get version {deployment.Version}.")
-            ),
-            ShellReply.Versions versions => Versions(versions.Status),
-            ShellReply.Upgraded { Summary: var summary } => Plain(
-                Invariant($"Upgraded {summary.Upgraded:N0} instances; {summary.Rejected:N0} rejected the version; ")
-                    + Invariant($"{summary.Skipped:N0} were skipped.")
-            ),
             ShellReply.Programs programs => Programs(programs),
-            ShellReply.Returned returned => Plain(returned.Json),
-            ShellReply.Cancelled cancelled => Plain(
-                cancelled.WasPending
-                    ? "Cancelled the call."
-                    : "The call had already completed; its result is unchanged."
-            ),
             ShellReply.Terminated terminated => Plain($"Killed {terminated.Id}."),
             ShellReply.Deleted { IsDeploymentKept: true } deleted => Plain(
                 $"Deleted {deleted.Id}. {Texts.DeploymentHasInstances(deleted.Id.Name)}"
@@ -88,10 +72,6 @@ internal static partial class ReplyTexts
             ShellRequest.ClearVm { Part: VmPart.Program } => Quiet("The program is empty."),
             ShellRequest.ClearVm => Quiet("The VM was reset."),
             ShellRequest.Move move => Plain($"Moved {move.Program} to {move.Node}."),
-            ShellRequest.Resume resume => Plain($"Resumed {resume.Program}."),
-            ShellRequest.Restore restore => Plain(
-                $"Restored {restore.Program}. It stays on that version until the next deploy."
-            ),
             ShellRequest.Drain drain => Plain($"Drained {drain.Node}. It hosts no durable programs until it restarts."),
             _ => [],
         };
@@ -110,45 +90,10 @@ internal static partial class ReplyTexts
             }
         );
 
-    private static string AdviceFor(DeploymentPlan plan) =>
-        plan switch
-        {
-            { HasFailures: false } => "Correct the source or add a migration; --force deploys anyway.",
-            { HasRejections: false } => "Correct the source; --allow-failures deploys anyway.",
-            _ => "Correct the source or add a migration; --force with --allow-failures deploys anyway.",
-        };
-
     private static ImmutableArray<ScreenLine> Deployed(Deployment deployment) =>
         [
             .. deployment.Plan is { } plan ? Plain(plan.ToText()) : [],
-            .. Plain(
-                Invariant($"Deployed {deployment.Name} version {deployment.Version}")
-                    + (
-                        deployment.Canary is { } canary
-                            ? Invariant($"; {canary.Percent} % of keys get it until !promote {deployment.Name}")
-                            : ""
-                    )
-            ),
-        ];
-
-    private static ImmutableArray<ScreenLine> Versions(RolloutStatus status) =>
-        [
-            .. Plain(
-                Invariant($"{status.Current.Name} is at version {status.Current.Version}")
-                    + (
-                        status.Current.Canary is { } canary
-                            ? Invariant(
-                                $" for {canary.Percent} % of keys, and version {canary.StableVersion} for the others."
-                            )
-                            : "."
-                    )
-            ),
-            .. status.Versions.SelectMany(used =>
-                Plain(Invariant($"  version {used.Version}: {used.Instances:N0} instances"))
-            ),
-            .. status.Rejections.SelectMany(rejection =>
-                Warning(Invariant($"{rejection.Program} rejected version {rejection.Version}: {rejection.Reason}"))
-            ),
+            .. Plain(Invariant($"Deployed {deployment.Name} version {deployment.Version}")),
         ];
 
     private static ImmutableArray<ScreenLine> Started(ShellReply.Started started)

@@ -10,6 +10,7 @@ namespace Iridium.Node.Shell;
 internal static class Tables
 {
     private const int RegistersPerLine = 4;
+    private const int CommandsPerLine = 8;
     private const int MaxSyntaxWidth = 32;
     private const int MaxNameWidth = 40;
 
@@ -18,6 +19,17 @@ internal static class Tables
         int width = CommandTable.Entries.Max(entry => entry.Syntax.Length <= MaxSyntaxWidth ? entry.Syntax.Length : 0);
         return [.. CommandTable.Entries.SelectMany(entry => Command(entry, width))];
     }
+
+    public static ImmutableArray<ScreenLine> ToolCommands() =>
+        [
+            ScreenLine.Of("These are the commands of the command line, with the same arguments:"),
+            .. CommandTable
+                .ToolCommands.Select(name =>
+                    CommandTable.Find(name) is null ? $"!{name}" : $"{CommandTable.ToolPrefix} {name}"
+                )
+                .Chunk(CommandsPerLine)
+                .Select(names => ScreenLine.Of($"  {string.Join(", ", names)}", TextStyle.Heading)),
+        ];
 
     public static ImmutableArray<ScreenLine> Help(CommandEntry entry) =>
         [

@@ -1,0 +1,231 @@
+using System.CommandLine;
+using System.Globalization;
+using Iridium.Actors;
+using Iridium.Node.Options;
+using Iridium.Node.Programs;
+using Iridium.Node.Terminal;
+
+namespace Iridium.Node.Commands;
+
+/// <summary>
+/// The commands that need no node: <c>run</c>, <c>check</c>, <c>test</c>, <c>build</c> and <c>debug</c>.
+/// </summary>
+/// <param name="variable">Reads an environment variable.</param>
+internal sealed class StandaloneCommands(Func<string, string?> variable)
+{
+    private readonly DependencyOptions _dependencies = new();
+
+    private readonly Option<string[]> _environment = new("--env")
+    {
+        Description =
+            "Set an environment variable for the program, or pass yours on with a name alone. It sees no others",
+        HelpName = "NAME[=value]",
+    };
+
+    private readonly Option<string> _fuel = new("--fuel")
+    {
+        Description = "Stop the program after this many instructions",
+        HelpName = "count",
+    };
+
+    public Argument<string> File { get; } =
+        new("program")
+        {
+            Description =
+                "A Python, assembly or image file, or - for standard input. Later arguments are passed to the program",
+        };
+
+    public Command[] Create(SettingOptions settings)
+    {
+        Option[] common = settings.Of(nameof(NodeSettings.ConfigFile), nameof(NodeSettings.Output));
+        return
+        [
+            new LocalCommand(
+                "run",
+                "Run a program without a node, with limits and environment variables",
+                [File, _fuel, _environment, .. common, .. _dependencies.All],
+                run => RunAsync(run, run.Words.GetRequiredValue(File))
+            ),
+            Check(settings.Of(nameof(NodeSettings.Output))),
+            Test(common),
+            Build(),
+            new LocalCommand(
+                "debug",
+                "Step backward and forward through a Python script or an archived program (debug ARCHIVE [NAME]), "
+                    + "or run assembly step by step",
+                [File, .. _dependencies.All],
+                DebugAsync
+            ),
+        ];
+    }
+
+    public Task<ExitCode> RunAsync(Invocation run, string file) =>
+        Interruption.RunAsync(signal =>
+        {
+            var command = new RunCommand(
+                StandardStreams.Input,
+                run.Output,
+                run.Errors,
+                TimeProvider.System,
+                new Random(),
+                run.Settings.Json,
+                isTerminal: !Console.IsOutputRedirected
+            )
+            {
+                Config = run.Settings.ConfigFile is null ? null : run.Settings.File.Config,
+                Fuel = FuelOf(run.Words),
+                Dependencies = _dependencies.Read(run.Words),
+                Environment = [.. (run.Words.GetValue(_environment) ?? []).Select(WithValue).OfType<string>()],
+                Rearm = signal.Rearm,
+            };
+            return Task.FromResult(command.Run(file, run.Arguments, signal.Token));
+        });
+
+    private LocalCommand Check(Option[] common)
+    {
+        var files = new Argument<string[]>("programs")
+        {
+            Description = "Python or assembly files, or folders that contain them",
+            Arity = ArgumentArity.OneOrMore,
+        };
+        var allWarnings = new Option<bool>(PackageWarnings.Option)
+        {
+            Description = "Print each warning in imported packages, instead of one line for each package",
+        };
+        return new(
+            "check",
+            "Report the errors in programs without running them",
+            [files, allWarnings, .. common, .. _dependencies.All],
+            run =>
+            {
+                var command = new CheckCommand(
+                    run.Output,
+                    run.Errors,
+                    run.Settings.Json,
+                    run.Words.GetValue(allWarnings)
+                )
+                {
+                    Dependencies = _dependencies.Read(run.Words),
+                };
+                return Task.FromResult(command.Run([.. run.Words.GetRequiredValue(files)]));
+            }
+        );
+    }
+
+    private LocalCommand Test(Option[] common)
+    {
+        var files = new Argument<string[]>("files")
+        {
+            Description = "Files, folders, or file::test",
+            Arity = ArgumentArity.ZeroOrMore,
+            DefaultValueFactory = _ => ["."],
+        };
+        var names = new Option<string>("-k")
+        {
+            Description = "Run only the tests whose names match: -k \"cart and not slow\"",
+            HelpName = "words",
+        };
+        return new(
+            "test",
+            "Run pytest-style or unittest-style tests from files, or from test_*.py in folders",
+            [files, names, _fuel, .. common, .. _dependencies.All],
+            TestAsync
+        );
+
+        Task<ExitCode> TestAsync(Invocation run)
+        {
+            string filter = run.Words.GetValue(names) ?? "";
+            if (TestFilter.Matches(filter, "") is null)
+                throw new UserErrorException(
+                    new($"`{filter}` is not a valid test filter", "option -k", "use `-k \"cart and not slow\"`")
+                );
+            VmOptions vm = new IridiumOptions().ReadHocon(run.Settings.File.Config).Vm;
+            var limits = new Palladium.Limits
+            {
+                Memory = vm.MaxHeapBytes,
+                Output = vm.Output.Total,
+                Fuel = FuelOf(run.Words) ?? Palladium.Limits.Default.Fuel,
+            };
+            var command = new TestCommand(run.Output, run.Errors, run.Settings.Json, limits)
+            {
+                Filter = filter,
+                Dependencies = _dependencies.Read(run.Words),
+            };
+            return Interruption.RunAsync(signal =>
+                Task.FromResult(command.Run([.. run.Words.GetRequiredValue(files)], signal.Token))
+            );
+        }
+    }
+
+    private LocalCommand Build()
+    {
+        var source = new Argument<string>("program") { Description = "A Python or assembly file" };
+        var image = new Option<string>("--image", "-o")
+        {
+            Description = "The file to write; the default is the program's name with the extension .pie",
+        };
+        var show = new Option<bool>("--show")
+        {
+            Description = "Print the instructions under their source lines instead of writing a file",
+        };
+        return new(
+            "build",
+            "Compile a program to an image that any node can run",
+            [source, image, show, .. _dependencies.All],
+            run =>
+                Task.FromResult(
+                    BuildCommand.Run(
+                        run.Words.GetRequiredValue(source),
+                        run.Words.GetValue(image),
+                        run.Words.GetValue(show),
+                        run.Output,
+                        run.Errors,
+                        _dependencies.Read(run.Words)
+                    )
+                )
+        );
+    }
+
+    /// <remarks>Ctrl+C stops the running program. At the debugger's prompt it ends the process.</remarks>
+    private async Task<ExitCode> DebugAsync(Invocation run)
+    {
+        string file = run.Words.GetRequiredValue(File);
+        bool isTerminal = !Console.IsOutputRedirected;
+        bool prompts = !Console.IsInputRedirected;
+        if (RecordedDebugCommand.CanOpen(file))
+        {
+            var recorded = new RecordedDebugCommand(StandardStreams.Input, run.Output, run.Errors, isTerminal, prompts)
+            {
+                Dependencies = _dependencies.Read(run.Words),
+            };
+            Console.CancelKeyPress += (_, pressed) => pressed.Cancel = recorded.Interrupt();
+            return await recorded.RunAsync(file, run.Arguments);
+        }
+        var live = new DebugCommand(
+            StandardStreams.Input,
+            run.Output,
+            run.Errors,
+            TimeProvider.System,
+            new Random(),
+            isTerminal,
+            prompts
+        )
+        {
+            Dependencies = _dependencies.Read(run.Words),
+        };
+        Console.CancelKeyPress += (_, pressed) => pressed.Cancel = live.Interrupt();
+        return live.Run(file, run.Arguments);
+    }
+
+    private string? WithValue(string name) =>
+        name.Contains('=') ? name
+        : variable(name) is { } value ? $"{name}={value}"
+        : null;
+
+    private long? FuelOf(ParseResult words) =>
+        words.GetValue(_fuel) is not { } text ? null
+        : long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long count) && count > 0 ? count
+        : throw new UserErrorException(
+            new($"`{text}` is not a number of instructions", "option --fuel", "use `--fuel 10000000`")
+        );
+}
