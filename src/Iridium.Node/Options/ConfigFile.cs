@@ -15,13 +15,15 @@ public sealed class ConfigFile
     private const int MaxFileBytes = 1 << 20;
 
     private readonly string _name;
+    private readonly Config? _config;
 
-    private ConfigFile(string name, Config config) => (_name, Config) = (name, config);
+    private ConfigFile(string name, Config? config) => (_name, _config) = (name, config);
 
     /// <summary>Stands for no file. </summary>
-    public static ConfigFile None { get; } = new("", Config.Empty);
+    public static ConfigFile None { get; } = new("", null);
 
-    public Config Config { get; }
+    /// <remarks>Even an empty configuration starts Akka.NET's parser, which most commands never need.</remarks>
+    public Config Config => _config ?? Config.Empty;
 
     /// <summary>The file's <c>mcpServers</c>.</summary>
     public IReadOnlyList<McpServerDefinition> McpServers { get; private init; } = [];
@@ -51,7 +53,7 @@ public sealed class ConfigFile
 
     /// <returns>Null if the file does not set the key.</returns>
     public (string Text, string Where)? Find(string key) =>
-        !Config.IsEmpty && Config.HasPath(key) && Config.GetString(key) is { } text ? (text, $"{_name}: {key}") : null;
+        _config?.HasPath(key) == true && _config.GetString(key) is { } text ? (text, $"{_name}: {key}") : null;
 
     /// <summary>Validates at startup the values that the node would otherwise read only later.</summary>
     private static void CheckRanges(string name, Config config)
