@@ -30,7 +30,7 @@ internal sealed class FaultyStore
 
         /// <summary>Whether it is a query that has this string among its arguments.</summary>
         public bool Mentions(string text) =>
-            Subject is SqlText sql && sql.Arguments.Exists(one => one.Type == SqlType.Text && one.Text == text);
+            Subject is SqlText sql && sql.CopyArgumentsTo([]).Exists(one => one.Text == text);
     }
 
     /// <summary>Runs before an operation reaches the store.</summary>

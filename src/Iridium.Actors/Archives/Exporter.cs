@@ -88,8 +88,8 @@ internal sealed class Exporter(ProgramStore store, string tenant, ExportOptions 
         long suspension = Suspensions.NewId();
         if (options.Program is null)
         {
-            await Suspensions
-                .SuspendDeploymentsAsync(store.Database, tenant, options.Deployment, suspension)
+            await store
+                .Suspensions.SuspendDeploymentsAsync(tenant, options.Deployment, suspension)
                 .ConfigureAwait(false);
             await announce([]).ConfigureAwait(false);
         }
@@ -103,8 +103,8 @@ internal sealed class Exporter(ProgramStore store, string tenant, ExportOptions 
             )
             {
                 hasFound = true;
-                List<ProgramRecord> active = await Suspensions
-                    .SuspendAsync(store.Database, page, suspension, now)
+                List<ProgramRecord> active = await store
+                    .Suspensions.SuspendAsync(page, suspension, now)
                     .ConfigureAwait(false);
                 if (active.Count > 0)
                     await announce(active).ConfigureAwait(false);

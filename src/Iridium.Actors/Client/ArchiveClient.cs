@@ -53,7 +53,7 @@ internal sealed class ArchiveClient(string tenant, ClientContext context)
             .Where(program => options.Deployment is null || program.Origin.Deployment == options.Deployment);
         long resumed = 0;
         await foreach (ProgramRecord[] page in programs.Chunk(Page).ConfigureAwait(false))
-            resumed += await Suspensions.ResumeAsync(store.Database, page).ConfigureAwait(false);
+            resumed += await store.Suspensions.ResumeAsync(page).ConfigureAwait(false);
         if (resumed > 0 || hasDeployments)
             return resumed;
         // A script that moves a tenant must not go on to delete the source after a misspelled name.
@@ -69,14 +69,14 @@ internal sealed class ArchiveClient(string tenant, ClientContext context)
     public async Task ResumeAsync(ProgramStore store, ProgramRecord program)
     {
         await ResumeDeploymentsAsync(store, program.Origin.Deployment, import: null).ConfigureAwait(false);
-        await Suspensions.ResumeAsync(store.Database, [program]).ConfigureAwait(false);
+        await store.Suspensions.ResumeAsync([program]).ConfigureAwait(false);
     }
 
     /// <returns>Whether any was suspended.</returns>
     public async Task<bool> ResumeDeploymentsAsync(ProgramStore store, string? deployment, long? import)
     {
-        long versions = await Suspensions
-            .ResumeDeploymentsAsync(store.Database, tenant, deployment, import)
+        long versions = await store
+            .Suspensions.ResumeDeploymentsAsync(tenant, deployment, import)
             .ConfigureAwait(false);
         if (versions > 0)
             await RefreshAsync().ConfigureAwait(false);

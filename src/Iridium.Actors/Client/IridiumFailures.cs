@@ -1,6 +1,5 @@
 using System.Runtime.CompilerServices;
 using Iridium.Actors.Persistence;
-using Iridium.Actors.Persistence.Sql;
 
 namespace Iridium.Actors.Client;
 
@@ -17,10 +16,7 @@ internal sealed class IridiumFailures(string tenant, ClientContext context) : II
         query ??= new FailureQuery();
         if (query.Deployment is not null)
             Names.ValidateDeployment(query.Deployment, nameof(query));
-        List<FailureGroup> groups = await ReadAsync(
-                database => FailureTable.ListAsync(database, tenant, query),
-                cancellationToken
-            )
+        List<FailureGroup> groups = await ReadAsync(failures => failures.ListAsync(tenant, query), cancellationToken)
             .ConfigureAwait(false);
         return [.. groups.OrderByDescending(group => group.Count).ThenByDescending(group => group.LastAt)];
     }
@@ -33,7 +29,7 @@ internal sealed class IridiumFailures(string tenant, ClientContext context) : II
     {
         ArgumentNullException.ThrowIfNull(id);
         return id.All(char.IsAsciiHexDigitLower)
-            ? ReadAsync(database => FailureTable.FindAsync(database, tenant, id, since), cancellationToken)
+            ? ReadAsync(failures => failures.FindAsync(tenant, id, since), cancellationToken)
             : Task.FromResult<FailureGroup?>(null);
     }
 
@@ -60,7 +56,7 @@ internal sealed class IridiumFailures(string tenant, ClientContext context) : II
     {
         try
         {
-            return await ReadAsync(database => FailureTable.ListAfterAsync(database, tenant, after), cancellationToken)
+            return await ReadAsync(failures => failures.ListAfterAsync(tenant, after), cancellationToken)
                 .ConfigureAwait(false);
         }
         catch (StoreUnavailableException)
@@ -70,10 +66,10 @@ internal sealed class IridiumFailures(string tenant, ClientContext context) : II
     }
 
     /// <summary>Reads the groups, after adding the latest failures to them.</summary>
-    private async Task<T> ReadAsync<T>(Func<SqlDatabase, Task<T>> read, CancellationToken cancellationToken)
+    private async Task<T> ReadAsync<T>(Func<FailureTable, Task<T>> read, CancellationToken cancellationToken)
     {
         (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        await FailureInbox.DrainAsync(store.Database, tenant).WaitAsync(cancellationToken).ConfigureAwait(false);
-        return await read(store.Database).WaitAsync(cancellationToken).ConfigureAwait(false);
+        await store.FailureInbox.DrainAsync(tenant).WaitAsync(cancellationToken).ConfigureAwait(false);
+        return await read(store.Failures).WaitAsync(cancellationToken).ConfigureAwait(false);
     }
 }

@@ -44,9 +44,9 @@ internal sealed class IridiumTenants(ClientContext context) : IIridiumTenants
                 nameof(interval)
             );
         if (tenant is not null)
-            await FailureInbox.DrainAsync(store.Database, tenant).WaitAsync(cancellationToken).ConfigureAwait(false);
-        UsageHistory stored = await UsageSamples
-            .ReadAsync(store.Database, tenant, since < now ? since : now, interval, now)
+            await store.FailureInbox.DrainAsync(tenant).WaitAsync(cancellationToken).ConfigureAwait(false);
+        UsageHistory stored = await store
+            .Usage.ReadAsync(tenant, since < now ? since : now, interval, now)
             .WaitAsync(cancellationToken)
             .ConfigureAwait(false);
         // What running programs have not committed yet belongs to the current interval.

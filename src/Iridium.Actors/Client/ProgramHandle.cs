@@ -260,7 +260,7 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
             );
         (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         if (record.OpenFailures > 0)
-            await CatalogTable.DismissAsync(store.Database, record).WaitAsync(cancellationToken).ConfigureAwait(false);
+            await store.DismissAsync(record).WaitAsync(cancellationToken).ConfigureAwait(false);
         return record.OpenFailures;
     }
 
@@ -365,7 +365,7 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
         if (failed.Summary.IsUnobserved && record.OpenFailures > 0)
         {
             CatalogState upToIt = record.State with { UnobservedFailures = record.DismissedFailures + 1 };
-            await CatalogTable.DismissAsync(store.Database, record with { State = upToIt }).ConfigureAwait(false);
+            await store.DismissAsync(record with { State = upToIt }).ConfigureAwait(false);
         }
         return request.CallId;
     }

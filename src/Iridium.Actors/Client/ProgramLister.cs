@@ -46,10 +46,7 @@ internal sealed class ProgramLister(string tenant, ClientContext context, bool r
         if (query.Status == ProgramStatus.Running)
             return active;
         return active
-            + await store
-                .Database.ReadAsync(transaction => CatalogQueries.CountAsync(transaction, tenant, query))
-                .WaitAsync(cancellationToken)
-                .ConfigureAwait(false);
+            + await store.Catalog.CountAsync(tenant, query).WaitAsync(cancellationToken).ConfigureAwait(false);
     }
 
     public async Task<ProgramSummary> SummarizeAsync(ProgramQuery query, CancellationToken cancellationToken)

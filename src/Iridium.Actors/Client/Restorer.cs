@@ -133,9 +133,7 @@ internal sealed class Restorer(ProgramId id, ClientContext context, NodeServices
         )
             throw new InvalidDataException($"The worker's answer is impossible: {violation}.");
         if (hasLostEvents)
-            await HistoryTables
-                .MarkLostAsync(store.Database, fenced.Instance, stored.LastSequence)
-                .ConfigureAwait(false);
+            await store.History.MarkLostAsync(fenced.Instance, stored.LastSequence).ConfigureAwait(false);
         ProgramRecord record = fenced.WithNewEpoch(node.Environment.Random) with
         {
             Origin = Activation.OriginOf(restored, restored.Hash, fenced.Origin.CreatedAt),

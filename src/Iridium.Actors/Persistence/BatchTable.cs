@@ -286,8 +286,8 @@ internal sealed class BatchTable(SqlDatabase database)
         );
         transaction.Add(
             $"""
-            UPDATE iridium_job SET after_name = {next.After}, total = CASE WHEN total > {next.Others}
-                THEN total - {next.Others} ELSE 0 END
+            UPDATE iridium_job SET after_name = {next.After},
+                total = CASE WHEN total > {next.Others} THEN total - {next.Others} ELSE 0 END
             WHERE id = {job.Id} AND ended_at IS NULL
             """
         );

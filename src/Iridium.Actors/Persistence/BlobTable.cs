@@ -247,15 +247,22 @@ internal sealed class BlobTable(SqlDatabase database)
 
     /// <summary>Removes one page of expired or released holds, and their blobs unless those are still needed.</summary>
     /// <returns>Whether the page was full.</returns>
-    public static Task<bool> SweepAsync(SqlDatabase database, DateTimeOffset now) =>
-        SweepAsync(database, HistoryRetention.Cutoff(now, Hold), $"ORDER BY held_at");
+    public Task<bool> SweepAsync(DateTimeOffset now) =>
+        SweepAsync(HistoryRetention.Cutoff(now, Hold), $"ORDER BY held_at");
 
     /// <summary>Removes one page of a tenant's released holds, and their blobs unless those are still needed.</summary>
     /// <returns>Whether the page was full.</returns>
-    public static Task<bool> SweepReleasedAsync(SqlDatabase database, long tenant) =>
-        SweepAsync(database, DateTimeOffset.UnixEpoch, $"AND tenant = {tenant} AND deployment IS NULL");
+    public Task<bool> SweepReleasedAsync(long tenant) =>
+        SweepAsync(DateTimeOffset.UnixEpoch, $"AND tenant = {tenant} AND deployment IS NULL");
 
-    private static async Task<bool> SweepAsync(SqlDatabase database, DateTimeOffset cutoff, SqlText selection)
+    /// <summary>Removes all of a tenant's released holds, and their blobs unless those are still needed.</summary>
+    public async Task SweepAllReleasedAsync(long tenant)
+    {
+        while (await SweepReleasedAsync(tenant).ConfigureAwait(false))
+            continue;
+    }
+
+    private async Task<bool> SweepAsync(DateTimeOffset cutoff, SqlText selection)
     {
         IReadOnlyList<(string Hash, long Tenant)> holds = await database
             .QueryAsync(
@@ -263,33 +270,25 @@ internal sealed class BlobTable(SqlDatabase database)
                 row => (row.Text("hash"), row.Long("tenant"))
             )
             .ConfigureAwait(false);
-        return holds.Count > 0
-            && await database
-                .DeleteAsync(transaction =>
-                {
-                    transaction.Lock(AdvisoryLock.Blobs);
-                    foreach ((string hash, long tenant) in holds.Distinct())
-                    {
-                        transaction.Add(
-                            $"""
-                            DELETE FROM iridium_blob_hold WHERE hash = {hash} AND tenant = {tenant}
-                                AND held_at <= {cutoff}
-                            """
-                        );
-                        SqlText ofTenant = $"AND tenant = {tenant}";
-                        transaction.Add(
-                            $"""
-                            DELETE FROM iridium_blob_use WHERE hash = {hash} {ofTenant} AND {IsUnused(hash, ofTenant)}
-                            """
-                        );
-                        transaction.Add(
-                            $"DELETE FROM iridium_blob WHERE hash = {hash} AND {IsUnused(hash, SqlText.Empty)}"
-                        );
-                        BlobPieces.Sweep(transaction, hash, tenant);
-                    }
-                    return ValueTask.FromResult(holds.Count == PageSize);
-                })
-                .ConfigureAwait(false);
+        return holds.Count > 0 && await database.DeleteAsync(Remove).ConfigureAwait(false);
+
+        ValueTask<bool> Remove(SqlTransaction transaction)
+        {
+            transaction.Lock(AdvisoryLock.Blobs);
+            foreach ((string hash, long tenant) in holds.Distinct())
+            {
+                SqlText ofTenant = $"AND tenant = {tenant}";
+                transaction.Add(
+                    $"DELETE FROM iridium_blob_hold WHERE hash = {hash} {ofTenant} AND held_at <= {cutoff}"
+                );
+                transaction.Add(
+                    $"DELETE FROM iridium_blob_use WHERE hash = {hash} {ofTenant} AND {IsUnused(hash, ofTenant)}"
+                );
+                transaction.Add($"DELETE FROM iridium_blob WHERE hash = {hash} AND {IsUnused(hash, SqlText.Empty)}");
+                BlobPieces.Sweep(transaction, hash, tenant);
+            }
+            return ValueTask.FromResult(holds.Count == PageSize);
+        }
     }
 
     /// <summary>Returns a condition: no row holds a blob or refers to it.</summary>

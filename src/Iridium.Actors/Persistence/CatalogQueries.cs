@@ -150,7 +150,10 @@ internal sealed class CatalogQueries(SqlDatabase database)
 
     /// <summary>Counts the rows that a list finds, without those that show another status.</summary>
     /// <remarks>The usual filters read nothing but an index, so the few suspended rows are subtracted.</remarks>
-    public static async ValueTask<long> CountAsync(SqlTransaction transaction, string tenant, ProgramQuery query)
+    public Task<long> CountAsync(string tenant, ProgramQuery query) =>
+        database.ReadAsync(transaction => CountAsync(transaction, tenant, query));
+
+    private static async ValueTask<long> CountAsync(SqlTransaction transaction, string tenant, ProgramQuery query)
     {
         if (!CatalogFilter.IsPossible(query))
             return 0;

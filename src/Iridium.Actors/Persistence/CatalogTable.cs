@@ -121,11 +121,7 @@ internal static class CatalogTable
             """
         );
 
-    /// <summary>Dismisses the failures that a row had when it was read. Later ones stay open.</summary>
-    public static Task DismissAsync(SqlDatabase database, ProgramRecord program) =>
-        database.WriteAsync("dismiss", transaction => ValueTask.FromResult(Dismiss(transaction, program)));
-
-    /// <inheritdoc cref="DismissAsync"/>
+    /// <inheritdoc cref="ProgramStore.DismissAsync"/>
     public static SqlStatement Dismiss(SqlTransaction transaction, ProgramRecord program)
     {
         long failures = program.State.UnobservedFailures;

@@ -186,7 +186,7 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
         if (commit is { Kind: CommitKind.Create, Program.Parent: { } parent })
         {
             CatalogTable.SetParent(transaction, pending.Instance, parent);
-            Tombstones.RenewIfDeleted(transaction, pending.Instance, parent);
+            Deletions.RenewIfDeleted(transaction, pending.Instance, parent);
         }
         if (commit.Output.Count > 0)
             OutputTable.Append(transaction, pending.Instance, commit.Output, options.MaxOutputCharacters);

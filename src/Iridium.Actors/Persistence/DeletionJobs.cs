@@ -21,6 +21,9 @@ internal sealed class DeletionJobs(SqlDatabase database)
     private static SqlText HideOrigins(long job) =>
         $"UPDATE iridium_origin SET deleted_by = {job}, deployment = '/' || CAST(id AS TEXT)";
 
+    private readonly Deletions _deletions = new(database);
+    private readonly BlobTable _blobs = new(database);
+
     /// <returns>
     /// The job that removes the deployment, which may be one that is already running; null if there is no such
     /// deployment.
@@ -80,12 +83,12 @@ internal sealed class DeletionJobs(SqlDatabase database)
         int deleted = await database
             .DeleteAsync(transaction => DeleteProgramsAsync(transaction, job, maxPrograms))
             .ConfigureAwait(false);
-        bool hasData = await Tombstones.PurgeTenantAsync(database, job.TenantId).ConfigureAwait(false);
+        bool hasData = await _deletions.PurgeTenantPageAsync(job.TenantId).ConfigureAwait(false);
         if (deleted == maxPrograms || hasData)
             return deleted;
         if (await database.DeleteAsync(transaction => DeleteRemainsAsync(transaction, job)).ConfigureAwait(false))
             return deleted;
-        if (await BlobTable.SweepReleasedAsync(database, job.TenantId).ConfigureAwait(false))
+        if (await _blobs.SweepReleasedAsync(job.TenantId).ConfigureAwait(false))
             return deleted;
         // On a full disk the node may have no lease, and then nothing sweeps.
         await database.ReclaimSpaceAsync().ConfigureAwait(false);
@@ -160,8 +163,7 @@ internal sealed class DeletionJobs(SqlDatabase database)
             .ConfigureAwait(false);
         if (page.Count == 0)
             return 0;
-        DeletionLog.Hold(transaction);
-        List<LockedProgram> programs = await CatalogTable.LockAsync(transaction, page).ConfigureAwait(false);
+        List<LockedProgram> programs = await Deletions.LockAsync(transaction, page).ConfigureAwait(false);
         Deletions.Delete(transaction, programs);
         JobTable.Count(transaction, job, new JobCounts(Succeeded: programs.Count));
         return page.Count;

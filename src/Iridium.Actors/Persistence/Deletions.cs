@@ -3,11 +3,47 @@ using Iridium.Actors.Persistence.Sql;
 namespace Iridium.Actors.Persistence;
 
 /// <summary>
-/// Deletes programs. A program's row is replaced by a tombstone, and <see cref="Tombstones"/> purges its data. The
-/// <see cref="DeletionLog"/> keeps its requests from its successors.
+/// Deletes programs. A program's row is replaced by a tombstone, which stays until its data has been purged, a bounded
+/// number of rows at a time. The <see cref="DeletionLog"/> keeps its requests from its successors.
 /// </summary>
+/// <remarks>
+/// A tombstone that has a sender also deletes the children that its program has started without a name. Those get such
+/// tombstones in turn, so a family of any size goes in short transactions, and no crash leaves a part of it behind.
+/// </remarks>
 internal sealed class Deletions(SqlDatabase database)
 {
+    /// <summary>
+    /// A condition on a tombstone and a program <c>c</c>. An import can bring a deleted parent back with its children,
+    /// and those are not the tombstone's.
+    /// </summary>
+    private static readonly SqlText IsOrphan = $"""
+        c.tenant = iridium_tombstone.tenant AND c.parent_sender = iridium_tombstone.sender
+        AND {ImportTable.IsPublished("c")}
+        AND NOT EXISTS (SELECT 1 FROM iridium_program p WHERE p.tenant = c.tenant AND p.sender = c.parent_sender)
+        """;
+
+    /// <summary>A condition on a tombstone.</summary>
+    private static readonly SqlText HasOrphans =
+        $"(iridium_tombstone.sender IS NOT NULL AND EXISTS (SELECT 1 FROM iridium_program c WHERE {IsOrphan}))";
+
+    private const int PageSize = 256;
+    private const int MaxPurgedRows = 4096;
+
+    private static readonly string[] DataTables =
+    [
+        .. StoreTable.All.Where(table => table.IsDeletedWithProgram).Select(table => table.Name),
+    ];
+
+    private static readonly SqlText HasNoData = SqlText.Join(
+        " AND ",
+        DataTables.Select(
+            SqlText (table) =>
+                $"NOT EXISTS (SELECT 1 FROM {SqlText.Raw(table)} d WHERE d.instance = iridium_tombstone.instance)"
+        )
+    );
+
+    private readonly BlobTable _blobs = new(database);
+
     /// <summary>
     /// Frees a program's name, fences its activation, updates its tenant and makes its watches due, in one transaction.
     /// Its data is left for <see cref="PurgeProgramAsync"/> or the <see cref="Sweeper"/>. A durable script's deployment
@@ -18,8 +54,7 @@ internal sealed class Deletions(SqlDatabase database)
     public Task<ProgramRecord?> DeleteProgramAsync(long instance, bool isReplacement = false) =>
         database.DeleteAsync(async transaction =>
         {
-            DeletionLog.Hold(transaction);
-            List<LockedProgram> programs = await CatalogTable.LockAsync(transaction, [instance]).ConfigureAwait(false);
+            List<LockedProgram> programs = await LockAsync(transaction, [instance]).ConfigureAwait(false);
             if (isReplacement)
                 Delete(transaction, programs, isReplacement);
             else
@@ -36,7 +71,7 @@ internal sealed class Deletions(SqlDatabase database)
         IReadOnlyList<(long Tenant, bool HasOrphans)> found = await database
             .QueryAsync(
                 $"""
-                SELECT tenant, CASE WHEN {Tombstones.HasOrphans} THEN 1 ELSE 0 END AS has_orphans
+                SELECT tenant, CASE WHEN {HasOrphans} THEN 1 ELSE 0 END AS has_orphans
                 FROM iridium_tombstone WHERE instance = {instance}
                 """,
                 row => (row.Long("tenant"), row.Bool("has_orphans"))
@@ -44,11 +79,11 @@ internal sealed class Deletions(SqlDatabase database)
             .ConfigureAwait(false);
         if (found is [(var ofFamily, HasOrphans: true)])
             await PurgeTenantAsync(ofFamily).ConfigureAwait(false);
-        while (await Tombstones.PurgeProgramAsync(database, instance).ConfigureAwait(false))
+        while (await PurgePageAsync($"instance = {instance}").ConfigureAwait(false))
             continue;
         // Without a tombstone, the sweep has come first, and goes on to remove the sources.
-        while (found is [var (tenant, _)] && await BlobTable.SweepReleasedAsync(database, tenant).ConfigureAwait(false))
-            continue;
+        if (found is [var (tenant, _)])
+            await _blobs.SweepAllReleasedAsync(tenant).ConfigureAwait(false);
         // On a full disk the node may have no lease, and then nothing sweeps.
         await database.ReclaimSpaceAsync().ConfigureAwait(false);
         return found is [(_, HasOrphans: true)];
@@ -57,47 +92,68 @@ internal sealed class Deletions(SqlDatabase database)
     /// <summary>Removes the data of all deleted programs of a tenant, and the sources that only they used.</summary>
     public async Task PurgeTenantAsync(long tenant)
     {
-        while (await Tombstones.PurgeTenantAsync(database, tenant).ConfigureAwait(false))
+        while (await PurgeTenantPageAsync(tenant).ConfigureAwait(false))
             continue;
-        while (await BlobTable.SweepReleasedAsync(database, tenant).ConfigureAwait(false))
-            continue;
+        await _blobs.SweepAllReleasedAsync(tenant).ConfigureAwait(false);
     }
+
+    /// <summary>Removes a page of the data of a tenant's deleted programs.</summary>
+    /// <returns>Whether more may be waiting.</returns>
+    public Task<bool> PurgeTenantPageAsync(long tenant) => PurgePageAsync($"tenant = {tenant}");
+
+    /// <summary>Like <see cref="PurgeTenantPageAsync"/>, for all tenants.</summary>
+    public Task<bool> PurgeAnyPageAsync() => PurgePageAsync($"instance >= {long.MinValue}");
 
     /// <summary>
     /// Takes a name from a program that waits for the job of its deleted deployment, so that a new program can have it.
     /// </summary>
     /// <returns>Whether such a program had the name.</returns>
-    public async Task<bool> FreeNameAsync(ProgramId id)
+    public Task<bool> FreeNameAsync(ProgramId id)
     {
-        IReadOnlyList<long> holders = await database
-            .QueryAsync<long>(
-                $"""
-                SELECT instance FROM iridium_program
-                WHERE tenant = {TenantTable.IdOf(id.Tenant)} AND name = {id.Name} AND NOT {CatalogTable.IsVisible}
-                """
-            )
-            .ConfigureAwait(false);
-        return holders.Count > 0
-            && await database
-                .WriteAsync("delete", async transaction =>
-                {
-                    DeletionLog.Hold(transaction);
-                    List<LockedProgram> locked = await CatalogTable
-                        .LockAsync(transaction, holders)
-                        .ConfigureAwait(false);
-                    DeletionLog.Add(transaction, locked);
-                    foreach (LockedProgram program in locked)
-                    {
-                        // No program's name starts with a slash.
-                        string name = $"/{program.Instance:x}";
-                        transaction.Add(
-                            $"UPDATE iridium_program SET name = {name} WHERE instance = {program.Instance}"
-                        );
-                        EndWatches(transaction, program);
-                    }
-                    return true;
-                })
-                .ConfigureAwait(false);
+        SqlText holder = $"""
+            SELECT instance FROM iridium_program
+            WHERE tenant = {TenantTable.IdOf(id.Tenant)} AND name = {id.Name} AND NOT {CatalogTable.IsVisible}
+            """;
+        return database.WriteIfAnyAsync("delete", holder, async (transaction, holders) =>
+        {
+            List<LockedProgram> locked = await LockAsync(transaction, holders).ConfigureAwait(false);
+            DeletionLog.Add(transaction, locked);
+            foreach (LockedProgram program in locked)
+            {
+                // No program's name starts with a slash.
+                string name = $"/{program.Instance:x}";
+                transaction.Add($"UPDATE iridium_program SET name = {name} WHERE instance = {program.Instance}");
+                EndWatches(transaction, program);
+            }
+            return true;
+        });
+    }
+
+    /// <summary>Locks programs in order to delete them. The transaction must not have locked any row yet.</summary>
+    public static ValueTask<List<LockedProgram>> LockAsync(SqlTransaction transaction, IEnumerable<long> programs)
+    {
+        DeletionLog.Hold(transaction);
+        return CatalogTable.LockAsync(transaction, programs);
+    }
+
+    /// <summary>Has a new child without a name deleted, if its parent was deleted during its start.</summary>
+    /// <remarks>
+    /// The shared lock has a deletion wait until it can see the child. The update keeps a purge that cannot see
+    /// the child from removing the tombstone.
+    /// </remarks>
+    public static void RenewIfDeleted(SqlTransaction transaction, long child, Parentage parent)
+    {
+        if (parent.Sender is null)
+            return;
+        transaction.Add(
+            $"""
+            INSERT INTO iridium_tombstone (instance, tenant, sender)
+            SELECT {parent.Instance}, tenant, parent_sender FROM iridium_program
+            WHERE instance = {child} AND NOT EXISTS (SELECT 1 FROM iridium_program
+                WHERE instance = {parent.Instance} {Db.Share})
+            ON CONFLICT (instance) DO UPDATE SET sender = excluded.sender
+            """
+        );
     }
 
     /// <summary>Deletes programs as a user asks for it: their children without names follow them.</summary>
@@ -169,5 +225,52 @@ internal sealed class Deletions(SqlDatabase database)
     {
         WatchTable.MakeDue(transaction, $"{program.Tenant}", program.Record.Id.Name);
         WatchTable.DeleteByTarget(transaction, $"{program.Tenant}", program.Record.Id.Name);
+    }
+
+    private Task<bool> PurgePageAsync(SqlText condition) =>
+        database.WriteIfAnyAsync(
+            "delete",
+            $"SELECT instance FROM iridium_tombstone WHERE {condition} ORDER BY instance LIMIT {PageSize}",
+            PurgePageAsync
+        );
+
+    private static async ValueTask<bool> PurgePageAsync(SqlTransaction transaction, long[] page)
+    {
+        transaction.AllowReserve();
+        DeletionLog.Hold(transaction);
+        // A job and the sweep can purge the same program. The lock makes them take turns instead of deadlocking.
+        transaction.Add<long>(
+            $"SELECT instance FROM iridium_tombstone WHERE instance IN {page} ORDER BY instance {Db.Lock}"
+        );
+        bool hadOrphans = await DeleteOrphansAsync(transaction, page).ConfigureAwait(false);
+        List<SqlStatement> deletions =
+        [
+            .. DataTables.Select(table => transaction.Add(Db.DeletePage(table, $"instance IN {page}", MaxPurgedRows))),
+        ];
+        transaction.Add($"DELETE FROM iridium_tombstone WHERE instance IN {page} AND {HasNoData} AND NOT {HasOrphans}");
+        await transaction.FlushAsync().ConfigureAwait(false);
+        return hadOrphans || page.Length == PageSize || deletions.Exists(deletion => deletion.Changes == MaxPurgedRows);
+    }
+
+    /// <returns>Whether there were any.</returns>
+    private static async ValueTask<bool> DeleteOrphansAsync(SqlTransaction transaction, long[] page)
+    {
+        List<long> orphans = await transaction
+            .QueryAsync<long>(
+                $"""
+                SELECT c.instance FROM iridium_tombstone CROSS JOIN iridium_program c
+                WHERE iridium_tombstone.instance IN {page} AND {IsOrphan} LIMIT {PageSize}
+                """
+            )
+            .ConfigureAwait(false);
+        if (orphans.Count == 0)
+            return false;
+        List<LockedProgram> locked = await CatalogTable.LockAsync(transaction, orphans).ConfigureAwait(false);
+        DeleteWithChildren(transaction, locked);
+        // Nodes find the activations of deleted programs with their next leases.
+        IEnumerable<LockedProgram> active = locked.Where(program => program.Record.State.Owner is not null);
+        foreach (string tenant in active.Select(program => program.Record.Id.Tenant).Distinct())
+            Revisions.Advance(transaction, tenant);
+        return true;
     }
 }

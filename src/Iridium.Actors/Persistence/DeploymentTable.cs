@@ -41,11 +41,8 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
                     (SELECT moved_by FROM iridium_tenant WHERE id = {tenant}))
                 """;
             SqlText followsLatest = $"{version - 1} = COALESCE((SELECT MAX(version) {versions}), 0)";
-            if (
-                await transaction
-                    .ExecuteAsync($"{Insert(tenant, deployment, suspension)} WHERE {followsLatest}")
-                    .ConfigureAwait(false) == 0
-            )
+            SqlText insert = $"{Insert(tenant, deployment, suspension)} WHERE {followsLatest}";
+            if (await transaction.ExecuteAsync(insert).ConfigureAwait(false) == 0)
                 return false;
             VersionPruning.Schedule(transaction, tenant, deployment, options.KeptVersions);
             Revisions.Advance(transaction, deployment.Tenant);
@@ -160,32 +157,20 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
 
     /// <summary>Counts the programs that have not ended, by version. It reads an index entry for each.</summary>
     /// <param name="rejectedVersion">The version whose rejections are counted.</param>
-    public async Task<IReadOnlyList<VersionUsage>> CountInstancesAsync(string tenant, string name, int rejectedVersion)
-    {
-        IReadOnlyList<VersionUsage> origins = await database
-            .QueryAsync(
-                $"""
-                SELECT o.version, (SELECT COUNT(*) {NotEnded}) AS instances, (SELECT COUNT(*)
-                    FROM iridium_program p {Db.Index("iridium_program_rejection")}
-                    WHERE p.origin = o.id AND p.rejection IS NOT NULL AND p.held_version = {rejectedVersion}
-                    AND p.status < {StoredStatus.FirstFinal}) AS rejected
-                {Origins(tenant, name)} ORDER BY o.version
-                """,
-                row => new VersionUsage(row.Int("version"), row.Long("instances"), row.Long("rejected"))
-            )
-            .ConfigureAwait(false);
-        return
-        [
-            .. origins
-                .Where(origin => origin.Instances > 0)
-                .GroupBy(origin => origin.Version)
-                .Select(version => new VersionUsage(
-                    version.Key,
-                    version.Sum(origin => origin.Instances),
-                    version.Sum(origin => origin.Rejected)
-                )),
-        ];
-    }
+    public Task<IReadOnlyList<VersionUsage>> CountInstancesAsync(string tenant, string name, int rejectedVersion) =>
+        database.QueryAsync(
+            $"""
+            SELECT version, CAST(SUM(instances) AS BIGINT) AS instances, CAST(SUM(rejected) AS BIGINT) AS rejected
+            FROM (
+                SELECT o.version, (SELECT COUNT(*) {NotEnded}) AS instances,
+                    (SELECT COUNT(*) FROM iridium_program p {Db.Index("iridium_program_rejection")}
+                        WHERE p.origin = o.id AND p.rejection IS NOT NULL AND p.held_version = {rejectedVersion}
+                        AND p.status < {StoredStatus.FirstFinal}) AS rejected
+                {Origins(tenant, name)} AND EXISTS (SELECT 1 {NotEnded})) origins
+            GROUP BY version ORDER BY version
+            """,
+            row => new VersionUsage(row.Int("version"), row.Long("instances"), row.Long("rejected"))
+        );
 
     /// <summary>Deletes all versions. The caller holds the tenant's lock, and advances the revision.</summary>
     public static SqlStatement Delete(SqlTransaction transaction, long tenant, string name)

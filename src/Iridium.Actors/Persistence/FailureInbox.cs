@@ -8,7 +8,7 @@ namespace Iridium.Actors.Persistence;
 /// Commits share no rows, so a commit only appends its failures, and a crash can neither lose nor repeat them. The
 /// sweep and every reader then move them into the groups, while they hold the tenant's lock.
 /// </remarks>
-internal static class FailureInbox
+internal sealed class FailureInbox(SqlDatabase database)
 {
     public const int MaxGroupsPerDeployment = 100;
 
@@ -30,7 +30,7 @@ internal static class FailureInbox
         );
 
     /// <summary>Groups what a tenant's programs have committed so far. It writes only if there is something.</summary>
-    public static async Task DrainAsync(SqlDatabase database, string tenant)
+    public async Task DrainAsync(string tenant)
     {
         IReadOnlyList<long> found = await database
             .QueryAsync<long>(
@@ -41,7 +41,7 @@ internal static class FailureInbox
         {
             bool hasMore = found.Count > 0;
             for (int page = 0; hasMore && page < MaxPagesPerRead; page++)
-                hasMore = await GroupPageAsync(database, found[0]).ConfigureAwait(false);
+                hasMore = await GroupPageAsync(found[0]).ConfigureAwait(false);
         }
         catch (StoreUnavailableException)
         {
@@ -50,17 +50,17 @@ internal static class FailureInbox
     }
 
     /// <returns>Whether more work is waiting.</returns>
-    public static async Task<bool> SweepAsync(SqlDatabase database)
+    public async Task<bool> SweepAsync()
     {
         IReadOnlyList<long> oldest = await database
             .QueryAsync<long>($"SELECT tenant FROM iridium_occurrence ORDER BY id LIMIT {PageSize}")
             .ConfigureAwait(false);
         foreach (long tenant in oldest.Distinct())
-            await GroupPageAsync(database, tenant).ConfigureAwait(false);
+            await GroupPageAsync(tenant).ConfigureAwait(false);
         return oldest.Count == PageSize;
     }
 
-    private static Task<bool> GroupPageAsync(SqlDatabase database, long tenant) =>
+    private Task<bool> GroupPageAsync(long tenant) =>
         database.WriteAsync("failures", transaction => GroupPageAsync(transaction, tenant));
 
     private static async ValueTask<bool> GroupPageAsync(SqlTransaction transaction, long tenant)

@@ -4,7 +4,7 @@ namespace Iridium.Actors.Persistence;
 
 /// <summary>Reads the groups of failures, and removes them. <see cref="FailureInbox"/> fills them.</summary>
 /// <remarks>A group whose <c>last_at</c> is 0 is invisible, and waits for its rows to be purged.</remarks>
-internal static class FailureTable
+internal sealed class FailureTable(SqlDatabase database)
 {
     private const int PageSize = 256;
 
@@ -44,22 +44,17 @@ internal static class FailureTable
             """
         );
 
-    public static Task<List<FailureGroup>> ListAsync(SqlDatabase database, string tenant, FailureQuery query)
+    public Task<List<FailureGroup>> ListAsync(string tenant, FailureQuery query)
     {
         SqlText ofDeployment = SqlText.If(query.Deployment is [_, ..], $"AND f.deployment = {query.Deployment}");
         SqlText condition = $"f.last_at >= {query.Since ?? DateTimeOffset.UnixEpoch} {ofDeployment}";
         return database.ReadAsync(transaction => ReadAsync(transaction, tenant, query.Since, condition));
     }
 
-    public static Task<List<FailureGroup>> ListAfterAsync(SqlDatabase database, string tenant, long number) =>
+    public Task<List<FailureGroup>> ListAfterAsync(string tenant, long number) =>
         database.ReadAsync(transaction => ReadAsync(transaction, tenant, since: null, $"f.number > {number}"));
 
-    public static Task<FailureGroup?> FindAsync(
-        SqlDatabase database,
-        string tenant,
-        string id,
-        DateTimeOffset? since
-    ) =>
+    public Task<FailureGroup?> FindAsync(string tenant, string id, DateTimeOffset? since) =>
         database.ReadAsync(async transaction =>
         {
             if (await ReadAsync(transaction, tenant, since, $"f.id = {id}").ConfigureAwait(false) is not [var group])
@@ -132,7 +127,7 @@ internal static class FailureTable
 
     /// <summary>Merges old minutes into hours, and removes the hours and the groups that have expired.</summary>
     /// <returns>Whether more work is waiting.</returns>
-    public static async Task<bool> SweepAsync(SqlDatabase database, DateTimeOffset now)
+    public async Task<bool> SweepAsync(DateTimeOffset now)
     {
         DateTimeOffset expiry = now - Retention;
         SqlText counts = $"SELECT tenant FROM iridium_failure_count";

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Iridium.Actors.Persistence.Sql;
 using Microsoft.Extensions.Logging;
 
@@ -14,6 +15,8 @@ internal sealed class HistoryReader(SqlDatabase database, ILogger logger)
     /// </summary>
     private const long MaxUnpackedBytes = 128 << 20;
 
+    private sealed record Rows(List<(long, long)> Program, List<PackedEntry> Snapshots, List<PackedEntry> Entries);
+
     /// <summary>
     /// Reads what recovery needs, consistently. If the latest snapshot is corrupt, the previous one is used.
     /// </summary>
@@ -22,28 +25,34 @@ internal sealed class HistoryReader(SqlDatabase database, ILogger logger)
         long? corrupt = null;
         while (true)
         {
-            long before = corrupt ?? long.MaxValue;
-            HistoryRows rows = await database
-                .ReadAsync(transaction => ValueTask.FromResult(HistoryTables.ReadLatest(transaction, instance, before)))
+            SqlText earlier = $"AND sequence < {corrupt ?? long.MaxValue}";
+            SqlText latest = $"SELECT MAX(sequence) FROM iridium_snapshot WHERE instance = {instance} {earlier}";
+            var found = await ReadAsync(
+                    instance,
+                    $"AND sequence = ({latest})",
+                    $"AND sequence > COALESCE(({latest}), 0)",
+                    corrupt ?? 0
+                )
                 .ConfigureAwait(false);
-            if (rows.Program is not [var program])
+            if (found is not var (check, outputEnd))
                 return new StoredProgram(null, [], 0);
-            PackedEntry? packed = rows.Snapshots.SingleOrDefault();
-            StoredEntry? snapshot = packed?.Unpack(instance);
-            if (packed is null || snapshot is not null)
+            if (check.CorruptSnapshots is not [long sequenceNr])
             {
+                if (!check.IsRecoverable)
+                    throw Unrecoverable(instance, check);
+                StoredEntry? snapshot = check.Snapshots.SingleOrDefault()?.Unpack(instance);
                 return new StoredProgram(
                     snapshot,
-                    rows.VerifyEntries(snapshot?.SequenceNr ?? 0, corrupt ?? 0),
-                    program.OutputEnd
+                    check.Entries.ConvertAll(entry => entry.Unpack(instance)!.Value),
+                    outputEnd
                 );
             }
             logger.LogWarning(
                 "Snapshot {SequenceNr} of program instance {Instance} is corrupt. Recovering from earlier history.",
-                packed.SequenceNr,
+                sequenceNr,
                 instance
             );
-            corrupt = packed.SequenceNr;
+            corrupt = sequenceNr;
         }
     }
 
@@ -53,17 +62,10 @@ internal sealed class HistoryReader(SqlDatabase database, ILogger logger)
     /// </param>
     public async Task<StoredHistory> LoadAllAsync(long instance, bool allowsDamage = false)
     {
-        HistoryRows rows = await database
-            .ReadAsync(
-                transaction => ValueTask.FromResult(HistoryTables.ReadAll(transaction, instance)),
-                subject: instance
-            )
-            .ConfigureAwait(false);
-        if (rows.Program is not [var program])
+        if (await ReadAsync(instance, SqlText.Empty, SqlText.Empty).ConfigureAwait(false) is not var (check, outputEnd))
             return new StoredHistory([], []);
-        var check = new HistoryCheck(instance, rows.Snapshots, rows.Entries, program.Checkpoint);
         if (!allowsDamage && !check.IsRecoverable)
-            throw rows.Invalid(check.Problems[^1]);
+            throw Unrecoverable(instance, check);
         string? damage = check.Problems.Count > 0 ? $"{string.Join(". ", check.Problems)}." : null;
         if (!allowsDamage && damage is not null)
             logger.LogWarning("Leaving out damaged history of program instance {Instance}. {Damage}", instance, damage);
@@ -80,12 +82,62 @@ internal sealed class HistoryReader(SqlDatabase database, ILogger logger)
         return new StoredHistory([.. snapshots.Skip(skipped).Select(Unpack)], [.. entries.Select(Unpack)])
         {
             LastSequence = check.LastSequence,
-            OutputEnd = program.OutputEnd,
+            OutputEnd = outputEnd,
             Damage = damage,
         };
 
         StoredEntry Unpack(PackedEntry intact) => intact.Unpack(instance)!.Value;
     }
+
+    /// <summary>
+    /// Gives a lost entry an empty row, so that a restore can append after it. The row fails its checksum, so the entry
+    /// still counts as damaged.
+    /// </summary>
+    public Task MarkLostAsync(long instance, long sequenceNr) =>
+        database.ExecuteAsync(
+            "repair",
+            $"""
+            {HistoryTables.InsertEntry} SELECT instance, {sequenceNr}, 0, {long.MaxValue}, {Array.Empty<byte>()}
+            FROM iridium_program WHERE instance = {instance} ON CONFLICT DO NOTHING
+            """
+        );
+
+    /// <summary>Reads and checks the snapshots and the entries that meet their conditions, in one round trip.</summary>
+    /// <param name="known">A sequence number that is known to have been written.</param>
+    /// <returns>Null if the program has been deleted.</returns>
+    private async Task<(HistoryCheck Check, long OutputEnd)?> ReadAsync(
+        long instance,
+        SqlText ofSnapshots,
+        SqlText ofEntries,
+        long known = 0,
+        [CallerMemberName] string operation = ""
+    )
+    {
+        SqlText ofProgram = $"WHERE instance = {instance}";
+        SqlText program =
+            $"SELECT {HistoryTables.ProvenSequence} AS proven, output_end FROM iridium_program {ofProgram}";
+        SqlText snapshots = $"{HistoryTables.SelectSnapshots} {ofProgram} {ofSnapshots} ORDER BY sequence";
+        SqlText entries = $"{HistoryTables.SelectEntries} {ofProgram} {ofEntries} ORDER BY sequence";
+        Rows rows = await database
+            .ReadAsync(transaction => ValueTask.FromResult(Query(transaction)), subject: instance, operation)
+            .ConfigureAwait(false);
+        return rows.Program is [var (proven, outputEnd)]
+            ? (new HistoryCheck(instance, rows.Snapshots, rows.Entries, Math.Max(proven, known)), outputEnd)
+            : null;
+
+        Rows Query(SqlTransaction transaction) =>
+            new(
+                transaction.Add(program, row => (row.Long("proven"), row.Long("output_end"))).Rows,
+                transaction.Add(snapshots, HistoryTables.Read).Rows,
+                transaction.Add(entries, HistoryTables.Read).Rows
+            );
+    }
+
+    private static InvalidDataException Unrecoverable(long instance, HistoryCheck check) =>
+        new(
+            $"{check.Problems[^1]} in the store (program instance {instance}). "
+                + "`iridium store verify` says to which event it can be restored."
+        );
 
     /// <summary>Returns how many of the earliest snapshots are left out, so that the history begins later.</summary>
     private static int CountBeyondLimit(PackedEntry[] snapshots)

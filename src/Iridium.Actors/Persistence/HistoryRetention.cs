@@ -54,11 +54,11 @@ internal static class HistoryRetention
     ) =>
         transaction.Add(
             $"""
-            UPDATE iridium_snapshot SET pinned_after = {after} WHERE instance = {instance} AND sequence = {snapshot}
-                AND {maxBytes} > (
+            UPDATE iridium_snapshot SET pinned_after = {after}
+            WHERE instance = {instance} AND sequence = {snapshot} AND {maxBytes} > (
                 SELECT COALESCE(SUM(pin.bytes_before + length(pin.data) - COALESCE((SELECT s.bytes_before
-                    FROM iridium_snapshot s WHERE s.instance = {instance} AND s.sequence = pin.pinned_after), 0)),
-                    0) {Pins(instance, cutoff)})
+                    FROM iridium_snapshot s WHERE s.instance = {instance} AND s.sequence = pin.pinned_after), 0)), 0)
+                {Pins(instance, cutoff)})
             """
         );
 

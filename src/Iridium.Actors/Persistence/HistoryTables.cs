@@ -15,7 +15,7 @@ internal static class HistoryTables
     public static SqlText LatestSequence(long instance) =>
         $"COALESCE((SELECT MAX(sequence) FROM iridium_journal WHERE instance = {instance}), 0)";
 
-    private static readonly SqlText InsertEntry =
+    public static readonly SqlText InsertEntry =
         $"INSERT INTO iridium_journal (instance, sequence, written_at, checksum, data)";
 
     // A store that has gone back in time lacks the predecessor, and must not get a journal with a hole.
@@ -86,20 +86,6 @@ internal static class HistoryTables
             """
         );
 
-    /// <summary>
-    /// Gives a lost entry an empty row, so that a restore can append after it. The row fails its checksum, so the entry
-    /// still counts as damaged.
-    /// </summary>
-    public static Task MarkLostAsync(SqlDatabase database, long instance, long sequenceNr) =>
-        database.ExecuteAsync(
-            "repair",
-            $"""
-            {InsertEntry} SELECT instance, {sequenceNr}, 0, {long.MaxValue}, {Array.Empty<byte>()} FROM iridium_program
-            WHERE instance = {instance}
-            ON CONFLICT DO NOTHING
-            """
-        );
-
     public static void PutSnapshot(SqlTransaction transaction, long instance, PackedEntry snapshot)
     {
         long sequence = snapshot.SequenceNr;
@@ -137,73 +123,6 @@ internal static class HistoryTables
             """
         );
 
-    /// <summary>Reads the latest snapshot before a sequence number, and all entries after that snapshot.</summary>
-    public static HistoryRows ReadLatest(SqlTransaction transaction, long instance, long before)
-    {
-        SqlText earlier = $"WHERE instance = {instance} AND sequence < {before}";
-        SqlText start = $"COALESCE((SELECT MAX(sequence) FROM iridium_snapshot {earlier}), 0)";
-        return new(
-            instance,
-            ReadProgram(transaction, instance),
-            transaction.Add($"{SelectSnapshots} {earlier} ORDER BY sequence DESC LIMIT 1", Read).Rows,
-            transaction
-                .Add($"{SelectEntries} WHERE instance = {instance} AND sequence > {start} ORDER BY sequence", Read)
-                .Rows
-        );
-    }
-
-    public static HistoryRows ReadAll(SqlTransaction transaction, long instance) =>
-        new(
-            instance,
-            ReadProgram(transaction, instance),
-            transaction.Add($"{SelectSnapshots} WHERE instance = {instance} ORDER BY sequence", Read).Rows,
-            transaction.Add($"{SelectEntries} WHERE instance = {instance} ORDER BY sequence", Read).Rows
-        );
-
-    private static List<(long, long)> ReadProgram(SqlTransaction transaction, long instance) =>
-        transaction
-            .Add(
-                $"SELECT {ProvenSequence} AS proven, output_end FROM iridium_program WHERE instance = {instance}",
-                row => (row.Long("proven"), row.Long("output_end"))
-            )
-            .Rows;
-
     public static PackedEntry Read(SqlRow row) =>
         new(row.Long("sequence"), row.Time("written_at"), row.Long("checksum"), row.Long("size"), row.Bytes("data"));
-}
-
-/// <summary>What one transaction read of a program's history, before it is verified.</summary>
-/// <param name="Program">
-/// Empty if the program has been deleted. Its journal reached at least the checkpoint's sequence number.
-/// </param>
-internal sealed record HistoryRows(
-    long Instance,
-    List<(long Checkpoint, long OutputEnd)> Program,
-    List<PackedEntry> Snapshots,
-    List<PackedEntry> Entries
-)
-{
-    /// <summary>Returns the entries, which must be intact and consecutive.</summary>
-    /// <param name="after">The sequence number before the first.</param>
-    /// <param name="known">A sequence number that is known to have been written.</param>
-    public List<StoredEntry> VerifyEntries(long after, long known)
-    {
-        List<StoredEntry> entries = new(Entries.Count);
-        foreach (PackedEntry entry in Entries)
-        {
-            after++;
-            if (entry.SequenceNr != after)
-                throw Invalid($"Journal entry {after} is missing");
-            entries.Add(entry.Unpack(Instance) ?? throw Invalid($"Journal entry {after} is corrupt"));
-        }
-        return after >= Math.Max(known, Program[0].Checkpoint)
-            ? entries
-            : throw Invalid($"Journal entry {after + 1} is missing");
-    }
-
-    public InvalidDataException Invalid(string problem) =>
-        new(
-            $"{problem} in the store (program instance {Instance}). "
-                + "`iridium store verify` says to which event it can be restored."
-        );
 }

@@ -248,8 +248,8 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
     private static SqlStatement Extend(SqlTransaction transaction, ImportBatch.Part part) =>
         transaction.Add(
             $"""
-            UPDATE iridium_program SET billed_bytes = billed_bytes + {part.StoredBytes}, oldest_at = COALESCE(oldest_at,
-                {OldestOf(part)})
+            UPDATE iridium_program SET billed_bytes = billed_bytes + {part.StoredBytes},
+                oldest_at = COALESCE(oldest_at, {OldestOf(part)})
             WHERE instance = {part.Program.Record.Instance}
             """
         );

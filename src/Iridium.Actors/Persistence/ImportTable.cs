@@ -37,22 +37,12 @@ internal static class ImportTable
         {
             while (await SweepAsync(database).ConfigureAwait(false))
                 cancellationToken.ThrowIfCancellationRequested();
-            (long tenantId, SqlStatement insert) = await database
-                .WriteAsync("import", async transaction =>
-                {
-                    long locked = await ProvideTenantAsync(transaction, tenant).ConfigureAwait(false);
-                    return (
-                        locked,
-                        transaction.Add(
-                            $"""
-                            INSERT INTO iridium_import (id, tenant, renewed_at) VALUES ({id}, {locked}, {Db.Now})
-                            ON CONFLICT DO NOTHING
-                            """
-                        )
-                    );
-                })
-                .ConfigureAwait(false);
-            if (insert.Changes > 0)
+            if (
+                await database
+                    .WriteAsync("import", transaction => TryInsertAsync(transaction, id, tenant))
+                    .ConfigureAwait(false) is
+                { } tenantId
+            )
                 return tenantId;
             await Task.Delay(PollInterval, cancellationToken).ConfigureAwait(false);
         }
@@ -102,10 +92,7 @@ internal static class ImportTable
             continue;
         // Until they are swept, the archive's blobs would count against the tenant's next attempt.
         foreach (long owner in (long[])[tenant, BlobTable.NoTenant])
-        {
-            while (await BlobTable.SweepReleasedAsync(database, owner).ConfigureAwait(false))
-                continue;
-        }
+            await new BlobTable(database).SweepAllReleasedAsync(owner).ConfigureAwait(false);
     }
 
     /// <summary>Removes a page of the rows of an import that has expired.</summary>
@@ -122,14 +109,20 @@ internal static class ImportTable
 
     private static string HoldName(long id) => $"/{id:x}";
 
-    /// <summary>Locks a tenant's row. If there is none, it adds a provisional one.</summary>
-    private static ValueTask<long> ProvideTenantAsync(SqlTransaction transaction, string tenant) =>
-        transaction.FindAsync<long>(
-            $"""
+    /// <summary>Adds an import's row. If its tenant has none, it adds a provisional one.</summary>
+    /// <returns>The tenant's id; null if the tenant has another import.</returns>
+    private static async ValueTask<long?> TryInsertAsync(SqlTransaction transaction, long id, string tenant)
+    {
+        SqlText upsert = $"""
             INSERT INTO iridium_tenant (name, is_provisional) VALUES ({tenant}, 1)
             ON CONFLICT (name) DO UPDATE SET is_provisional = iridium_tenant.is_provisional RETURNING id
-            """
-        );
+            """;
+        long locked = await transaction.FindAsync<long>(upsert).ConfigureAwait(false);
+        SqlText insert = $"""
+            INSERT INTO iridium_import (id, tenant, renewed_at) VALUES ({id}, {locked}, {Db.Now}) ON CONFLICT DO NOTHING
+            """;
+        return await transaction.ExecuteAsync(insert).ConfigureAwait(false) > 0 ? locked : null;
+    }
 
     /// <summary>Removes the tenant that a failed import has added, unless a script has used it meanwhile.</summary>
     private static void RemoveTenantIfUnused(SqlTransaction transaction, long tenant)
@@ -146,8 +139,8 @@ internal static class ImportTable
         );
         transaction.Add(
             $"""
-            DELETE FROM iridium_usage WHERE tenant = {tenant} AND NOT EXISTS (SELECT 1 FROM iridium_tenant
-                WHERE id = {tenant})
+            DELETE FROM iridium_usage WHERE tenant = {tenant}
+                AND NOT EXISTS (SELECT 1 FROM iridium_tenant WHERE id = {tenant})
             """
         );
         BlobTable.ForgetTenant(transaction, tenant);

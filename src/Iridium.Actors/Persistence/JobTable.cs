@@ -107,22 +107,17 @@ internal sealed class JobTable(SqlDatabase database)
 
     /// <summary>Deletes one page of the jobs that ended before a time.</summary>
     /// <returns>Whether there may be more.</returns>
-    public static async Task<bool> SweepAsync(SqlDatabase database, DateTimeOffset cutoff, int limit)
+    public Task<bool> SweepAsync(DateTimeOffset cutoff, int limit)
     {
         cutoff = cutoff < DateTimeOffset.UnixEpoch ? DateTimeOffset.UnixEpoch : cutoff;
-        IReadOnlyList<long> page = await database
-            .QueryAsync<long>($"SELECT id FROM iridium_job WHERE ended_at <= {cutoff} LIMIT {limit}")
-            .ConfigureAwait(false);
-        return page.Count > 0
-            && await database
-                .WriteAsync("sweep", async transaction =>
-                {
-                    if (await BatchTable.DeleteOutcomesAsync(transaction, [.. page]).ConfigureAwait(false))
-                        return true;
-                    transaction.Add($"DELETE FROM iridium_job WHERE id IN {page.ToArray()}");
-                    return page.Count == limit;
-                })
-                .ConfigureAwait(false);
+        SqlText ended = $"SELECT id FROM iridium_job WHERE ended_at <= {cutoff} LIMIT {limit}";
+        return database.WriteIfAnyAsync("sweep", ended, async (transaction, page) =>
+        {
+            if (await BatchTable.DeleteOutcomesAsync(transaction, page).ConfigureAwait(false))
+                return true;
+            transaction.Add($"DELETE FROM iridium_job WHERE id IN {page}");
+            return page.Length == limit;
+        });
     }
 
     /// <summary>Fails the transaction unless the job's owner, which it has locked, may start another job.</summary>

@@ -3,27 +3,14 @@ using Iridium.Actors.Persistence.Sql;
 namespace Iridium.Actors.Persistence;
 
 /// <summary>The part of a <see cref="ProgramOrigin"/> that many programs share.</summary>
-internal sealed record OriginKey(
-    string Tenant,
-    string Deployment,
-    int Version,
-    BlobHash Template,
-    BlobHash Image,
-    ProgramKind Kind
-)
+internal sealed record OriginKey(string Tenant, ProgramOrigin Origin)
 {
-    public static OriginKey Of(ProgramRecord program)
-    {
-        ProgramOrigin origin = program.Origin;
-        return new OriginKey(
-            program.Id.Tenant,
-            origin.Deployment,
-            origin.Version,
-            origin.Template,
-            origin.Image,
-            origin.Kind
-        );
-    }
+    public string Deployment => Origin.Deployment;
+
+    public int Version => Origin.Version;
+
+    public static OriginKey Of(ProgramRecord program) =>
+        new(program.Id.Tenant, program.Origin with { CreatedAt = default });
 
     /// <inheritdoc cref="ProgramCommit.IsFromDeployment"/>
     public bool IsFromDeployment { get; init; }
@@ -42,7 +29,8 @@ internal static class OriginTable
         $"""
             FROM iridium_tenant t JOIN iridium_origin o ON o.tenant = t.id
             WHERE t.name = {key.Tenant} AND o.deployment = {key.Deployment} AND o.version = {key.Version}
-                AND o.template = {key.Template.Hex} AND o.image = {key.Image.Hex} AND o.kind = {(long)key.Kind}
+                AND o.template = {key.Origin.Template.Hex} AND o.image = {key.Origin.Image.Hex}
+                AND o.kind = {(long)key.Origin.Kind}
                 AND o.is_durable = 1
             """;
 
@@ -116,7 +104,8 @@ internal static class OriginTable
     private static SqlText Insert(OriginKey key) =>
         $"""
             INSERT INTO iridium_origin (tenant, deployment, version, template, image, kind, is_durable)
-            SELECT t.id, {key.Deployment}, {key.Version}, {key.Template.Hex}, {key.Image.Hex}, {(long)key.Kind}, 1
+            SELECT t.id, {key.Deployment}, {key.Version}, {key.Origin.Template.Hex}, {key.Origin.Image.Hex},
+                {(long)key.Origin.Kind}, 1
             FROM iridium_tenant t WHERE t.name = {key.Tenant}
             """;
 
@@ -125,7 +114,7 @@ internal static class OriginTable
             ({key.Deployment} = '' OR EXISTS (
                 SELECT 1 FROM iridium_deployment d
                 WHERE d.tenant = t.id AND d.name = {key.Deployment} AND d.version = {key.Version}
-                {SqlText.If(key.IsFromDeployment, $"AND d.template = {key.Template.Hex}")}
+                {SqlText.If(key.IsFromDeployment, $"AND d.template = {key.Origin.Template.Hex}")}
                 {SqlText.If(key.IsForCreation, $"AND d.suspension IS NULL")} {Db.Share}))
             """;
 

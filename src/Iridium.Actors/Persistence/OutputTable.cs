@@ -63,8 +63,9 @@ internal sealed class OutputTable(SqlDatabase database)
     {
         transaction.Add(
             $"""
-            UPDATE iridium_program SET unbilled_bytes = unbilled_bytes - (SELECT COALESCE(SUM({StoredBytes.OfRow}),
-                0) {Before(instance, offset)}) WHERE instance = {instance}
+            UPDATE iridium_program SET unbilled_bytes = unbilled_bytes
+                - (SELECT COALESCE(SUM({StoredBytes.OfRow}), 0) {Before(instance, offset)})
+            WHERE instance = {instance}
             """
         );
         transaction.Add($"DELETE {Before(instance, offset)}");

@@ -58,8 +58,8 @@ internal sealed class PendingCallTable(SqlDatabase database)
         transaction.Add(
             $"""
             UPDATE iridium_pending SET is_settled = 1, purge_at = {PurgeTime(commit.SettledAt, options)}, result = NULL,
-                status = CASE WHEN status <> 0 THEN status WHEN expires_at <= {commit.SettledAt}
-                THEN {(int)PendingCallStatus.Expired:literal}
+                status = CASE WHEN status <> 0 THEN status
+                    WHEN expires_at <= {commit.SettledAt} THEN {(int)PendingCallStatus.Expired:literal}
                     ELSE {(int)PendingCallStatus.Cancelled:literal} END
             WHERE instance = {instance} AND number IN {numbers} AND is_settled = 0 AND kind <> {Started:literal}
             """

@@ -61,7 +61,15 @@ internal sealed class ProgramStore(SqlDatabase database, StoreOptions options, I
 
     public DeletionJobs DeletionJobs { get; } = new(database);
 
-    public Sweeper Sweeper { get; } = new(database, options);
+    public Suspensions Suspensions { get; } = new(database);
+
+    public FailureInbox FailureInbox { get; } = new(database);
+
+    public FailureTable Failures { get; } = new(database);
+
+    public UsageSamples Usage { get; } = new(database);
+
+    public Sweeper Sweeper => new(this, options);
 
     /// <summary>
     /// Creates or migrates the schema if necessary, and returns the store's unique id. It can be retried after a
@@ -91,6 +99,10 @@ internal sealed class ProgramStore(SqlDatabase database, StoreOptions options, I
             is { IsStaged: false } program
             ? program
             : null;
+
+    /// <summary>Dismisses the failures that a row had when it was read. Later ones stay open.</summary>
+    public Task DismissAsync(ProgramRecord program) =>
+        database.WriteAsync("dismiss", transaction => ValueTask.FromResult(CatalogTable.Dismiss(transaction, program)));
 
     public Task SetPreferredNodeAsync(long instance, string? alias) =>
         database.ExecuteAsync(

@@ -27,8 +27,8 @@ internal sealed class ResultTable(SqlDatabase database)
         transaction.Add(
             $"""
             UPDATE iridium_program SET proven_sequence = {sequence},
-                unbilled_bytes = unbilled_bytes + {StoredBytes.Of(row.Data.Length, row.Key)} -
-                {SizeOf(instance, row.Key)}
+                unbilled_bytes = unbilled_bytes + {StoredBytes.Of(row.Data.Length, row.Key)}
+                    - {SizeOf(instance, row.Key)}
             WHERE instance = {instance}
             """
         );
@@ -116,7 +116,7 @@ internal sealed class ResultTable(SqlDatabase database)
 
     /// <summary>Deletes one page of expired results in each of the database's lanes.</summary>
     /// <returns>Whether there may be more.</returns>
-    public static async Task<bool> SweepAsync(SqlDatabase database, DateTimeOffset now)
+    public async Task<bool> SweepAsync(DateTimeOffset now)
     {
         int limit = SweepPage * database.Lanes;
         IReadOnlyList<(long Instance, DateTimeOffset ExpiresAt)> expired = await database

@@ -7,7 +7,7 @@ namespace Iridium.Actors.Persistence;
 /// Suspends and resumes programs and deployments. A suspended program is never activated, and a suspended deployment
 /// creates no instances. The mark is the id of the move or import that set it.
 /// </summary>
-internal static class Suspensions
+internal sealed class Suspensions(SqlDatabase database)
 {
     private const int DeploymentPage = 500;
 
@@ -24,8 +24,7 @@ internal static class Suspensions
 
     /// <summary>Suspends programs, and fences their activations.</summary>
     /// <returns>Those that were active, as they were.</returns>
-    public static Task<List<ProgramRecord>> SuspendAsync(
-        SqlDatabase database,
+    public Task<List<ProgramRecord>> SuspendAsync(
         IEnumerable<ProgramRecord> programs,
         long suspension,
         DateTimeOffset now
@@ -37,8 +36,8 @@ internal static class Suspensions
                 $"""
                 UPDATE iridium_program SET suspension = {suspension}, epoch = {suspension}, owner = NULL,
                     wake_at = CASE WHEN owner IS NULL THEN wake_at ELSE {now} END,
-                    status = CASE WHEN status <> {(long)ProgramStatus.Running}
-                    THEN status WHEN unobserved_failures > dismissed_failures THEN {StoredStatus.FailedService}
+                    status = CASE WHEN status <> {(long)ProgramStatus.Running} THEN status
+                        WHEN unobserved_failures > dismissed_failures THEN {StoredStatus.FailedService}
                         ELSE {(long)StoredStatus.Passivated} END
                 WHERE instance IN {instances} AND suspension IS NULL
                 """
@@ -50,7 +49,7 @@ internal static class Suspensions
     /// Resumes programs. An imported watch is due from now on if its watched program has not arrived, or has ended.
     /// </summary>
     /// <returns>The number of programs that were still suspended.</returns>
-    public static async Task<int> ResumeAsync(SqlDatabase database, IEnumerable<ProgramRecord> programs)
+    public async Task<int> ResumeAsync(IEnumerable<ProgramRecord> programs)
     {
         long[] instances = [.. programs.Select(program => program.Instance)];
         SqlStatement update = await database
@@ -84,32 +83,21 @@ internal static class Suspensions
     }
 
     /// <param name="deployment">Null for all of the tenant's.</param>
-    public static Task<long> SuspendDeploymentsAsync(
-        SqlDatabase database,
-        string tenant,
-        string? deployment,
-        long suspension
-    ) => MarkDeploymentsAsync(database, tenant, deployment, suspension, $"suspension IS NULL");
+    public Task<long> SuspendDeploymentsAsync(string tenant, string? deployment, long suspension) =>
+        MarkDeploymentsAsync(tenant, deployment, suspension, $"suspension IS NULL");
 
     /// <param name="deployment">Null for all of the tenant's.</param>
     /// <param name="import">Null for any suspension.</param>
     /// <returns>The number of versions that were suspended.</returns>
-    public static Task<long> ResumeDeploymentsAsync(
-        SqlDatabase database,
-        string tenant,
-        string? deployment,
-        long? import
-    ) =>
+    public Task<long> ResumeDeploymentsAsync(string tenant, string? deployment, long? import) =>
         MarkDeploymentsAsync(
-            database,
             tenant,
             deployment,
             suspension: null,
             $"suspension = COALESCE({import}, suspension) AND {ImportTable.IsPublished("iridium_deployment")}"
         );
 
-    private static async Task<long> MarkDeploymentsAsync(
-        SqlDatabase database,
+    private async Task<long> MarkDeploymentsAsync(
         string tenant,
         string? deployment,
         long? suspension,

@@ -6,7 +6,7 @@ namespace Iridium.Actors.Persistence;
 /// <summary>
 /// Housekeeping in short transactions. Each step finds its work through an index, and writes only if there is any.
 /// </summary>
-internal sealed class Sweeper(SqlDatabase database, StoreOptions options)
+internal sealed class Sweeper(ProgramStore store, StoreOptions options)
 {
     private const int PageSize = 256;
 
@@ -18,8 +18,6 @@ internal sealed class Sweeper(SqlDatabase database, StoreOptions options)
     /// the first would be due again, and the sweep would never pause.
     /// </summary>
     private static readonly TimeSpan MinPostponement = TimeSpan.FromMinutes(1);
-
-    private readonly UsageSamples _usage = new(database);
 
     /// <summary>
     /// Does a bounded amount of housekeeping: purges deleted programs' data and expired results; deletes programs that
@@ -42,22 +40,22 @@ internal sealed class Sweeper(SqlDatabase database, StoreOptions options)
         Func<Task<bool>>[] steps =
         [
             () => DeleteEndedAsync(HistoryRetention.Cutoff(now, endedRetention)),
-            () => ImportTable.SweepAsync(database),
-            () => Tombstones.PurgeAnyAsync(database),
-            () => DeletionLog.SweepAsync(database, HistoryRetention.Cutoff(now, nameRetention)),
-            () => ResultTable.SweepAsync(database, now),
+            () => ImportTable.SweepAsync(store.Database),
+            () => store.Deletions.PurgeAnyPageAsync(),
+            () => DeletionLog.SweepAsync(store.Database, HistoryRetention.Cutoff(now, nameRetention)),
+            () => store.Results.SweepAsync(now),
             .. StoreTable
                 .All.Where(table => table.ExpiresAt is not null)
                 .Select(Func<Task<bool>> (table) => () => DeleteExpiredAsync(table, now)),
             () => PruneByAgeAsync(now),
-            () => VersionPruning.SweepAsync(database, now, options.HistoryRetention),
-            () => JobTable.SweepAsync(database, HistoryRetention.Cutoff(now, options.EndedRetention), PageSize),
-            () => FailureInbox.SweepAsync(database),
-            () => FailureTable.SweepAsync(database, now),
-            () => _usage.SweepAsync(now),
-            () => BlobTable.SweepAsync(database, storeNow ?? now),
+            () => VersionPruning.SweepAsync(store.Database, now, options.HistoryRetention),
+            () => store.Jobs.SweepAsync(HistoryRetention.Cutoff(now, options.EndedRetention), PageSize),
+            () => store.FailureInbox.SweepAsync(),
+            () => store.Failures.SweepAsync(now),
+            () => store.Usage.SweepAsync(now),
+            () => store.Blobs.SweepAsync(storeNow ?? now),
             // Moving pages takes longer than deleting their rows, so it waits until the backlog is gone.
-            async () => !hasMore && await database.ReclaimSpaceAsync().ConfigureAwait(false),
+            async () => !hasMore && await store.Database.ReclaimSpaceAsync().ConfigureAwait(false),
         ];
         ExceptionDispatchInfo? failure = null;
         foreach (Func<Task<bool>> step in steps)
@@ -86,49 +84,37 @@ internal sealed class Sweeper(SqlDatabase database, StoreOptions options)
         return true;
     }
 
-    private async Task<bool> DeleteExpiredAsync(StoreTable table, DateTimeOffset now)
+    private Task<bool> DeleteExpiredAsync(StoreTable table, DateTimeOffset now)
     {
         SqlText isDue = $"{SqlText.Raw(table.ExpiresAt!)} <= {now}";
-        if (
-            !await database
-                .FindAsync<bool>($"SELECT 1 FROM {SqlText.Raw(table.Name)} WHERE {isDue} LIMIT 1")
-                .ConfigureAwait(false)
-        )
-            return false;
         // The condition is repeated, because a row can get a later time while the deletion waits for its lock.
-        SqlText page = $"{Db.DeletePage(table.Name, isDue, PageSize)} AND {isDue}";
-        return await database.DeleteAsync(transaction => transaction.ExecuteAsync(page)).ConfigureAwait(false)
-            == PageSize;
+        SqlText deletion = $"{Db.DeletePage(table.Name, isDue, PageSize)} AND {isDue}";
+        SqlText any = $"SELECT 1 FROM {SqlText.Raw(table.Name)} WHERE {isDue} LIMIT 1";
+        return store.Database.WriteIfAnyAsync("delete", any, async (transaction, _) =>
+        {
+            transaction.AllowReserve();
+            return await transaction.ExecuteAsync(deletion).ConfigureAwait(false) == PageSize;
+        });
     }
 
-    private async Task<bool> DeleteEndedAsync(DateTimeOffset cutoff)
+    private Task<bool> DeleteEndedAsync(DateTimeOffset cutoff)
     {
-        IReadOnlyList<long> page = await database
-            .QueryAsync<long>(
-                $"""
-                SELECT instance FROM iridium_program {Db.Index("iridium_program_ended")}
-                WHERE ended_at <= {cutoff} AND owner IS NULL AND wake_at IS NULL AND suspension IS NULL
-                ORDER BY ended_at LIMIT {PageSize}
-                """
-            )
-            .ConfigureAwait(false);
-        return page.Count > 0
-            && await database
-                .WriteAsync("sweep", async transaction =>
-                {
-                    DeletionLog.Hold(transaction);
-                    List<LockedProgram> programs = await CatalogTable
-                        .LockAsync(transaction, page)
-                        .ConfigureAwait(false);
-                    Deletions.Delete(
-                        transaction,
-                        programs.FindAll(program =>
-                            program.Record.State is { Owner: null, WakeAt: null } state && state.EndedAt <= cutoff
-                        )
-                    );
-                    return page.Count == PageSize;
-                })
-                .ConfigureAwait(false);
+        SqlText ended = $"""
+            SELECT instance FROM iridium_program {Db.Index("iridium_program_ended")}
+            WHERE ended_at <= {cutoff} AND owner IS NULL AND wake_at IS NULL AND suspension IS NULL
+            ORDER BY ended_at LIMIT {PageSize}
+            """;
+        return store.Database.WriteIfAnyAsync("sweep", ended, async (transaction, page) =>
+        {
+            List<LockedProgram> programs = await Deletions.LockAsync(transaction, page).ConfigureAwait(false);
+            Deletions.Delete(
+                transaction,
+                programs.FindAll(program =>
+                    program.Record.State is { Owner: null, WakeAt: null } state && state.EndedAt <= cutoff
+                )
+            );
+            return page.Length == PageSize;
+        });
     }
 
     /// <summary>
@@ -144,59 +130,38 @@ internal sealed class Sweeper(SqlDatabase database, StoreOptions options)
             || state.LastFailure?.Time > cutoff
         );
 
-    private async Task<bool> PruneByAgeAsync(DateTimeOffset now)
+    private Task<bool> PruneByAgeAsync(DateTimeOffset now)
     {
         const int Programs = PageSize / 8;
         DateTimeOffset cutoff = HistoryRetention.Cutoff(now, options.HistoryRetention);
         DateTimeOffset postponed = options.HistoryRetention < MinPostponement ? cutoff + MinPostponement : now;
-        IReadOnlyList<long> page = await database
-            .QueryAsync<long>(
-                $"SELECT instance FROM iridium_program WHERE oldest_at < {cutoff} ORDER BY oldest_at LIMIT {Programs}"
-            )
-            .ConfigureAwait(false);
-        return page.Count > 0
-            && await database
-                .WriteAsync("sweep", async transaction =>
-                {
-                    List<LockedProgram> programs = await CatalogTable
-                        .LockAsync(transaction, page)
-                        .ConfigureAwait(false);
-                    var found = programs.ConvertAll(program =>
-                        (
-                            program.Instance,
-                            History: HistoryRetention.FindBounds(
-                                transaction,
-                                program.Instance,
-                                options.MaxHistoryBytes,
-                                cutoff
-                            ),
-                            Output: OutputTable.FindFirstSince(transaction, program.Instance, cutoff)
-                        )
-                    );
-                    await transaction.FlushAsync().ConfigureAwait(false);
-                    HashSet<long> waiting =
-                    [
-                        .. programs
-                            .Where(program => MayBeRetried(program.Record, now, cutoff))
-                            .Select(program => program.Instance),
-                    ];
-                    foreach ((long instance, var history, var output) in found)
-                    {
-                        (long Offset, DateTimeOffset Timestamp)? kept = output.Rows is [var first] ? first : null;
-                        OutputTable.DeleteUpTo(transaction, instance, kept?.Offset ?? long.MaxValue);
-                        // Only a program's own snapshots know how much history its waiting calls need. The sweep looks
-                        // again after another period, because a call can end without a snapshot.
-                        bool mayWait = waiting.Contains(instance);
-                        DateTimeOffset? oldestAt = kept?.Timestamp ?? (mayWait ? postponed : null);
-                        transaction.Add(
-                            $"UPDATE iridium_program SET oldest_at = {oldestAt} WHERE instance = {instance}"
-                        );
-                        if (!mayWait)
-                            HistoryRetention.Prune(transaction, instance, history.Rows);
-                    }
-                    StoredBytes.Bill(transaction, programs);
-                    return page.Count == Programs;
-                })
-                .ConfigureAwait(false);
+        SqlText aged =
+            $"SELECT instance FROM iridium_program WHERE oldest_at < {cutoff} ORDER BY oldest_at LIMIT {Programs}";
+        return store.Database.WriteIfAnyAsync("sweep", aged, async (transaction, page) =>
+        {
+            List<LockedProgram> programs = await CatalogTable.LockAsync(transaction, page).ConfigureAwait(false);
+            var histories = programs.ConvertAll(program =>
+                HistoryRetention.FindBounds(transaction, program.Instance, options.MaxHistoryBytes, cutoff)
+            );
+            var outputs = programs.ConvertAll(program =>
+                OutputTable.FindFirstSince(transaction, program.Instance, cutoff)
+            );
+            await transaction.FlushAsync().ConfigureAwait(false);
+            foreach ((LockedProgram program, var history, var output) in programs.Zip(histories, outputs))
+            {
+                long instance = program.Instance;
+                (long Offset, DateTimeOffset Timestamp)? kept = output.Rows is [var first] ? first : null;
+                OutputTable.DeleteUpTo(transaction, instance, kept?.Offset ?? long.MaxValue);
+                // Only a program's own snapshots know how much history its waiting calls need. The sweep looks again
+                // after another period, because a call can end without a snapshot.
+                bool mayWait = MayBeRetried(program.Record, now, cutoff);
+                DateTimeOffset? oldestAt = kept?.Timestamp ?? (mayWait ? postponed : null);
+                transaction.Add($"UPDATE iridium_program SET oldest_at = {oldestAt} WHERE instance = {instance}");
+                if (!mayWait)
+                    HistoryRetention.Prune(transaction, instance, history.Rows);
+            }
+            StoredBytes.Bill(transaction, programs);
+            return page.Length == Programs;
+        });
     }
 }

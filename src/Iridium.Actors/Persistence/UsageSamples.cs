@@ -39,61 +39,30 @@ internal sealed class UsageSamples(SqlDatabase database)
 
     /// <summary>Reads the intervals from the one that contains <paramref name="since"/> to the current one.</summary>
     /// <param name="tenant">Null for all tenants.</param>
-    public static Task<UsageHistory> ReadAsync(
-        SqlDatabase database,
-        string? tenant,
-        DateTimeOffset since,
-        TimeSpan interval,
-        DateTimeOffset now
-    ) =>
+    public Task<UsageHistory> ReadAsync(string? tenant, DateTimeOffset since, TimeSpan interval, DateTimeOffset now) =>
         database.ReadAsync(async transaction =>
         {
             SqlText owned = $"{IsVisible} {SqlText.If(tenant is not null, $"AND t.name = {tenant}")}";
             int minutes = interval.Ticks % TimeSpan.TicksPerHour == 0 ? Hour : 1;
-            SqlQuery<Gained> sampled = transaction.Add(
-                $"""
+            long current = IndexOf(now, interval);
+            SqlText query = $"""
                 SELECT t.name, (s.ends_at - 1) / {interval.Ticks} AS number, CAST(SUM(s.calls) AS BIGINT) AS calls,
-                    CAST(SUM(s.fuel) AS BIGINT) AS fuel, CAST(SUM(s.stored_bytes) AS BIGINT) AS stored_bytes
+                    CAST(SUM(s.fuel) AS BIGINT) AS fuel, CAST(SUM(s.stored_bytes) AS BIGINT) AS stored_bytes,
+                    0 AS failures
                 FROM iridium_tenant t JOIN iridium_usage_sample s ON s.tenant = t.id
                 WHERE {owned} AND s.minutes = {minutes:literal} AND s.ends_at > {since} GROUP BY 1, 2
-                """,
-                row => new Gained(
-                    row.Text("name"),
-                    row.Long("number"),
-                    row.Long("calls"),
-                    row.Long("fuel"),
-                    row.Long("stored_bytes"),
-                    Failures: 0
-                )
-            );
-            SqlQuery<Gained> failed = transaction.Add(
-                $"""
-                SELECT t.name, (c.ends_at - 1) / {interval.Ticks} AS number, CAST(SUM(c.times) AS BIGINT) AS times
+                UNION ALL SELECT t.name, (c.ends_at - 1) / {interval.Ticks}, 0, 0, 0, CAST(SUM(c.times) AS BIGINT)
                 FROM iridium_tenant t CROSS JOIN iridium_failure f CROSS JOIN iridium_failure_count c
                 WHERE {owned} AND f.tenant = t.id AND f.last_at > 0 AND c.failure = f.number AND c.ends_at > {since}
                 GROUP BY 1, 2
-                """,
-                row => new Gained(row.Text("name"), row.Long("number"), 0, 0, 0, Failures: row.Long("times"))
-            );
-            long current = IndexOf(now, interval);
-            SqlQuery<(Gained Gain, long SampledBytes)> unsampled = transaction.Add(
-                $"SELECT t.name, {Gains}, t.sampled_stored_bytes FROM iridium_tenant t WHERE {owned}",
-                row =>
-                    (
-                        new Gained(
-                            row.Text("name"),
-                            current,
-                            row.Long("calls"),
-                            row.Long("fuel"),
-                            row.Long("stored_bytes"),
-                            Failures: 0
-                        ),
-                        row.Long("sampled_stored_bytes")
-                    )
-            );
-            await transaction.FlushAsync().ConfigureAwait(false);
-            Gained[] gains = [.. sampled.Rows, .. failed.Rows, .. unsampled.Rows.Select(one => one.Gain)];
-            long storedBytes = unsampled.Rows.Sum(one => one.SampledBytes + one.Gain.StoredBytes);
+                UNION ALL SELECT t.name, {current}, {Gains}, 0 FROM iridium_tenant t WHERE {owned}
+                """;
+            List<Gained> gains = transaction.Add(query, ReadGained).Rows;
+            SqlText stored = $"""
+                SELECT CAST(SUM(u.stored_bytes) AS BIGINT) FROM iridium_tenant t JOIN iridium_usage u ON u.tenant = t.id
+                WHERE {owned}
+                """;
+            long storedBytes = await transaction.FindAsync<long>(stored).ConfigureAwait(false);
             return new UsageHistory
             {
                 Intervals = [.. ToIntervals(gains, IndexOf(since, interval), current, interval, storedBytes).Reverse()],
@@ -142,12 +111,22 @@ internal sealed class UsageSamples(SqlDatabase database)
             - t.sampled_{SqlText.Raw(column)}
             """;
 
+    private static Gained ReadGained(SqlRow row) =>
+        new(
+            row.Text("name"),
+            row.Long("number"),
+            row.Long("calls"),
+            row.Long("fuel"),
+            row.Long("stored_bytes"),
+            row.Long("failures")
+        );
+
     private static long IndexOf(DateTimeOffset time, TimeSpan interval) =>
         (time - DateTimeOffset.UnixEpoch).Ticks / interval.Ticks;
 
     /// <summary>Returns the intervals, latest first, so that each size follows from the one after it.</summary>
     private static IEnumerable<UsageInterval> ToIntervals(
-        Gained[] gains,
+        List<Gained> gains,
         long first,
         long current,
         TimeSpan interval,
@@ -171,7 +150,7 @@ internal sealed class UsageSamples(SqlDatabase database)
         }
     }
 
-    private static IEnumerable<TenantActivity> ToTenants(Gained[] gains) =>
+    private static IEnumerable<TenantActivity> ToTenants(List<Gained> gains) =>
         gains
             .GroupBy(gain => gain.Tenant)
             .Select(parts => new TenantActivity(

@@ -63,10 +63,7 @@ public sealed class CatalogTests : StoreTest
                     ),
                 listed
             );
-            Assert.Equal(
-                listed.Count,
-                await Store.Database.ReadAsync(transaction => CatalogQueries.CountAsync(transaction, Tenant, query))
-            );
+            Assert.Equal(listed.Count, await Store.Catalog.CountAsync(Tenant, query));
         }
     }
 

@@ -39,7 +39,7 @@ public sealed class FailureGroupTests : StoreTest
         await AssertUsageAsync(1);
 
         async Task<IEnumerable<(int, long)>> CountsAsync() =>
-            (await FailureTable.FindAsync(Store.Database, Tenant, group.Id, null))!.Counts.Select(count =>
+            (await Store.Failures.FindAsync(Tenant, group.Id, null))!.Counts.Select(count =>
                 ((int)(count.End - count.Start).TotalMinutes, count.Count)
             );
     }
@@ -77,7 +77,7 @@ public sealed class FailureGroupTests : StoreTest
         await FailAsync(cart, Failure("A", Now));
         Assert.Equal(2, (await ListAsync()).Count);
         Assert.True((await UsageAsync()).StoredBytes > before);
-        Assert.Empty(await FailureTable.ListAsync(Store.Database, "other", new FailureQuery()));
+        Assert.Empty(await Store.Failures.ListAsync("other", new FailureQuery()));
 
         await FailAsync(order, Failure("Ungrouped", Now));
         await DeleteDeploymentAsync("order");
@@ -113,7 +113,7 @@ public sealed class FailureGroupTests : StoreTest
 
     private async Task<List<FailureGroup>> ListAsync(DateTimeOffset? since = null)
     {
-        await FailureInbox.DrainAsync(Store.Database, Tenant);
-        return await FailureTable.ListAsync(Store.Database, Tenant, new FailureQuery { Since = since });
+        await Store.FailureInbox.DrainAsync(Tenant);
+        return await Store.Failures.ListAsync(Tenant, new FailureQuery { Since = since });
     }
 }

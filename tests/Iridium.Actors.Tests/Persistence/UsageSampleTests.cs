@@ -46,5 +46,5 @@ public sealed class UsageSampleTests : StoreTest
     }
 
     private Task<UsageHistory> ReadAsync(string? tenant, TimeSpan interval, DateTimeOffset now) =>
-        UsageSamples.ReadAsync(Store.Database, tenant, Now, interval, now);
+        Store.Usage.ReadAsync(tenant, Now, interval, now);
 }

@@ -139,12 +139,8 @@ internal sealed class SimulatedStore : IDisposable
 
     /// <summary>Returns the number that a query selects from what is committed now.</summary>
     /// <param name="arguments">The values of <c>$1</c>, <c>$2</c> and so on.</param>
-    public long Read(string sql, params SqlValue[] arguments)
-    {
-        var query = SqlText.Raw(sql);
-        query.Arguments.AddRange(arguments);
-        return _session.Add<long>(query).Rows.SingleOrDefault();
-    }
+    public long Read(string sql, params SqlValue[] arguments) =>
+        _session.Add<long>(SqlText.Raw(sql, arguments)).Rows.SingleOrDefault();
 
     /// <summary>Returns whether a journal contains a text.</summary>
     /// <param name="program">Null for the journal of any program.</param>

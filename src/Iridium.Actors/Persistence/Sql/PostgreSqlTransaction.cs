@@ -15,8 +15,8 @@ internal sealed class PostgreSqlTransaction : SqlTransaction
     // "Irid" in ASCII: the first half of the key of an advisory lock.
     private const int LockSpace = 0x49726964;
 
-    private const string LockTimeout = "1s";
-    private const int LockTimeoutArgument = 1;
+    /// <summary>The index of the statement that follows <c>BEGIN</c>.</summary>
+    private const int SettingsStatement = 1;
 
     /// <summary>The slowest transfer of arguments that is not mistaken for silence.</summary>
     private const int MinBytesPerMillisecond = 500;
@@ -24,16 +24,6 @@ internal sealed class PostgreSqlTransaction : SqlTransaction
     // SQL has no statement that raises an error, but this cast fails with a text that explains it in the server's log.
     private const string RequireOneRow =
         "SELECT CAST(CASE COUNT(*) WHEN 1 THEN '1' ELSE 'Iridium has fenced a write' END AS INTEGER) FROM required";
-
-    // A node that freezes within a transaction must not keep its locks. Every query has an index, and a plan that was
-    // cached while a table was small must not scan it later.
-    private static SqlText LocalSettings(string? searchPath, int marker) =>
-        $"""
-            SELECT set_config('search_path', COALESCE({searchPath}, current_setting('search_path')), true),
-                set_config('lock_timeout', {LockTimeout}, true), set_config('idle_in_transaction_session_timeout',
-                    '5000', true), set_config('enable_seqscan', 'off', true), set_config('jit', 'off', true),
-                pg_advisory_xact_lock_shared({MarkerSpace:literal}, CAST({marker} AS INTEGER))
-            """;
 
     /// <summary>How often a round trip without a reply asks whether the server works on it.</summary>
     private static readonly TimeSpan ProbeInterval = TimeSpan.FromSeconds(1.25);
@@ -46,11 +36,12 @@ internal sealed class PostgreSqlTransaction : SqlTransaction
     private readonly CancellationToken _timeout;
     private readonly CancellationTokenSource _abandoned = new();
     private readonly int _marker = Random.Shared.Next();
-    private readonly SqlStatement _settings;
+    private readonly string? _searchPath;
     private readonly List<SqlStatement> _pending = [];
     private readonly HashSet<SqlStatement> _required = [];
     private Task _roundTrip = Task.CompletedTask;
     private int _rowsRead;
+    private long _sentBytes;
     private bool _hasReply;
     private bool _isCommitting;
     private bool _isSilent;
@@ -69,13 +60,14 @@ internal sealed class PostgreSqlTransaction : SqlTransaction
         _connection = connection;
         _monitor = monitor;
         _isWrite = isWrite;
+        _searchPath = searchPath;
         _timeout = timeout;
         Add(
             SqlText.Raw(
                 isWrite ? "BEGIN ISOLATION LEVEL READ COMMITTED" : "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY"
             )
         );
-        _settings = Add(LocalSettings(searchPath, _marker), _ => true);
+        Enqueue(LocalSettings(lockTimeout: "1s"));
     }
 
     /// <summary>Returns whether a transaction was rolled back because of another one's locks.</summary>
@@ -113,7 +105,8 @@ internal sealed class PostgreSqlTransaction : SqlTransaction
     public override void AvoidWaiting()
     {
         _avoidsWaiting = true;
-        _settings.Arguments[LockTimeoutArgument] = "100ms";
+        if (!_hasReply)
+            _pending[SettingsStatement] = LocalSettings(lockTimeout: "100ms");
     }
 
     public ValueTask CommitAsync()
@@ -127,9 +120,8 @@ internal sealed class PostgreSqlTransaction : SqlTransaction
     {
         if (_pending.Count == 0)
             return;
-        long bytes = _pending.Sum(statement => statement.Arguments.Sum(argument => (long)argument.Bytes.Length));
         _roundTrip = ExecuteAsync();
-        await WaitForReplyAsync(TimeSpan.FromMilliseconds(bytes / MinBytesPerMillisecond)).ConfigureAwait(false);
+        await WaitForReplyAsync(TimeSpan.FromMilliseconds(_sentBytes / MinBytesPerMillisecond)).ConfigureAwait(false);
         await _roundTrip.ConfigureAwait(false);
         _pending.Clear();
     }
@@ -153,6 +145,20 @@ internal sealed class PostgreSqlTransaction : SqlTransaction
         string returning = sql.StartsWith("SELECT", StringComparison.Ordinal) ? "" : " RETURNING 1";
         return $"WITH required AS ({sql}{returning}) {RequireOneRow}";
     }
+
+    // A node that freezes within a transaction must not keep its locks. Every query has an index, and a plan that was
+    // cached while a table was small must not scan it later.
+    private SqlQuery<bool> LocalSettings(string lockTimeout) =>
+        new(
+            $"""
+            SELECT set_config('search_path', COALESCE({_searchPath}, current_setting('search_path')), true),
+                set_config('lock_timeout', {lockTimeout}, true),
+                set_config('idle_in_transaction_session_timeout', '5000', true),
+                set_config('enable_seqscan', 'off', true), set_config('jit', 'off', true),
+                pg_advisory_xact_lock_shared({MarkerSpace:literal}, CAST({_marker} AS INTEGER))
+            """,
+            _ => true
+        );
 
     private void Lock(int space, int key) =>
         Add($"SELECT pg_advisory_xact_lock(CAST({space} AS INTEGER), CAST({key} AS INTEGER))", _ => true);
@@ -187,13 +193,19 @@ internal sealed class PostgreSqlTransaction : SqlTransaction
     private async Task ExecuteAsync()
     {
         using NpgsqlBatch batch = _connection.CreateBatch();
+        List<SqlValue> arguments = [];
+        _sentBytes = 0;
         foreach (SqlStatement statement in _pending)
         {
             var command = new NpgsqlBatchCommand(
-                Translations.GetOrAdd((statement.Template, _required.Contains(statement)), Translate)
+                Translations.GetOrAdd((statement.Sql.Template, _required.Contains(statement)), Translate)
             );
-            foreach (SqlValue argument in statement.Arguments)
+            arguments.Clear();
+            foreach (SqlValue argument in statement.Sql.CopyArgumentsTo(arguments))
+            {
                 command.Parameters.Add(ToParameter(argument));
+                _sentBytes += argument.Bytes.Length;
+            }
             batch.BatchCommands.Add(command);
         }
         try

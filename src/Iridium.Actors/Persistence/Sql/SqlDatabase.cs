@@ -186,6 +186,21 @@ internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IA
             return body(transaction);
         });
 
+    /// <summary>Looks for a page of work without taking a lock, and writes only if there is any.</summary>
+    /// <param name="query">Selects the ids for the body.</param>
+    /// <returns>False if there are none; otherwise what the body returns.</returns>
+    public async Task<bool> WriteIfAnyAsync(
+        string operation,
+        SqlText query,
+        Func<SqlTransaction, long[], ValueTask<bool>> body,
+        [CallerMemberName] string reader = ""
+    )
+    {
+        long[] page = [.. await QueryAsync<long>(query, reader).ConfigureAwait(false)];
+        return page.Length > 0
+            && await WriteAsync(operation, transaction => body(transaction, page)).ConfigureAwait(false);
+    }
+
     /// <summary>Returns some free space to the file system.</summary>
     /// <returns>Whether there is more.</returns>
     public async Task<bool> ReclaimSpaceAsync()

@@ -13,6 +13,9 @@ internal sealed class SqlTemplate
     private readonly SqlTemplate? _start;
     private readonly object? _last;
 
+    /// <summary>The latest result of <see cref="Then"/>. Most templates have only one, so this saves hashing.</summary>
+    private SqlTemplate? _next;
+
     private SqlTemplate(SqlTemplate? start, object? last) => (_start, _last) = (start, last);
 
     public static SqlTemplate Empty { get; } = new(null, null);
@@ -22,7 +25,9 @@ internal sealed class SqlTemplate
 
     /// <param name="next">A string or a template.</param>
     public SqlTemplate Then(object next) =>
-        Interned.GetOrAdd((this, next), static parts => new SqlTemplate(parts.Start, parts.Last));
+        _next is { } known && ReferenceEquals(known._last, next)
+            ? known
+            : _next = Interned.GetOrAdd((this, next), static parts => new SqlTemplate(parts.Start, parts.Last));
 
     public override string ToString() => $"{_start}{_last}";
 }

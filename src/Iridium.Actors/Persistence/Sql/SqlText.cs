@@ -13,17 +13,25 @@ internal sealed class SqlText
 {
     private const string Parameter = "?";
 
-    public SqlText(int literalLength, int formattedCount) => Arguments = new List<SqlValue>(formattedCount);
+    /// <summary>The values and the parts that have arguments, in their order.</summary>
+    private SqlValue[] _holes;
+    private int _count;
+
+    public SqlText(int literalLength, int formattedCount) =>
+        _holes = formattedCount == 0 ? [] : new SqlValue[formattedCount];
 
     public static SqlText Empty { get; } = new(0, 0);
 
     public SqlTemplate Template { get; private set; } = SqlTemplate.Empty;
 
-    /// <summary>One for each parameter, in their order.</summary>
-    public List<SqlValue> Arguments { get; }
-
     /// <summary>Returns SQL that the source has as a string, such as a migration or the name of a table.</summary>
-    public static SqlText Raw(string sql) => new(0, 0) { Template = SqlTemplate.Empty.Then(sql) };
+    public static SqlText Raw(string sql, params SqlValue[] arguments) =>
+        new(0, 0)
+        {
+            Template = SqlTemplate.Empty.Then(sql),
+            _holes = arguments,
+            _count = arguments.Length,
+        };
 
     /// <summary>Returns a part if a condition holds, and otherwise nothing.</summary>
     public static SqlText If(bool condition, SqlText part) => condition ? part : Empty;
@@ -33,8 +41,9 @@ internal sealed class SqlText
 
     public static SqlText Join(string separator, IEnumerable<SqlText> parts)
     {
-        var joined = new SqlText(0, 0);
-        foreach ((int index, SqlText part) in parts.Index())
+        SqlText[] all = [.. parts];
+        var joined = new SqlText(0, all.Length);
+        foreach ((int index, SqlText part) in all.Index())
         {
             joined.AppendLiteral(index == 0 ? "" : separator);
             joined.AppendFormatted(part);
@@ -47,13 +56,14 @@ internal sealed class SqlText
     public void AppendFormatted(SqlValue value)
     {
         AppendLiteral(Parameter);
-        Arguments.Add(value);
+        _holes[_count++] = value;
     }
 
     public void AppendFormatted(SqlText part)
     {
         Template = Template.Then(part.Template);
-        Arguments.AddRange(part.Arguments);
+        if (part._count > 0)
+            _holes[_count++] = SqlValue.Of(part);
     }
 
     /// <summary>
@@ -80,19 +90,32 @@ internal sealed class SqlText
     public void AppendFormatted((string Name, SqlValue Value)[] columns, string format)
     {
         Invariant.Require(format is "names" or "values" or "assignments", "A list of columns has three formats.");
-        if (format != "names")
-            Arguments.Capacity += columns.Length;
+        var list = new SqlText(0, format == "names" ? 0 : columns.Length);
         for (int index = 0; index < columns.Length; index++)
         {
             if (index > 0)
-                AppendLiteral(", ");
+                list.AppendLiteral(", ");
             if (format != "values")
-                AppendLiteral(columns[index].Name);
+                list.AppendLiteral(columns[index].Name);
             if (format == "assignments")
-                AppendLiteral(" = ");
+                list.AppendLiteral(" = ");
             if (format != "names")
-                AppendFormatted(columns[index].Value);
+                list.AppendFormatted(columns[index].Value);
         }
+        AppendFormatted(list);
+    }
+
+    /// <summary>Adds an argument for each parameter to a list, and returns the list.</summary>
+    public List<SqlValue> CopyArgumentsTo(List<SqlValue> arguments)
+    {
+        foreach (SqlValue hole in _holes.AsSpan(0, _count))
+        {
+            if (hole.Part is { } part)
+                part.CopyArgumentsTo(arguments);
+            else
+                arguments.Add(hole);
+        }
+        return arguments;
     }
 
     public override string ToString() => Template.ToString();

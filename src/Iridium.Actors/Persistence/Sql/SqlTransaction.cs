@@ -105,9 +105,7 @@ internal enum AdvisoryLock
 /// <summary>A statement and, once it has run, its result.</summary>
 internal class SqlStatement(SqlText sql)
 {
-    public SqlTemplate Template => sql.Template;
-
-    public List<SqlValue> Arguments => sql.Arguments;
+    public SqlText Sql => sql;
 
     /// <summary>The number of rows that it inserted, updated or deleted.</summary>
     public int Changes { get; set; }
@@ -134,7 +132,7 @@ internal sealed class SqlQuery<T>(SqlText sql, Func<SqlRow, T> map) : SqlStateme
 
     public override void Read(SqlRow row)
     {
-        row.Query = Template;
+        row.Query = Sql.Template;
         Rows.Add(map(row));
     }
 }

@@ -20,6 +20,7 @@ internal sealed class SqliteSession : SqlTransaction, IDisposable
     private readonly SqliteConnection _connection;
     private readonly sqlite3 _handle;
     private readonly Dictionary<SqlTemplate, PreparedStatement> _statements = [];
+    private readonly List<SqlValue> _arguments = [];
     private readonly TimeSpan _timeout;
     private readonly CancellationToken _closing;
 
@@ -124,17 +125,17 @@ internal sealed class SqliteSession : SqlTransaction, IDisposable
 
     private bool TryRun(SqlStatement statement)
     {
-        if (!_statements.TryGetValue(statement.Template, out PreparedStatement? prepared))
+        if (!_statements.TryGetValue(statement.Sql.Template, out PreparedStatement? prepared))
         {
-            string sql = SqlDialect.Sqlite.Translate(statement.Template.ToString());
+            string sql = SqlDialect.Sqlite.Translate(statement.Sql.Template.ToString());
             int result = raw.sqlite3_prepare_v2(_handle, sql, out sqlite3_stmt handle);
             if (IsBusy(result))
                 return false;
-            _statements.Add(statement.Template, prepared = new PreparedStatement(handle));
+            _statements.Add(statement.Sql.Template, prepared = new PreparedStatement(handle));
         }
         try
         {
-            List<SqlValue> arguments = statement.Arguments;
+            List<SqlValue> arguments = statement.Sql.CopyArgumentsTo(_arguments);
             int count = Math.Min(arguments.Count, prepared.ParameterCount);
             for (int i = 0; i < count; i++)
                 SqliteException.ThrowExceptionForRC(prepared.Bind(i + 1, arguments[i]), _handle);
@@ -151,6 +152,7 @@ internal sealed class SqliteSession : SqlTransaction, IDisposable
         }
         finally
         {
+            _arguments.Clear();
             raw.sqlite3_reset(prepared.Handle);
             raw.sqlite3_clear_bindings(prepared.Handle);
         }
