@@ -109,7 +109,7 @@ public partial interface IProgramAdmin : IProgramHandle
     /// </summary>
     /// <remarks>
     /// Pending calls fail. Delivered results, idempotency keys and output offsets are kept, and later host calls get
-    /// new keys. What the program did to others after that point is not undone. The restore is itself an event, so it
+    /// new keys. What the program did to others after that point is not undone. The restore is itself journaled, so it
     /// can be undone by another.
     /// </remarks>
     /// <param name="point">The point.</param>

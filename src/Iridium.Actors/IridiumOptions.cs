@@ -259,7 +259,7 @@ public sealed class StoreOptions
     public TimeSpan HistoryRetention { get; set; } = TimeSpan.FromDays(7);
 
     /// <summary>
-    /// The bytes of snapshots and events that are kept per program. Enough to recover is always kept.
+    /// The bytes of snapshots and journal entries that are kept per program. Enough to recover is always kept.
     /// </summary>
     [Range(0, int.MaxValue)]
     public int MaxHistoryBytes { get; set; } = 4 << 20;

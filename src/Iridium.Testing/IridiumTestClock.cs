@@ -114,7 +114,7 @@ public sealed class IridiumTestClock
         {
             patience.Token.ThrowIfCancellationRequested();
             probe = new RestProbe();
-            probe.Visit([.. node.Outbox.Actors, node.Routes.LocalNode]);
+            probe.Visit([.. node.Transmitter.Actors, node.Routes.LocalNode]);
             return probe.Answered.WaitAsync(patience.Token);
         }
     }
@@ -138,9 +138,9 @@ public sealed class IridiumTestClock
         DueProgram[] due = [.. programs.TakeWhile(program => program.WakeAt <= UtcNow)];
         if (due.Length == 0)
             return (programs.Count > 0 ? programs[0].WakeAt : DateTimeOffset.MaxValue, null);
-        // The outbox repeats these until they succeed, and the next probe waits for that.
+        // The transmitter repeats these until they succeed, and the next probe waits for that.
         foreach (DueProgram program in due)
-            node.Outbox.Submit(new PendingRequest(program.Id, new Wake()));
+            node.Transmitter.Submit(new PendingRequest(program.Id, new Wake()));
         return (UtcNow, $"'{due[0].Id}' is due, but cannot run. Describe it to see why.");
     }
 }

@@ -82,7 +82,7 @@ internal sealed class ProgramRules
 
     private Identity? CheckEntry(ArchivedEvent entry)
     {
-        Require(entry.Sequence == _sequence + 1, $"has event {entry.Sequence} after event {_sequence}");
+        Require(entry.Sequence == _sequence + 1, $"has entry {entry.Sequence} after entry {_sequence}");
         ArchiveRules.RequireTime(entry.At);
         _sequence = entry.Sequence;
         _isAtSnapshot = false;
@@ -95,7 +95,7 @@ internal sealed class ProgramRules
         bool followsGap = _isAtSnapshot || _sequence == 0;
         Require(
             followsGap ? snapshot.Sequence > _sequence : snapshot.Sequence == _sequence,
-            $"has snapshot {snapshot.Sequence} after event {_sequence}"
+            $"has snapshot {snapshot.Sequence} after entry {_sequence}"
         );
         Require(snapshot.Sequence <= _program.LastSequence, "has a snapshot beyond its history");
         Require(snapshot.PinnedAfter >= 0 && snapshot.PinnedAfter < snapshot.Sequence, "has an invalid pin");

@@ -94,7 +94,7 @@ internal sealed class ArchiveClient(string tenant, ClientContext context)
             from program in fenced
             let owner = node.Membership.View.Find(program.State.Owner!.Value)
             where owner is not null
-            select node.Outbox.SendToNodeAsync(
+            select node.Transmitter.SendToNodeAsync(
                 owner.Profile.Alias,
                 tenant,
                 new Release(program.Id.Name),

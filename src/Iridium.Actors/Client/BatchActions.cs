@@ -355,7 +355,7 @@ internal sealed class BatchActions(
     {
         try
         {
-            return await node.Outbox.SendAsync(request, timeout, CancellationToken.None).ConfigureAwait(false);
+            return await node.Transmitter.SendAsync(request, timeout, CancellationToken.None).ConfigureAwait(false);
         }
         catch (IridiumTimeoutException)
         {

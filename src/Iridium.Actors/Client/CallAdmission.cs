@@ -57,7 +57,7 @@ internal sealed class CallAdmission(string name, ClientContext context)
             throw new TenantSuspendedException($"Tenant {tenant.Name} is suspended. Resume it to run its programs.");
     }
 
-    /// <summary>Admits a request and submits it to the outbox.</summary>
+    /// <summary>Admits a request and submits it to the transmitter.</summary>
     /// <param name="timeout">How long to wait for room.</param>
     public ValueTask<NodeServices> SubmitAsync(
         PendingRequest request,
@@ -91,7 +91,9 @@ internal sealed class CallAdmission(string name, ClientContext context)
         Interlocked.Add(ref backlog.Abandoned, -PermitsFor(bytes));
     }
 
-    /// <summary>Waits until the requests that have been made so far have reached the outbox, or have failed.</summary>
+    /// <summary>
+    /// Waits until the requests that have been made so far have reached the transmitter, or have failed.
+    /// </summary>
     public async Task WaitForSubmissionsAsync(CancellationToken cancellationToken)
     {
         ProgramId[] programs;
@@ -212,7 +214,7 @@ internal sealed class CallAdmission(string name, ClientContext context)
         }
         context.Requests.Turns.NotePresence(tenant.Requests.Party);
         request.Window = tenant.Requests.Results;
-        node.Outbox.Submit(request);
+        node.Transmitter.Submit(request);
     }
 
     private async Task<IDisposable> WaitForReserveAsync(Backlog backlog, int permits, CancellationToken patience)

@@ -90,7 +90,7 @@ internal sealed class ClientContext(NodeAccessor accessor, IridiumOptions option
         var pending = new PendingRequest(program, request) { FailsWhenSuspended = true };
         return (
             await node
-                .Outbox.SendAsync(pending, timeout ?? options.Limits.CallTimeout, cancellationToken)
+                .Transmitter.SendAsync(pending, timeout ?? options.Limits.CallTimeout, cancellationToken)
                 .ConfigureAwait(false)
         ).ThrowIfFailed();
     }
@@ -290,7 +290,7 @@ internal sealed class ClientContext(NodeAccessor accessor, IridiumOptions option
         try
         {
             IResponse response = await node
-                .Outbox.SendToNodeAsync(peer.Profile.Alias, tenant, request, timeout, cancellationToken)
+                .Transmitter.SendToNodeAsync(peer.Profile.Alias, tenant, request, timeout, cancellationToken)
                 .ConfigureAwait(false);
             return response is Failed ? null : response;
         }

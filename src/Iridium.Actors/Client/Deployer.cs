@@ -491,7 +491,7 @@ internal sealed class Deployer(string tenant, string name, ClientContext context
                 active
                     .Where(program => program.State.HeldVersion == 0)
                     .Select(program =>
-                        node.Outbox.SendAsync(
+                        node.Transmitter.SendAsync(
                             program.Id,
                             new Upgrade(),
                             context.Options.Node.ListTimeout,

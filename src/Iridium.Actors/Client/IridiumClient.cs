@@ -483,7 +483,7 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         if (stored is not null)
             return stored;
         IResponse response = await node
-            .Outbox.SendAsync(
+            .Transmitter.SendAsync(
                 new PendingRequest(program, request) { Window = node.Tenants[tenant].Requests.Results },
                 request is GetResult { Waits: true } ? Timeout.InfiniteTimeSpan : context.Options.Limits.CallTimeout,
                 cancellationToken

@@ -70,7 +70,7 @@ internal sealed class OutputSubscriber(ProgramId id, ClientContext context)
             while (last is not { IsFinal: true })
             {
                 IResponse response = await node
-                    .Outbox.SendAsync(id, cursor, Timeout.InfiniteTimeSpan, cancellationToken)
+                    .Transmitter.SendAsync(id, cursor, Timeout.InfiniteTimeSpan, cancellationToken)
                     .ConfigureAwait(false);
                 if (response is not Updates updates || updates.StoredAs != (last ?? updates).StoredAs)
                 {
@@ -107,7 +107,9 @@ internal sealed class OutputSubscriber(ProgramId id, ClientContext context)
         {
             // The program would otherwise wait for this subscriber until its lease expires.
             if (last is not null && !node.HasStopped)
-                node.Outbox.Submit(new PendingRequest(id, new Unsubscribe(cursor.Subscriber)) { FailsWhenBusy = true });
+                node.Transmitter.Submit(
+                    new PendingRequest(id, new Unsubscribe(cursor.Subscriber)) { FailsWhenBusy = true }
+                );
         }
     }
 

@@ -502,7 +502,7 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
             if (request.IsOrdered)
                 isAbandoned = await TryDetachAsync(node, request, bytes).ConfigureAwait(false);
             else
-                node.Outbox.Withdraw(request);
+                node.Transmitter.Withdraw(request);
             if (ended is OperationCanceledException)
                 throw;
             if (!isAbandoned)
@@ -529,9 +529,9 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
     {
         var detachment = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         request.Detachment = detachment;
-        node.Outbox.Detach(request);
+        node.Transmitter.Detach(request);
         _ = context.AdmissionOf(id.Tenant).AbandonAsync(request, bytes);
-        // The outbox of a node that has stopped does neither.
+        // The transmitter of a node that has stopped does neither.
         Task settled = Task.WhenAny(detachment.Task, request.Response).WaitAsync(TimeSpan.FromSeconds(5), context.Time);
         await settled.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         bool isAnswered = request.IsCompleted;

@@ -122,7 +122,7 @@ internal sealed class Restorer(ProgramId id, ClientContext context, NodeServices
         };
         // The program is fenced, so no further call can start.
         IReadOnlyList<long> started = await store.PendingCalls.ListStartedAsync(fenced.Instance).ConfigureAwait(false);
-        (RuntimeCommit taken, bool hasLostEvents) = await tools
+        (RuntimeCommit taken, bool hasLostEntries) = await tools
             .AskAsync<PastRestored>(
                 new RestorePast(history, past.Snapshot, [.. started], change, now),
                 CancellationToken.None
@@ -132,7 +132,7 @@ internal sealed class Restorer(ProgramId id, ClientContext context, NodeServices
             new StepCheck(isDurable: true, stored.LastSequence, stored.OutputEnd, fuel: 0).Check(taken) is { } violation
         )
             throw new InvalidDataException($"The worker's answer is impossible: {violation}.");
-        if (hasLostEvents)
+        if (hasLostEntries)
             await store.History.MarkLostAsync(fenced.Instance, stored.LastSequence).ConfigureAwait(false);
         ProgramRecord record = fenced.WithNewEpoch(node.Environment.Random) with
         {

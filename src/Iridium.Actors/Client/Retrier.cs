@@ -246,7 +246,7 @@ internal sealed class Retrier(ClientContext context, NodeServices node, ProgramS
         plan.RepeatedEffects.AddRange(moved.Effects.Select(effect => $"{call.Program} {effect}"));
         var keys = new KeptKey { Request = (ulong)call.Request };
         foreach ((long request, Guid key) in moved.Keys)
-            keys.Steps.Add(new KeptKey { Request = (ulong)request, Key = Causes.ToBytes(key) });
+            keys.Steps.Add(new KeptKey { Request = (ulong)request, Key = Causation.ToBytes(key) });
         foreach (ReopenedCall inner in moved.Callees)
         {
             Trial? callee = await TryCalleeAsync(plan, trial.Program, inner, RetryMode.Examine).ConfigureAwait(false);
@@ -311,7 +311,7 @@ internal sealed class Retrier(ClientContext context, NodeServices node, ProgramS
             RecordedHistory history = await HistoryLoader.LoadAsync(node, store, program).ConfigureAwait(false);
             return new TryRetry(history, target, order with { IsOfBatch = IsOfBatch }, node.Clock.Now)
             {
-                LatestDeletion = node.Outbox.LatestDeletion.Value,
+                LatestDeletion = node.Transmitter.LatestDeletion.Value,
                 PrefersUnobserved = program.OpenFailures > 0,
             };
         }
@@ -417,7 +417,9 @@ internal sealed class Retrier(ClientContext context, NodeServices node, ProgramS
         return new Change(program, commit, prepared.Summary, prepared.IsCallingHost);
     }
 
-    /// <remarks>No event records that an approved function has started, so only its approval shows that.</remarks>
+    /// <remarks>
+    /// The journal does not record that an approved function has started, so only its approval shows that.
+    /// </remarks>
     private async Task<bool> InterruptsHostCallAsync(Plan plan)
     {
         foreach (Change change in plan.Changes.Where(one => one.Before.State.Owner is not null))
@@ -441,7 +443,7 @@ internal sealed class Retrier(ClientContext context, NodeServices node, ProgramS
         await Task.WhenAll(plan.Changes.Select(change => ReleaseAsync(change.Before))).ConfigureAwait(false);
         // The scheduler does this too, if this node fails first.
         foreach (Change change in plan.Changes.Where(one => one.Commit.State!.WakeAt <= node.Clock.Now))
-            await node.Outbox.WakeAsync(change.Before.Id).ConfigureAwait(false);
+            await node.Transmitter.WakeAsync(change.Before.Id).ConfigureAwait(false);
         return true;
     }
 
@@ -453,7 +455,7 @@ internal sealed class Retrier(ClientContext context, NodeServices node, ProgramS
         try
         {
             await node
-                .Outbox.SendToNodeAsync(
+                .Transmitter.SendToNodeAsync(
                     owner.Profile.Alias,
                     before.Id.Tenant,
                     new Release(before.Id.Name),

@@ -52,7 +52,7 @@ internal static class WarmUp
             .ConfigureAwait(false);
         await node.Catalog.FindRolloutAsync(Id.Tenant, Id.Name).ConfigureAwait(false);
         if (node.Session.HasLease)
-            await node.Outbox.WakeAsync(Id).ConfigureAwait(false);
+            await node.Transmitter.WakeAsync(Id).ConfigureAwait(false);
         else
             await store.FindProgramAsync(Id).ConfigureAwait(false);
     }

@@ -4,8 +4,8 @@ using Iridium.Actors.Protocol;
 namespace Iridium.Actors.Delivery;
 
 /// <summary>
-/// A request from its submission to its final response. After submission only its <see cref="OutboxMachine"/> changes
-/// it.
+/// A request from its submission to its final response. After submission only its <see cref="TransmitterMachine"/>
+/// changes it.
 /// </summary>
 internal sealed class PendingRequest(ProgramId program, IRequest body)
 {
@@ -45,7 +45,7 @@ internal sealed class PendingRequest(ProgramId program, IRequest body)
     /// <summary>Whether none of its copies has been accepted, or can still be.</summary>
     public bool HasNeverRun => RefusedAttempts == Attempt && !HasOtherCopies;
 
-    /// <summary>When its outbox got it, in milliseconds of the node's monotonic clock.</summary>
+    /// <summary>When its transmitter got it, in milliseconds of the node's monotonic clock.</summary>
     public long SubmittedAt { get; set; }
 
     /// <summary>The activation that numbers the request; null if the node does.</summary>
@@ -70,7 +70,9 @@ internal sealed class PendingRequest(ProgramId program, IRequest body)
     /// <summary>Whether the node's own client makes it, which may call the programs that have reserved names.</summary>
     public bool IsTrusted { get; init; }
 
-    /// <summary>Called on the outbox's thread when the request gets its <see cref="Instance"/>, or its watch.</summary>
+    /// <summary>
+    /// Called on the transmitter's thread when the request gets its <see cref="Instance"/>, or its watch.
+    /// </summary>
     public Action<PendingRequest>? WhenAccepted { get; init; }
 
     /// <summary>The meter of the client's request that has made this one; null if there is none.</summary>
@@ -106,7 +108,7 @@ internal sealed class PendingRequest(ProgramId program, IRequest body)
     public bool IsDetached { get; set; }
 
     /// <summary>
-    /// Set by a caller that stops waiting. It completes if the outbox learns of that before the final response.
+    /// Set by a caller that stops waiting. It completes if the transmitter learns of that before the final response.
     /// </summary>
     public TaskCompletionSource? Detachment { get; set; }
 

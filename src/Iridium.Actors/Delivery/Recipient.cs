@@ -3,7 +3,7 @@ using Iridium.Actors.Protocol;
 namespace Iridium.Actors.Delivery;
 
 /// <summary>
-/// What an <see cref="OutboxMachine"/> knows of one program: where it is active, and its pending requests.
+/// What a <see cref="TransmitterMachine"/> knows of one program: where it is active, and its pending requests.
 /// </summary>
 internal sealed class Recipient
 {

@@ -62,7 +62,13 @@ internal sealed class KvModule(NodeAccessor accessor)
         if (known.IsStored)
             return;
         await node
-            .Outbox.SendToNodeAsync(node.Alias, tenant, new EvictDeleted(), Timeout.InfiniteTimeSpan, cancellationToken)
+            .Transmitter.SendToNodeAsync(
+                node.Alias,
+                tenant,
+                new EvictDeleted(),
+                Timeout.InfiniteTimeSpan,
+                cancellationToken
+            )
             .ConfigureAwait(false);
         cancellationToken.ThrowIfCancellationRequested();
     }
@@ -125,7 +131,7 @@ internal sealed class KvModule(NodeAccessor accessor)
             : throw new HostException(((Failed)response).Message);
 
         Task<IResponse> SendAsync(Creation? creation) =>
-            node.Outbox.SendAsync(
+            node.Transmitter.SendAsync(
                 new PendingRequest(id, invoke) { Creation = creation },
                 Timeout.InfiniteTimeSpan,
                 cancellationToken

@@ -44,7 +44,7 @@ internal sealed class GuardianActor : ReceiveActor
         NodeServices node = _node;
         Routes routes = node.Routes;
         _membership = Context.ActorOf(node.Membership.Props, "membership");
-        node.Outbox.Start(Context, routes, node.Membership);
+        node.Transmitter.Start(Context, routes, node.Membership);
         routes.LocalNode = Context.ActorOf(NodeProps(node), Routes.NodeActorName);
         node.Session.Start(Context, _network, routes.LocalNode, node.Clock);
         if (node.Membership.HasClustering)
@@ -86,7 +86,7 @@ internal sealed class GuardianActor : ReceiveActor
                 node.Clock,
                 node.Options.Node.DataFolder
             ),
-            new StoreReconciler(node.Session, node.Catalog, node.Tenants, node.Upgrades, node.Outbox, node.Logger),
+            new StoreReconciler(node.Session, node.Catalog, node.Tenants, node.Upgrades, node.Transmitter, node.Logger),
             new NodeResources(node.Membership, node.Tenants, node.Memory, node.Workers, node.Clock),
             node.CellRequests,
             node.Environment,
@@ -107,7 +107,7 @@ internal sealed class GuardianActor : ReceiveActor
             node.Logger
         );
         var turns = new ProbationTurns(node.Environment.Time);
-        var outlets = new ProgramOutlets(node.OutputSinks, node.ProgramLogger, node.Outbox, node.Watches);
+        var outlets = new ProgramOutlets(node.OutputSinks, node.ProgramLogger, node.Transmitter, node.Watches);
         var functions = new HostFunctionCaller(node.Hosts, node.Ledger, node.Options.Limits, node.Environment.Time);
         var modules = new ModuleTemplates(node.Catalog, node.Session, node.Environment);
         VmActor.PartsFactory createParts = (activation, actor) =>
@@ -128,18 +128,18 @@ internal sealed class GuardianActor : ReceiveActor
                 modules,
                 node.Membership,
                 node.Session,
-                node.Outbox,
+                node.Transmitter,
                 node.Watches,
                 node.Options.Limits,
                 submitted: () => actor.Tell(new ActivationCommand.Continue(), ActorRefs.NoSender)
             );
-            return new HostCallRunner(activation, functions, operations, node.Outbox, settings, node.Clock, actor);
+            return new HostCallRunner(activation, functions, operations, node.Transmitter, settings, node.Clock, actor);
         }
     }
 
     private static Props SchedulerProps(NodeServices node) =>
         Props.Create(() =>
-            new SchedulerActor(node.Session, node.Membership, node.Outbox, node.Watches, node.Clock, node.Logger)
+            new SchedulerActor(node.Session, node.Membership, node.Transmitter, node.Watches, node.Clock, node.Logger)
         );
 
     private static Props JobProps(NodeServices node, ClientContext clients)
@@ -147,7 +147,7 @@ internal sealed class GuardianActor : ReceiveActor
         var steps = new JobSteps(
             node.Session,
             node.Tenants,
-            node.Outbox,
+            node.Transmitter,
             node.Watches,
             node.Clock,
             node.Options.Limits,

@@ -18,13 +18,13 @@ internal sealed record ConfiguredStore(ProgramStore? Store);
 
 /// <summary>A node's place among the others: in Akka.Cluster, or in the simulator.</summary>
 /// <param name="IsDowningProvider">Whether the store decides removals.</param>
-/// <param name="Outboxes">The number of its <see cref="OutboxActor"/>s.</param>
+/// <param name="Transmitters">The number of its <see cref="TransmitterActor"/>s.</param>
 internal sealed record ClusterBinding(
     Membership Membership,
     IClusterNetwork Network,
     Formation Formation,
     bool IsDowningProvider,
-    int Outboxes
+    int Transmitters
 );
 
 /// <summary>Assembles a node in an actor system, and arranges its graceful shutdown.</summary>
@@ -57,7 +57,7 @@ internal sealed class NodeFactory(
             new AkkaClusterNetwork(system, membership, Routes.NodeActorName),
             FormationOf(system, membership),
             IsDowningProvider: membership.HasClustering && StoreDowningProvider.IsSelected(system),
-            Outboxes: Math.Clamp(Environment.ProcessorCount / 2, 1, 8)
+            Transmitters: Math.Clamp(Environment.ProcessorCount / 2, 1, 8)
         );
         if (cluster.IsDowningProvider && services.GetRequiredService<ConfiguredStore>().Store is null)
         {
@@ -95,7 +95,7 @@ internal sealed class NodeFactory(
         );
         var session = new StoreSession(store, lease, membership, environment);
         var clock = new ClusterClock(services.GetService<TimeProvider>(), environment);
-        var outbox = new Outbox(id, cluster.Outboxes, environment)
+        var transmitter = new Transmitter(id, cluster.Transmitters, environment)
         {
             LatestDeletion = new LatestDeletion(() => session.Store),
         };
@@ -133,8 +133,8 @@ internal sealed class NodeFactory(
             Catalog = catalog,
             Tenants = tenants,
             Routes = new Routes(membership, cluster.Network),
-            Outbox = outbox,
-            Watches = new WatchDelivery(session, outbox, options.Limits.CallTimeout, environment.Time),
+            Transmitter = transmitter,
+            Watches = new WatchDelivery(session, transmitter, options.Limits.CallTimeout, environment.Time),
             CellRequests = new CellRequests(environment.Time),
             Upgrades = new UpgradeSource(session, catalog, hosts),
             Memory = new MemoryBudget(budget, options.Node.MaxActivePrograms, () => environment.Milliseconds),

@@ -43,7 +43,7 @@ internal sealed record ActivationSettings(
 /// </item>
 /// <item>
 /// <b>After any failure the activation simply ends.</b> Nothing has left it that was not committed, and it tells its
-/// <see cref="Correspondence"/> to ask again. Whether its last commit has succeeded does not matter, because the next
+/// <see cref="ReplyRouter"/> to ask again. Whether its last commit has succeeded does not matter, because the next
 /// activation starts from the store.
 /// </item>
 /// </list>
@@ -77,7 +77,8 @@ internal sealed class ActivationMachine
     public const int MinCheckedCallers = 32;
 
     /// <summary>
-    /// What the tenant pays for the event of a timer that is due. An occurrence that is skipped runs no instruction.
+    /// What the tenant pays for the journal record of a timer that is due. An occurrence that is skipped runs no
+    /// instruction.
     /// </summary>
     private const int TimerFuel = 1000;
 
@@ -104,7 +105,7 @@ internal sealed class ActivationMachine
     private readonly IActivationHost _host;
     private readonly CatalogRow _row;
     private readonly RequestQueue _requests;
-    private readonly Correspondence _callers;
+    private readonly ReplyRouter _callers;
     private readonly StepInputs _inputs;
     private readonly ActivationTimers _timers;
     private readonly CommitGate _gate = new();
@@ -145,7 +146,7 @@ internal sealed class ActivationMachine
         _usedAt = host.Milliseconds;
         _ownedAt = host.Milliseconds;
         _requests = new RequestQueue(activation.IsNew);
-        _callers = new Correspondence(activation, host);
+        _callers = new ReplyRouter(activation, host);
         _inputs = new StepInputs(activation);
         _timers = new ActivationTimers(host);
         _perform = Perform;
@@ -1207,7 +1208,7 @@ internal sealed class ActivationMachine
         _inputs.ReleaseAcceptances();
         _host.StopCalls();
         _host.StartTimer(ActivationTimer.Leave, _node.Options.Isolation.Deadline);
-        NotifyCorrespondents();
+        DismissCallers();
     }
 
     private void OnRejected(CommitOutcome outcome)
@@ -1287,7 +1288,7 @@ internal sealed class ActivationMachine
     private void Release(Func<CatalogState, CatalogState> change, TimeSpan delay = default)
     {
         Close(Phase.Releasing);
-        NotifyCorrespondents();
+        DismissCallers();
         _release = change;
         if (delay > TimeSpan.Zero)
             _host.StartTimer(ActivationTimer.Release, delay);
@@ -1307,10 +1308,10 @@ internal sealed class ActivationMachine
     {
         Close(Phase.Deactivated);
         _host.End(isRetired: false, isInDoubt);
-        NotifyCorrespondents();
+        DismissCallers();
     }
 
-    private void NotifyCorrespondents()
+    private void DismissCallers()
     {
         _callers.Dismiss();
         _requests.TakeAll();

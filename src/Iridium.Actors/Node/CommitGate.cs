@@ -5,7 +5,7 @@ namespace Iridium.Actors.Node;
 
 /// <summary>
 /// Holds an activation's effects while a commit is in flight. This is why an acknowledged call is never lost: its reply
-/// leaves only after the store has the events that caused it.
+/// leaves only after the store has the journal entries that caused it.
 /// </summary>
 /// <remarks>
 /// A worker hands over an effect no earlier than the commit that contains its causes, and at most one commit is in

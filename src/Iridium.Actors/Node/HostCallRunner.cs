@@ -17,7 +17,7 @@ internal sealed class HostCallRunner(
     Activation activation,
     HostFunctionCaller functions,
     ProgramOperations operations,
-    Outbox outbox,
+    Transmitter transmitter,
     ActivationSettings node,
     ClusterClock clock,
     IActorRef actor
@@ -86,7 +86,7 @@ internal sealed class HostCallRunner(
             _ = call.Source.CancelAsync();
     }
 
-    /// <summary>Says which outcome is still to arrive, apart from what the outbox awaits; null if none.</summary>
+    /// <summary>Says which outcome is still to arrive, apart from what the transmitter awaits; null if none.</summary>
     public string? FindWork()
     {
         if (_stopped.IsCancellationRequested)
@@ -94,7 +94,8 @@ internal sealed class HostCallRunner(
         if (_functions.Count > 0)
             return $"waits for the host function {_functions.Values.First().Name}(), which has not returned";
         bool isOutcomeNear =
-            _callBytes.Count > (operations.IsInOutbox ? 1 : 0) || _messages.Values.Any(request => request.IsCompleted);
+            _callBytes.Count > (operations.IsInTransmitter ? 1 : 0)
+            || _messages.Values.Any(request => request.IsCompleted);
         return isOutcomeNear ? "waits for an operation on another program" : null;
     }
 
@@ -150,7 +151,7 @@ internal sealed class HostCallRunner(
             );
             return;
         }
-        _messages.Add(send.Number, outbox.Submit(request));
+        _messages.Add(send.Number, transmitter.Submit(request));
         request.Response.PipeTo(actor, success: response =>
             response is Failed failed && IsHostFailure(failed)
                 ? new Status.Failure(new NodeUnavailableException(failed.Message))
@@ -162,7 +163,7 @@ internal sealed class HostCallRunner(
     public void AskAgain(long number)
     {
         if (_messages.TryGetValue(number, out PendingRequest? request))
-            outbox.AskAgain(request);
+            transmitter.AskAgain(request);
     }
 
     /// <summary>Notes that a step takes the outcomes that have arrived so far.</summary>
@@ -186,9 +187,9 @@ internal sealed class HostCallRunner(
             return;
         bool isFirstTime = _abandoned.Add(number);
         if (isFirstTime && isWithdrawn)
-            outbox.Withdraw(request);
+            transmitter.Withdraw(request);
         else if (isFirstTime)
-            outbox.Detach(request);
+            transmitter.Detach(request);
     }
 
     /// <returns>
@@ -230,7 +231,7 @@ internal sealed class HostCallRunner(
             Cancel(number);
         // The newest first: withdrawing an older request would let a newer one overtake it.
         foreach (PendingRequest request in _messages.Values.OrderByDescending(request => request.Number))
-            outbox.Withdraw(request);
+            transmitter.Withdraw(request);
         _messages.Clear();
     }
 

@@ -10,7 +10,7 @@ namespace Iridium.Actors.Node;
 internal sealed class JobSteps(
     StoreSession session,
     TenantRegistry tenants,
-    Outbox outbox,
+    Transmitter transmitter,
     WatchDelivery watches,
     ClusterClock clock,
     LimitOptions limits,
@@ -54,7 +54,7 @@ internal sealed class JobSteps(
             return await runBatch(step, job, store).ConfigureAwait(false);
         if (!job.IsDeletion)
         {
-            var upgrade = new UpgradeStep(job, store, tenants, outbox, clock, limits.CallTimeout);
+            var upgrade = new UpgradeStep(job, store, tenants, transmitter, clock, limits.CallTimeout);
             return await upgrade.RunAsync(step).ConfigureAwait(false);
         }
         int deleted = await store.DeletionJobs.StepAsync(job, step.MaxPrograms, clock.Now).ConfigureAwait(false);

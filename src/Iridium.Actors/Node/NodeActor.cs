@@ -137,7 +137,9 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers, IPlacementHost
         _latestProbe?.Answer(ended.Address, hasActed: true);
     }
 
-    /// <remarks>A placement is not reported as work, because the outbox whose request it holds does that.</remarks>
+    /// <remarks>
+    /// A placement is not reported as work, because the transmitter whose request it holds does that.
+    /// </remarks>
     private void OnProbe(RestProbe probe)
     {
         _latestProbe = probe;

@@ -45,7 +45,7 @@ internal sealed class NodeServices
 
     public required Routes Routes { get; init; }
 
-    public required Outbox Outbox { get; init; }
+    public required Transmitter Transmitter { get; init; }
 
     public required WatchDelivery Watches { get; init; }
 

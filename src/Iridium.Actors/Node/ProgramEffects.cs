@@ -9,7 +9,7 @@ namespace Iridium.Actors.Node;
 internal sealed record ProgramOutlets(
     IReadOnlyList<IProgramOutputSink> Sinks,
     ILogger Logger,
-    Outbox Outbox,
+    Transmitter Transmitter,
     WatchDelivery Watches
 );
 
@@ -37,7 +37,7 @@ internal sealed class ProgramEffects(
     public long Bytes => _hostCalls?.Bytes ?? 0;
 
     /// <inheritdoc cref="IActivationHost.LatestDeletion"/>
-    public long? LatestDeletion => outlets.Outbox.LatestDeletion.Value;
+    public long? LatestDeletion => outlets.Transmitter.LatestDeletion.Value;
 
     /// <summary>
     /// Returns why the tenant's or the program's limits do not let it do new work now; null if they do.

@@ -10,13 +10,13 @@ namespace Iridium.Actors.Node;
 /// Starts, finds, watches and ends other programs for one activation. The next activation can repeat each operation
 /// without its taking effect twice.
 /// </summary>
-/// <param name="submitted">Called when <see cref="IsInOutbox"/> has become true.</param>
+/// <param name="submitted">Called when <see cref="IsInTransmitter"/> has become true.</param>
 internal sealed class ProgramOperations(
     Activation activation,
     ModuleTemplates modules,
     Membership membership,
     StoreSession session,
-    Outbox outbox,
+    Transmitter transmitter,
     WatchDelivery watches,
     LimitOptions limits,
     Action submitted
@@ -26,7 +26,7 @@ internal sealed class ProgramOperations(
     private volatile PendingRequest? _request;
 
     /// <summary>Whether the latest operation waits for a program to start or end, which can take timers.</summary>
-    public bool IsInOutbox => _request is { IsCompleted: false };
+    public bool IsInTransmitter => _request is { IsCompleted: false };
 
     /// <summary>The history of the store that the program acts in; null for an unnamed script.</summary>
     public long? Generation { get; } = activation.Id.Node is null ? session.Generation : null;
@@ -201,7 +201,7 @@ internal sealed class ProgramOperations(
 
     private async Task<IResponse> SendAsync(PendingRequest request, TimeSpan timeout, CancellationToken stopped)
     {
-        Task<IResponse> sending = outbox.SendAsync(request, timeout, stopped);
+        Task<IResponse> sending = transmitter.SendAsync(request, timeout, stopped);
         _request = request;
         submitted();
         return await sending.ConfigureAwait(false) switch

@@ -26,7 +26,7 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers, ISchedulerHost
 
     private readonly StoreSession _session;
     private readonly Membership _membership;
-    private readonly Outbox _outbox;
+    private readonly Transmitter _transmitter;
     private readonly WatchDelivery _watches;
     private readonly ClusterClock _clock;
     private readonly ILogger _logger;
@@ -35,7 +35,7 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers, ISchedulerHost
     public SchedulerActor(
         StoreSession session,
         Membership membership,
-        Outbox outbox,
+        Transmitter transmitter,
         WatchDelivery watches,
         ClusterClock clock,
         ILogger logger
@@ -43,7 +43,7 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers, ISchedulerHost
     {
         _session = session;
         _membership = membership;
-        _outbox = outbox;
+        _transmitter = transmitter;
         _watches = watches;
         _clock = clock;
         _logger = logger;
@@ -115,14 +115,15 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers, ISchedulerHost
         ));
 
     void ISchedulerHost.Wake(DueProgram program) =>
-        _outbox.WakeAsync(program.Id).PipeTo(Self, success: response => new Woken(program, response is Done));
+        _transmitter.WakeAsync(program.Id).PipeTo(Self, success: response => new Woken(program, response is Done));
 
     void ISchedulerHost.RetryStalled(DueProgram after) => Run(new Retried(null, false), async store =>
         {
             var page = await store
                 .Catalog.ListDueProgramsAsync(DueProgram.Stalled, after, StalledPage)
                 .ConfigureAwait(false);
-            var responses = await Task.WhenAll(page.Select(one => _outbox.WakeAsync(one.Id))).ConfigureAwait(false);
+            var responses = await Task.WhenAll(page.Select(one => _transmitter.WakeAsync(one.Id)))
+                .ConfigureAwait(false);
             return new Retried(page.Count < StalledPage ? null : page[^1], responses.OfType<Done>().Any());
         });
 

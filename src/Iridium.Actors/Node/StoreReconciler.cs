@@ -14,7 +14,7 @@ internal sealed class StoreReconciler(
     ProgramCatalog catalog,
     TenantRegistry tenants,
     UpgradeSource upgrades,
-    Outbox outbox,
+    Transmitter transmitter,
     ILogger logger
 )
 {
@@ -39,7 +39,7 @@ internal sealed class StoreReconciler(
     public void InvalidateDeployments() => catalog.InvalidateDeployments();
 
     /// <summary>Notes an announced deletion, so that this node's next request is one for the successor.</summary>
-    public void NoteDeletion(long number) => outbox.LatestDeletion.Raise(number);
+    public void NoteDeletion(long number) => transmitter.LatestDeletion.Raise(number);
 
     /// <summary>Offers active programs the versions of their deployments.</summary>
     /// <param name="offer">Sends a program its offer, from any thread.</param>
@@ -148,7 +148,7 @@ internal sealed class StoreReconciler(
         bool isSettled = true;
         foreach (ProgramId[] page in orphans.Chunk(MaxWaking))
         {
-            IResponse[] responses = await Task.WhenAll(page.Select(outbox.WakeAsync)).ConfigureAwait(false);
+            IResponse[] responses = await Task.WhenAll(page.Select(transmitter.WakeAsync)).ConfigureAwait(false);
             isSettled &= !responses.OfType<Busy>().Any();
         }
         return isSettled;

@@ -12,7 +12,7 @@ internal sealed class UpgradeStep(
     JobRecord job,
     ProgramStore store,
     TenantRegistry tenants,
-    Outbox outbox,
+    Transmitter transmitter,
     ClusterClock clock,
     TimeSpan callTimeout
 )
@@ -117,7 +117,7 @@ internal sealed class UpgradeStep(
             return known;
         try
         {
-            IResponse response = await outbox
+            IResponse response = await transmitter
                 .SendAsync(program.Id, new Upgrade(), callTimeout, CancellationToken.None)
                 .ConfigureAwait(false);
             return UpgradePolicy.OutcomeOf(response, program, target)

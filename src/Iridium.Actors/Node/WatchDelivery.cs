@@ -13,7 +13,7 @@ namespace Iridium.Actors.Node;
 /// A pass reads one tenant's watches, so no tenant waits for another's. It leaves large arguments in the store. Those
 /// are read for one watch of a tenant at a time, and the tenants take turns, which bounds the memory that they take.
 /// </remarks>
-internal sealed class WatchDelivery(StoreSession session, Outbox outbox, TimeSpan timeout, TimeProvider time)
+internal sealed class WatchDelivery(StoreSession session, Transmitter transmitter, TimeSpan timeout, TimeProvider time)
 {
     private const int Page = 200;
 
@@ -153,7 +153,9 @@ internal sealed class WatchDelivery(StoreSession session, Outbox outbox, TimeSpa
             Creation = null,
             FailsWhenBusy = true,
         };
-        IResponse response = await outbox.SendAsync(request, timeout, CancellationToken.None).ConfigureAwait(false);
+        IResponse response = await transmitter
+            .SendAsync(request, timeout, CancellationToken.None)
+            .ConfigureAwait(false);
         bool isFinal =
             response
             is Accepted

@@ -136,7 +136,7 @@ internal sealed class HistoryReader(SqlDatabase database, ILogger logger)
     private static InvalidDataException Unrecoverable(long instance, HistoryCheck check) =>
         new(
             $"{check.Problems[^1]} in the store (program instance {instance}). "
-                + "`iridium store verify` says to which event it can be restored."
+                + "`iridium store verify` says to which entry it can be restored."
         );
 
     /// <summary>Returns how many of the earliest snapshots are left out, so that the history begins later.</summary>

@@ -119,9 +119,9 @@ internal sealed class ProgramDamage(ProgramRows rows, List<ResultRow> corruptRes
         return _history.RecoverableSequence == 0
             ? $"Nothing is left to restore it from. {fromBackup}"
             : $"`iridium restore {_id} --to {_history.RecoverableSequence} --tenant {_id.Tenant}` returns it to "
-                + "its last intact event. That undoes the later calls, although repeating their idempotency keys still "
+                + "its last intact entry. That undoes the later calls, although repeating their idempotency keys still "
                 + "returns their results. Then verify again with --repair. "
-                + "If a backup is newer than the damaged event, "
+                + "If a backup is newer than the damaged entry, "
                 + $"prefer it: {fromBackup}";
     }
 

@@ -86,7 +86,7 @@ internal sealed class ProgramScanner(SqlDatabase database)
         }
     }
 
-    /// <summary>Reads a program's results in the order of their keys, except those of events after its rows.</summary>
+    /// <summary>Reads a program's results in the order of their keys, except those of entries after its rows.</summary>
     public async IAsyncEnumerable<ResultRow> ReadResultsAsync(
         ProgramRows rows,
         [EnumeratorCancellation] CancellationToken cancellationToken

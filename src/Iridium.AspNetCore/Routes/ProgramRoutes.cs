@@ -11,7 +11,7 @@ internal sealed record ProgramInput(string? Line = null, bool Close = false);
 /// <param name="Node">A node's alias. The routes for leaving and downing also take its address.</param>
 internal sealed record NodeRequest(string Node);
 
-/// <param name="To">An event number, an ISO 8601 time, or <c>before-upgrade</c>.</param>
+/// <param name="To">An entry number, an ISO 8601 time, or <c>before-upgrade</c>.</param>
 internal sealed record RestoreRequest(string To);
 
 /// <param name="Call">The id of the failed call; null for the program's latest failure.</param>

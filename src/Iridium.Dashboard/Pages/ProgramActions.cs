@@ -270,7 +270,7 @@ internal static class ProgramActions
             {
                 string time = Format($"{entry.Time.UtcDateTime:HH:mm:ss} UTC");
                 return H(
-                    $"""<option value="{entry.SequenceNr}">{entry.Name}, {time}, event {entry.SequenceNr}</option>"""
+                    $"""<option value="{entry.SequenceNr}">{entry.Name}, {time}, entry {entry.SequenceNr}</option>"""
                 );
             }
         );

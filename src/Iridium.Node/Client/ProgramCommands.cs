@@ -196,7 +196,7 @@ internal static class ProgramCommands
         await session.PrintTableAsync(
             (await session.Api.GetAsync<Page<TimelineEntry>>(path)).Items<TimelineEntry>(nameof(Page<>.Items)),
             "The program has no history yet.",
-            ("EVENT", row => row.SequenceNr),
+            ("ENTRY", row => row.SequenceNr),
             ("TIME", row => row.Time),
             ("DURATION", DurationOf),
             ("KIND", row => row.Kind),

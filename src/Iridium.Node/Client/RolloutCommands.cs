@@ -75,7 +75,7 @@ internal sealed class RolloutCommands
         var program = new Argument<string>("program") { Description = "deployment or deployment/key" };
         var point = new Option<string>("--to")
         {
-            Description = "An event number, a time such as 2027-01-31T09:30:00Z, or before-upgrade",
+            Description = "An entry number, a time such as 2027-01-31T09:30:00Z, or before-upgrade",
             HelpName = "point",
             Required = true,
         };

@@ -220,7 +220,7 @@ internal enum TimelineEntryKind
 
 /// <summary>One thing that a program did. All its texts are shortened, and are untrusted.</summary>
 /// <param name="Kind">What it is.</param>
-/// <param name="Name">The function's name, or a description of the event.</param>
+/// <param name="Name">The function's name, or a description of what has happened.</param>
 /// <param name="Start">The position at which it began, or the oldest known position within it.</param>
 /// <param name="End">The position at which it ended; <see langword="null"/> if it is still in flight.</param>
 internal sealed record TimelineEntry(TimelineEntryKind Kind, string Name, long Start, long? End)
@@ -236,7 +236,7 @@ internal sealed record TimelineEntry(TimelineEntryKind Kind, string Name, long S
 
     /// <summary>
     /// Relates a call or a timer to its steps, which have the same value. It is opaque, and <see langword="null"/> for
-    /// top-level code, background tasks and events.
+    /// top-level code, background tasks, upgrades and moves.
     /// </summary>
     public string? Call { get; init; }
 
@@ -264,7 +264,7 @@ internal sealed record TimelineEntry(TimelineEntryKind Kind, string Name, long S
     public TimeSpan? Duration { get; init; }
 
     /// <summary>
-    /// The number of the journal event that recorded its end; <see langword="null"/> if there is none yet.
+    /// The number of the journal entry that recorded its end; <see langword="null"/> if there is none yet.
     /// </summary>
     public long? SequenceNr { get; init; }
 

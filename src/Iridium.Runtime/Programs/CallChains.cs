@@ -18,7 +18,7 @@ namespace Iridium.Runtime.Programs;
 /// call still blocks, the queued call fails. Probes are repeated, because one can come just before a wait begins.
 /// </para>
 /// </remarks>
-internal sealed class CallChains(ProgramContext context, EventLog log, Inbox inbox, ProgramSnapshot snapshot)
+internal sealed class CallChains(ProgramContext context, Journal log, Inbox inbox, ProgramSnapshot snapshot)
 {
     /// <summary>
     /// The futures and callbacks that one search for late waits may visit. It costs no fuel, because no replay repeats
@@ -41,7 +41,7 @@ internal sealed class CallChains(ProgramContext context, EventLog log, Inbox inb
     private bool _mustProbe = true;
 
     /// <summary>
-    /// They are kept apart from their calls, because a call may be part of an event that is not serialized yet. A
+    /// They are kept apart from their calls, because a call may be part of a record that is not serialized yet. A
     /// replay would then see the extension too early.
     /// </summary>
     private Dictionary<CallKey, ChainExtension>? _extensions =
@@ -139,7 +139,7 @@ internal sealed class CallChains(ProgramContext context, EventLog log, Inbox inb
 
     /// <summary>
     /// Returns the calls in flight whose callees do not know all the programs that are blocked on them. It reads the
-    /// heap at a point that no replay reproduces, so its results take effect as events.
+    /// heap at a point that no replay reproduces, so its results take effect as records.
     /// </summary>
     /// <param name="pending">The request that the program is blocked on, if any.</param>
     /// <param name="isCall">Whether that is a call to another program.</param>

@@ -44,7 +44,7 @@ internal sealed class CallFootprint(CallKey call, CopyRunner copies)
         Guid key =
             request.Program.Length > 0
                 ? Guid.Empty
-                : Causes.KeyOf(
+                : Causation.KeyOf(
                     request.Cause,
                     request.Operation?.Checksum ?? program.Calls!.HashHostCall(),
                     request.Kept

@@ -12,17 +12,17 @@ namespace Iridium.Runtime.Programs;
 internal sealed class CallReplay
 {
     /// <summary>
-    /// The most events of one instance that are replayed. A long workflow has one for each host call.
+    /// The most records of one instance that are replayed. A long workflow has one for each host call.
     /// </summary>
-    public const int MaxEvents = 5_000;
+    public const int MaxRecords = 5_000;
 
     /// <summary>
-    /// A replay takes no further event once it has used this much fuel. A call that is running still gets all of its
+    /// A replay takes no further record once it has used this much fuel. A call that is running still gets all of its
     /// own, so that an endless loop in the new code shows as a failure.
     /// </summary>
     private const long MaxFuel = 500_000_000;
 
-    private readonly ProgramEvent[] _events;
+    private readonly JournalRecord[] _records;
     private readonly CallReplay? _baseline;
     private readonly CopyRunner _copies;
     private readonly List<Input> _inputs = [];
@@ -43,10 +43,10 @@ internal sealed class CallReplay
     /// The finished replay on the old code; null if this is it. Only the latest replay that was given it can be
     /// compared.
     /// </param>
-    public CallReplay(ProgramRuntime runtime, ProgramEvent[] events, CallReplay? baseline, CopyRunner copies)
+    public CallReplay(ProgramRuntime runtime, JournalRecord[] records, CallReplay? baseline, CopyRunner copies)
     {
         Runtime = runtime;
-        _events = events;
+        _records = records;
         _baseline = baseline;
         _copies = copies;
         foreach (Exchange exchange in baseline?._exchanges ?? [])
@@ -58,7 +58,7 @@ internal sealed class CallReplay
                 _candidates[key].Enqueue(exchange);
             }
         }
-        Now = StartOf(events);
+        Now = StartOf(records);
         runtime.Activate(Now);
     }
 
@@ -99,7 +99,7 @@ internal sealed class CallReplay
         /// <summary>Whether its caller has cancelled it.</summary>
         public bool IsCancelled { get; set; }
 
-        /// <summary>The index of the event that has its result.</summary>
+        /// <summary>The index of the record that has its result.</summary>
         public int CompletedAt { get; set; }
     }
 
@@ -107,8 +107,8 @@ internal sealed class CallReplay
 
     public DateTimeOffset Now { get; private set; }
 
-    /// <summary>Whether <see cref="Run"/> has applied all events.</summary>
-    public bool IsComplete => _position == _events.Length;
+    /// <summary>Whether <see cref="Run"/> has applied all records.</summary>
+    public bool IsComplete => _position == _records.Length;
 
     /// <summary>Whether the new code waits for the result of a request that the old code did not make.</summary>
     public bool LacksResult => _baseline is not null && _pending.Exists(exchange => exchange.Match is null);
@@ -117,29 +117,29 @@ internal sealed class CallReplay
 
     private DataDifference Difference => new(Runtime.Execution.Current!.Python.Values);
 
-    public static DateTimeOffset StartOf(ProgramEvent[] events) =>
-        events.Select(TimeOf).FirstOrDefault(time => time is not null) ?? DateTimeOffset.UnixEpoch;
+    public static DateTimeOffset StartOf(JournalRecord[] records) =>
+        records.Select(TimeOf).FirstOrDefault(time => time is not null) ?? DateTimeOffset.UnixEpoch;
 
     public void Run()
     {
         long maxFuel = Runtime.Execution.Fuel + MaxFuel;
-        int end = _baseline?._position ?? _events.Length;
+        int end = _baseline?._position ?? _records.Length;
         for (_position = 0; _position < end && Runtime.Execution.Fuel < maxFuel; _position++)
         {
-            ProgramEvent happened = _events[_position];
+            JournalRecord record = _records[_position];
             // A call reads the clock after it was accepted, so the reading follows it in the journal.
             DateTimeOffset? time = (
-                _events.ElementAtOrDefault(_position + 1) is { ClockRead.Count: > 0 } reading ? TimeOf(reading) : null
-            ) ?? TimeOf(happened);
+                _records.ElementAtOrDefault(_position + 1) is { ClockRead.Count: > 0 } reading ? TimeOf(reading) : null
+            ) ?? TimeOf(record);
             if (time > Now)
                 Now = time.Value;
-            if (happened.CallAccepted is { Function.Length: > 0 } call)
+            if (record.CallAccepted is { Function.Length: > 0 } call)
                 Invoke(call);
-            else if (happened.HasTimerFired)
+            else if (record.HasTimerFired)
                 Begin($"timer {Runtime.Timers.FirstOrDefault()?.Function}()", isTimer: true);
-            else if (_baseline is null && happened.HostResult is { RetryDue: 0 } result)
+            else if (_baseline is null && record.HostResult is { RetryDue: 0 } result)
                 Record(result);
-            if (happened.ClockRead is null || _events.ElementAtOrDefault(_position + 1) is not { HasTimerFired: true })
+            if (record.ClockRead is null || _records.ElementAtOrDefault(_position + 1) is not { HasTimerFired: true })
                 Settle();
         }
     }
@@ -173,8 +173,8 @@ internal sealed class CallReplay
 
     private static string FirstLineOf(Failed failure) => failure.Message.Split('\n')[0];
 
-    private static DateTimeOffset? TimeOf(ProgramEvent happened) =>
-        happened switch
+    private static DateTimeOffset? TimeOf(JournalRecord record) =>
+        record switch
         {
             { ClockRead: { } reading } => DateTimeOffset.UnixEpoch.AddTicks(
                 reading.Wall * TimeSpan.TicksPerMicrosecond
@@ -318,7 +318,7 @@ internal sealed class CallReplay
         Begin(_baseline is null ? $"{call.Function}({Preview.Arguments(call.Arguments.Memory)})" : "");
         var invoke = new Invoke(call.Function, call.Arguments.ToByteArray(), CallMode.Call)
         {
-            Cause = Causes.Of(call),
+            Cause = Causation.Of(call),
             DelayMilliseconds = call.Due > 0 ? Math.Max(1, call.Due / 1000 - call.At) : 0,
         };
         CopyRunner.Call(Runtime, invoke, _inputs.Count, Now);
@@ -334,7 +334,7 @@ internal sealed class CallReplay
     }
 
     /// <summary>
-    /// Runs the copy, and gives it the results that had arrived by now, until it waits for later events.
+    /// Runs the copy, and gives it the results that had arrived by now, until it waits for later records.
     /// </summary>
     private void Settle()
     {

@@ -53,7 +53,7 @@ internal sealed class CopyRunner(IEngine engine, CancellationToken cancellationT
             return copy;
         }
         ProgramSnapshot state = copy.ForkState();
-        Restoration.UndoRunningCall(state);
+        RestoreMerge.UndoRunningCall(state);
         ProgramRuntime undone = Open(context, state);
         undone.Activate(now);
         undone.Upgrades.ClearInheritedCall();

@@ -10,7 +10,7 @@ namespace Iridium.Runtime.Programs;
 /// </summary>
 /// <remarks>
 /// The two phases together take at most <c>call-timeout</c>. Only a live program looks at the deadlines, or decides
-/// that a phase is over, and it records an event when it does.
+/// that a phase is over, and it writes a record when it does.
 /// </remarks>
 internal sealed class Ending(ProgramClock clock, ProgramSnapshot snapshot)
 {
@@ -49,7 +49,7 @@ internal sealed class Ending(ProgramClock clock, ProgramSnapshot snapshot)
         _state is null
         || (_state.Phase == EndingPhase.Draining && timer.Due <= _state.Began && timer.Number < _state.HostCall);
 
-    public bool WasRequestedBy(Guid cause) => _causes.Contains(Causes.ToBytes(cause));
+    public bool WasRequestedBy(Guid cause) => _causes.Contains(Causation.ToBytes(cause));
 
     /// <summary>Handles <c>end(me())</c>.</summary>
     public void Begin(RuntimeMachine machine, bool freesName)
@@ -66,17 +66,17 @@ internal sealed class Ending(ProgramClock clock, ProgramSnapshot snapshot)
         _state.FreesName |= freesName;
     }
 
-    /// <summary>Returns the event that begins the cancellation.</summary>
+    /// <summary>Returns the record that begins the cancellation.</summary>
     /// <param name="callTimeout">Milliseconds.</param>
     /// <param name="request">Null if the program's own ending has got that far.</param>
-    public ProgramEvent EventFor(long callTimeout, GracefulEnd? request = null) =>
+    public JournalRecord RecordFor(long callTimeout, GracefulEnd? request = null) =>
         new()
         {
             EndRequested = new EndRequest
             {
                 Deadline = clock.After(CleanupTime(callTimeout)),
                 FreesName = request is { FreesName: true },
-                Cause = Causes.ToBytes(request?.Cause ?? Guid.Empty),
+                Cause = Causation.ToBytes(request?.Cause ?? Guid.Empty),
             },
         };
 

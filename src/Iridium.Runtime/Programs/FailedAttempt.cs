@@ -7,7 +7,7 @@ namespace Iridium.Runtime.Programs;
 /// <remarks>A waiting call has no failed steps. Those of a cancelled call are the interrupted ones.</remarks>
 internal sealed class FailedAttempt
 {
-    private readonly List<Happening> _items;
+    private readonly List<RecordedItem> _items;
     private readonly int _start;
     private readonly int _end;
 
@@ -16,7 +16,7 @@ internal sealed class FailedAttempt
 
     private readonly Blame _blame;
 
-    private FailedAttempt(List<Happening> items, int start, int end, Happening.Ended failure, Blame blame)
+    private FailedAttempt(List<RecordedItem> items, int start, int end, RecordedItem.Ended failure, Blame blame)
     {
         _blame = blame;
         _items = items;
@@ -29,18 +29,18 @@ internal sealed class FailedAttempt
         Turn = IsWaiting ? int.MaxValue : turn - start - 1;
     }
 
-    public Happening.Started Start => (Happening.Started)_items[_start];
+    public RecordedItem.Started Start => (RecordedItem.Started)_items[_start];
 
-    public Happening.Ended Failure { get; }
+    public RecordedItem.Ended Failure { get; }
 
     public bool IsWaiting => _end == _items.Count;
 
     /// <summary>Whether the program has had other work since the call began.</summary>
     public bool IsShared =>
-        Start.Tasks.Count > 0 || Items.Exists(item => item is Happening.Started) || FindContinuation() is not null;
+        Start.Tasks.Count > 0 || Items.Exists(item => item is RecordedItem.Started) || FindContinuation() is not null;
 
     /// <summary>Everything after the start, up to the present.</summary>
-    public List<Happening> Items => field ??= _items[(_start + 1)..];
+    public List<RecordedItem> Items => field ??= _items[(_start + 1)..];
 
     /// <summary>The steps whose failures have ended the call. Its own code has failed if there are none.</summary>
     public HashSet<RecordedStep> FailedSteps { get; }
@@ -54,14 +54,14 @@ internal sealed class FailedAttempt
 
     /// <summary>The index in <see cref="Items"/> at which the last call of a timer has ended; otherwise -1.</summary>
     public int LastTimer =>
-        Items.FindLastIndex(item => item is Happening.Ended { Call.Sender: 0 } && !ReferenceEquals(item, Failure));
+        Items.FindLastIndex(item => item is RecordedItem.Ended { Call.Sender: 0 } && !ReferenceEquals(item, Failure));
 
     /// <summary>The requests since the start, in order.</summary>
-    public IEnumerable<RecordedStep> Steps => Items.OfType<Happening.Requested>().Select(item => item.Step);
+    public IEnumerable<RecordedStep> Steps => Items.OfType<RecordedItem.Requested>().Select(item => item.Step);
 
     /// <summary>The requests from before the start, which may still have been in flight then.</summary>
     public IEnumerable<RecordedStep> EarlierSteps =>
-        _items.Take(_start).OfType<Happening.Requested>().Select(item => item.Step);
+        _items.Take(_start).OfType<RecordedItem.Requested>().Select(item => item.Step);
 
     /// <summary>Whether the exception is a timeout, has one in its group, or was raised in place of one.</summary>
     public bool FollowsTimeout =>
@@ -75,14 +75,14 @@ internal sealed class FailedAttempt
         ];
 
     /// <returns>Null if the recording does not go back to the start of the call.</returns>
-    public static FailedAttempt? Find(List<Happening> items, Happening.Ended failure)
+    public static FailedAttempt? Find(List<RecordedItem> items, RecordedItem.Ended failure)
     {
         int end = failure.Steps < 0 ? items.Count : items.FindLastIndex(item => ReferenceEquals(item, failure));
         if (end == 0)
             return null;
         // A background task belongs to the last call before which no such task existed.
         int start = items.FindLastIndex(end - 1, item =>
-            item is Happening.Started started
+            item is RecordedItem.Started started
             && (failure.Call is { } call ? IsSame(started.Call, call) : !started.Tasks.Contains(failure.Function))
         );
         return start < 0 ? null : new FailedAttempt(items, start, end, failure, Blame.Named);
@@ -96,12 +96,12 @@ internal sealed class FailedAttempt
     public FailedAttempt With(Blame blame) => new(_items, _start, _end, Failure, blame);
 
     /// <summary>Returns whether an item cancels the call or a failed step. The retry takes that back.</summary>
-    public bool IsCancellation(Happening item) =>
+    public bool IsCancellation(RecordedItem item) =>
         item switch
         {
-            Happening.Input { Event: var input } => Failure.IsCancelled
+            RecordedItem.Input { Record: var input } => Failure.IsCancelled
                 && input.CancellationRequested == Failure.Call?.Key.ToString(),
-            Happening.Requested { Step.Request: { IsCancellation: true } request } => FailedSteps.Any(step =>
+            RecordedItem.Requested { Step.Request: { IsCancellation: true } request } => FailedSteps.Any(step =>
                 request.Arguments.Span.SequenceEqual(BitConverter.GetBytes(step.Request.Message))
             ),
             _ => false,
@@ -114,16 +114,16 @@ internal sealed class FailedAttempt
     public string? FindContinuation()
     {
         HashSet<(long, long)> accepted = [];
-        foreach (Happening item in _items.Skip(_end + 1))
+        foreach (RecordedItem item in _items.Skip(_end + 1))
         {
             switch (item)
             {
-                case Happening.Input { Event.CallAccepted: { } call }:
+                case RecordedItem.Input { Record.CallAccepted: { } call }:
                     accepted.Add((call.Sender, call.Number));
                     break;
-                case Happening.Started { Call: var call } when accepted.Contains((call.Sender, call.Number)):
+                case RecordedItem.Started { Call: var call } when accepted.Contains((call.Sender, call.Number)):
                     return $"run a call of {call.Function}()";
-                case Happening.TimerFired:
+                case RecordedItem.TimerFired:
                     return "fired a timer";
             }
         }
@@ -143,7 +143,7 @@ internal sealed class FailedAttempt
         string failed =
             Failure.IsCancelled ? "it was cancelled"
             : failedAt < 0 ? "its code had failed"
-            : $"{((Happening.Taken)_items[failedAt]).Step.Text} had failed";
+            : $"{((RecordedItem.Taken)_items[failedAt]).Step.Text} had failed";
         throw new RetryRefusal(
             RetryRejection.EffectAfterFailure,
             $"after {failed}, it has done something that a retry cannot take back",
@@ -162,27 +162,27 @@ internal sealed class FailedAttempt
             : Steps.FirstOrDefault(step => step.Handling is var (type, text) && Mentions(type, text)) ?? later;
     }
 
-    private static bool IsWakeUp(Happening item) =>
-        item is Happening.Input or Happening.Answered or Happening.TimeRead { Reading.Count: 0 };
+    private static bool IsWakeUp(RecordedItem item) =>
+        item is RecordedItem.Input or RecordedItem.Answered or RecordedItem.TimeRead { Reading.Count: 0 };
 
-    private static bool IsEffect(Happening item) =>
-        item is Happening.Requested { Step: { HadNoEffect: false, Request.IsCancellation: false } };
+    private static bool IsEffect(RecordedItem item) =>
+        item is RecordedItem.Requested { Step: { HadNoEffect: false, Request.IsCancellation: false } };
 
     /// <summary>Returns the call's steps that have ended between an index and its own end.</summary>
     private IEnumerable<RecordedStep> TakenAfter(int index) =>
         _items
             .Take((index + 1).._end)
-            .OfType<Happening.Taken>()
+            .OfType<RecordedItem.Taken>()
             .Select(item => item.Step)
             .Where(step => !step.Request.IsMessage && (step.Owner is null || Failure.Call is null || IsOwn(step)));
 
     private int FindFailure() =>
-        _items.FindIndex(item => item is Happening.Taken taken && FailedSteps.Contains(taken.Step));
+        _items.FindIndex(item => item is RecordedItem.Taken taken && FailedSteps.Contains(taken.Step));
 
     private IEnumerable<RecordedStep> RequestsAfter(int index) =>
         _items
             .Skip(index + 1)
-            .OfType<Happening.Requested>()
+            .OfType<RecordedItem.Requested>()
             .Where(item => !item.Step.HadNoEffect && !IsCancellation(item))
             .Select(item => item.Step);
 
@@ -192,10 +192,10 @@ internal sealed class FailedAttempt
     private int FindCancellation()
     {
         int requested = _items.FindIndex(_start, _end - _start, item =>
-            item is Happening.Input && IsCancellation(item)
+            item is RecordedItem.Input && IsCancellation(item)
         );
         int passedOn = _items.FindLastIndex(_end, _end - _start, item =>
-            item is Happening.Answered { Step: { Result.IsCancelled: true } step } && IsOwn(step)
+            item is RecordedItem.Answered { Step: { Result.IsCancelled: true } step } && IsOwn(step)
         );
         return requested >= 0 ? requested
             : passedOn >= 0 ? passedOn
@@ -206,7 +206,7 @@ internal sealed class FailedAttempt
         [
             .. _items
                 .Skip(_interruption)
-                .OfType<Happening.Taken>()
+                .OfType<RecordedItem.Taken>()
                 .Select(item => item.Step)
                 .Where(step => step is { Request.IsMessage: false, IsInterrupted: true })
                 .Where(IsOwn),
@@ -235,7 +235,7 @@ internal sealed class FailedAttempt
         };
         failed.UnionWith([.. FindParallelFailures(failed)]);
         // A task group cancels its other steps when one fails. Without the failure, they must run to their end.
-        int first = _items.FindIndex(item => item is Happening.Taken taken && failed.Contains(taken.Step));
+        int first = _items.FindIndex(item => item is RecordedItem.Taken taken && failed.Contains(taken.Step));
         if (first >= 0)
             failed.UnionWith(TakenAfter(first).Where(step => step.IsInterrupted));
         return failed;
@@ -251,9 +251,9 @@ internal sealed class FailedAttempt
         HashSet<RecordedStep> failed = [];
         for (int index = _end; index > _start; index--)
         {
-            if (failed.Count > 0 && _items[index] is Happening.Requested { Step.Request.IsCancellation: false })
+            if (failed.Count > 0 && _items[index] is RecordedItem.Requested { Step.Request.IsCancellation: false })
                 break;
-            if (_items[index] is Happening.Taken { Step: { Request.IsMessage: false } step } && IsCause(step))
+            if (_items[index] is RecordedItem.Taken { Step: { Request.IsMessage: false } step } && IsCause(step))
                 failed.Add(step);
         }
         return failed;
@@ -261,7 +261,7 @@ internal sealed class FailedAttempt
 
     private int FindTurn()
     {
-        int first = _items.FindIndex(item => item is Happening.Requested made && FailedSteps.Contains(made.Step));
+        int first = _items.FindIndex(item => item is RecordedItem.Requested made && FailedSteps.Contains(made.Step));
         int before = first < 0 ? _end : first;
         int slept = FindEndOfSleep(before);
         // A wait whose timeout has ended the call is made again, with all of its time.
@@ -278,12 +278,12 @@ internal sealed class FailedAttempt
     /// <summary>Returns the index of the retry after which an item is the first reading of the clock.</summary>
     private int? FindRetryResumedAt(int index)
     {
-        if (index <= _start || _items[index] is not Happening.TimeRead)
+        if (index <= _start || _items[index] is not RecordedItem.TimeRead)
             return null;
         int previous = _items.FindLastIndex(index - 1, item =>
-            item is not (Happening.Taken or Happening.Woke or Happening.TimerFired)
+            item is not (RecordedItem.Taken or RecordedItem.Woke or RecordedItem.TimerFired)
         );
-        return _items[previous] is Happening.Postponed ? previous : null;
+        return _items[previous] is RecordedItem.Postponed ? previous : null;
     }
 
     /// <summary>
@@ -292,8 +292,8 @@ internal sealed class FailedAttempt
     /// </summary>
     private int FindEndOfSleep(int before)
     {
-        int woke = _items.FindLastIndex(before, item => item is Happening.TimerFired or Happening.Woke);
-        return woke < 0 ? -1 : _items.FindLastIndex(woke, item => item is Happening.TimeRead);
+        int woke = _items.FindLastIndex(before, item => item is RecordedItem.TimerFired or RecordedItem.Woke);
+        return woke < 0 ? -1 : _items.FindLastIndex(woke, item => item is RecordedItem.TimeRead);
     }
 
     /// <summary>
@@ -303,8 +303,8 @@ internal sealed class FailedAttempt
     private IEnumerable<RecordedStep> FindParallelFailures(HashSet<RecordedStep> failed)
     {
         HashSet<string?> types = [.. failed.Select(step => step.Result?.Type)];
-        HashSet<RecordedStep> taken = [.. _items.Take(_end).OfType<Happening.Taken>().Select(item => item.Step)];
-        return _items.Skip(_end + 1).Any(item => item is Happening.Ended { Call: not null })
+        HashSet<RecordedStep> taken = [.. _items.Take(_end).OfType<RecordedItem.Taken>().Select(item => item.Step)];
+        return _items.Skip(_end + 1).Any(item => item is RecordedItem.Ended { Call: not null })
             ? []
             : Steps.Where(step => step.IsError && types.Contains(step.Result!.Type) && !taken.Contains(step));
     }

@@ -7,7 +7,7 @@ namespace Iridium.Runtime.Programs;
 
 /// <summary>Collects the failures of a program that no caller may see, so that none is silent.</summary>
 /// <param name="count">The failures before the snapshot.</param>
-internal sealed class FailureLog(EventLog log, ProgramOutput output, long count)
+internal sealed class FailureLog(Journal log, ProgramOutput output, long count)
 {
     private List<ReportedFailure>? _untaken;
 

@@ -3,7 +3,7 @@ using Google.Protobuf;
 namespace Iridium.Runtime.Programs;
 
 /// <summary>
-/// Reads which code and limits a part of a history ran with. A program's state and events are skipped, not decoded.
+/// Reads which code and limits a part of a history ran with. A program's state and records are skipped, not decoded.
 /// </summary>
 internal static class HistoryHeaders
 {
@@ -16,8 +16,8 @@ internal static class HistoryHeaders
     public static Identity? OfFirstEntry(ReadOnlyMemory<byte> entry)
     {
         using var input = new CodedInputStream(entry.ToArray());
-        uint eventTag = WireFormat.MakeTag(JournalEntry.EventsFieldNumber, WireFormat.WireType.LengthDelimited);
-        // The event of a creation has the identity in the same field as a snapshot does.
-        return input.ReadTag() == eventTag ? Parser.ParseFrom(input.ReadBytes()).Identity : null;
+        uint recordTag = WireFormat.MakeTag(JournalEntry.RecordsFieldNumber, WireFormat.WireType.LengthDelimited);
+        // The record of a creation has the identity in the same field as a snapshot does.
+        return input.ReadTag() == recordTag ? Parser.ParseFrom(input.ReadBytes()).Identity : null;
     }
 }

@@ -48,9 +48,9 @@ internal sealed class HistoryRecording : IRequestTracker
             Record(segments[_segment]);
     }
 
-    public List<Happening> Items { get; } = [];
+    public List<RecordedItem> Items { get; } = [];
 
-    /// <summary>The program after its last event, when it has done all that it can without another.</summary>
+    /// <summary>The program after its last record, when it has done all that it can without another.</summary>
     public ProgramRuntime Present { get; private set; } = null!;
 
     /// <summary>Returns the version on which a call has begun, or on which a retry has last resumed it.</summary>
@@ -59,7 +59,7 @@ internal sealed class HistoryRecording : IRequestTracker
 
     /// <summary>Returns how many characters the program has printed beyond a copy that was rewound to a call.</summary>
     /// <param name="offset">The end of the copy's output.</param>
-    public long CountOutputAfter(Happening.Started start, long offset) =>
+    public long CountOutputAfter(RecordedItem.Started start, long offset) =>
         _outputEnd - (offset + _outputShifts[start.Segment]);
 
     /// <summary>Returns the end of the program's output; empty if that much is not known.</summary>
@@ -69,7 +69,7 @@ internal sealed class HistoryRecording : IRequestTracker
     /// <summary>
     /// Returns the state just before a call began, and how often it had yet to read its current time.
     /// </summary>
-    public (ProgramSnapshot State, int Reads) Rewind(Happening.Started start)
+    public (ProgramSnapshot State, int Reads) Rewind(RecordedItem.Started start)
     {
         ProgramRuntime copy = Open(_segments[start.Segment], out Queue<JournalEntry> entries, out _);
         var rewinder = new Rewinder(copy, start.Ordinal);
@@ -79,25 +79,25 @@ internal sealed class HistoryRecording : IRequestTracker
         return rewinder.Found ?? throw new InvalidOperationException("A replay has not repeated the previous one.");
     }
 
-    public void Replaying(ProgramEvent happened)
+    public void Replaying(JournalRecord record)
     {
-        if (happened.ClockRead is { } reading)
+        if (record.ClockRead is { } reading)
         {
-            Items.Add(new Happening.TimeRead(reading));
+            Items.Add(new RecordedItem.TimeRead(reading));
         }
-        else if (happened.HostResult is { RetryDue: 0 } result)
+        else if (record.HostResult is { RetryDue: 0 } result)
         {
             if (_byNumber.TryGetValue(result.Number, out RecordedStep? step))
                 Answer(step, result);
         }
-        else if (happened.HasTimerFired)
+        else if (record.HasTimerFired)
         {
             LoopTimerFired();
         }
-        else if (IsInput(happened))
+        else if (IsInput(record))
         {
             // The runtime changes an accepted call as it runs.
-            Items.Add(new Happening.Input(happened.Clone()));
+            Items.Add(new RecordedItem.Input(record.Clone()));
         }
     }
 
@@ -113,7 +113,7 @@ internal sealed class HistoryRecording : IRequestTracker
                 Owner = Present.RunningCall,
             };
             _footprint?.Requested(step, program);
-            Items.Add(new Happening.Requested(step));
+            Items.Add(new RecordedItem.Requested(step));
             if (request.Cause != Guid.Empty)
                 _byCause.Add(request.Cause, step);
         }
@@ -127,12 +127,12 @@ internal sealed class HistoryRecording : IRequestTracker
             return;
         // Only a retry can have put a step in flight again.
         step.Result = null;
-        Items.RemoveAll(item => item is Happening.Answered or Happening.Taken && StepOf(item) == step);
+        Items.RemoveAll(item => item is RecordedItem.Answered or RecordedItem.Taken && StepOf(item) == step);
     }
 
     public void HostCallStarted(long number)
     {
-        if (Items is not [.., Happening.Requested { Step: var step }] || !Present.IsWaitingForDelivery(step.Request))
+        if (Items is not [.., RecordedItem.Requested { Step: var step }] || !Present.IsWaitingForDelivery(step.Request))
             return;
         step.IsAwaited = true;
         _byNumber[number] = step;
@@ -141,14 +141,14 @@ internal sealed class HistoryRecording : IRequestTracker
     public void HostCallCompleted(HostResult result)
     {
         if (_byNumber.Remove(result.Number, out RecordedStep? step))
-            Items.Add(new Happening.Taken(step));
+            Items.Add(new RecordedItem.Taken(step));
         else
-            Items.Add(new Happening.Woke());
+            Items.Add(new RecordedItem.Woke());
     }
 
     public void GaveUp(long number) => _byNumber.GetValueOrDefault(number)?.IsGivenUp = true;
 
-    public void LoopTimerFired() => Items.Add(new Happening.TimerFired());
+    public void LoopTimerFired() => Items.Add(new RecordedItem.TimerFired());
 
     public void CallStarted(Call call)
     {
@@ -156,7 +156,7 @@ internal sealed class HistoryRecording : IRequestTracker
             ? [.. loop.ListFunctions()]
             : NoTasks;
         _copies.Spend(Present.Execution.Current.Calls.Loop.TaskCount);
-        Items.Add(new Happening.Started(call, _segment, _started, tasks) { Version = Present.Version });
+        Items.Add(new RecordedItem.Started(call, _segment, _started, tasks) { Version = Present.Version });
         _started++;
         _footprint?.BeginTurn(Present, call.Key);
     }
@@ -171,36 +171,40 @@ internal sealed class HistoryRecording : IRequestTracker
         if (call is null || Present.Steps <= _endedSteps)
             return;
         _endedSteps = Present.Steps;
-        Items.Add(new Happening.Ended(call, call.Function, result, Present.Steps));
+        Items.Add(new RecordedItem.Ended(call, call.Function, result, Present.Steps));
     }
 
     public void TaskFailed(string function, CallResult result) =>
-        Items.Add(new Happening.Ended(null, function, result, Present.Steps));
+        Items.Add(new RecordedItem.Ended(null, function, result, Present.Steps));
 
-    private static bool IsInput(ProgramEvent happened) =>
-        happened
+    private static bool IsInput(JournalRecord record) =>
+        record
             is { CallAccepted: not null }
                 or { CallWithdrawn: not null }
                 or { ResultRetained: not null }
                 or { HasCancellationRequested: true };
 
-    private static RecordedStep? StepOf(Happening item) =>
+    private static RecordedStep? StepOf(RecordedItem item) =>
         item switch
         {
-            Happening.Requested requested => requested.Step,
-            Happening.Answered answered => answered.Step,
-            Happening.Taken taken => taken.Step,
+            RecordedItem.Requested requested => requested.Step,
+            RecordedItem.Answered answered => answered.Step,
+            RecordedItem.Taken taken => taken.Step,
             _ => null,
         };
 
     /// <param name="entries">Those that have yet to be loaded.</param>
     /// <param name="rest">The upgrade or retry that ends the segment, and what follows it in its entry.</param>
-    private static ProgramRuntime Open(HistorySegment segment, out Queue<JournalEntry> entries, out ProgramEvent[] rest)
+    private static ProgramRuntime Open(
+        HistorySegment segment,
+        out Queue<JournalEntry> entries,
+        out JournalRecord[] rest
+    )
     {
         JournalEntry[] parsed = [.. segment.Entries.Select(entry => JournalEntry.Parser.ParseFrom(entry.Data.Span))];
-        rest = [.. parsed.LastOrDefault()?.Events.SkipWhile(happened => !happened.ReplacesState) ?? []];
+        rest = [.. parsed.LastOrDefault()?.Records.SkipWhile(record => !record.ReplacesState) ?? []];
         if (rest.Length > 0)
-            Restoration.Replace(parsed[^1].Events, parsed[^1].Events.SkipLast(rest.Length));
+            RestoreMerge.Replace(parsed[^1].Records, parsed[^1].Records.SkipLast(rest.Length));
         entries = new Queue<JournalEntry>(parsed);
         return ProgramRuntime.Recover(
             segment.Context,
@@ -212,8 +216,8 @@ internal sealed class HistoryRecording : IRequestTracker
     }
 
     /// <summary>
-    /// Replays a slice, or loads the next entry. A recovery applies events as early as it can. Loading each entry only
-    /// when the previous one has been replayed keeps an event after the failure that it has followed.
+    /// Replays a slice, or loads the next entry. A recovery applies records as early as it can. Loading each entry only
+    /// when the previous one has been replayed keeps a record after the failure that it has followed.
     /// </summary>
     /// <param name="end">The fuel up to which the copy runs beyond its last entry.</param>
     /// <returns>False at the end of the segment.</returns>
@@ -231,7 +235,7 @@ internal sealed class HistoryRecording : IRequestTracker
 
     private void Record(HistorySegment segment)
     {
-        Present = Open(segment, out Queue<JournalEntry> entries, out ProgramEvent[] rest);
+        Present = Open(segment, out Queue<JournalEntry> entries, out JournalRecord[] rest);
         _started = 0;
         bool followsRetry = _segment > 0 && _segments[_segment - 1].FinalRestore is not null;
         // A retry leaves its call in the middle of a turn, with requests that no journal has.
@@ -243,7 +247,7 @@ internal sealed class HistoryRecording : IRequestTracker
                 ? _outputEnd - ProgramSnapshot.Parser.ParseFrom(segment.Snapshot!.Value.Data.Span).OutputEnd
                 : _outputShifts.LastOrDefault()
         );
-        // A snapshot can have been taken after work that needed no event, such as the start of a call that only waits.
+        // A snapshot can have been taken after work that needed no record, such as the start of a call that only waits.
         // An upgrade or a retry counts one unit of fuel, and the calls that were queued at that point come after it.
         bool isReplaced = rest.Length > 0;
         long end = _segments.ElementAtOrDefault(_segment + 1) is { } next
@@ -252,12 +256,12 @@ internal sealed class HistoryRecording : IRequestTracker
         while (TryAdvance(Present, entries, end) || (isReplaced && TryRunOn()))
             KeepOutput();
         KeepOutput();
-        foreach (ProgramEvent happened in rest)
+        foreach (JournalRecord record in rest)
         {
-            if (happened.Restored is { Retry: { } retry } change)
+            if (record.Restored is { Retry: { } retry } change)
                 Undo(retry, change.To);
             else
-                Replaying(happened);
+                Replaying(record);
         }
     }
 
@@ -266,7 +270,7 @@ internal sealed class HistoryRecording : IRequestTracker
     private void Answer(RecordedStep step, HostResult result)
     {
         step.Result = result;
-        Items.Add(new Happening.Answered(step));
+        Items.Add(new RecordedItem.Answered(step));
     }
 
     /// <summary>Takes back what an earlier retry has taken back.</summary>
@@ -277,30 +281,32 @@ internal sealed class HistoryRecording : IRequestTracker
         [
             .. retry
                 .Dropped.Concat(retry.Answered.Select(result => result.Cause))
-                .Select(cause => _byCause.GetValueOrDefault(Causes.FromBytes(cause)))
+                .Select(cause => _byCause.GetValueOrDefault(Causation.FromBytes(cause)))
                 .OfType<RecordedStep>(),
         ];
         Items.RemoveAll(item =>
             item switch
             {
-                Happening.Ended ended => ended.Steps == retry.Steps
+                RecordedItem.Ended ended => ended.Steps == retry.Steps
                     && ended.Function.StartsWith(retry.Function.TrimEnd('…'), StringComparison.Ordinal),
-                Happening.Input { Event: var input } => retry.WasCancelled
+                RecordedItem.Input { Record: var input } => retry.WasCancelled
                     && input.HasCancellationRequested
                     && input.CancellationRequested == retry.Call,
-                Happening.TimeRead { Reading: var time } => time.Monotonic > retry.ContinuesAt,
-                Happening.Requested { Step: var step } => retry.Dropped.Contains(Causes.ToBytes(step.Request.Cause)),
+                RecordedItem.TimeRead { Reading: var time } => time.Monotonic > retry.ContinuesAt,
+                RecordedItem.Requested { Step: var step } => retry.Dropped.Contains(
+                    Causation.ToBytes(step.Request.Cause)
+                ),
                 _ => replaced.Contains(StepOf(item)),
             }
         );
         foreach (HostResult result in retry.Answered)
         {
-            if (_byCause.TryGetValue(Causes.FromBytes(result.Cause), out RecordedStep? step))
+            if (_byCause.TryGetValue(Causation.FromBytes(result.Cause), out RecordedStep? step))
                 Answer(step, result);
         }
         foreach (EndedCall ended in retry.Ended)
-            Items.Add(new Happening.Ended(ended.Call, ended.Call.Function, ended.Result, Present.Steps));
-        Items.Add(new Happening.Postponed(retry.Postponed));
+            Items.Add(new RecordedItem.Ended(ended.Call, ended.Call.Function, ended.Result, Present.Steps));
+        Items.Add(new RecordedItem.Postponed(retry.Postponed));
         bool isKept = retry.LaterOutput >= 0 && retry.LaterOutput <= _output.Length;
         _output.Length = isKept ? _output.Length - (int)retry.LaterOutput : 0;
         _outputEnd -= retry.LaterOutput;

@@ -21,20 +21,18 @@ internal sealed record HistorySegment(
     public int Version => Context.For(Identity!).Template.Version;
 
     /// <summary>The restore that ends it; null if none does.</summary>
-    public VersionChange? FinalRestore =>
-        FinalEvents.LastOrDefault(happened => happened.Restored is not null)?.Restored;
+    public VersionChange? FinalRestore => FinalRecords.LastOrDefault(record => record.Restored is not null)?.Restored;
 
     /// <summary>The upgrade that ends it; null if none does, or its entries were pruned.</summary>
-    public VersionChange? FinalUpgrade =>
-        FinalEvents.LastOrDefault(happened => happened.Upgraded is not null)?.Upgraded;
+    public VersionChange? FinalUpgrade => FinalRecords.LastOrDefault(record => record.Upgraded is not null)?.Upgraded;
 
     private Identity? Identity =>
         Snapshot is { } snapshot
             ? HistoryHeaders.OfSnapshot(snapshot.Data)
             : HistoryHeaders.OfFirstEntry(Entries[0].Data);
 
-    private IEnumerable<ProgramEvent> FinalEvents =>
-        Entries is [.., var last] ? JournalEntry.Parser.ParseFrom(last.Data.Span).Events : [];
+    private IEnumerable<JournalRecord> FinalRecords =>
+        Entries is [.., var last] ? JournalEntry.Parser.ParseFrom(last.Data.Span).Records : [];
 
     /// <param name="snapshots">In order.</param>
     /// <param name="entries">In order. Whole segments may be missing.</param>

@@ -56,18 +56,18 @@ internal sealed class HistorySpans(StoredHistory stored)
     {
         if (UpTo(end) is not { } recent)
             return null;
-        ProgramEvent[] added = [.. recent.Entries.SelectMany(EventsOf)];
+        JournalRecord[] added = [.. recent.Entries.SelectMany(RecordsOf)];
         int found = 0;
-        int events = 0;
+        int records = 0;
         while (true)
         {
-            found += added.Count(happened => happened.IsCall);
-            events += added.Length;
-            bool isEnough = found >= calls || (found > 0 && events > CallReplay.MaxEvents);
+            found += added.Count(record => record.IsCall);
+            records += added.Length;
+            bool isEnough = found >= calls || (found > 0 && records > CallReplay.MaxRecords);
             if (isEnough || recent.Snapshot is null || UpTo(end, recent.SequenceNr - 1) is not { } longer)
                 return recent;
-            added = [.. longer.Entries.Take(longer.Entries.Count - recent.Entries.Count).SelectMany(EventsOf)];
-            if (added.Any(happened => happened.ReplacesState))
+            added = [.. longer.Entries.Take(longer.Entries.Count - recent.Entries.Count).SelectMany(RecordsOf)];
+            if (added.Any(record => record.ReplacesState))
                 return recent;
             recent = longer;
         }
@@ -82,17 +82,17 @@ internal sealed class HistorySpans(StoredHistory stored)
         long? upgrade = null;
         foreach (StoredEntry entry in stored.Entries.Reverse())
         {
-            ProgramEvent[] events = [.. EventsOf(entry.Data)];
-            if (events.Any(happened => happened.Restored is not null))
+            JournalRecord[] records = [.. RecordsOf(entry.Data)];
+            if (records.Any(record => record.Restored is not null))
                 return null;
-            if (events.Any(happened => happened.Upgraded is not null))
+            if (records.Any(record => record.Upgraded is not null))
                 upgrade = entry.SequenceNr;
-            else if (events.Any(happened => happened.IsCall))
+            else if (records.Any(record => record.IsCall))
                 return upgrade is null ? null : Recent(calls, upgrade.Value - 1);
         }
         return null;
     }
 
-    private static IEnumerable<ProgramEvent> EventsOf(ReadOnlyMemory<byte> entry) =>
-        JournalEntry.Parser.ParseFrom(entry.Span).Events;
+    private static IEnumerable<JournalRecord> RecordsOf(ReadOnlyMemory<byte> entry) =>
+        JournalEntry.Parser.ParseFrom(entry.Span).Records;
 }

@@ -8,11 +8,11 @@ namespace Iridium.Runtime.Programs;
 
 /// <summary>
 /// Serves the host call that a Python program is blocked on. Requests that concern only the program itself complete
-/// here; the others become effects, and their results events.
+/// here; the others become effects, and their results journal records.
 /// </summary>
 internal sealed class HostCallBroker(
     ProgramContext context,
-    EventLog log,
+    Journal log,
     OutputGate gate,
     Inbox inbox,
     ProgramSnapshot snapshot
@@ -40,7 +40,7 @@ internal sealed class HostCallBroker(
 
     public Schedule Schedule { get; } = new(snapshot, log.Clock);
 
-    public Causes Causes { get; } = new(context.Id.Name, snapshot.Identity.Secret.Memory, snapshot.Causes);
+    public Causation Causation { get; } = new(context.Id.Name, snapshot.Identity.Secret.Memory, snapshot.Causation);
 
     public ProgramTimers Timers => field ??= new ProgramTimers(_id, log.Clock, Schedule, inbox);
 
@@ -50,7 +50,7 @@ internal sealed class HostCallBroker(
 
     /// <summary>The host calls that tasks await.</summary>
     public Operations Operations =>
-        field ??= new Operations(context, log, gate, Schedule, Causes, Settlements, _restoredLoop);
+        field ??= new Operations(context, log, gate, Schedule, Causation, Settlements, _restoredLoop);
 
     /// <summary>The host call that has started and not completed.</summary>
     public PendingHostCall? Pending { get; private set; } = snapshot.Pending;
@@ -87,10 +87,10 @@ internal sealed class HostCallBroker(
         _request is HostCallRequest.Send && IsFull && Schedule.IsUndelivered(Pending!.Message);
 
     /// <summary>Starts the machine's request.</summary>
-    /// <returns>False if a replay must first apply more events.</returns>
+    /// <returns>False if a replay must first apply more records.</returns>
     public bool TryStart(RuntimeMachine machine, HostCallRequest request, RecordedLimits limits)
     {
-        bool seesEvents =
+        bool seesRecords =
             request
             is HostCallRequest.Sleep
                 or HostCallRequest.Send
@@ -99,7 +99,7 @@ internal sealed class HostCallBroker(
                 or HostCallRequest.End
                 or HostCallRequest.Call
                 or (LoopRequest and not (LoopRequest.ReadLimit or LoopRequest.Checkpoint));
-        if (seesEvents && !log.TrySynchronize())
+        if (seesRecords && !log.TrySynchronize())
             return false;
         HostResultData? result = request switch
         {
@@ -206,7 +206,7 @@ internal sealed class HostCallBroker(
             if (_request is not HostCallRequest.Call)
                 return HostResultData.Cancelled;
             log.RecordTime();
-            log.Record(new ProgramEvent { BlockingCallCancelled = true });
+            log.Record(new JournalRecord { BlockingCallCancelled = true });
             CancelBlockingCall(machine);
         }
         if (Pending.AwaitsOperation && Operations.NextResult is { } result)
@@ -302,7 +302,7 @@ internal sealed class HostCallBroker(
         void Announce(string program, string function, RepeatedField<string> known)
         {
             if (wait.Probe == 0)
-                Restoration.Replace(known, wait.Chain);
+                RestoreMerge.Replace(known, wait.Chain);
             var notice = new Call
             {
                 Function = function,
@@ -352,7 +352,7 @@ internal sealed class HostCallBroker(
         Pending.LatestDeletion = latestDeletion;
     }
 
-    public HostResult ToEvent(RuntimeMachine machine, HostResultData result) =>
+    public HostResult ToRecord(RuntimeMachine machine, HostResultData result) =>
         HostResult.Of(machine.HostCalls + 1, machine.Calls!.HashHostCall(), result, Pending!.FailedAttempts, log.Clock);
 
     public void Complete(RuntimeMachine? machine, HostResult result)
@@ -454,7 +454,7 @@ internal sealed class HostCallBroker(
     {
         ScheduledCall timer = TakeDue(number);
         if (timer.Call.Sender == 0)
-            timer.Call.Cause = Causes.ToBytes(Causes.OfTimer(timer));
+            timer.Call.Cause = Causation.ToBytes(Causation.OfTimer(timer));
         // The event loop's timers and these take turns in the order of their times.
         if (timer.Call.Sender == 0 && timer.Program.Length == 0)
             timer.Call.Due = timer.Due;
@@ -500,7 +500,7 @@ internal sealed class HostCallBroker(
     {
         Schedule.Save(snapshot);
         Operations.Save(snapshot);
-        Causes.Save(snapshot);
+        Causation.Save(snapshot);
         Chains.Save(snapshot);
         Ending.Save(snapshot);
         Cells?.Save(snapshot);
@@ -689,7 +689,7 @@ internal sealed class HostCallBroker(
         };
         // A timer gets another cause when it fires.
         if (!isOwn)
-            call.Cause = Causes.ToBytes(Causes.OfNextHostCall(machine));
+            call.Cause = Causation.ToBytes(Causation.OfNextHostCall(machine));
         if (isOwn || send.ReturnsTimer)
         {
             if (IsFull)
@@ -771,7 +771,7 @@ internal sealed class HostCallBroker(
         Pending = pending;
         _request = request;
         if (inbox.RunningCall(machine) is { Kept: not null } running)
-            pending.Kept = Causes.TakeKept(running, OutsideRequestOf(machine));
+            pending.Kept = Causation.TakeKept(running, OutsideRequestOf(machine));
         TrackPending(machine);
         log.Observer?.HostCallStarted(machine.HostCalls + 1);
         NoteEffect(machine.Calls!.Effects, request);
@@ -783,7 +783,7 @@ internal sealed class HostCallBroker(
     }
 
     private Guid CauseOfPending(RuntimeMachine machine) =>
-        Pending!.Cause.IsEmpty ? Causes.OfNextHostCall(machine) : Causes.FromBytes(Pending.Cause);
+        Pending!.Cause.IsEmpty ? Causation.OfNextHostCall(machine) : Causation.FromBytes(Pending.Cause);
 
     private void TrackPending(RuntimeMachine machine)
     {
@@ -830,7 +830,7 @@ internal sealed class HostCallBroker(
             : request;
 
     /// <summary>
-    /// Dates a <c>start()</c> or an <c>end()</c>. They read no clock, so they need an event of their own. Without it,
+    /// Dates a <c>start()</c> or an <c>end()</c>. They read no clock, so they need a record of their own. Without it,
     /// the next activation would take the request for a new one, and start a deleted program again.
     /// </summary>
     private Addressee? AddressPending(bool isRepeated)
@@ -840,7 +840,7 @@ internal sealed class HostCallBroker(
         if (Pending!.HasLatestDeletion)
             return new Addressee(Pending.LatestDeletion, isRepeated);
         Pending.LatestDeletion = log.LatestDeletion ?? log.Clock.LatestDeletion;
-        log.Record(new ProgramEvent { ProgramAddressed = Pending.LatestDeletion });
+        log.Record(new JournalRecord { ProgramAddressed = Pending.LatestDeletion });
         return new Addressee(Pending.LatestDeletion, IsRepeated: false);
     }
 
@@ -855,7 +855,7 @@ internal sealed class HostCallBroker(
                     call.Program,
                     new Invoke(call.Function, call.Arguments, CallMode.Call)
                     {
-                        Cause = Causes.ForCallee(CauseOfPending(machine), Pending.Kept),
+                        Cause = Causation.ForCallee(CauseOfPending(machine), Pending.Kept),
                         KeptKeys = Pending.Kept?.ToByteArray(),
                         Chain = Chains.OfBlockingCall(machine),
                         TraceParent = TraceParentOf(machine),
@@ -876,7 +876,7 @@ internal sealed class HostCallBroker(
 
     private ProgramEffect.CallHost PendingCallHost(RuntimeMachine machine, bool isRepeated)
     {
-        Guid key = Causes.KeyOf(CauseOfPending(machine), machine.Calls!.HashHostCall(), Pending!.Kept);
+        Guid key = Causation.KeyOf(CauseOfPending(machine), machine.Calls!.HashHostCall(), Pending!.Kept);
         return new(machine.HostCalls + 1, ForNode(machine, _request!), key, TraceParentOf(machine) ?? "")
         {
             IsDeferred = Pending.Deferred > 0,
@@ -894,8 +894,8 @@ internal sealed class HostCallBroker(
 
     private void CompleteNow(RuntimeMachine machine, HostResultData result)
     {
-        HostResult completed = ToEvent(machine, result);
-        log.Record(new ProgramEvent { HostCallCompleted = completed });
+        HostResult completed = ToRecord(machine, result);
+        log.Record(new JournalRecord { HostCallCompleted = completed });
         Complete(machine, completed);
     }
 

@@ -17,8 +17,8 @@ internal interface IRequestTracker : IRuntimeObserver
     /// <summary>Returns whether a live copy may read its clock now. If not, it stops before the read.</summary>
     bool TryReadClock() => true;
 
-    /// <summary>A replay is about to apply an event.</summary>
-    void Replaying(ProgramEvent happened) { }
+    /// <summary>A replay is about to apply a record.</summary>
+    void Replaying(JournalRecord record) { }
 
     /// <summary>The program makes a request, or had it in flight when it was restored.</summary>
     void Requested(OutsideRequest request);
@@ -39,7 +39,7 @@ internal interface IRequestTracker : IRuntimeObserver
 
 /// <summary>A host function, a call or a message to another program, or an operation on one.</summary>
 /// <param name="Program">The recipient of a call or message; otherwise empty.</param>
-/// <param name="Cause">See <see cref="Causes"/>. It is empty for a cancellation.</param>
+/// <param name="Cause">See <see cref="Causation"/>. It is empty for a cancellation.</param>
 internal sealed record OutsideRequest(string Program, string Function, ByteString Arguments, Guid Cause)
 {
     /// <summary>The number of the host call that waits for its result; 0 for a message.</summary>
@@ -80,7 +80,7 @@ internal sealed record OutsideRequest(string Program, string Function, ByteStrin
     public KeptKey? Kept => Operation?.Kept ?? Pending?.Kept;
 
     public static OutsideRequest Of(Operation operation) =>
-        new(operation.Program, operation.Function, operation.Arguments, Causes.FromBytes(operation.Cause))
+        new(operation.Program, operation.Function, operation.Arguments, Causation.FromBytes(operation.Cause))
         {
             Number = operation.Number,
             Message = operation.Message,
@@ -91,7 +91,7 @@ internal sealed record OutsideRequest(string Program, string Function, ByteStrin
     {
         Call call = message.Call;
         ByteString arguments = call.Cancels == 0 ? call.Arguments : BitConverter.GetBytes(call.Cancels).ToByteString();
-        return new OutsideRequest(message.Program, call.Function, arguments, Causes.FromBytes(call.Cause))
+        return new OutsideRequest(message.Program, call.Function, arguments, Causation.FromBytes(call.Cause))
         {
             Message = message.Number,
             IsCancellation = call.Cancels != 0,

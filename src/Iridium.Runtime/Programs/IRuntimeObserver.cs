@@ -21,7 +21,7 @@ internal interface IRuntimeObserver
     /// <summary>Returns the W3C <c>traceparent</c> for what a running call causes; null if it is not traced.</summary>
     string? TraceParentOf(Call call) => null;
 
-    /// <summary>The machine's pending request has started, and will complete by an event.</summary>
+    /// <summary>The machine's pending request has started, and will complete by a record.</summary>
     void HostCallStarted(long number) { }
 
     /// <summary>A task has started a host call that it awaits.</summary>

@@ -12,7 +12,7 @@ internal sealed class Inbox
     private const int MaxBytes = 16 << 20;
 
     private readonly OutputGate _gate;
-    private readonly EventLog _log;
+    private readonly Journal _log;
     private readonly Queue<Call> _queue = [];
     private readonly Dictionary<long, Call> _queuedByTimer = [];
     private readonly Dictionary<CallKey, PendingCall> _pending = [];
@@ -25,7 +25,7 @@ internal sealed class Inbox
     private long _tasksStarted;
     private int _tasksWithChain;
 
-    public Inbox(OutputGate gate, EventLog log, ProgramSnapshot snapshot)
+    public Inbox(OutputGate gate, Journal log, ProgramSnapshot snapshot)
     {
         _gate = gate;
         _log = log;
@@ -52,8 +52,7 @@ internal sealed class Inbox
 
     /// <summary>Creates an empty one without a journal.</summary>
     public Inbox(OutputGate gate)
-        : this(gate, new EventLog(gate, new ProgramSnapshot { Identity = new Identity() }, 0), new ProgramSnapshot())
-    { }
+        : this(gate, new Journal(gate, new ProgramSnapshot { Identity = new Identity() }, 0), new ProgramSnapshot()) { }
 
     private sealed class PendingCall(Call call)
     {
@@ -72,7 +71,7 @@ internal sealed class Inbox
         /// <summary>Whether this activation has written its watch.</summary>
         public bool IsWatched { get; set; }
 
-        /// <remarks>It is not in the call, which may still be in an event that is not serialized.</remarks>
+        /// <remarks>It is not in the call, which may still be in a record that is not serialized.</remarks>
         public FuelDeadline? Deadline { get; set; }
     }
 
@@ -194,7 +193,7 @@ internal sealed class Inbox
     }
 
     /// <summary>
-    /// Returns the parked calls that may start to the front of the queue. Events add calls only at its end, so their
+    /// Returns the parked calls that may start to the front of the queue. Records add calls only at its end, so their
     /// timing makes no difference. No call may be running.
     /// </summary>
     public void ReleaseParked()
@@ -220,7 +219,7 @@ internal sealed class Inbox
     public long StartTask()
     {
         Call queued = Dequeue();
-        // The task has its own copy of the arguments, and may wait for days. The original may still be in an event that
+        // The task has its own copy of the arguments, and may wait for days. The original may still be in a record that
         // is not serialized.
         var call = new Call(queued)
         {

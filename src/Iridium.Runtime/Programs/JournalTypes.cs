@@ -218,7 +218,7 @@ internal sealed partial class Call
     public Invoke ToSend() =>
         new(Function, Arguments.ToArrayWithoutCopy(), CallMode.OneWay)
         {
-            Cause = Causes.FromBytes(Cause),
+            Cause = Causation.FromBytes(Cause),
             KeptKeys = Kept?.ToByteArray(),
             Cancels = Cancels,
             IsInquiry = IsInquiry,
@@ -323,9 +323,9 @@ internal static class ByteStrings
             : text;
 }
 
-internal sealed partial class ProgramEvent
+internal sealed partial class JournalRecord
 {
-    /// <summary>The result of a host call, if that is what the event records.</summary>
+    /// <summary>The result of a host call, if that is what it records.</summary>
     public HostResult? HostResult => HostCallCompleted ?? OperationCompleted;
 
     /// <summary>Whether it leads to a call of one of the program's functions.</summary>

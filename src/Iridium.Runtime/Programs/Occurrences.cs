@@ -24,7 +24,7 @@ internal sealed class Occurrences
     public bool CanRelease { get; private set; }
 
     /// <summary>
-    /// Whether a new occurrence is dropped. The answer depends on timing, so an event must record it.
+    /// Whether a new occurrence is dropped. The answer depends on timing, so the journal must record it.
     /// </summary>
     public bool MustSkip(Call call)
     {

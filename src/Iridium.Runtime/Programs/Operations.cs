@@ -13,15 +13,15 @@ namespace Iridium.Runtime.Programs;
 /// </summary>
 /// <remarks>
 /// Results arrive while the machine computes, so it must look at this table only at a
-/// <see cref="EventLog.TrySynchronize">synchronization point</see>.
+/// <see cref="Journal.TrySynchronize">synchronization point</see>.
 /// </remarks>
 internal sealed class Operations
 {
     private readonly ProgramContext _context;
-    private readonly EventLog _log;
+    private readonly Journal _log;
     private readonly OutputGate _gate;
     private readonly Schedule _schedule;
-    private readonly Causes _causes;
+    private readonly Causation _causes;
     private readonly Settlements _settlements;
     private readonly Dictionary<long, Operation> _inFlight = [];
     private readonly Dictionary<long, Operation> _byMessage = [];
@@ -35,10 +35,10 @@ internal sealed class Operations
 
     public Operations(
         ProgramContext context,
-        EventLog log,
+        Journal log,
         OutputGate gate,
         Schedule schedule,
-        Causes causes,
+        Causation causes,
         Settlements settlements,
         LoopState? restored
     )
@@ -58,7 +58,7 @@ internal sealed class Operations
         _taken.AddRange(restored.Taken);
     }
 
-    /// <summary>The operations that are in flight or have an unclaimed result. No event changes it.</summary>
+    /// <summary>The operations that are in flight or have an unclaimed result. No record changes it.</summary>
     public int Count => _inFlight.Count + _results.Count;
 
     public long Bytes => _argumentBytes + _resultBytes;
@@ -116,7 +116,7 @@ internal sealed class Operations
             Number = machine.HostCalls + 1,
             StartedAt = _log.Clock.Monotonic,
             TraceParent = traceParent ?? "",
-            Cause = Causes.ToBytes(_causes.OfNextHostCall(machine)),
+            Cause = Causation.ToBytes(_causes.OfNextHostCall(machine)),
         };
         if (request is LoopRequest.StartCall call)
         {
@@ -176,8 +176,8 @@ internal sealed class Operations
     }
 
     /// <summary>
-    /// Repeats the host functions whose delay has elapsed. No event records that, because a new activation repeats them
-    /// anyway.
+    /// Repeats the host functions whose delay has elapsed. The journal does not record that, because a new activation
+    /// repeats them anyway.
     /// </summary>
     public void RetryDue()
     {
@@ -207,7 +207,7 @@ internal sealed class Operations
             {
                 Signature = operation.HasSignature ? operation.Signature : null,
             };
-            Guid key = Causes.KeyOf(Causes.FromBytes(operation.Cause), operation.Checksum, operation.Kept);
+            Guid key = Causation.KeyOf(Causation.FromBytes(operation.Cause), operation.Checksum, operation.Kept);
             _gate.Emit(
                 new ProgramEffect.CallHost(operation.Number, request, key, operation.TraceParent)
                 {
@@ -221,7 +221,7 @@ internal sealed class Operations
         var invoke = new Invoke(operation.Function, operation.Arguments.ToArrayWithoutCopy(), CallMode.Call)
         {
             TraceParent = operation.TraceParent is "" ? null : operation.TraceParent,
-            Cause = Causes.ForCallee(Causes.FromBytes(operation.Cause), operation.Kept),
+            Cause = Causation.ForCallee(Causation.FromBytes(operation.Cause), operation.Kept),
             KeptKeys = operation.Kept?.ToByteArray(),
             Chain = operation.Chain.Count > 0 ? [.. operation.Chain] : null,
             Caller = _context.IsDurable ? _context.Id.Name : null,
@@ -239,8 +239,8 @@ internal sealed class Operations
         );
     }
 
-    /// <summary>Returns the event for the outcome of one attempt.</summary>
-    public HostResult ToEvent(Operation operation, HostResultData result)
+    /// <summary>Returns the record for the outcome of one attempt.</summary>
+    public HostResult ToRecord(Operation operation, HostResultData result)
     {
         long maxBytes = _context.Options.MaxUnclaimedResultBytes;
         if (_results.Count > 0 && (result.Value ?? result.Exception)?.Length + _resultBytes > maxBytes)
@@ -278,7 +278,7 @@ internal sealed class Operations
             return;
         }
         Remove(operation);
-        // The original is an event, which may not have been serialized yet and does not need the cause.
+        // The original is a record, which may not have been serialized yet and does not need the cause.
         AddResult(new HostResult(result) { Cause = operation.Cause });
     }
 
@@ -363,7 +363,7 @@ internal sealed class Operations
     public void Undo(long undoneTo)
     {
         for (int index = _taken.Count - 1; index >= 0; index--)
-            AddResult(Causes.OfferAgain(_taken[index]), isFirst: true);
+            AddResult(Causation.OfferAgain(_taken[index]), isFirst: true);
         _taken.Clear();
         foreach (
             long number in _inFlight

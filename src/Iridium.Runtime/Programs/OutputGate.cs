@@ -5,21 +5,21 @@ using Iridium.Runtime.Protocol;
 namespace Iridium.Runtime.Programs;
 
 /// <summary>
-/// Collects events for the next commit, and holds back each effect until a commit has taken all events before it.
+/// Collects records for the next commit, and holds back each effect until a commit has taken all records before it.
 /// Whoever has taken the commit then holds the effect until the store has confirmed that.
 /// </summary>
-/// <param name="isDurable">If not, events are dropped, and only <see cref="RequireCommit"/> closes the gate.</param>
+/// <param name="isDurable">If not, records are dropped, and only <see cref="RequireCommit"/> closes the gate.</param>
 internal sealed class OutputGate(bool isDurable)
 {
     private readonly Queue<(long Commit, ProgramEffect Effect)> _effects = [];
-    private List<ProgramEvent> _events = [];
+    private List<JournalRecord> _records = [];
     private long _taken;
     private long _committed;
 
     /// <summary>Whether effects are waiting, or will wait, for a commit that has not been taken.</summary>
     public bool NeedsCommit { get; private set; }
 
-    public int UntakenEvents => _events.Count;
+    public int UntakenRecords => _records.Count;
 
     /// <summary>The size of the results, arguments and records in the effects that are held back.</summary>
     public long Bytes { get; private set; }
@@ -29,15 +29,15 @@ internal sealed class OutputGate(bool isDurable)
 
     public bool HasCommitted(long barrier) => barrier <= _committed;
 
-    public void Record(ProgramEvent programEvent)
+    public void Record(JournalRecord record)
     {
         if (!isDurable)
             return;
-        _events.Add(programEvent);
+        _records.Add(record);
         NeedsCommit = true;
     }
 
-    /// <summary>Holds back later effects until a commit, even one without events.</summary>
+    /// <summary>Holds back later effects until a commit, even one without records.</summary>
     public void RequireCommit() => NeedsCommit = true;
 
     public void Emit(ProgramEffect effect)
@@ -46,14 +46,14 @@ internal sealed class OutputGate(bool isDurable)
         Bytes += SizeOf(effect);
     }
 
-    public List<ProgramEvent> TakeCommit()
+    public List<JournalRecord> TakeCommit()
     {
         Invariant.Require(_taken == _committed, "At most one commit is in flight.");
-        List<ProgramEvent> events = _events;
-        _events = [];
+        List<JournalRecord> records = _records;
+        _records = [];
         NeedsCommit = false;
         _taken++;
-        return events;
+        return records;
     }
 
     public void Committed()

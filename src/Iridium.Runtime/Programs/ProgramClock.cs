@@ -30,7 +30,7 @@ internal sealed class ProgramClock(ClockReading? restored)
     public ClockReading Save() =>
         LatestDeletion == 0 ? Reading : new ClockReading(Reading) { LatestDeletion = LatestDeletion };
 
-    /// <summary>Returns the reading for an event, which has the latest deletion only if that has changed.</summary>
+    /// <summary>Returns the reading for a record, which has the latest deletion only if that has changed.</summary>
     public ClockReading Read(long? latestDeletion)
     {
         ClockReading reading = Reading;

@@ -17,7 +17,7 @@ namespace Iridium.Runtime.Programs;
 /// <code>
 /// Create, or Recover and RunSlice while IsRecovering; then Activate
 ///
-/// Handle, Tick, RunSlice, Complete…  --events-->  TakeCommit  --output gate-->  TryTakeEffect
+/// Handle, Tick, RunSlice, Complete…  --records-->  TakeCommit  --output gate-->  TryTakeEffect
 /// </code>
 /// An exception from any method is a failure of the host or of the replay, never the program's result. The runtime must
 /// then be discarded.
@@ -25,7 +25,7 @@ namespace Iridium.Runtime.Programs;
 internal sealed class ProgramRuntime
 {
     /// <summary>A program that reads the clock in a loop must not run away from a slow store.</summary>
-    private const int MaxUntakenEvents = 64;
+    private const int MaxUntakenRecords = 64;
 
     /// <summary>The same for a program that prints in a loop, in characters.</summary>
     private const int MaxUntakenOutput = 1 << 20;
@@ -37,16 +37,16 @@ internal sealed class ProgramRuntime
     private const int MaxListed = 100;
 
     /// <summary>
-    /// What applying one event counts against a slice's fuel, so that a long replay yields its thread too.
+    /// What applying one record counts against a slice's fuel, so that a long replay yields its thread too.
     /// </summary>
-    private const int EventFuel = 100;
+    private const int RecordFuel = 100;
 
     /// <summary>About what the runtime keeps for an async call or an awaited host call, without its data.</summary>
     private const int TaskBytes = 500;
 
     private readonly ProgramContext _context;
     private readonly OutputGate _gate;
-    private readonly EventLog _log;
+    private readonly Journal _log;
     private readonly Inbox _inbox;
     private readonly ScriptInput _input;
     private readonly ProgramOutput _output;
@@ -60,7 +60,7 @@ internal sealed class ProgramRuntime
         Template template = context.Template;
         _context = context;
         _gate = new OutputGate(context.IsDurable);
-        _log = new EventLog(_gate, snapshot, sequenceNr);
+        _log = new Journal(_gate, snapshot, sequenceNr);
         _inbox = new Inbox(_gate, _log, snapshot);
         _input = new ScriptInput(snapshot, template.IsInputClosed || template.ProgramKind == ProgramKind.Service);
         _output = new ProgramOutput(_gate, context.IsDurable, snapshot.OutputEnd, storedOutputEnd);
@@ -90,7 +90,7 @@ internal sealed class ProgramRuntime
         _log.IsLive
             ? (_executor.CanRun || Upgrades.IsDue)
                 && !Upgrades.IsUntaken
-                && _gate.UntakenEvents < MaxUntakenEvents
+                && _gate.UntakenRecords < MaxUntakenRecords
                 && _output.UntakenCharacters < MaxUntakenOutput
             : _log.HasMoreToReplay;
 
@@ -124,7 +124,7 @@ internal sealed class ProgramRuntime
         && !Upgrades.HasDeferredRequests;
 
     /// <summary>
-    /// What the program remembers of its callers. Forgetting one is not an event, and changes no replay.
+    /// What the program remembers of its callers. Forgetting one is not journaled, and changes no replay.
     /// </summary>
     public DeduplicationTable Callers => _inbox.Deduplication;
 
@@ -132,7 +132,8 @@ internal sealed class ProgramRuntime
     public bool IsCallingHost => _host.IsCallingHost || _host.Operations.IsCallingHost;
 
     /// <summary>
-    /// Whether a <see cref="Palladium.RetryPolicy"/> begins a further attempt by this time. No event records that.
+    /// Whether a <see cref="Palladium.RetryPolicy"/> begins a further attempt by this time. The journal does not record
+    /// that.
     /// </summary>
     public bool HasAttemptDueBy(DateTimeOffset time)
     {
@@ -166,7 +167,7 @@ internal sealed class ProgramRuntime
     /// <summary>Whether the program is blocked on another program.</summary>
     public bool IsWaitingForProgram => _host.Pending is { Message: > 0 };
 
-    /// <summary>Whether the program has done all that it can without a new event.</summary>
+    /// <summary>Whether the program has done all that it can without a new record.</summary>
     public bool IsBlocked => !_executor.CanRun && !Upgrades.IsDue && !_executor.IsWaitingForCommit;
 
     /// <summary>
@@ -203,7 +204,7 @@ internal sealed class ProgramRuntime
         set => _log.Observer = value;
     }
 
-    /// <inheritdoc cref="EventLog.LatestDeletion"/>
+    /// <inheritdoc cref="Journal.LatestDeletion"/>
     public long? LatestDeletion
     {
         set => _log.LatestDeletion = value;
@@ -287,7 +288,7 @@ internal sealed class ProgramRuntime
     }
 
     /// <summary>
-    /// Whether schedules wait, because a limit keeps the program from running. They would write events all the while.
+    /// Whether schedules wait, because a limit keeps the program from running. They would write records all the while.
     /// </summary>
     public bool HoldsSchedules { get; set; }
 
@@ -327,11 +328,11 @@ internal sealed class ProgramRuntime
             Limits = limits,
             Engine = Engine.Current,
             Template = context.Template.Hash,
-            Node = EventLog.HashOf(context.Node),
+            Node = Journal.HashOf(context.Node),
             Tenant = Identity.TenantOf(context.Id.Tenant),
         };
         var runtime = new ProgramRuntime(context.For(identity), new ProgramSnapshot { Identity = identity }, 0, 0);
-        runtime._log.Record(new ProgramEvent { Created = identity });
+        runtime._log.Record(new JournalRecord { Created = identity });
         return runtime;
     }
 
@@ -357,12 +358,12 @@ internal sealed class ProgramRuntime
             JournalEntry[] parsed = [.. entries.Select(entry => JournalEntry.Parser.ParseFrom(entry.Span))];
             ProgramSnapshot state = snapshot is { } bytes
                 ? ProgramSnapshot.Parser.ParseFrom(bytes.Span)
-                : new ProgramSnapshot { Identity = parsed.FirstOrDefault()?.Events.FirstOrDefault()?.Created };
+                : new ProgramSnapshot { Identity = parsed.FirstOrDefault()?.Records.FirstOrDefault()?.Created };
             if (state.Identity is not { Limits: not null, Engine: not null })
                 throw new InvalidDataException("The journal does not start with the program's creation.");
-            level = parsed.SelectMany(entry => entry.Events).Max(recorded => recorded.EngineChanged?.Level) ?? 0;
+            level = parsed.SelectMany(entry => entry.Records).Max(recorded => recorded.EngineChanged?.Level) ?? 0;
             level = Math.Max(level, state.Identity.Engine.Level);
-            // Protobuf skips what it does not know, and the program would continue without that event or that state.
+            // Protobuf skips what it does not know, and the program would continue without that record or that state.
             if (level > Compatibility.Level && parsed.Append<IMessage>(state).Any(HasUnknownFields))
                 throw new InvalidDataException("It has data that this release does not know.");
             var runtime = new ProgramRuntime(context.For(state.Identity), state, sequenceNr, storedOutputEnd);
@@ -456,14 +457,14 @@ internal sealed class ProgramRuntime
                 nameof(delivery)
             ),
         };
-        if (decision.Event is { CallAccepted.Due: > 0 })
+        if (decision.Record is { CallAccepted.Due: > 0 })
             _log.RecordTime();
-        decision.Event?.CallAccepted?.AwaitsVersion = Upgrades.AwaitedVersion;
-        if (decision.Event is { } accepted)
+        decision.Record?.CallAccepted?.AwaitsVersion = Upgrades.AwaitedVersion;
+        if (decision.Record is { } accepted)
             Record(accepted);
         if (decision.Response is { } response)
             Respond(delivery, response);
-        else if (decision.Event?.CallAccepted is { } call)
+        else if (decision.Record?.CallAccepted is { } call)
             _inbox.Await(call.Key, delivery);
         if (_inbox.HasCancellations || _executor.EndingDeadline is not null)
             Tick(now);
@@ -476,7 +477,7 @@ internal sealed class ProgramRuntime
         if (_executor.HasEnded || !Callers.KeepsResultBefore(request.Sender, request.Acknowledged))
             return;
         _log.Advance(now);
-        Record(_requests.EventForMessage(request with { Number = 0 }));
+        Record(_requests.RecordForMessage(request with { Number = 0 }));
     }
 
     /// <summary>Turns a call away in its turn, because its sender's earlier calls may not have arrived.</summary>
@@ -537,16 +538,16 @@ internal sealed class ProgramRuntime
         if (DueTimer is not null || NextDeadlineWithoutTimers <= _log.Clock.Monotonic)
             _log.RecordTime();
         while (DueTimer is { } timer)
-            Record(_host.Timers.EventFor(timer));
+            Record(_host.Timers.RecordFor(timer));
         while (_host.Operations.NextOverdue is { } call && call.OverdueAt <= _log.Clock.Monotonic)
-            Record(new ProgramEvent { CancellationOverdue = call.Number });
+            Record(new JournalRecord { CancellationOverdue = call.Number });
         _executor.EnforceEndingDeadline();
         // A script can be upgraded only while it waits, so its sleep must not end first.
         if (Upgrades.IsDue && _context.Template.ProgramKind == ProgramKind.Script)
             return;
         Poll();
         if (_executor.RestartDue <= _log.Clock.Monotonic)
-            Record(new ProgramEvent { Restarted = true });
+            Record(new JournalRecord { Restarted = true });
         SendProbes();
     }
 
@@ -561,7 +562,7 @@ internal sealed class ProgramRuntime
                 break;
             if (Upgrades.TryUpgrade(engine) || (PausesWhenFull && IsFull))
                 break;
-            if (!_log.IsLive && _log.TryReplay(isBlocked: false, out ProgramEvent? input))
+            if (!_log.IsLive && _log.TryReplay(isBlocked: false, out JournalRecord? input))
                 Apply(input);
             else if (!_log.IsLive && !_log.HasMoreToReplay)
                 break;
@@ -569,11 +570,11 @@ internal sealed class ProgramRuntime
                 continue;
             else if (_log.IsLive)
                 break;
-            else if (_log.TryReplay(isBlocked: true, out ProgramEvent? recorded))
+            else if (_log.TryReplay(isBlocked: true, out JournalRecord? recorded))
                 Apply(recorded);
             else
                 throw _log.Diverged("it waits where it had continued");
-            fuel -= EventFuel;
+            fuel -= RecordFuel;
         }
         _output.Flush(_log.IsLive ? now : _log.Clock.Now);
         AnnounceLateWaits();
@@ -590,7 +591,7 @@ internal sealed class ProgramRuntime
             _log.RecordTime();
         bool isApplied = true;
         if (number < 0)
-            Record(new ProgramEvent { DeferredCompleted = number });
+            Record(new JournalRecord { DeferredCompleted = number });
         else if (_host.IsCallingHost && number == _executor.Current!.HostCalls + 1)
             CompleteHostCall(result);
         else if (_host.Operations.Find(number) is { Message: 0, RetryDue: 0 } operation)
@@ -610,7 +611,7 @@ internal sealed class ProgramRuntime
     public void NoteCallee(Acceptance accepted)
     {
         if (_host.IsNews(accepted))
-            Record(new ProgramEvent { CalleeNoted = accepted });
+            Record(new JournalRecord { CalleeNoted = accepted });
     }
 
     /// <summary>Delivers the outcome of a <see cref="ProgramEffect.Send"/>.</summary>
@@ -633,7 +634,7 @@ internal sealed class ProgramRuntime
             if (message.IsInquiry && response is not Done)
                 GiveUp(cancelled);
         }
-        Record(new ProgramEvent { MessageDelivered = number });
+        Record(new JournalRecord { MessageDelivered = number });
         Tick(now);
     }
 
@@ -643,13 +644,13 @@ internal sealed class ProgramRuntime
     /// <inheritdoc cref="RuntimeExecutor.Interrupt"/>
     public void Interrupt() => _executor.Interrupt();
 
-    /// <summary>Returns a snapshot that is not committed, together with the events that it has yet to apply.</summary>
+    /// <summary>Returns a snapshot that is not committed, together with the records that it has yet to apply.</summary>
     public (byte[] Snapshot, byte[] Entry) Fork() => (TakeSnapshot(), _log.Remaining().ToByteArray());
 
     /// <summary>Returns such a snapshot, for a copy to change.</summary>
     public ProgramSnapshot ForkState() => ProgramSnapshot.Parser.ParseFrom(TakeSnapshot());
 
-    /// <summary>Runs a copy beyond the end of its journal, as far as it gets without new events.</summary>
+    /// <summary>Runs a copy beyond the end of its journal, as far as it gets without new records.</summary>
     /// <returns>False if it is blocked.</returns>
     public bool RunCopy(IEngine engine, long fuel)
     {
@@ -706,12 +707,12 @@ internal sealed class ProgramRuntime
     /// Ends a recovered program's present: its pending calls fail, and the commit replaces its state. The runtime must
     /// then be discarded.
     /// </summary>
-    /// <param name="started">See <see cref="Restoration.Combine"/>.</param>
+    /// <param name="started">See <see cref="RestoreMerge.Combine"/>.</param>
     public RuntimeCommit RestoreTo(ProgramSnapshot past, long[]? started, VersionChange change, DateTimeOffset now)
     {
         foreach (
-            ProgramEvent unreached in _log.Remaining()
-                .Events.Where(one =>
+            JournalRecord unreached in _log.Remaining()
+                .Records.Where(one =>
                     one is { CallAccepted: not null } or { LineAccepted: not null } or { MessageAccepted: not null }
                 )
         )
@@ -727,9 +728,9 @@ internal sealed class ProgramRuntime
             change.At
         );
         _output.SkipStored();
-        _log.Record(new ProgramEvent { Restored = change });
+        _log.Record(new JournalRecord { Restored = change });
         RuntimeCommit commit = TakeCommit(withSnapshot: true);
-        Restoration.Combine(past, ProgramSnapshot.Parser.ParseFrom(commit.Snapshot), started);
+        RestoreMerge.Combine(past, ProgramSnapshot.Parser.ParseFrom(commit.Snapshot), started);
         return commit with { Snapshot = past.ToByteArray() };
     }
 
@@ -743,7 +744,7 @@ internal sealed class ProgramRuntime
         _log.Advance(now);
         _inbox.DropResultsBefore((now - _context.Options.ResultRetention).ToUnixTimeMilliseconds());
         change.At = now.ToUnixTimeMilliseconds();
-        _log.Record(new ProgramEvent { Restored = change });
+        _log.Record(new JournalRecord { Restored = change });
         return TakeCommit(withSnapshot: true);
     }
 
@@ -782,8 +783,8 @@ internal sealed class ProgramRuntime
         Tick(Now);
     }
 
-    /// <summary>Gives a live copy a recorded event about a call.</summary>
-    public void Repeat(ProgramEvent input)
+    /// <summary>Gives a live copy a journal record about a call.</summary>
+    public void Repeat(JournalRecord input)
     {
         if (input.CallWithdrawn is not { } withdrawn || IsPending(CallKey.Parse(withdrawn.Key)))
             Apply(input);
@@ -796,10 +797,10 @@ internal sealed class ProgramRuntime
     {
         if (_host.Operations.Find(number) is { } operation)
         {
-            HostResult result = _host.Operations.ToEvent(operation, recorded.ToData());
+            HostResult result = _host.Operations.ToRecord(operation, recorded.ToData());
             // The event loop takes results, timers and calls in the order of their times.
             result.At = Math.Max(recorded.At, operation.StartedAt);
-            Record(new ProgramEvent { OperationCompleted = result });
+            Record(new JournalRecord { OperationCompleted = result });
             Poll();
         }
         else if (_host.Pending is not null && number == _executor.Current!.HostCalls + 1)
@@ -911,7 +912,7 @@ internal sealed class ProgramRuntime
         // The store must have seen the end, because that notifies the watchers.
         if (_gate.NeedsCommit)
             return new Busy("it is being deleted");
-        Record(new ProgramEvent { Restarted = true });
+        Record(new JournalRecord { Restarted = true });
         return null;
     }
 
@@ -939,13 +940,13 @@ internal sealed class ProgramRuntime
             Cancel(key);
         }
         if (isNew && isInOrder)
-            Record(_requests.EventForMessage(request));
+            Record(_requests.RecordForMessage(request));
         return cancellation.IsInquiry && !OutlastsCancellation(key) ? new Done() : new Accepted();
     }
 
     private void Cancel(CallKey key)
     {
-        if (_requests.OnCancel(key, stored: null, _executor).Event is { } withdrawn)
+        if (_requests.OnCancel(key, stored: null, _executor).Record is { } withdrawn)
             Record(withdrawn);
     }
 
@@ -959,7 +960,7 @@ internal sealed class ProgramRuntime
             Chain = { chain },
             At = Now.ToUnixTimeMilliseconds(),
         };
-        Record(new ProgramEvent { ChainExtended = extension });
+        Record(new JournalRecord { ChainExtended = extension });
         AnnounceLateWaits();
     }
 
@@ -986,7 +987,7 @@ internal sealed class ProgramRuntime
                 At = Now.ToUnixTimeMilliseconds(),
                 Deadlock = CallChains.Describe(path),
             };
-            Record(new ProgramEvent { CallWithdrawn = withdrawal });
+            Record(new JournalRecord { CallWithdrawn = withdrawal });
         }
     }
 
@@ -1012,7 +1013,7 @@ internal sealed class ProgramRuntime
         if (waits.Count > 0)
             _log.RecordTime();
         for (int index = 0; index < waits.Count; index++)
-            Record(new ProgramEvent { WaitNoticed = waits[index] });
+            Record(new JournalRecord { WaitNoticed = waits[index] });
     }
 
     /// <summary>
@@ -1033,8 +1034,8 @@ internal sealed class ProgramRuntime
         var invoke = new Invoke(batch.Function, batch.Arguments, CallMode.Send);
         var request = new Request(_context.Id, invoke) { Sender = batch.Job, Number = BatchRequest.CallNumber };
         RequestHandler.Decision decision = _requests.OnInvoke(new DeliveredRequest(0, request), invoke, ended: null);
-        decision.Event?.CallAccepted?.AwaitsVersion = Upgrades.AwaitedVersion;
-        if (decision.Event is { } accepted)
+        decision.Record?.CallAccepted?.AwaitsVersion = Upgrades.AwaitedVersion;
+        if (decision.Record is { } accepted)
             Record(accepted);
         return decision.Response switch
         {
@@ -1056,11 +1057,11 @@ internal sealed class ProgramRuntime
     }
 
     private void CompleteHostCall(HostResultData result) =>
-        Record(new ProgramEvent { HostCallCompleted = _host.ToEvent(_executor.Current!, result) });
+        Record(new JournalRecord { HostCallCompleted = _host.ToRecord(_executor.Current!, result) });
 
     private void CompleteOperation(Operation operation, HostResultData result)
     {
-        Record(new ProgramEvent { OperationCompleted = _host.Operations.ToEvent(operation, result) });
+        Record(new JournalRecord { OperationCompleted = _host.Operations.ToRecord(operation, result) });
         Poll();
     }
 
@@ -1085,16 +1086,16 @@ internal sealed class ProgramRuntime
         _inbox.Complete(call, CallResult.Failed(FailureKind.Raised, $"{type}: {message}", type), withdrawn.At);
     }
 
-    private void Record(ProgramEvent happened)
+    private void Record(JournalRecord record)
     {
-        _log.Record(happened);
-        Apply(happened);
+        _log.Record(record);
+        Apply(record);
     }
 
-    /// <summary>The one path by which events change the program, live and in a replay.</summary>
-    private void Apply(ProgramEvent happened)
+    /// <summary>The one path by which records change the program, live and in a replay.</summary>
+    private void Apply(JournalRecord record)
     {
-        switch (happened)
+        switch (record)
         {
             case { CallAccepted: { } call }:
                 _inbox.Accept(call);
@@ -1131,28 +1132,28 @@ internal sealed class ProgramRuntime
                 _host.Cells?.Complete(_executor.Current!, result);
                 break;
             case { HasCancellationRequested: true }:
-                _inbox.RequestCancellation(CallKey.Parse(happened.CancellationRequested));
+                _inbox.RequestCancellation(CallKey.Parse(record.CancellationRequested));
                 break;
             case { CancellationEnforced: { } deadline }:
                 _inbox.EnforceCancellation(deadline);
                 break;
             case { HasOccurrenceSkipped: true }:
-                _host.TakeDue(happened.OccurrenceSkipped);
+                _host.TakeDue(record.OccurrenceSkipped);
                 break;
             case { HasTimerFired: true }:
-                _host.Fire(happened.TimerFired, _executor.Current);
+                _host.Fire(record.TimerFired, _executor.Current);
                 break;
             case { HasMessageDelivered: true }:
-                _host.NoteDelivered(happened.MessageDelivered, Limits);
+                _host.NoteDelivered(record.MessageDelivered, Limits);
                 break;
             case { CalleeNoted: { } accepted }:
                 _host.NoteCallee(accepted);
                 break;
             case { HasProgramAddressed: true }:
-                _host.NoteAddressed(happened.ProgramAddressed);
+                _host.NoteAddressed(record.ProgramAddressed);
                 break;
             case { HasCancellationOverdue: true }:
-                _host.Inquire(happened.CancellationOverdue);
+                _host.Inquire(record.CancellationOverdue);
                 break;
             case { WaitNoticed: { } wait }:
                 _host.AnnounceWait(_executor.Current, wait);
@@ -1164,7 +1165,7 @@ internal sealed class ProgramRuntime
                 _executor.Exit(exit);
                 break;
             case { HasDeferredCompleted: true }:
-                Upgrades.Complete(happened.DeferredCompleted);
+                Upgrades.Complete(record.DeferredCompleted);
                 break;
             case { ReplacesState: true }:
                 throw _log.Diverged("the snapshot of an upgrade or restore is missing");

@@ -103,11 +103,11 @@ internal sealed class ProgramTimers(ProgramId id, ProgramClock clock, Schedule s
             )
         );
 
-    /// <summary>Returns the event for a timer that is due.</summary>
-    public ProgramEvent EventFor(ScheduledCall timer) =>
+    /// <summary>Returns the record for a timer that is due.</summary>
+    public JournalRecord RecordFor(ScheduledCall timer) =>
         timer.Recurrence is not null && MustSkip(timer)
-            ? new ProgramEvent { OccurrenceSkipped = timer.Number }
-            : new ProgramEvent { TimerFired = timer.Number };
+            ? new JournalRecord { OccurrenceSkipped = timer.Number }
+            : new JournalRecord { TimerFired = timer.Number };
 
     /// <summary>
     /// Sets a schedule's timer again, for the first occurrence from now. So those that were missed during an outage run

@@ -36,12 +36,12 @@ internal sealed record UpgradeOutcome(int Version, long Fuel)
 }
 
 /// <summary>
-/// Upgrades a program at the first point where that is allowed. The upgrade is one event, which is committed together
+/// Upgrades a program at the first point where that is allowed. The upgrade is one record, which is committed together
 /// with a snapshot and the program's new origin, so a crash leaves the program wholly on one version.
 /// </summary>
 internal sealed class ProgramUpgrades(
     ProgramContext context,
-    EventLog log,
+    Journal log,
     OutputGate gate,
     Inbox inbox,
     ScriptInput input,
@@ -263,7 +263,7 @@ internal sealed class ProgramUpgrades(
         // The timers that migrations have set count from this time.
         log.RecordTime();
         log.Record(
-            new ProgramEvent
+            new JournalRecord
             {
                 Upgraded = new VersionChange
                 {

@@ -24,7 +24,7 @@ internal sealed class RandomSequence(ReadOnlyMemory<byte> secret, long position)
     /// Returns a number that cannot be predicted without the secret, as Python's <c>secrets</c> and <c>uuid4</c>
     /// require.
     /// </summary>
-    /// <param name="input">The <see cref="Causes.Input"/>.</param>
+    /// <param name="input">The <see cref="Causation.Input"/>.</param>
     public int Next(Guid input)
     {
         (long index, long offset) = Math.DivRem(Position++, BlockNumbers);

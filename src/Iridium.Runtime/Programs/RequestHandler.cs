@@ -26,10 +26,10 @@ internal sealed class RequestHandler(
     private Dictionary<long, long>? _latestRetries;
 
     /// <summary>
-    /// Either an event that accepts the request, or a response, or neither if the requester now waits for a pending
+    /// Either a record that accepts the request, or a response, or neither if the requester now waits for a pending
     /// call.
     /// </summary>
-    public readonly record struct Decision(ProgramEvent? Event, IResponse? Response);
+    public readonly record struct Decision(JournalRecord? Record, IResponse? Response);
 
     /// <summary>Returns the key to look up among the stored results before the request can be handled.</summary>
     public CallKey? KeyToLookUp(Request request)
@@ -59,8 +59,8 @@ internal sealed class RequestHandler(
             var other => other is Terminate,
         };
 
-    /// <summary>Returns the event by which a message that starts no call is recognized when it is repeated.</summary>
-    public ProgramEvent EventForMessage(Request request) =>
+    /// <summary>Returns the record by which a message that starts no call is recognized when it is repeated.</summary>
+    public JournalRecord RecordForMessage(Request request) =>
         new()
         {
             MessageAccepted = new Call
@@ -132,7 +132,7 @@ internal sealed class RequestHandler(
             TraceParent = invoke.TraceParent ?? "",
             IdempotencyKey = invoke.IdempotencyKey ?? "",
             Request = invoke.JsonHash == 0 ? 0 : HashOf(invoke),
-            Cause = Causes.ToBytes(invoke.Cause),
+            Cause = Causation.ToBytes(invoke.Cause),
             IsRetained = invoke.Mode == CallMode.Send || invoke.IdempotencyKey is not null,
             Due =
                 invoke.DelayMilliseconds > 0
@@ -144,7 +144,7 @@ internal sealed class RequestHandler(
             call.Schedule = invoke.Schedule;
             call.Overlap = (int)invoke.Overlap;
             if (inbox.Occurrences.MustSkip(call))
-                return new Decision(EventForMessage(request), new Accepted());
+                return new Decision(RecordForMessage(request), new Accepted());
         }
         if (invoke.Caller is { } caller)
             call.Caller = caller;
@@ -153,7 +153,7 @@ internal sealed class RequestHandler(
         if (invoke.Chain is { } chain)
             call.Chain.AddRange(chain);
         return new Decision(
-            new ProgramEvent { CallAccepted = call },
+            new JournalRecord { CallAccepted = call },
             invoke.Mode == CallMode.Call ? null : new Accepted()
         );
     }
@@ -183,7 +183,7 @@ internal sealed class RequestHandler(
         };
         if (write.Line is not null)
             line.Text = write.Line.AsStored();
-        return new Decision(new ProgramEvent { LineAccepted = line }, new Accepted());
+        return new Decision(new JournalRecord { LineAccepted = line }, new Accepted());
     }
 
     public Decision OnGetResult(DeliveredRequest delivery, GetResult get)
@@ -209,7 +209,7 @@ internal sealed class RequestHandler(
         if (executor.Service.HasStarted(call, executor.Current!))
             return Respond(executor.Service.RequestCancel(call));
         return new Decision(
-            new ProgramEvent
+            new JournalRecord
             {
                 CallWithdrawn = new Withdrawal { Key = key.ToString(), At = clock.Now.ToUnixTimeMilliseconds() },
             },
@@ -262,7 +262,7 @@ internal sealed class RequestHandler(
             && (pending is null ? result is not null : !pending.IsRetained);
         return new Decision(
             retains
-                ? new ProgramEvent
+                ? new JournalRecord
                 {
                     ResultRetained = new CallNumber { Sender = key.Sender, Number = key.Number },
                 }

@@ -9,10 +9,10 @@ internal sealed class RetryPreview : IRequestTracker
     private const long MaxFuel = 5_000_000;
 
     private readonly ProgramRuntime _copy;
-    private readonly Happening.Ended _failure;
+    private readonly RecordedItem.Ended _failure;
     private readonly string _output;
 
-    public RetryPreview(ProgramRuntime copy, Happening.Ended failure, DateTimeOffset now, CopyRunner copies)
+    public RetryPreview(ProgramRuntime copy, RecordedItem.Ended failure, DateTimeOffset now, CopyRunner copies)
     {
         _copy = copy;
         _failure = failure;

@@ -32,7 +32,7 @@ internal sealed class RetryReplay : IRequestTracker
     private readonly HashSet<RecordedStep> _owedSteps = [];
 
     /// <summary>The results of overlapping calls that the copy has yet to repeat.</summary>
-    private readonly Dictionary<CallKey, Happening.Ended> _owedResults = [];
+    private readonly Dictionary<CallKey, RecordedItem.Ended> _owedResults = [];
     private readonly List<(OutsideRequest Request, string Text)> _new = [];
     private readonly HashSet<string> _withdrawn;
     private readonly HashSet<string> _failedBefore;
@@ -64,7 +64,7 @@ internal sealed class RetryReplay : IRequestTracker
         _copies = copies;
         foreach (RecordedStep step in attempt.EarlierSteps)
             _earlier[step.Request.Cause] = step;
-        foreach (Happening.Requested made in attempt.Items.OfType<Happening.Requested>())
+        foreach (RecordedItem.Requested made in attempt.Items.OfType<RecordedItem.Requested>())
         {
             RecordedStep step = made.Step;
             // A failed step that had no effect can be requested anew, with any arguments.
@@ -75,8 +75,11 @@ internal sealed class RetryReplay : IRequestTracker
             if (!step.HadNoEffect)
                 _owedSteps.Add(step);
         }
-        Happening.Ended[] others = [.. attempt.Items.OfType<Happening.Ended>().Where(one => one != attempt.Failure)];
-        foreach (Happening.Ended ended in others.Where(one => one.IsDelivered))
+        RecordedItem.Ended[] others =
+        [
+            .. attempt.Items.OfType<RecordedItem.Ended>().Where(one => one != attempt.Failure),
+        ];
+        foreach (RecordedItem.Ended ended in others.Where(one => one.IsDelivered))
             _owedResults[KeyOf(ended.Call!)] = ended;
         _failedBefore = [.. others.Where(one => one.IsFailure).Select(one => one.Function)];
         _withdrawn = [.. Inputs.Select(input => input.CallWithdrawn?.Key).OfType<string>()];
@@ -106,7 +109,8 @@ internal sealed class RetryReplay : IRequestTracker
 
     private bool OwesNothing => _owedSteps.Count == 0 && _owedResults.Count == 0;
 
-    private IEnumerable<ProgramEvent> Inputs => _attempt.Items.OfType<Happening.Input>().Select(input => input.Event);
+    private IEnumerable<JournalRecord> Inputs =>
+        _attempt.Items.OfType<RecordedItem.Input>().Select(input => input.Record);
 
     private DataDifference Difference => new(_copy.Execution.Current!.Python.Values);
 
@@ -114,7 +118,7 @@ internal sealed class RetryReplay : IRequestTracker
     public void Run(int reads, DateTimeOffset now)
     {
         _copy.Track(this, includesMessages: false);
-        foreach (ProgramEvent withdrawal in Inputs.Where(input => input.CallWithdrawn is not null))
+        foreach (JournalRecord withdrawal in Inputs.Where(input => input.CallWithdrawn is not null))
             _copy.Repeat(withdrawal);
         Continue(ReadsAt(reads));
         for (_position = 0; _position < _attempt.Items.Count && _refusal is null; _position++)
@@ -192,12 +196,12 @@ internal sealed class RetryReplay : IRequestTracker
 
     public void CallFinished(Call? call, CallResult result)
     {
-        if (_owedResults.Remove(KeyOf(call!), out Happening.Ended? before))
+        if (_owedResults.Remove(KeyOf(call!), out RecordedItem.Ended? before))
         {
             CompareResults(before, result);
             return;
         }
-        var ended = new Happening.Ended(call, call!.Function, result, 0);
+        var ended = new RecordedItem.Ended(call, call!.Function, result, 0);
         bool isRetried = _attempt.Failure.Call is { } failed && FailedAttempt.IsSame(call, failed);
         if (isRetried)
             Result = result;
@@ -213,7 +217,7 @@ internal sealed class RetryReplay : IRequestTracker
     public void TaskFailed(string function, CallResult result)
     {
         if (!_failedBefore.Contains(function))
-            RefuseFailure(new Happening.Ended(null, function, result, 0));
+            RefuseFailure(new RecordedItem.Ended(null, function, result, 0));
     }
 
     private static CallKey KeyOf(Call call) => CallKey.Of(call.Sender, call.Number, idempotencyKey: null);
@@ -231,13 +235,13 @@ internal sealed class RetryReplay : IRequestTracker
         OutsideRequest recorded = step.Request;
         if (request.Pending is { } pending)
         {
-            pending.Cause = Causes.ToBytes(recorded.Cause);
+            pending.Cause = Causation.ToBytes(recorded.Cause);
             pending.Message = recorded.Message;
             pending.Kept = recorded.Kept;
         }
         if (request.Operation is not { } operation)
             return request.IsMessage ? request : request with { Message = recorded.Message };
-        operation.Cause = Causes.ToBytes(recorded.Cause);
+        operation.Cause = Causation.ToBytes(recorded.Cause);
         operation.Message = recorded.Message;
         operation.Kept = recorded.Kept;
         // The store's rows of a host call, such as its approval, belong to its number. A step that is in flight keeps
@@ -247,7 +251,7 @@ internal sealed class RetryReplay : IRequestTracker
         return OutsideRequest.Of(operation);
     }
 
-    private void Apply(Happening item)
+    private void Apply(RecordedItem item)
     {
         // From here on the program's time stands still, so that no timeout ends a step that continues live.
         bool isOver = _position > _turn && OwesNothing;
@@ -255,19 +259,19 @@ internal sealed class RetryReplay : IRequestTracker
             _wokenAt = _position;
         switch (item)
         {
-            case Happening.TimeRead { Reading: var reading } when !isOver:
+            case RecordedItem.TimeRead { Reading: var reading } when !isOver:
                 _copy.Repeat(reading);
                 Continue(ReadsAt(reading.Count));
                 break;
-            case Happening.Postponed postponed when !isOver:
+            case RecordedItem.Postponed postponed when !isOver:
                 _copy.Execution.Current!.Calls!.Loop.Postpone(postponed.Delay);
                 break;
-            case Happening.Input { Event: { CallWithdrawn: null } input } when !_attempt.IsCancellation(item):
+            case RecordedItem.Input { Record: { CallWithdrawn: null } input } when !_attempt.IsCancellation(item):
                 if (input.CallAccepted is not { } call || !_withdrawn.Contains(call.Key.ToString()))
                     _copy.Repeat(input.Clone());
                 Continue(reads: 0);
                 break;
-            case Happening.Answered { Step: var step } when !IsFailed(step):
+            case RecordedItem.Answered { Step: var step } when !IsFailed(step):
                 _answered.Add(step);
                 if (_repeated.ContainsKey(step))
                     _ready.Enqueue(step);
@@ -286,9 +290,9 @@ internal sealed class RetryReplay : IRequestTracker
             return 0;
         for (int index = _position + 1; index < _attempt.Items.Count; index++)
         {
-            if (_attempt.Items[index] is Happening.TimeRead { Reading.Count: > 0 })
+            if (_attempt.Items[index] is RecordedItem.TimeRead { Reading.Count: > 0 })
                 return recorded;
-            if (_attempt.Items[index] is Happening.TimeRead or Happening.Input or Happening.Answered)
+            if (_attempt.Items[index] is RecordedItem.TimeRead or RecordedItem.Input or RecordedItem.Answered)
                 break;
         }
         return long.MaxValue;
@@ -317,7 +321,7 @@ internal sealed class RetryReplay : IRequestTracker
         }
     }
 
-    private void CompareResults(Happening.Ended before, CallResult result)
+    private void CompareResults(RecordedItem.Ended before, CallResult result)
     {
         CallResult was = before.Result;
         bool isSame =
@@ -340,7 +344,7 @@ internal sealed class RetryReplay : IRequestTracker
                 : outcome.Message.Split('\n')[0];
     }
 
-    private void RefuseFailure(Happening.Ended ended) =>
+    private void RefuseFailure(RecordedItem.Ended ended) =>
         _refusal ??= new RetryRefusal(
             RetryRejection.EffectNotRepeated,
             "the new code fails before it gets as far as the call has come",

@@ -14,7 +14,7 @@ internal sealed class RuntimeCallRunner : ILoopHost<CallResult>
     private const long CleanUpFuel = 5_000_000;
 
     private readonly ProgramContext _context;
-    private readonly EventLog _log;
+    private readonly Journal _log;
     private readonly OutputGate _gate;
     private readonly Inbox _inbox;
     private readonly ProgramOutput _output;
@@ -33,7 +33,7 @@ internal sealed class RuntimeCallRunner : ILoopHost<CallResult>
 
     public RuntimeCallRunner(
         ProgramContext context,
-        EventLog log,
+        Journal log,
         OutputGate gate,
         Inbox inbox,
         ProgramOutput output,
@@ -83,7 +83,7 @@ internal sealed class RuntimeCallRunner : ILoopHost<CallResult>
     public bool CanStep(ProgramLoop loop) =>
         _inbox.Occurrences.CanRelease || HasLeftovers(loop) || (loop.Exists && HasStep(loop));
 
-    /// <summary>Whether a cell has left tasks, callbacks or host calls behind. No event changes it.</summary>
+    /// <summary>Whether a cell has left tasks, callbacks or host calls behind. No record changes it.</summary>
     private bool HasLeftovers(ProgramLoop loop) =>
         _host.Cells is not null && (HasChoice(loop) || _host.Operations.Count > 0 || _inbox.TaskCount > 0);
 
@@ -180,13 +180,13 @@ internal sealed class RuntimeCallRunner : ILoopHost<CallResult>
         // A second request would give the call more time, and would hide that the first has been delivered.
         if (_inbox.DeadlineOf(call) is not null)
             return new Accepted();
-        _log.Record(new ProgramEvent { CancellationRequested = call.Key.ToString() });
+        _log.Record(new JournalRecord { CancellationRequested = call.Key.ToString() });
         _inbox.RequestCancellation(call.Key);
         if (_enforcesCancellation)
         {
-            // A replay can apply the event earlier, so the deadline is a position and not an amount.
+            // A replay can apply the record earlier, so the deadline is a position and not an amount.
             var deadline = new FuelDeadline { Key = call.Key.ToString(), Position = _current().Fuel + CleanUpFuel };
-            _log.Record(new ProgramEvent { CancellationEnforced = deadline });
+            _log.Record(new JournalRecord { CancellationEnforced = deadline });
             _inbox.EnforceCancellation(deadline);
         }
         return new Accepted();
@@ -301,7 +301,7 @@ internal sealed class RuntimeCallRunner : ILoopHost<CallResult>
         {
             _log.Observer?.CallStarted(call);
             _host.Cells?.Begin(call);
-            _host.Causes.BeginCall(current, call);
+            _host.Causation.BeginCall(current, call);
             if (current.Begin(call) is { } rejected)
                 Finish(current, _inbox.Dequeue(), rejected);
         }
@@ -346,7 +346,7 @@ internal sealed class RuntimeCallRunner : ILoopHost<CallResult>
     }
 
     /// <summary>
-    /// Whether anything but the next call could be chosen. Unlike <see cref="CanStep"/>, it does not depend on events
+    /// Whether anything but the next call could be chosen. Unlike <see cref="CanStep"/>, it does not depend on records
     /// or time.
     /// </summary>
     public bool HasChoice(ProgramLoop loop) =>
@@ -360,7 +360,7 @@ internal sealed class RuntimeCallRunner : ILoopHost<CallResult>
         );
 
     /// <summary>
-    /// Events change the inputs, so this may run only at a <see cref="EventLog.TrySynchronize">synchronization
+    /// Records change the inputs, so this may run only at a <see cref="Journal.TrySynchronize">synchronization
     /// point</see>.
     /// </summary>
     LoopInputs ILoopHost<CallResult>.ReadInputs() =>
@@ -394,7 +394,7 @@ internal sealed class RuntimeCallRunner : ILoopHost<CallResult>
                 break;
             case LoopStep.Fire:
                 _log.Tracker?.LoopTimerFired();
-                _host.Causes.BeginLoopTimer(current, current.Calls!.Loop.NextTimer!.Value);
+                _host.Causation.BeginLoopTimer(current, current.Calls!.Loop.NextTimer!.Value);
                 break;
         }
         current.Begin(step, argument);
@@ -482,11 +482,11 @@ internal sealed class RuntimeCallRunner : ILoopHost<CallResult>
         Operation[] functions = _host.Operations.Functions;
         foreach (
             HostResult skipped in functions.Select(function =>
-                _host.Operations.ToEvent(function, HostCallBroker.Skipped)
+                _host.Operations.ToRecord(function, HostCallBroker.Skipped)
             )
         )
         {
-            _log.Record(new ProgramEvent { OperationCompleted = skipped });
+            _log.Record(new JournalRecord { OperationCompleted = skipped });
             _host.Operations.Complete(skipped);
         }
         _host.SkipsHostCall &= functions.Length == 0;
@@ -548,7 +548,7 @@ internal sealed class RuntimeCallRunner : ILoopHost<CallResult>
             (result.Failure != 0 && call is null) || result.FailureKind is FailureKind.Limit or FailureKind.Faulted
         )
             _failures.Report(call?.Function ?? "", result.Type, result.Message, result.Traceback);
-        // Its caller has stopped waiting. A replay may apply that event earlier, so the failure is not counted.
+        // Its caller has stopped waiting. A replay may apply that record earlier, so the failure is not counted.
         else if (isUnexpected && _log.IsLive && call is { IsRetained: true, IdempotencyKey: "" })
             _failures.ReportUncounted(call.Function, result);
         _output.Flush(_log.Clock.Now);
@@ -562,7 +562,7 @@ internal sealed class RuntimeCallRunner : ILoopHost<CallResult>
             FailedSince = arrival;
         Calls++;
         _host.Cells?.End(call, result);
-        _host.Causes.EndCall(call);
+        _host.Causation.EndCall(call);
         _inbox.Complete(call, result, _log.Clock.Now.ToUnixTimeMilliseconds());
     }
 }

@@ -15,7 +15,7 @@ internal sealed class RuntimeExecutor : IExecutionState
     private const int StepFuel = 200;
 
     private readonly ProgramContext _context;
-    private readonly EventLog _log;
+    private readonly Journal _log;
     private readonly OutputGate _gate;
     private readonly Inbox _inbox;
     private readonly ScriptInput _input;
@@ -33,7 +33,7 @@ internal sealed class RuntimeExecutor : IExecutionState
 
     public RuntimeExecutor(
         ProgramContext context,
-        EventLog log,
+        Journal log,
         OutputGate gate,
         Inbox inbox,
         ScriptInput input,
@@ -80,8 +80,8 @@ internal sealed class RuntimeExecutor : IExecutionState
 
     public RecordedLimits Limits => _identity.Limits;
 
-    /// <inheritdoc cref="Causes.Input"/>
-    public Guid LatestInput => _host.Causes.Input;
+    /// <inheritdoc cref="Causation.Input"/>
+    public Guid LatestInput => _host.Causation.Input;
 
     /// <remarks>After an evaluation, a prompt may reset its machine.</remarks>
     public long Fuel => IsInRun ? Current!.Fuel : _finalFuel;
@@ -486,7 +486,7 @@ internal sealed class RuntimeExecutor : IExecutionState
 
     private void BeginCancelling(GracefulEnd? request = null)
     {
-        ProgramEvent requested = _host.Ending.EventFor(Limits.CallTimeout, request);
+        JournalRecord requested = _host.Ending.RecordFor(Limits.CallTimeout, request);
         _log.Record(requested);
         _host.Ending.Apply(requested.EndRequested);
     }
@@ -554,7 +554,7 @@ internal sealed class RuntimeExecutor : IExecutionState
                 (string Text, long Id)? line = _input.Read();
                 if (line is { Id: var id })
                 {
-                    _host.Causes.BeginLine(current, id);
+                    _host.Causation.BeginLine(current, id);
                     current.EndWait(Kind);
                 }
                 _log.Observer?.LineRead(line?.Text);
@@ -587,7 +587,7 @@ internal sealed class RuntimeExecutor : IExecutionState
             );
         if (exit.RestartDue > 0)
             _log.RecordTime();
-        _log.Record(new ProgramEvent { Exited = exit });
+        _log.Record(new JournalRecord { Exited = exit });
         // An unnamed script commits too, so that its usage is recorded before its end is reported.
         _gate.RequireCommit();
         Exit(exit);

@@ -149,7 +149,7 @@ internal sealed class Schedule
                 {
                     Function = call.Function,
                     Arguments = call.Arguments,
-                    Cause = Causes.ToBytes(Causes.ForCallee(call.Cause, call.Kept)),
+                    Cause = Causation.ToBytes(Causation.ForCallee(call.Cause, call.Kept)),
                     Kept = call.Kept,
                     Mode = (int)Protocol.CallMode.OneWay,
                 },

@@ -4,7 +4,7 @@ namespace Iridium.Runtime.Programs;
 /// Collects the host calls that the store has rows for, such as approvals, and that the program no longer waits for.
 /// The next commit closes those rows, so they change together with the program.
 /// </summary>
-internal sealed class Settlements(EventLog log, OutputGate gate)
+internal sealed class Settlements(Journal log, OutputGate gate)
 {
     private List<long>? _numbers;
     private List<long>? _answered;

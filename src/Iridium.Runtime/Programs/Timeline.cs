@@ -83,7 +83,7 @@ internal sealed class Timeline(
         {
             null => (TimelineEntryKind.Upgrade, upgrade),
             { Retry: { } retry } => (TimelineEntryKind.Retry, $"retried {retry.Function}(), on version {to}"),
-            _ => (TimelineEntryKind.Restore, $"restored to event {restore.Point}, on version {to}"),
+            _ => (TimelineEntryKind.Restore, $"restored to entry {restore.Point}, on version {to}"),
         };
         return new TimelineEntry(kind, name, next.Position, next.Position)
         {
@@ -217,8 +217,8 @@ internal sealed class Timeline(
             {
                 JournalEntry entry = JournalEntry.Parser.ParseFrom(item.Data.Span);
                 _commits.Enqueue((entry.Progress?.Steps ?? 0, item));
-                foreach (ProgramEvent happened in entry.Events.Where(happened => happened.Moved is not null))
-                    _moves.Enqueue((happened.Moved, item.Timestamp));
+                foreach (JournalRecord record in entry.Records.Where(record => record.Moved is not null))
+                    _moves.Enqueue((record.Moved, item.Timestamp));
             }
             _runtime.Observer = this;
             _preview = new CallPreview(Machine.Create(Machine.Image));
@@ -259,7 +259,7 @@ internal sealed class Timeline(
                 Marks.Add(new Mark(KeyOf(call), IsEnd: false, _now, () => entry) { IsResumption = true });
             }
             // A step that has stayed in flight since the failed attempt keeps its number, and its start.
-            bool IsNew(long number) => number > state.Machine.HostCalls - Restoration.NumberGap / 2;
+            bool IsNew(long number) => number > state.Machine.HostCalls - RestoreMerge.NumberGap / 2;
             _replayed.UnionWith(loop.Results.Select(result => result.Number).Where(IsNew));
             foreach (Operation operation in loop.Operations.Where(one => IsNew(one.Number)))
                 Begin(operation, StepOf(operation) with { Call = IdOf(call) });
@@ -482,7 +482,7 @@ internal sealed class Timeline(
             return waits;
         }
 
-        /// <summary>Marks the waits that have ended or begun. The journal has no events for them.</summary>
+        /// <summary>Marks the waits that have ended or begun. The journal has no records for them.</summary>
         private void NoteWaits()
         {
             bool isInSegment = _runtime.Execution.Fuel <= _limit.Position || _limit.Steps == long.MaxValue;

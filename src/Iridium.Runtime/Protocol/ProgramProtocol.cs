@@ -12,7 +12,7 @@ namespace Iridium.Runtime.Protocol;
 /// <param name="Program">The recipient. For an <c>INodeRequest</c> its name is empty.</param>
 internal sealed record Request(ProgramId Program, IRequest Body) : IIridiumMessage
 {
-    /// <summary>Identifies the request within its outbox.</summary>
+    /// <summary>Identifies the request within its transmitter.</summary>
     public long Correlation { get; init; }
 
     /// <summary>Counts transmissions, from 1.</summary>

@@ -22,8 +22,8 @@ internal sealed class HistoryRestorer(RecordedHistory history, ImageCache images
             intact.Entries,
             _stored.OutputEnd
         );
-        bool hasLostEvents = intact.SequenceNr + intact.Entries.Count < _stored.LastSequence;
-        bool knowsPresent = !hasLostEvents;
+        bool hasLostEntries = intact.SequenceNr + intact.Entries.Count < _stored.LastSequence;
+        bool knowsPresent = !hasLostEntries;
         try
         {
             copies.Replay(present);
@@ -36,21 +36,21 @@ internal sealed class HistoryRestorer(RecordedHistory history, ImageCache images
         ProgramSnapshot past = ProgramSnapshot.Parser.ParseFrom(request.Snapshot);
         long[]? started = knowsPresent ? request.StartedHostCalls : null;
         RuntimeCommit commit = present.RestoreTo(past, started, request.Change, request.Now);
-        return new PastRestored(commit, hasLostEvents);
+        return new PastRestored(commit, hasLostEntries);
     }
 
     public PastFound FindPast(RestorePoint point)
     {
         IReadOnlyList<StoredEntry> entries = _stored.Entries;
         bool isBeforeUpgrade = point == RestorePoint.BeforeUpgrade;
-        long number = point.EventNumber
+        long number = point.EntryNumber
             ?? (
                 isBeforeUpgrade
                     ? entries
                         .LastOrDefault(entry =>
                             JournalEntry
                                 .Parser.ParseFrom(entry.Data.Span)
-                                .Events.Any(happened => happened.Upgraded is not null)
+                                .Records.Any(record => record.Upgraded is not null)
                         )
                         .SequenceNr
                     : entries
@@ -66,7 +66,7 @@ internal sealed class HistoryRestorer(RecordedHistory history, ImageCache images
             throw new RequestRejectedException(
                 $"The history of '{_context.Id}' is damaged at or before the point {point}, so nothing was "
                     + $"changed. {damage} "
-                    + "Give the number of an earlier event."
+                    + "Give the number of an earlier entry."
             );
         }
         bool isRecorded = number != 0 && number <= last;
@@ -77,7 +77,7 @@ internal sealed class HistoryRestorer(RecordedHistory history, ImageCache images
                 : _stored.Snapshots.FirstOrDefault();
             throw new RequestRejectedException(
                 $"The retained history of '{_context.Id}' has no {(isBeforeUpgrade ? "upgrade" : $"point {point}")}. "
-                    + $"It has events from {first.SequenceNr} ({first.Timestamp.UtcDateTime:O}) to {last} "
+                    + $"It has entries from {first.SequenceNr} ({first.Timestamp.UtcDateTime:O}) to {last} "
                     + $"(iridium.store.history-retention, iridium.store.max-history-bytes)."
             );
         }
@@ -87,18 +87,18 @@ internal sealed class HistoryRestorer(RecordedHistory history, ImageCache images
             JournalEntry upgrade = JournalEntry.Parser.ParseFrom(replayed[^1].Span);
             replayed[^1] = new JournalEntry
             {
-                Events = { upgrade.Events.TakeWhile(happened => happened.Upgraded is null) },
+                Records = { upgrade.Records.TakeWhile(record => record.Upgraded is null) },
                 Progress = upgrade.Progress,
             }.ToByteArray();
         }
         ProgramRuntime copy = (span with { Entries = replayed }).Open(_context);
         copies.Replay(copy);
-        // The calls that an event has accepted belong to it, unless they ran only after the upgrade.
+        // The calls that an entry has accepted belong to it, unless they ran only after the upgrade.
         long start = copy.Execution.Fuel;
         while (copy.Execution.Fuel - start < copy.Limits.CallFuel)
         {
-            bool belongsToEvent = !isBeforeUpgrade || copy.Execution.Current!.IsRunning;
-            if (!belongsToEvent || !copies.ReplaySlice(copy))
+            bool belongsToEntry = !isBeforeUpgrade || copy.Execution.Current!.IsRunning;
+            if (!belongsToEntry || !copies.ReplaySlice(copy))
                 break;
         }
         if (copy.Execution.HasEnded)
@@ -112,18 +112,18 @@ internal sealed class HistoryRestorer(RecordedHistory history, ImageCache images
     }
 
     /// <summary>
-    /// Returns whether a damaged history proves that an event is the point, and can be replayed up to it.
+    /// Returns whether a damaged history proves that an entry is the point, and can be replayed up to it.
     /// </summary>
     private bool IsIntact(RestorePoint point, long number)
     {
         bool HasEntry(long sequenceNr) => _stored.Entries.Any(entry => entry.SequenceNr == sequenceNr);
         if (point == RestorePoint.BeforeUpgrade)
         {
-            // A later upgrade could be among the damaged events.
+            // A later upgrade could be among the damaged entries.
             return number > 0
                 && _stored.Entries.Count(entry => entry.SequenceNr > number) == _stored.LastSequence - number;
         }
-        if (point.EventNumber is null)
+        if (point.EntryNumber is null)
             return number == _stored.LastSequence || HasEntry(number + 1);
         return HasEntry(number) || _stored.Snapshots.Any(snapshot => snapshot.SequenceNr == number);
     }

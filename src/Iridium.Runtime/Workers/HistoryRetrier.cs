@@ -35,8 +35,8 @@ internal sealed class HistoryRetrier(TryRetry request, ImageCache images, CopyRu
     private static RetryVerdict.Rejected Reject(RetryRejection reason, string message, string? difference) =>
         new(reason, RetryBuilder.Shorten(message), difference is null ? null : RetryBuilder.Shorten(difference));
 
-    private static bool Has(HistorySegment segment, Func<ProgramEvent, bool> isWanted) =>
-        segment.Entries.Any(entry => JournalEntry.Parser.ParseFrom(entry.Data.Span).Events.Any(isWanted));
+    private static bool Has(HistorySegment segment, Func<JournalRecord, bool> isWanted) =>
+        segment.Entries.Any(entry => JournalEntry.Parser.ParseFrom(entry.Data.Span).Records.Any(isWanted));
 
     private static RetryVerdict.MovedOn Describe(CallFootprint footprint, FailedAttempt attempt)
     {
@@ -47,7 +47,7 @@ internal sealed class HistoryRetrier(TryRetry request, ImageCache images, CopyRu
         );
         // An attempt that has failed early passes on the keys that it has inherited and not used.
         IEnumerable<(long, Guid)> keys = (attempt.Start.Call.Kept?.Steps ?? [])
-            .Select(kept => ((long)kept.Request, Key: Causes.FromBytes(kept.Key)))
+            .Select(kept => ((long)kept.Request, Key: Causation.FromBytes(kept.Key)))
             .Concat(footprint.Steps.Select(one => ((long)one.Step.Request.Hash, one.Key)))
             .Where(one => one.Key != Guid.Empty)
             .Distinct();
@@ -83,7 +83,7 @@ internal sealed class HistoryRetrier(TryRetry request, ImageCache images, CopyRu
         if (request.Order.Mode is RetryMode.ResumeForCaller or RetryMode.Examine)
             return DecideForCaller(context, segments, oldest);
         // Most failures are in the latest call, so the history is replayed in growing parts from there.
-        int first = Math.Max(oldest, segments.FindLastIndex(segment => Has(segment, happened => happened.IsCall)));
+        int first = Math.Max(oldest, segments.FindLastIndex(segment => Has(segment, record => record.IsCall)));
         while (true)
         {
             var recording = new HistoryRecording(segments[first..], copies);
@@ -151,7 +151,7 @@ internal sealed class HistoryRetrier(TryRetry request, ImageCache images, CopyRu
     private RetryVerdict DecideForCaller(ProgramContext context, List<HistorySegment> segments, int oldest)
     {
         var key = CallKey.Parse(request.Order.Call!);
-        int first = segments.FindLastIndex(segment => Has(segment, happened => happened.CallAccepted?.Key == key));
+        int first = segments.FindLastIndex(segment => Has(segment, record => record.CallAccepted?.Key == key));
         first = first < 0 ? oldest : first;
         int last = first;
         while (last + 1 < segments.Count && Leads(segments[last], segments[last + 1]))
@@ -165,11 +165,11 @@ internal sealed class HistoryRetrier(TryRetry request, ImageCache images, CopyRu
                 return new RetryVerdict.NotFailed(Result: null);
             if (
                 recording
-                    .Items.OfType<Happening.Input>()
-                    .Any(input => input.Event.CallWithdrawn?.Key == request.Order.Call)
+                    .Items.OfType<RecordedItem.Input>()
+                    .Any(input => input.Record.CallWithdrawn?.Key == request.Order.Call)
             )
                 return new RetryVerdict.MovedOn([], [], []);
-            Happening.Ended? outcome = FindOutcome(recording);
+            RecordedItem.Ended? outcome = FindOutcome(recording);
             if (outcome is { Result.Failure: 0 })
                 return new RetryVerdict.NotFailed(outcome.Result);
             FailedAttempt? attempt = outcome is null ? null : FailedAttempt.Find(recording.Items, outcome);
@@ -218,21 +218,21 @@ internal sealed class HistoryRetrier(TryRetry request, ImageCache images, CopyRu
             request.Order.Call is null || one.Key.ToString() == request.Order.Call
         );
         if (call is not null)
-            return FailedAttempt.Find(recording.Items, Happening.Ended.NotYet(call, call.Function));
+            return FailedAttempt.Find(recording.Items, RecordedItem.Ended.NotYet(call, call.Function));
         if (request.Order.Call is not null)
             throw new RetryRefusal(RetryRejection.NoFailure, "the call has not started yet");
         HashSet<string> tasks = [.. present.Execution.Current!.Calls!.Loop.ListFunctions()];
         return tasks.Count == 0
             ? throw new RetryRefusal(RetryRejection.NoFailure, "none of its calls is waiting")
             : tasks
-                .Select(task => FailedAttempt.Find(recording.Items, Happening.Ended.NotYet(null, task)))
+                .Select(task => FailedAttempt.Find(recording.Items, RecordedItem.Ended.NotYet(null, task)))
                 .OfType<FailedAttempt>()
                 .MinBy(attempt => (attempt.Start.Segment, attempt.Start.Ordinal));
     }
 
-    private Happening.Ended? FindOutcome(HistoryRecording recording)
+    private RecordedItem.Ended? FindOutcome(HistoryRecording recording)
     {
-        IEnumerable<Happening.Ended> outcomes = recording.Items.OfType<Happening.Ended>();
+        IEnumerable<RecordedItem.Ended> outcomes = recording.Items.OfType<RecordedItem.Ended>();
         if (request.Order.Call is { } text)
         {
             var key = CallKey.Parse(text);
@@ -240,7 +240,7 @@ internal sealed class HistoryRetrier(TryRetry request, ImageCache images, CopyRu
         }
         // An open failure can be older than this recording, and a call that someone has cancelled must not stand in.
         bool mayBeCancelled = !request.Order.IsOfBatch && !request.PrefersUnobserved;
-        Happening.Ended[] failures =
+        RecordedItem.Ended[] failures =
         [
             .. outcomes.Where(ended =>
                 ended.IsFailure || (ended is { IsCancelled: true, Call: not null } && mayBeCancelled)
@@ -254,7 +254,7 @@ internal sealed class HistoryRetrier(TryRetry request, ImageCache images, CopyRu
     /// <summary>
     /// A program that has received the failure must be rewound too, unless the call is only sent again.
     /// </summary>
-    private RetryVerdict.HasCaller? FindCaller(Happening.Ended failure)
+    private RetryVerdict.HasCaller? FindCaller(RecordedItem.Ended failure)
     {
         if (request.Order.Mode == RetryMode.Again || failure.IsUnobserved || failure.Call!.Cause.IsEmpty)
             return null;

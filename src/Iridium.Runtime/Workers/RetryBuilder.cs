@@ -27,7 +27,7 @@ internal sealed class RetryBuilder(
 
     private ProgramRuntime Present => recording.Present;
 
-    private Happening.Ended Failure => attempt.Failure;
+    private RecordedItem.Ended Failure => attempt.Failure;
 
     public static string Shorten(string text) => Excerpt.Within(text, RetrySummary.MaxText).AsStored();
 
@@ -37,7 +37,7 @@ internal sealed class RetryBuilder(
         if (Failure.Call is null)
             throw new RetryRefusal(RetryRejection.NotRetryable, "a background task has failed, and not a call");
         bool wasSent = attempt.Items.Exists(item =>
-            item is Happening.Input { Event.CallAccepted: { } call } && call.IdempotencyKey == Failure.AgainKey
+            item is RecordedItem.Input { Record.CallAccepted: { } call } && call.IdempotencyKey == Failure.AgainKey
         );
         if (wasSent)
             throw new RetryRefusal(RetryRejection.NoFailure, "the call has been sent again already");
@@ -172,7 +172,9 @@ internal sealed class RetryBuilder(
         return
         [
             .. replay.Repeated.Keys.Where(step =>
-                !step.Request.IsMessage && open.Contains(Causes.ToBytes(step.Request.Cause)) && !replay.IsInFlight(step)
+                !step.Request.IsMessage
+                && open.Contains(Causation.ToBytes(step.Request.Cause))
+                && !replay.IsInFlight(step)
             ),
         ];
     }
@@ -221,7 +223,7 @@ internal sealed class RetryBuilder(
     private Rehearsal Rehearse(ProgramSnapshot present, HashSet<long> inFlight, UpgradeOffer? target, int turn)
     {
         (ProgramSnapshot past, int reads) = recording.Rewind(attempt.Start);
-        Resumption.Prepare(
+        RetryMerge.Prepare(
             past,
             present,
             Failure.Call,
@@ -304,7 +306,7 @@ internal sealed class RetryBuilder(
     private void KeepDeferredRequests(ProgramSnapshot state, ProgramSnapshot present, int from, int to)
     {
         if (Present.Version == to)
-            Restoration.Replace(state.Deferred, present.Deferred);
+            RestoreMerge.Replace(state.Deferred, present.Deferred);
         else if (Present.Version != from && state.Deferred.Any(deferred => deferred.Module.Length == 0))
             throw new RetryRefusal(
                 RetryRejection.UpgradeRejected,
@@ -326,7 +328,7 @@ internal sealed class RetryBuilder(
             WasCancelled = Failure.IsCancelled,
         };
         foreach (RecordedStep step in attempt.Steps.Where(step => !replay.Repeated.ContainsKey(step)))
-            record.Dropped.Add(Causes.ToBytes(step.Request.Cause));
+            record.Dropped.Add(Causation.ToBytes(step.Request.Cause));
         foreach ((Call call, CallResult result) in replay.NewResults)
             record.Ended.Add(
                 new EndedCall
@@ -341,7 +343,7 @@ internal sealed class RetryBuilder(
                 continue;
             HostResultData data = HostCallBroker.ToResult(result.ToResponse(), step.Request.Program);
             HostResult answer = HostResult.Of(0, 0, data, 0, new ProgramClock(null));
-            answer.Cause = Causes.ToBytes(step.Request.Cause);
+            answer.Cause = Causation.ToBytes(step.Request.Cause);
             replay.Answer(step, answer);
             record.Answered.Add(answer);
         }
@@ -387,16 +389,16 @@ internal sealed class RetryBuilder(
             .. replay.Repeated.Where(one => !replay.IsInFlight(one.Key)).Select(one => one.Value.Message),
         ];
         if (endsEarly)
-            Resumption.PostponeCancelledTimers(state, present);
-        Resumption.Combine(state, present, sent);
+            RetryMerge.PostponeCancelledTimers(state, present);
+        RetryMerge.Combine(state, present, sent);
         RecordedStep? blocking = replay.Repeated.Keys.FirstOrDefault(step =>
-            replay.IsInFlight(step) && state.Pending?.Cause == Causes.ToBytes(step.Request.Cause)
+            replay.IsInFlight(step) && state.Pending?.Cause == Causation.ToBytes(step.Request.Cause)
         );
-        Resumption.AdoptSteps(state, present, blocking?.Request.Number ?? 0);
+        RetryMerge.AdoptSteps(state, present, blocking?.Request.Number ?? 0);
         foreach ((long message, byte[]? keys) in request.RepeatedCalls)
-            Resumption.MakeAnew(state, message, keys is null ? null : KeptKey.Parser.ParseFrom(keys));
+            RetryMerge.MakeAnew(state, message, keys is null ? null : KeptKey.Parser.ParseFrom(keys));
         if (Failure.Call is { } failed)
-            Resumption.Reopen(state, failed, request.Now);
+            RetryMerge.Reopen(state, failed, request.Now);
         foreach ((_, CallResult result) in replay.NewResults)
             result.At = request.Now.ToUnixTimeMilliseconds();
         return commit with

@@ -29,7 +29,7 @@ internal sealed record Step(long Program, DateTimeOffset Now) : WorkerRequest
 
     public OfferedVersion? Offer { get; init; }
 
-    /// <inheritdoc cref="EventLog.LatestDeletion"/>
+    /// <inheritdoc cref="Journal.LatestDeletion"/>
     public long? LatestDeletion { get; init; }
 
     /// <summary>Only a live program gets inputs.</summary>

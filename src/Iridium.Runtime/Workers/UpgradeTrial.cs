@@ -166,20 +166,20 @@ internal sealed class UpgradeTrial(TryUpgrade request, ImageCache images, CopyRu
                 _warnings.Add(TooLong);
                 break;
             }
-            ProgramEvent[] events =
+            JournalRecord[] records =
             [
-                .. parsed.Skip(first).SelectMany(entry => entry.Events).Take(CallReplay.MaxEvents + 1),
+                .. parsed.Skip(first).SelectMany(entry => entry.Records).Take(CallReplay.MaxRecords + 1),
             ];
             // A program's first calls are committed together with its creation, before its top-level code has finished.
             bool isFromStart = span.Snapshot is null && first == 0;
             ReadOnlyMemory<byte>[] earlier = isFromStart
-                ? [new JournalEntry { Events = { events[0] } }.ToByteArray()]
+                ? [new JournalEntry { Records = { records[0] } }.ToByteArray()]
                 : [.. span.Entries.Take(first)];
             ProgramRuntime old = (span with { Entries = earlier }).Open(_context);
             copies.Replay(old);
             if (isFromStart)
             {
-                DateTimeOffset created = CallReplay.StartOf(events);
+                DateTimeOffset created = CallReplay.StartOf(records);
                 old.Activate(created);
                 copies.Drain(old, created);
             }
@@ -187,29 +187,29 @@ internal sealed class UpgradeTrial(TryUpgrade request, ImageCache images, CopyRu
             if (old.Execution.Current!.IsRunning || old.Execution.HasEnded)
                 continue;
             ProgramSnapshot start = old.ForkState();
-            var before = new CallReplay(CopyRunner.Open(_context, start), events, baseline: null, copies);
+            var before = new CallReplay(CopyRunner.Open(_context, start), records, baseline: null, copies);
             before.Run();
-            return new Recording(start, events, before);
+            return new Recording(start, records, before);
         }
         return null;
     }
 
     /// <summary>
     /// Returns the entries at which the replay of the latest calls can begin, the earliest first. It goes back no more
-    /// than <see cref="CallReplay.MaxEvents"/>, except to find the latest call.
+    /// than <see cref="CallReplay.MaxRecords"/>, except to find the latest call.
     /// </summary>
     private List<int> FindStarts(JournalEntry[] entries, int calls)
     {
         List<int> starts = [];
         int found = 0;
-        int events = 0;
+        int records = 0;
         for (int index = entries.Length - 1; index >= 0 && found < calls; index--)
         {
-            events += entries[index].Events.Count;
-            int accepted = entries[index].Events.Count(happened => happened.IsCall);
-            if (found > 0 && events > CallReplay.MaxEvents)
+            records += entries[index].Records.Count;
+            int accepted = entries[index].Records.Count(record => record.IsCall);
+            if (found > 0 && records > CallReplay.MaxRecords)
             {
-                if (entries.Take(index + 1).Any(entry => entry.Events.Any(happened => happened.IsCall)))
+                if (entries.Take(index + 1).Any(entry => entry.Records.Any(record => record.IsCall)))
                     _warnings.Add(TooLong);
                 break;
             }
@@ -240,7 +240,7 @@ internal sealed class UpgradeTrial(TryUpgrade request, ImageCache images, CopyRu
     private CallReplay? ReplayUpgraded(Recording recording, params UpgradeOffer[] versions)
     {
         ProgramRuntime copy = CopyRunner.Open(_context, recording.Start);
-        var after = new CallReplay(copy, recording.Events, recording.Baseline, copies);
+        var after = new CallReplay(copy, recording.Records, recording.Baseline, copies);
         foreach (UpgradeOffer version in versions)
         {
             if (copies.Upgrade(copy, version, after.Now, copy.Limits.CallFuel) is not { Rejection: null })
@@ -252,10 +252,10 @@ internal sealed class UpgradeTrial(TryUpgrade request, ImageCache images, CopyRu
     }
 
     /// <summary>A part of a history, and what the code that served it did.</summary>
-    /// <param name="Start">The snapshot before the events.</param>
-    private sealed record Recording(ProgramSnapshot Start, ProgramEvent[] Events, CallReplay Baseline)
+    /// <param name="Start">The snapshot before the records.</param>
+    private sealed record Recording(ProgramSnapshot Start, JournalRecord[] Records, CallReplay Baseline)
     {
-        /// <summary>Whether the history continues after the events.</summary>
-        public bool IsCut => Events.Length > CallReplay.MaxEvents;
+        /// <summary>Whether the history continues after the records.</summary>
+        public bool IsCut => Records.Length > CallReplay.MaxRecords;
     }
 }

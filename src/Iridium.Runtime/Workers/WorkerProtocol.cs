@@ -289,8 +289,8 @@ internal sealed record RestorePast(
     DateTimeOffset Now
 ) : WorkerRequest;
 
-/// <param name="HasLostEvents">Whether the latest events of the history were damaged.</param>
-internal sealed record PastRestored(RuntimeCommit Commit, bool HasLostEvents) : WorkerResponse;
+/// <param name="HasLostEntries">Whether the latest entries of the history were damaged.</param>
+internal sealed record PastRestored(RuntimeCommit Commit, bool HasLostEntries) : WorkerResponse;
 
 /// <summary>Opens a history for the debugger. The answer is <see cref="HistoryMoved"/>.</summary>
 /// <param name="Session">Identifies it in later requests. A worker keeps only the latest few.</param>

@@ -40,11 +40,11 @@ public sealed class DamageTests : IDisposable
         Assert.Contains($"iridium restore notes --to {last - lost} ", finding.Advice);
         await Assert.ThrowsAsync<StoreDamagedException>(() => node.Client.ExportAsync());
         foreach (
-            RestorePoint beyond in new[] { RestorePoint.AtEvent(last), RestorePoint.AtTime(DateTimeOffset.MaxValue) }
+            RestorePoint beyond in new[] { RestorePoint.AtEntry(last), RestorePoint.AtTime(DateTimeOffset.MaxValue) }
         )
             await Assert.ThrowsAsync<ProgramRejectedException>(() => notes.RestoreAsync(beyond));
 
-        await notes.RestoreAsync(RestorePoint.AtEvent(last - lost));
+        await notes.RestoreAsync(RestorePoint.AtEntry(last - lost));
 
         Assert.Equal(["a", "b", "c", "d"], (await notes.Call<string[]>("show"))[..4]);
         Assert.DoesNotContain("z", await notes.Call<string[]>("show"));

@@ -43,7 +43,7 @@ public sealed class ImportTests : IAsyncLifetime
         ["description of its tasks"] = records => LastProgram(records).Tasks = ByteString.CopyFromUtf8("[null]"),
         ["lacks the end of its history"] = records =>
             records.RemoveAt(records.FindLastIndex(one => one.Entry is not null)),
-        ["has event 2 after event 0"] = records =>
+        ["has entry 2 after entry 0"] = records =>
             records.RemoveAt(records.FindLastIndex(one => one.Entry?.Sequence == 1)),
         ["results that are repeated"] = records => records.Insert(records.Count - 1, records[^2]),
         ["number of programs is wrong"] = records => records[^1].End.Programs++,

@@ -80,7 +80,7 @@ public sealed class MoveTests : IDisposable
         await moved.GetProgram("shop", "bob").TerminateAsync();
         await TestNode.Until(async () => await ada.Call<string[]>("show") is ["first", "later", "ended bob"]);
         Assert.NotEmpty((await ada.OpenHistoryAsync()).GetTimeline());
-        await ada.RestoreAsync(RestorePoint.AtEvent(1));
+        await ada.RestoreAsync(RestorePoint.AtEntry(1));
         Assert.DoesNotContain("later", await ada.Call<string[]>("show"));
         Assert.Equal("first\n", await old.GetProgram("shop", "ada").OutputAsync(follow: false));
         await target.AssertIntactAsync();

@@ -85,7 +85,7 @@ public sealed class StallTests : IDisposable
         await using TestNode node = await StartAsync(Second);
         ProgramHandle app = node.Client.GetProgram("app");
 
-        await node.Services.Outbox.WakeAsync(app.Id);
+        await node.Services.Transmitter.WakeAsync(app.Id);
 
         Assert.Null((await UntilStalled(app)).NextWakeUp);
         Assert.Empty(

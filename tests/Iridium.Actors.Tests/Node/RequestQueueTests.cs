@@ -94,6 +94,6 @@ public sealed class RequestQueueTests
             Correlation = correlation,
             Attempt = attempt,
         };
-        Assert.True(_queue.TryAdd(new Requester(request, "outbox")));
+        Assert.True(_queue.TryAdd(new Requester(request, "transmitter")));
     }
 }

@@ -3,7 +3,7 @@ using Iridium.Palladium;
 
 namespace Iridium.Actors.Tests.Programs;
 
-/// <summary>What the rules for calls need from a real node: its outbox, its catalog and its client.</summary>
+/// <summary>What the rules for calls need from a real node: its transmitter, its catalog and its client.</summary>
 public sealed class CallTests : IDisposable
 {
     private const string Source = """

@@ -47,9 +47,9 @@ public sealed class FailedCommitTests : IAsyncLifetime
         _faults.Before = operation => operation.Commit is null ? Task.CompletedTask : FaultyStore.Refuse(operation);
         // The request is withdrawn, as if its node had failed, so that nothing but the store knows of the program.
         var request = new Actors.Delivery.PendingRequest(ticker.Id, new Wake()) { Creation = Creation.FromDeployment };
-        _node.Services.Outbox.Submit(request);
+        _node.Services.Transmitter.Submit(request);
         await TestNode.Until(() => _faults.Operations.Any(operation => operation.Commit is not null));
-        _node.Services.Outbox.Withdraw(request);
+        _node.Services.Transmitter.Withdraw(request);
         await TestNode.Until(() =>
             _faults.Operations.Any(operation => operation.Name == nameof(LeaseTable.ListOwnedAsync))
         );

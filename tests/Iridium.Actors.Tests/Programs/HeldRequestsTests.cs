@@ -33,5 +33,5 @@ public sealed class HeldRequestsTests
         Assert.Equal(2, Assert.Single(_held.TakeAll(60_000)).Request.Correlation);
     }
 
-    private void Add(Request request, long now = 0) => _held.Add(new Requester(request, "outbox"), now);
+    private void Add(Request request, long now = 0) => _held.Add(new Requester(request, "transmitter"), now);
 }

@@ -95,7 +95,7 @@ public sealed class NextReleaseTests : IDisposable
 
         await TestNode.Until(async () =>
         {
-            IResponse response = await node.Services.Outbox.WakeAsync(Id);
+            IResponse response = await node.Services.Transmitter.WakeAsync(Id);
             return response is not Busy || (await store.FindProgramAsync(Id))!.State.Status == ProgramStatus.Stalled;
         });
 
@@ -144,7 +144,7 @@ public sealed class NextReleaseTests : IDisposable
         {
             FailsWhenBusy = true,
         };
-        IResponse refusal = await node.Services.Outbox.SendAsync(creation, TestNode.Patience, default);
+        IResponse refusal = await node.Services.Transmitter.SendAsync(creation, TestNode.Patience, default);
         Assert.Contains("needs a newer release", Assert.IsType<Busy>(refusal).Reason);
 
         await node.DeployAsync("counter", Counter);
@@ -208,7 +208,7 @@ public sealed class NextReleaseTests : IDisposable
         StoredProgram stored = await store.History.LoadAsync(row.Instance);
         ProgramSnapshot state = ProgramSnapshot.Parser.ParseFrom(stored.Snapshot!.Value.Data.Span);
         state.Identity.Engine = new Engine { Version = "9.0.0", Level = level };
-        var entry = new JournalEntry { Events = { new ProgramEvent { EngineChanged = state.Identity.Engine } } };
+        var entry = new JournalEntry { Records = { new JournalRecord { EngineChanged = state.Identity.Engine } } };
         byte[]? snapshot = null;
         switch (change)
         {
@@ -222,7 +222,7 @@ public sealed class NextReleaseTests : IDisposable
                 snapshot = [.. state.ToByteArray(), .. NewField];
                 break;
             case Change.EventKind:
-                entry.Events.Add(ProgramEvent.Parser.ParseFrom(NewField));
+                entry.Records.Add(JournalRecord.Parser.ParseFrom(NewField));
                 break;
             case Change.Result:
                 entry.Progress = new Progress { Steps = state.Progress.Steps + 1 };

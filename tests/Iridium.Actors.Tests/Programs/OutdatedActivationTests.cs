@@ -30,7 +30,7 @@ public sealed class OutdatedActivationTests : IAsyncLifetime
         await TestNode.Until(() => _faults.Operations.Any(operation => operation.Commit is not null));
 
         var forWinner = new PendingRequest(counter.Id, new WriteLine("")) { Instance = 1, FailsWhenBusy = true };
-        IResponse response = await _node.Services.Outbox.Submit(forWinner).Response.WaitAsync(TestNode.Patience);
+        IResponse response = await _node.Services.Transmitter.Submit(forWinner).Response.WaitAsync(TestNode.Patience);
         mayCommit.SetResult();
 
         Assert.IsType<Busy>(response);
@@ -45,7 +45,7 @@ public sealed class OutdatedActivationTests : IAsyncLifetime
         long successor = Replace();
 
         await _node
-            .Services.Outbox.Submit(new PendingRequest(counter.Id, new Wake()))
+            .Services.Transmitter.Submit(new PendingRequest(counter.Id, new Wake()))
             .Response.WaitAsync(TestNode.Patience);
 
         Assert.NotEqual(successor, Epoch());
@@ -60,7 +60,7 @@ public sealed class OutdatedActivationTests : IAsyncLifetime
         long successor = Replace();
 
         var asked = new PendingRequest(failing.Id, new GetResult(call.Key, Waits: true));
-        IResponse response = await _node.Services.Outbox.Submit(asked).Response.WaitAsync(TestNode.Patience);
+        IResponse response = await _node.Services.Transmitter.Submit(asked).Response.WaitAsync(TestNode.Patience);
 
         Assert.Equal("KeyError", Assert.IsType<Failed>(response).Type);
         Assert.NotEqual(successor, Epoch());

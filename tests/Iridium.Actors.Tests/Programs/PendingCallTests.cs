@@ -388,7 +388,7 @@ public sealed class PendingCallTests : IDisposable, IPendingCallSubscriber
     }
 
     private RestorePoint LatestEvent() =>
-        RestorePoint.AtEvent(
+        RestorePoint.AtEntry(
             _store.Scalar(
                 "SELECT MAX(sequence) FROM iridium_journal JOIN iridium_program USING (instance) WHERE name = 'shop'"
             )

@@ -83,7 +83,7 @@ public sealed class RewindTests : IDisposable
         _store.Restore();
         Assert.Equal(2, await shop.Call<int>("add", 1));
 
-        Assert.IsType<Busy>(await node.Services.Outbox.Submit(stale).Response.WaitAsync(TestNode.Patience));
+        Assert.IsType<Busy>(await node.Services.Transmitter.Submit(stale).Response.WaitAsync(TestNode.Patience));
         Assert.Equal(3, await shop.Call<int>("add", 1));
     }
 
@@ -139,7 +139,7 @@ public sealed class RewindTests : IDisposable
             new Invoke("", [], CallMode.Call)
         );
 
-        Assert.IsType<Failed>(await node.Services.Outbox.Submit(request).Response.WaitAsync(TestNode.Patience));
+        Assert.IsType<Failed>(await node.Services.Transmitter.Submit(request).Response.WaitAsync(TestNode.Patience));
         Assert.Equal(0, _store.Count("iridium_program"));
     }
 

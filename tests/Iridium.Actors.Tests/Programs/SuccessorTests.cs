@@ -365,7 +365,7 @@ public sealed class SuccessorTests : IAsyncLifetime
         // Its next activation has the child store a watch.
         await PassivateAsync();
         await TestNode.Until(() =>
-            _faults.Operations.SelectMany(EventsOf).Any(one => one.CalleeNoted?.WakesCaller == true)
+            _faults.Operations.SelectMany(RecordsOf).Any(one => one.CalleeNoted?.WakesCaller == true)
         );
         await PassivateAsync();
         return run;
@@ -419,13 +419,13 @@ public sealed class SuccessorTests : IAsyncLifetime
         };
 
     private static bool HasCallee(FaultyStore.Operation operation) =>
-        EventsOf(operation).Any(happened => happened.CalleeNoted is not null);
+        RecordsOf(operation).Any(record => record.CalleeNoted is not null);
 
     private static bool HasHostResult(FaultyStore.Operation operation) =>
-        EventsOf(operation).Any(happened => happened.HostCallCompleted is not null);
+        RecordsOf(operation).Any(record => record.HostCallCompleted is not null);
 
-    private static IEnumerable<ProgramEvent> EventsOf(FaultyStore.Operation operation) =>
-        operation.Commit?.Entry is { } entry ? JournalEntry.Parser.ParseFrom(entry.Data.Span).Events : [];
+    private static IEnumerable<JournalRecord> RecordsOf(FaultyStore.Operation operation) =>
+        operation.Commit?.Entry is { } entry ? JournalEntry.Parser.ParseFrom(entry.Data.Span).Records : [];
 
     private static async Task AssertEndedAsync(IridiumClient client, CallId run, bool hasSuccessor)
     {

@@ -346,7 +346,7 @@ public sealed class TenantTests : IDisposable
         Assert.Equal(1, await counter.Call<int>("add", 1));
 
         Task<IResponse> StartUnlessBusyAsync() =>
-            node.Services.Outbox.SendAsync(
+            node.Services.Transmitter.SendAsync(
                 new PendingRequest(counter.Id, new Invoke("", [], CallMode.Call)) { FailsWhenBusy = true },
                 TestNode.Patience,
                 CancellationToken.None
@@ -368,7 +368,7 @@ public sealed class TenantTests : IDisposable
         ProgramHandle counter = await node.DeployAsync("counter", Sources.Counter);
         var start = new Invoke("", [], CallMode.Call);
         Assert.IsType<Busy>(
-            await node.Services.Outbox.SendAsync(
+            await node.Services.Transmitter.SendAsync(
                 new PendingRequest(counter.Id, start) { FailsWhenBusy = true },
                 TestNode.Patience,
                 CancellationToken.None

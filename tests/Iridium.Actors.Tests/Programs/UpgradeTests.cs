@@ -491,7 +491,7 @@ public sealed class UpgradeTests : IDisposable
             [TimelineEntryKind.Restore, TimelineEntryKind.Upgrade],
             history.GetTimeline().Select(entry => entry.Kind).Where(kind => kind >= TimelineEntryKind.Upgrade)
         );
-        await Assert.ThrowsAsync<ProgramRejectedException>(() => counter.RestoreAsync(RestorePoint.AtEvent(1000)));
+        await Assert.ThrowsAsync<ProgramRejectedException>(() => counter.RestoreAsync(RestorePoint.AtEntry(1000)));
 
         await DeployAsync(node, Counter(3) + Migration);
         Assert.Equal(603, await counter.Call<int>("add", 1));

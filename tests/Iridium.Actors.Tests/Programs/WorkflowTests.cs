@@ -227,7 +227,7 @@ public sealed class WorkflowTests : IDisposable
         ProgramStore store = node.Services.Session.Store!;
         StoredHistory history = await store.History.LoadAllAsync((await store.FindProgramAsync(program.Id))!.Instance);
         return history
-            .Entries.SelectMany(entry => JournalEntry.Parser.ParseFrom(entry.Data.Span).Events)
+            .Entries.SelectMany(entry => JournalEntry.Parser.ParseFrom(entry.Data.Span).Records)
             .Count(recorded => recorded.OperationCompleted is not null);
     }
 

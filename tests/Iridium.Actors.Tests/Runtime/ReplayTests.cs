@@ -46,7 +46,7 @@ public sealed class ReplayTests
     [InlineData("end(me())", "me() and None", "it waits where it had continued")]
     public void Other_behavior_diverges_on_any_engine(string original, string replacement, string difference)
     {
-        ChangeEvents(happened => happened.Created?.Engine.Version = "0.0.1");
+        ChangeRecords(record => record.Created?.Engine.Version = "0.0.1");
 
         string message = Diverges(Source.Replace(original, replacement, StringComparison.Ordinal));
 
@@ -59,7 +59,7 @@ public sealed class ReplayTests
         string dearer = Source.Replace("def tick(): pass", "def tick(): sorted('abc')", StringComparison.Ordinal);
         Assert.Contains("fuel where it had used", Diverges(dearer), StringComparison.Ordinal);
 
-        ChangeEvents(happened => happened.Created?.Engine.Version = "0.0.1");
+        ChangeRecords(record => record.Created?.Engine.Version = "0.0.1");
         ProgramRuntime runtime = Recover(dearer);
         Replay(runtime);
         runtime.Activate(_driver.Now);
@@ -67,7 +67,7 @@ public sealed class ReplayTests
         Assert.Equal(ProgramStatus.Completed, runtime.Execution.Status);
         Assert.Equal(
             Engine.Current,
-            JournalEntry.Parser.ParseFrom(runtime.TakeCommit(withSnapshot: false).Entry).Events.Single().EngineChanged
+            JournalEntry.Parser.ParseFrom(runtime.TakeCommit(withSnapshot: false).Entry).Records.Single().EngineChanged
         );
     }
 
@@ -76,20 +76,20 @@ public sealed class ReplayTests
     {
         StoredEntry[] original = [.. _program.Journal.Entries];
         foreach (
-            ProgramEvent.KindOneofCase lost in new[]
+            JournalRecord.KindOneofCase lost in new[]
             {
-                ProgramEvent.KindOneofCase.CallAccepted,
-                ProgramEvent.KindOneofCase.HostCallCompleted,
-                ProgramEvent.KindOneofCase.ClockRead,
-                ProgramEvent.KindOneofCase.TimerFired,
-                ProgramEvent.KindOneofCase.Exited,
+                JournalRecord.KindOneofCase.CallAccepted,
+                JournalRecord.KindOneofCase.HostCallCompleted,
+                JournalRecord.KindOneofCase.ClockRead,
+                JournalRecord.KindOneofCase.TimerFired,
+                JournalRecord.KindOneofCase.Exited,
             }
         )
         {
-            ChangeEvents(happened =>
+            ChangeRecords(record =>
             {
-                if (happened.KindCase == lost)
-                    happened.ClearKind();
+                if (record.KindCase == lost)
+                    record.ClearKind();
             });
             Diverges(Source);
             _program.Journal.Entries.Clear();
@@ -142,14 +142,14 @@ public sealed class ReplayTests
         return message;
     }
 
-    private void ChangeEvents(Action<ProgramEvent> change)
+    private void ChangeRecords(Action<JournalRecord> change)
     {
         List<StoredEntry> entries = _program.Journal.Entries;
         for (int index = 0; index < entries.Count; index++)
         {
             JournalEntry entry = JournalEntry.Parser.ParseFrom(entries[index].Data.Span);
-            foreach (ProgramEvent happened in entry.Events)
-                change(happened);
+            foreach (JournalRecord record in entry.Records)
+                change(record);
             entries[index] = entries[index] with { Data = entry.ToByteArray() };
         }
     }

@@ -13,7 +13,7 @@ public sealed class StateMachineTests
 
     [Theory]
     [InlineData(typeof(ActivationMachine))]
-    [InlineData(typeof(OutboxMachine))]
+    [InlineData(typeof(TransmitterMachine))]
     [InlineData(typeof(PlacementMachine))]
     [InlineData(typeof(LeaseMachine))]
     [InlineData(typeof(MembershipMachine))]
@@ -41,7 +41,7 @@ public sealed class StateMachineTests
     }
 
     private static bool IsPartOfActors(Type type) =>
-        (type.Namespace == typeof(VmActor).Namespace || type.Namespace == typeof(OutboxMachine).Namespace)
+        (type.Namespace == typeof(VmActor).Namespace || type.Namespace == typeof(TransmitterMachine).Namespace)
         && (type.DeclaringType ?? type).Name is not (nameof(NodeAccessor) or nameof(NodeServices));
 
     private static bool IsImpure(Type type) =>

@@ -335,7 +335,13 @@ public sealed class TestClockTests(ITestOutputHelper output) : IAsyncLifetime
         foreach (string name in names)
         {
             var release = new Actors.Protocol.Release(name);
-            await Node.Outbox.SendToNodeAsync(Node.Alias, ProgramId.DefaultTenant, release, TestNode.Patience, default);
+            await Node.Transmitter.SendToNodeAsync(
+                Node.Alias,
+                ProgramId.DefaultTenant,
+                release,
+                TestNode.Patience,
+                default
+            );
         }
     }
 }

@@ -60,7 +60,7 @@ public sealed class DashboardDebuggerTests(DashboardHost host) : IAsyncLifetime
         long point = (await program.OpenHistoryAsync()).GetTimeline().First().SequenceNr!.Value;
         for (int call = 0; call < 2; call++)
             await program.CallAsync<object>("add", []);
-        await program.RestoreAsync(RestorePoint.AtEvent(point));
+        await program.RestoreAsync(RestorePoint.AtEntry(point));
         await program.CallAsync<object>("add", []);
         IProgramHistory history = await program.OpenHistoryAsync();
 

@@ -117,7 +117,7 @@ internal sealed class WakeWorkload(Simulation world, Clients clients) : Workload
                     {
                         Way.Cancelled => CancelAsync(node, child),
                         Way.Terminated => child.TerminateAsync(),
-                        Way.Restored => child.RestoreAsync(RestorePoint.AtEvent(1)),
+                        Way.Restored => child.RestoreAsync(RestorePoint.AtEntry(1)),
                         Way.Deleted => child.DeleteAsync(),
                         _ => child.SendAsync("finish", [$"{family.Way}"]),
                     }

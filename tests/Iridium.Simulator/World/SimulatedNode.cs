@@ -55,7 +55,7 @@ internal sealed class SimulatedNode : ILogger
         Membership = new Membership(_system, self, membership => Props.Create(() => new MemberActor(membership)));
         Gossip = new SimulatedCluster(world, this);
         Formation formation = world.Settings.JoinsThroughStore ? Formation.ThroughStore : Formation.Automatic;
-        var cluster = new ClusterBinding(Membership, Gossip, formation, IsDowningProvider: true, Outboxes: 1);
+        var cluster = new ClusterBinding(Membership, Gossip, formation, IsDowningProvider: true, Transmitters: 1);
         _services = new NodeFactory(context.Options, context.Host, context.Node, this, _provider).Start(
             _system,
             cluster

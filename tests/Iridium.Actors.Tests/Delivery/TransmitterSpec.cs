@@ -9,34 +9,34 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Iridium.Actors.Tests.Delivery;
 
-/// <summary>What an outbox transmits, in virtual time. The test actor stands in for the program.</summary>
-public sealed class OutboxSpec : TestKit
+/// <summary>What a transmitter transmits, in virtual time. The test actor stands in for the program.</summary>
+public sealed class TransmitterSpec : TestKit
 {
     private const int StepMilliseconds = 25;
 
     private readonly FakeTimeProvider _time = new();
-    private readonly Outbox _outbox;
+    private readonly Transmitter _transmitter;
     private readonly ActorSelection _actor;
     private readonly ClusterView _view;
 
-    public OutboxSpec()
+    public TransmitterSpec()
         : base(TestConfigs.TestSchedulerConfig)
     {
         var membership = new Membership(Sys, new NodeOptions { Alias = "a" }, []);
         _view = membership.View;
         var routes = new Routes(membership, new AkkaClusterNetwork(Sys, membership, "")) { LocalNode = TestActor };
-        _outbox = new Outbox(node: 1, actors: 1, new NodeEnvironment(_time, Random.Shared));
-        _outbox.Start(Sys, routes, membership);
-        _actor = Sys.ActorSelection("/user/outbox-0");
+        _transmitter = new Transmitter(node: 1, actors: 1, new NodeEnvironment(_time, Random.Shared));
+        _transmitter.Start(Sys, routes, membership);
+        _actor = Sys.ActorSelection("/user/transmitter-0");
     }
 
     [Fact]
     public async Task Retries_merge_into_the_call_that_is_in_flight_and_get_its_result()
     {
         PendingRequest first = Submit("key");
-        _outbox.Detach(first);
+        _transmitter.Detach(first);
         PendingRequest abandoned = Submit("key");
-        _outbox.Detach(abandoned);
+        _transmitter.Detach(abandoned);
         PendingRequest waiting = Submit("key");
         PendingRequest conflicting = Submit("key", function: "other");
 
@@ -58,7 +58,7 @@ public sealed class OutboxSpec : TestKit
         Submit("before");
         PendingRequest[] calls = [.. Enumerable.Range(0, 50).Select(index => Submit(key is null ? null : $"{index}"))];
         foreach (PendingRequest call in calls)
-            _outbox.Detach(call);
+            _transmitter.Detach(call);
 
         List<Request> sent = await ReceiveUpToAsync(Submit("after"));
 
@@ -124,8 +124,8 @@ public sealed class OutboxSpec : TestKit
     )
     {
         var invoke = new Invoke("add", [], CallMode.Call) { IdempotencyKey = key };
-        var host = new OutboxRecorder(_view);
-        var machine = new OutboxMachine(host, firstCorrelation: 0);
+        var host = new TransmitterRecorder(_view);
+        var machine = new TransmitterMachine(host, firstCorrelation: 0);
         var call = new PendingRequest(ProgramId.Create("tenant", "p"), invoke)
         {
             Number = 1,
@@ -143,8 +143,8 @@ public sealed class OutboxSpec : TestKit
     [Fact]
     public async Task Calls_that_waited_behind_one_for_a_deleted_program_fail_with_it()
     {
-        var host = new OutboxRecorder(_view);
-        var machine = new OutboxMachine(host, firstCorrelation: 0);
+        var host = new TransmitterRecorder(_view);
+        var machine = new TransmitterMachine(host, firstCorrelation: 0);
         PendingRequest[] lines =
         [
             .. Enumerable
@@ -172,8 +172,8 @@ public sealed class OutboxSpec : TestKit
     public void A_request_is_not_sent_while_it_could_reach_a_node_that_does_not_know_it()
     {
         Peer older = _view.Self with { Profile = new NodeProfile(2, "old", []) { Level = 0 } };
-        var host = new OutboxRecorder(_view with { Nodes = [_view.Self, older] });
-        var machine = new OutboxMachine(host, firstCorrelation: 0);
+        var host = new TransmitterRecorder(_view with { Nodes = [_view.Self, older] });
+        var machine = new TransmitterMachine(host, firstCorrelation: 0);
 
         machine.OnSubmit(new PendingRequest(new ProgramId("tenant", "", "old"), new GetUsage()));
         machine.OnSubmit(new PendingRequest(new ProgramId("tenant", "", "a"), new GetActivity()));
@@ -192,7 +192,7 @@ public sealed class OutboxSpec : TestKit
     }
 
     private PendingRequest Submit(string? key, string function = "add") =>
-        _outbox.Submit(
+        _transmitter.Submit(
             new PendingRequest(
                 ProgramId.Create("tenant", "p"),
                 new Invoke(function, [], CallMode.Call) { IdempotencyKey = key }
@@ -205,7 +205,7 @@ public sealed class OutboxSpec : TestKit
         var step = TimeSpan.FromMilliseconds(StepMilliseconds);
         for (int waited = 0; waited < 60_000; waited += StepMilliseconds)
         {
-            // The outbox answers this only after everything that is in its mailbox.
+            // The transmitter answers this only after everything that is in its mailbox.
             _actor.Tell(new Identify(0), TestActor);
             if (await ExpectMsgAsync<object>(TestNode.Patience) is Request request)
             {
@@ -215,7 +215,7 @@ public sealed class OutboxSpec : TestKit
             _time.Advance(step);
             ((TestScheduler)Sys.Scheduler).Advance(step);
         }
-        throw new TimeoutException("The outbox has sent nothing in a minute of virtual time.");
+        throw new TimeoutException("The transmitter has sent nothing in a minute of virtual time.");
     }
 
     private async Task<List<Request>> ReceiveUpToAsync(PendingRequest last)
@@ -227,7 +227,7 @@ public sealed class OutboxSpec : TestKit
     }
 
     /// <summary>A host that never ticks, so that no timeout adds a transmission.</summary>
-    private sealed class OutboxRecorder(ClusterView view) : IOutboxHost
+    private sealed class TransmitterRecorder(ClusterView view) : ITransmitterHost
     {
         public List<Request> Sent { get; } = [];
 

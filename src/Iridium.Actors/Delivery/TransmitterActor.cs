@@ -6,26 +6,26 @@ using Iridium.Actors.Protocol;
 namespace Iridium.Actors.Delivery;
 
 /// <summary>
-/// Transmits requests until they have a final response. It passes each message to its <see cref="OutboxMachine"/>,
+/// Transmits requests until they have a final response. It passes each message to its <see cref="TransmitterMachine"/>,
 /// which makes all decisions, and performs the effects that the machine asks for.
 /// </summary>
-internal sealed class OutboxActor : ReceiveActor, IWithTimers, IOutboxHost
+internal sealed class TransmitterActor : ReceiveActor, IWithTimers, ITransmitterHost
 {
     private readonly Routes _routes;
     private readonly Membership _membership;
     private readonly LatestDeletion _deletion;
     private readonly NodeEnvironment _environment;
-    private readonly OutboxMachine _machine;
+    private readonly TransmitterMachine _machine;
     private RestWatch _rest;
     private long _probedProgress;
 
-    public OutboxActor(Routes routes, Membership membership, LatestDeletion deletion, NodeEnvironment environment)
+    public TransmitterActor(Routes routes, Membership membership, LatestDeletion deletion, NodeEnvironment environment)
     {
         _routes = routes;
         _membership = membership;
         _deletion = deletion;
         _environment = environment;
-        _machine = new OutboxMachine(this, firstCorrelation: environment.Random.NextInt64(1L << 40));
+        _machine = new TransmitterMachine(this, firstCorrelation: environment.Random.NextInt64(1L << 40));
         Receive<PendingRequest>(_machine.OnSubmit);
         Receive<Reply>(reply => _machine.OnReply(reply, Sender));
         Receive<Deactivated>(deactivated => _machine.OnDeactivated(deactivated.Program));
@@ -47,9 +47,9 @@ internal sealed class OutboxActor : ReceiveActor, IWithTimers, IOutboxHost
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    long IOutboxHost.Milliseconds => _environment.Milliseconds;
+    long ITransmitterHost.Milliseconds => _environment.Milliseconds;
 
-    ClusterView IOutboxHost.View => _membership.View;
+    ClusterView ITransmitterHost.View => _membership.View;
 
     protected override void PreStart() => Context.System.EventStream.Subscribe<ClusterView>(Self);
 
@@ -73,15 +73,15 @@ internal sealed class OutboxActor : ReceiveActor, IWithTimers, IOutboxHost
         _machine.AskEndingPrograms();
     }
 
-    void IOutboxHost.SendToActivation(object activation, Request request) => ((IActorRef)activation).Tell(request);
+    void ITransmitterHost.SendToActivation(object activation, Request request) => ((IActorRef)activation).Tell(request);
 
-    void IOutboxHost.SendToNode(Peer node, Request request) => _routes.NodeOf(node).Tell(request, Self);
+    void ITransmitterHost.SendToNode(Peer node, Request request) => _routes.NodeOf(node).Tell(request, Self);
 
-    void IOutboxHost.NoteDeletion(long number) => _deletion.Raise(number);
+    void ITransmitterHost.NoteDeletion(long number) => _deletion.Raise(number);
 
-    void IOutboxHost.Answer(Reply reply) => Self.Tell(reply);
+    void ITransmitterHost.Answer(Reply reply) => Self.Tell(reply);
 
-    void IOutboxHost.Fetch(PendingRequest request, Reply reply, LargeBody body, object sender)
+    void ITransmitterHost.Fetch(PendingRequest request, Reply reply, LargeBody body, object sender)
     {
         LargeBodies bodies = LargeBodies.Of(Context.System);
         FetchAsync().PipeTo(Self, (IActorRef)sender, fetched => fetched ?? reply with { Body = new Resend() });
@@ -94,5 +94,5 @@ internal sealed class OutboxActor : ReceiveActor, IWithTimers, IOutboxHost
         }
     }
 
-    void IOutboxHost.ScheduleTick(TimeSpan delay) => Timers.StartSingleTimer(nameof(Tick), new Tick(), delay);
+    void ITransmitterHost.ScheduleTick(TimeSpan delay) => Timers.StartSingleTimer(nameof(Tick), new Tick(), delay);
 }

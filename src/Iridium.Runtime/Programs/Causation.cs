@@ -25,7 +25,7 @@ namespace Iridium.Runtime.Programs;
 /// survived creates it again.
 /// </param>
 /// <param name="secret">Makes the causes that arise within the program differ from those of all other programs.</param>
-internal sealed class Causes(string name, ReadOnlyMemory<byte> secret, CauseState? restored)
+internal sealed class Causation(string name, ReadOnlyMemory<byte> secret, CauseState? restored)
 {
     // A call's sender and a timer's number are never one of these, so the causes of different kinds of input differ.
     private const long LoopTimer = 0;
@@ -147,7 +147,7 @@ internal sealed class Causes(string name, ReadOnlyMemory<byte> secret, CauseStat
             : new HostResult(taken) { Cause = ToBytes(Hash("again"u8, FromBytes(taken.Cause), 0, 0)) };
 
     public void Save(ProgramSnapshot snapshot) =>
-        snapshot.Causes = new CauseState
+        snapshot.Causation = new CauseState
         {
             Current = ToBytes(_current),
             Input = ToBytes(Input),

@@ -5,16 +5,16 @@ namespace Iridium.Runtime.Programs;
 
 /// <summary>
 /// Carries the parts of a program's present that the outside has seen into the copy that a retry rewinds, as
-/// <see cref="Restoration"/> does for a restore.
+/// <see cref="RestoreMerge"/> does for a restore.
 /// </summary>
-internal static class Resumption
+internal static class RetryMerge
 {
     /// <summary>Prepares the state before the failed call, so that whatever the copy adds has a new identity.</summary>
     /// <param name="isAwaited">Whether the call's caller still waits for its result, or will ask again.</param>
     public static void Prepare(ProgramSnapshot past, ProgramSnapshot present, Call? failed, bool isAwaited)
     {
         past.Identity.Limits = present.Identity.Limits;
-        Restoration.SkipUsedNumbers(past, present);
+        RestoreMerge.SkipUsedNumbers(past, present);
         // The present has those that are still undelivered.
         past.Outgoing.Clear();
         // An earlier retry has changed the mode of the call that failed, but not of the one that is in the past state.
@@ -43,7 +43,7 @@ internal static class Resumption
     }
 
     /// <param name="state">The copy's state where it continues live. It is changed into the result.</param>
-    /// <param name="present">The present state, after the event of the retry.</param>
+    /// <param name="present">The present state, after the record of the retry.</param>
     /// <param name="sent">The numbers that the copy has given to messages which the failed attempt had sent.</param>
     public static void Combine(ProgramSnapshot state, ProgramSnapshot present, IReadOnlySet<long> sent)
     {
@@ -53,14 +53,14 @@ internal static class Resumption
             state.Pending?.Message ?? 0,
         ];
         bool waitsForDelivery = state.Outgoing.Any(message => message.Number == state.Pending?.Message);
-        Restoration.Replace(
+        RestoreMerge.Replace(
             state.Outgoing,
             present
                 .Outgoing.Where(message => !awaited.Contains(message.Number))
                 .Concat(state.Outgoing.Where(message => !sent.Contains(message.Number)))
                 .DistinctBy(message => message.Number)
         );
-        Restoration.KeepPresent(state, present);
+        RestoreMerge.KeepPresent(state, present);
         state.RandomNumbers = Math.Max(state.RandomNumbers, present.RandomNumbers);
         state.DelayedCalls = Math.Max(state.DelayedCalls, present.DelayedCalls);
         state.Identity.Tenant = present.Identity.Tenant;
@@ -77,7 +77,7 @@ internal static class Resumption
     {
         Dictionary<long, Operation> awaited = present.Loop?.Operations.ToDictionary(one => one.Number) ?? [];
         if (state.Loop is { } loop)
-            Restoration.Replace(loop.Operations, loop.Operations.Select(Adopt));
+            RestoreMerge.Replace(loop.Operations, loop.Operations.Select(Adopt));
         if (blockedOn == 0)
             return;
         PendingHostCall own = state.Pending;
@@ -109,7 +109,7 @@ internal static class Resumption
             if (keys is null)
                 return earlier;
             Inherit(keys, earlier);
-            keys.Key = Causes.ToBytes(Causes.OfRepetition(Causes.FromBytes(cause), number));
+            keys.Key = Causation.ToBytes(Causation.OfRepetition(Causation.FromBytes(cause), number));
             return keys;
         }
     }
@@ -127,7 +127,7 @@ internal static class Resumption
         sender.Number = Math.Max(sender.Number, call.Number);
         sender.Acknowledged = Math.Min(sender.Acknowledged, call.Number);
         sender.At = now.ToUnixTimeMilliseconds();
-        Restoration.Replace(sender.Results, sender.Results.Where(result => result.Number != call.Number));
+        RestoreMerge.Replace(sender.Results, sender.Results.Where(result => result.Number != call.Number));
     }
 
     /// <summary>

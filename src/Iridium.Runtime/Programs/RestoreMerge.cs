@@ -8,7 +8,7 @@ namespace Iridium.Runtime.Programs;
 /// Combines an earlier state of a program with the parts of its present that the outside has seen, and that must not go
 /// back.
 /// </summary>
-internal static class Restoration
+internal static class RestoreMerge
 {
     /// <summary>
     /// An activation may have made more host calls than the journal shows, and their numbers must not be used
@@ -82,7 +82,7 @@ internal static class Restoration
         Replace(past.Outgoing, present.Outgoing);
         KeepPresent(past, present);
         SkipUsedNumbers(past, present);
-        past.Causes.Kept.Clear();
+        past.Causation.Kept.Clear();
         past.DelayedCalls = present.DelayedCalls;
         past.RandomNumbers = present.RandomNumbers + NumberGap;
         past.Run = present.Run;
@@ -132,7 +132,7 @@ internal static class Restoration
         past.Machine.HostCalls = present.Machine.HostCalls + (present.Pending?.NumbersUsed ?? 0) + NumberGap;
         past.Messages = Math.Max(present.Messages, present.Clock.Monotonic) + MessageGap;
         // The timers of the past fire again, and are new causes.
-        past.Causes.Salt = present.Causes.Salt + NumberGap;
+        past.Causation.Salt = present.Causation.Salt + NumberGap;
     }
 
     public static void Replace<T>(RepeatedField<T> field, IEnumerable<T> items)

@@ -6,7 +6,7 @@ namespace Iridium.Actors.Node;
 /// Those who have addressed one activation. Each of their requests gets a response, or they learn that the activation
 /// has ended, and repeat it.
 /// </summary>
-internal sealed class Correspondence(Activation activation, IActivationHost host)
+internal sealed class ReplyRouter(Activation activation, IActivationHost host)
 {
     private readonly HashSet<object> _addresses = [];
     private readonly Requesters _requesters = new();
@@ -21,7 +21,7 @@ internal sealed class Correspondence(Activation activation, IActivationHost host
     /// <summary>The size of the stored results that those requests have with them.</summary>
     public long DeliveredResultBytes { get; private set; }
 
-    /// <summary>Notes an outbox that may send further requests directly.</summary>
+    /// <summary>Notes a transmitter that may send further requests directly.</summary>
     public void Add(object address) => _addresses.Add(address);
 
     /// <summary>Returns a request as the worker gets it: with a number in place of its sender's address.</summary>

@@ -6,7 +6,7 @@ namespace Iridium.Actors.Delivery;
 
 /// <summary>
 /// Decides when and where requests are transmitted, until each has a final response. It has no I/O, clock or threads:
-/// its methods are its inputs, and its <see cref="IOutboxHost"/> performs its effects.
+/// its methods are its inputs, and its <see cref="ITransmitterHost"/> performs its effects.
 /// </summary>
 /// <remarks>
 /// A call is not lost, because it stays here until its recipient has committed it. It does not run twice, because every
@@ -22,7 +22,7 @@ namespace Iridium.Actors.Delivery;
 /// </para>
 /// </remarks>
 /// <param name="firstCorrelation">A random number, so that a reply to an earlier process matches no request.</param>
-internal sealed class OutboxMachine(IOutboxHost host, long firstCorrelation)
+internal sealed class TransmitterMachine(ITransmitterHost host, long firstCorrelation)
 {
     private const int MaxCachedRoutes = 20_000;
 

@@ -3,39 +3,39 @@ using Iridium.Runtime.Protocol;
 namespace Iridium.Runtime.Programs;
 
 /// <summary>One item of a <see cref="HistoryRecording"/>.</summary>
-internal abstract record Happening
+internal abstract record RecordedItem
 {
     /// <summary>The time has advanced. A reading without a count has fired timers and deadlines.</summary>
-    public sealed record TimeRead(ClockReading Reading) : Happening;
+    public sealed record TimeRead(ClockReading Reading) : RecordedItem;
 
     /// <summary>A call has been accepted, cancelled or withdrawn, or its caller has stopped waiting.</summary>
-    public sealed record Input(ProgramEvent Event) : Happening;
+    public sealed record Input(JournalRecord Record) : RecordedItem;
 
     /// <summary>A timer of the program or of its event loop has fired.</summary>
-    public sealed record TimerFired : Happening;
+    public sealed record TimerFired : RecordedItem;
 
     /// <summary>A blocking wait for time has ended.</summary>
-    public sealed record Woke : Happening;
+    public sealed record Woke : RecordedItem;
 
-    public sealed record Requested(RecordedStep Step) : Happening;
+    public sealed record Requested(RecordedStep Step) : RecordedItem;
 
     /// <summary>A step's result has reached the program.</summary>
-    public sealed record Answered(RecordedStep Step) : Happening;
+    public sealed record Answered(RecordedStep Step) : RecordedItem;
 
     /// <summary>The code that waited for a step has got its result, or has given up on it.</summary>
-    public sealed record Taken(RecordedStep Step) : Happening;
+    public sealed record Taken(RecordedStep Step) : RecordedItem;
 
     /// <param name="Segment">The index of the segment in which the call began.</param>
     /// <param name="Ordinal">How many calls had begun in that segment before.</param>
     /// <param name="Tasks">The names of the coroutines that were tasks already.</param>
-    public sealed record Started(Call Call, int Segment, int Ordinal, IReadOnlySet<string> Tasks) : Happening
+    public sealed record Started(Call Call, int Segment, int Ordinal, IReadOnlySet<string> Tasks) : RecordedItem
     {
         public int Version { get; init; }
     }
 
     /// <param name="Call">Null for a background task.</param>
     /// <param name="Steps">The program's <see cref="Progress.Steps"/> at that point.</param>
-    public sealed record Ended(Call? Call, string Function, CallResult Result, long Steps) : Happening
+    public sealed record Ended(Call? Call, string Function, CallResult Result, long Steps) : RecordedItem
     {
         /// <summary>A call that was cancelled has done what it was asked to.</summary>
         public bool IsFailure => Result.Failure != 0 && Result.Type != CallResult.Cancelled;
@@ -62,7 +62,7 @@ internal abstract record Happening
     }
 
     /// <summary>An earlier retry has postponed the timers of the event loop by this many microseconds.</summary>
-    public sealed record Postponed(long Delay) : Happening;
+    public sealed record Postponed(long Delay) : RecordedItem;
 }
 
 /// <summary>A request that a program has made, and what became of it.</summary>

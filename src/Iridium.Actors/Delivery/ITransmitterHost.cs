@@ -4,10 +4,10 @@ using Iridium.Actors.Protocol;
 namespace Iridium.Actors.Delivery;
 
 /// <summary>
-/// The world of an <see cref="OutboxMachine"/>. No method blocks or calls the machine back, and any message that it
+/// The world of a <see cref="TransmitterMachine"/>. No method blocks or calls the machine back, and any message that it
 /// sends can be lost.
 /// </summary>
-internal interface IOutboxHost
+internal interface ITransmitterHost
 {
     /// <summary>A monotonic clock, in milliseconds.</summary>
     long Milliseconds { get; }
@@ -22,12 +22,14 @@ internal interface IOutboxHost
     /// <summary>Has the node's later requests come after this deletion.</summary>
     void NoteDeletion(long number);
 
-    /// <summary>Calls <see cref="OutboxMachine.OnReply"/> for a request that cannot be sent.</summary>
+    /// <summary>Calls <see cref="TransmitterMachine.OnReply"/> for a request that cannot be sent.</summary>
     void Answer(Reply reply);
 
-    /// <summary>Calls <see cref="OutboxMachine.OnReply"/> with the whole reply, or with <see cref="Resend"/>.</summary>
+    /// <summary>
+    /// Calls <see cref="TransmitterMachine.OnReply"/> with the whole reply, or with <see cref="Resend"/>.
+    /// </summary>
     void Fetch(PendingRequest request, Reply reply, LargeBody body, object sender);
 
-    /// <summary>Calls <see cref="OutboxMachine.OnTick"/> after a delay.</summary>
+    /// <summary>Calls <see cref="TransmitterMachine.OnTick"/> after a delay.</summary>
     void ScheduleTick(TimeSpan delay);
 }

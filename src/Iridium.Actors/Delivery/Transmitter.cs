@@ -6,11 +6,11 @@ namespace Iridium.Actors.Delivery;
 
 /// <summary>
 /// The one way in which clients, programs and the scheduler send requests: at least once, and in order. It spreads
-/// programs over a pool of <see cref="OutboxActor"/>s by their names. It is thread-safe.
+/// programs over a pool of <see cref="TransmitterActor"/>s by their names. It is thread-safe.
 /// </summary>
 /// <param name="node">This node's id, which is the sender of its clients' requests.</param>
 /// <param name="actors">The size of the pool.</param>
-internal sealed class Outbox(long node, int actors, NodeEnvironment environment)
+internal sealed class Transmitter(long node, int actors, NodeEnvironment environment)
 {
     private static readonly TimeSpan WakeTimeout = TimeSpan.FromSeconds(5);
 
@@ -32,9 +32,9 @@ internal sealed class Outbox(long node, int actors, NodeEnvironment environment)
     {
         NodeEnvironment outside = environment;
         LatestDeletion deletion = LatestDeletion;
-        Props props = Props.Create(() => new OutboxActor(routes, membership, deletion, outside));
+        Props props = Props.Create(() => new TransmitterActor(routes, membership, deletion, outside));
         for (int index = 0; index < _lanes.Length; index++)
-            _lanes[index] = new Lane(guardian.ActorOf(props, $"outbox-{index}"));
+            _lanes[index] = new Lane(guardian.ActorOf(props, $"transmitter-{index}"));
     }
 
     public PendingRequest Submit(PendingRequest request)
@@ -57,15 +57,15 @@ internal sealed class Outbox(long node, int actors, NodeEnvironment environment)
 
     /// <summary>Stops waiting for a call's result. The call is still delivered, and its result retained.</summary>
     public void Detach(PendingRequest request) =>
-        LaneOf(request).Actor.Tell(new OutboxActor.Detach(request), ActorRefs.NoSender);
+        LaneOf(request).Actor.Tell(new TransmitterActor.Detach(request), ActorRefs.NoSender);
 
     /// <summary>Stops repeating a request.</summary>
     public void Withdraw(PendingRequest request) =>
-        LaneOf(request).Actor.Tell(new OutboxActor.Withdraw(request), ActorRefs.NoSender);
+        LaneOf(request).Actor.Tell(new TransmitterActor.Withdraw(request), ActorRefs.NoSender);
 
     /// <summary>Asks for the result of a call whose watch has become due.</summary>
     public void AskAgain(PendingRequest request) =>
-        LaneOf(request).Actor.Tell(new OutboxActor.AskAgain(request), ActorRefs.NoSender);
+        LaneOf(request).Actor.Tell(new TransmitterActor.AskAgain(request), ActorRefs.NoSender);
 
     /// <summary>Submits a request and waits for its final response. It is withdrawn if the wait ends first.</summary>
     /// <exception cref="IridiumTimeoutException">There was no final response in time.</exception>

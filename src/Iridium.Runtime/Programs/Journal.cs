@@ -6,17 +6,17 @@ using Google.Protobuf;
 namespace Iridium.Runtime.Programs;
 
 /// <summary>
-/// A program's journal in both directions: during recovery it supplies the recorded events, and afterwards it records
+/// A program's journal in both directions: during recovery it supplies the stored records, and afterwards it appends
 /// new ones.
 /// </summary>
 /// <remarks>
-/// Live, an event can arrive while the machine computes. A replay applies it as early as the order of the events
-/// allows. The two agree because the machine observes state that events change only at a
+/// Live, a record can arrive while the machine computes. A replay applies it as early as the order of the records
+/// allows. The two agree because the machine observes state that records change only at a
 /// <see cref="TrySynchronize">synchronization point</see>, which is itself recorded.
 /// </remarks>
-internal sealed class EventLog(OutputGate gate, ProgramSnapshot snapshot, long sequenceNr)
+internal sealed class Journal(OutputGate gate, ProgramSnapshot snapshot, long sequenceNr)
 {
-    private readonly Queue<ProgramEvent> _replay = [];
+    private readonly Queue<JournalRecord> _replay = [];
     private ClockReading? _openReading;
     private long _recordedSteps = snapshot.Progress?.Steps ?? 0;
     private int _readsLeft;
@@ -49,7 +49,7 @@ internal sealed class EventLog(OutputGate gate, ProgramSnapshot snapshot, long s
 
     public long SequenceNr { get; private set; } = sequenceNr;
 
-    /// <summary>Whether recovery has completed, and new events are recorded.</summary>
+    /// <summary>Whether recovery has completed, and new records are appended.</summary>
     public bool IsLive { get; private set; }
 
     /// <summary>Whether no stored entry records the latest step.</summary>
@@ -67,7 +67,7 @@ internal sealed class EventLog(OutputGate gate, ProgramSnapshot snapshot, long s
     {
         Invariant.Require(!IsLive, "Stored entries come before all new ones.");
         SequenceNr++;
-        foreach (ProgramEvent recorded in entry.Events)
+        foreach (JournalRecord recorded in entry.Records)
         {
             if (recorded.EngineChanged is { } engine)
                 Engine = engine;
@@ -82,16 +82,16 @@ internal sealed class EventLog(OutputGate gate, ProgramSnapshot snapshot, long s
         _recordedSteps = progress.Steps;
     }
 
-    /// <summary>Takes the next recorded event.</summary>
+    /// <summary>Takes the next stored record.</summary>
     /// <param name="isBlocked">
-    /// If not, an event that the machine must first reach is left. No other may wait, because a script need never block
+    /// If not, a record that the machine must first reach is left. No other may wait, because a script need never block
     /// again.
     /// </param>
-    public bool TryReplay(bool isBlocked, [NotNullWhen(true)] out ProgramEvent? recorded)
+    public bool TryReplay(bool isBlocked, [NotNullWhen(true)] out JournalRecord? recorded)
     {
         bool isDue =
             _readsLeft == 0
-            && _replay.TryPeek(out ProgramEvent? next)
+            && _replay.TryPeek(out JournalRecord? next)
             && (
                 isBlocked
                 || next
@@ -119,8 +119,8 @@ internal sealed class EventLog(OutputGate gate, ProgramSnapshot snapshot, long s
     {
         var entry = new JournalEntry();
         if (_readsLeft > 0)
-            entry.Events.Add(new ProgramEvent { ClockRead = new ClockReading(Clock.Reading) { Count = _readsLeft } });
-        entry.Events.AddRange(_replay);
+            entry.Records.Add(new JournalRecord { ClockRead = new ClockReading(Clock.Reading) { Count = _readsLeft } });
+        entry.Records.AddRange(_replay);
         return entry;
     }
 
@@ -129,7 +129,7 @@ internal sealed class EventLog(OutputGate gate, ProgramSnapshot snapshot, long s
         Invariant.Require(!IsLive, "A program goes live once.");
         IsLive = true;
         if (!Engine.Equals(Engine.Current))
-            Record(new ProgramEvent { EngineChanged = Engine = Engine.Current });
+            Record(new JournalRecord { EngineChanged = Engine = Engine.Current });
     }
 
     /// <summary>Records a move if the program last ran on another node.</summary>
@@ -139,7 +139,7 @@ internal sealed class EventLog(OutputGate gate, ProgramSnapshot snapshot, long s
         Node = HashOf(alias);
         if (previous != 0 && previous != Node)
             Record(
-                new ProgramEvent
+                new JournalRecord
                 {
                     Moved = new Move
                     {
@@ -162,23 +162,23 @@ internal sealed class EventLog(OutputGate gate, ProgramSnapshot snapshot, long s
             Clock.Advance(now);
     }
 
-    public void Record(ProgramEvent happened)
+    public void Record(JournalRecord record)
     {
-        Invariant.Require(IsLive || happened.Created is not null, "A replay records nothing.");
-        _openReading = happened.ClockRead;
-        gate.Record(happened);
+        Invariant.Require(IsLive || record.Created is not null, "A replay records nothing.");
+        _openReading = record.ClockRead;
+        gate.Record(record);
     }
 
     /// <summary>
     /// Records the time behind a deadline that is set or has passed, so that no later activation's monotonic clock is
     /// earlier.
     /// </summary>
-    public void RecordTime() => Record(new ProgramEvent { ClockRead = Clock.Read(LatestDeletion) });
+    public void RecordTime() => Record(new JournalRecord { ClockRead = Clock.Read(LatestDeletion) });
 
     /// <summary>
-    /// Reads the clock, which also means that the same events have been applied live and in a replay.
+    /// Reads the clock, which also means that the same records have been applied live and in a replay.
     /// </summary>
-    /// <returns>False if a replay must first apply more events.</returns>
+    /// <returns>False if a replay must first apply more records.</returns>
     public bool TrySynchronize()
     {
         if (!IsLive)
@@ -196,7 +196,7 @@ internal sealed class EventLog(OutputGate gate, ProgramSnapshot snapshot, long s
         return true;
     }
 
-    /// <summary>Makes the next commit record the progress, even without events.</summary>
+    /// <summary>Makes the next commit have an entry with the progress, even one without records.</summary>
     public void RequireEntry()
     {
         _needsEntry = true;
@@ -214,14 +214,14 @@ internal sealed class EventLog(OutputGate gate, ProgramSnapshot snapshot, long s
     public byte[]? TakeEntry()
     {
         Invariant.Require(IsLive, "A replay commits nothing.");
-        List<ProgramEvent> events = gate.TakeCommit();
-        if (events.Count == 0 && !_needsEntry)
+        List<JournalRecord> records = gate.TakeCommit();
+        if (records.Count == 0 && !_needsEntry)
             return null;
         _openReading = null;
         _needsEntry = false;
         _recordedSteps = Progress.Steps;
         SequenceNr++;
-        return new JournalEntry { Events = { events }, Progress = Progress.Current }.ToByteArray();
+        return new JournalEntry { Records = { records }, Progress = Progress.Current }.ToByteArray();
     }
 
     /// <summary>Notes a step of the program, and checks it against the journal.</summary>
@@ -238,7 +238,7 @@ internal sealed class EventLog(OutputGate gate, ProgramSnapshot snapshot, long s
                 + (
                     Engine.Equals(Engine.Current)
                         ? "the same build, so please report it as a bug. "
-                            + "Restore the program to an earlier event, which undoes the later ones, or delete it."
+                            + "Restore the program to an earlier entry, which undoes the later ones, or delete it."
                         : $"{Engine.Current.ToText()}. Resume the program on the version that wrote it and stop "
                             + $"that node gracefully, or delete the program."
                 ),
