@@ -161,7 +161,9 @@ internal sealed class ArchiveRules
             CreatedAt: default
         );
         Require(_templates.TryAdd(hash.Hex, origin), "a template is repeated");
-        _settings[hash.Hex] = BlobHash.Of(new Template(template) { Image = "" }.ToByteArray());
+        var settings = new Template(template) { Image = "" };
+        settings.OldHostFunctions.Clear();
+        _settings[hash.Hex] = BlobHash.Of(settings.ToByteArray());
         if (template.Module.Length == 0)
             return;
         Require(origin.Kind == ProgramKind.Service, "a started module is not a service");

@@ -5,6 +5,7 @@ using Iridium.Actors.Node;
 using Iridium.Actors.Persistence;
 using Iridium.Palladium.Errors;
 using Iridium.Palladium.Exchange;
+using Iridium.Palladium.Upgrades;
 
 namespace Iridium.Actors.Client;
 
@@ -22,8 +23,14 @@ internal sealed class ContractCheck(ClientContext context, NodeServices node, Ho
     /// <summary>A degraded node waits this many times as long as its check took, before it checks again.</summary>
     private const int PauseFactor = 20;
 
-    private readonly ConcurrentQueue<(string Function, string Change, UsedVersion Version)> _findings = [];
+    private readonly ConcurrentQueue<(Finding Finding, UsedVersion Version)> _findings = [];
     private readonly HashSet<(string Tool, string Change, ProgramId Notebook)> _approvals = [];
+
+    /// <param name="IsNew">
+    /// Whether this node serves the call. If not, the release is not the cause, and a tenant that keeps a broken
+    /// version must not be able to hold it up.
+    /// </param>
+    private sealed record Finding(string Function, string Change, bool IsOldCode, bool IsNew);
 
     /// <summary>Checks a starting node's own contract, and again until nothing is broken any more.</summary>
     public static async Task WatchAsync(ClientContext context)
@@ -37,9 +44,10 @@ internal sealed class ContractCheck(ClientContext context, NodeServices node, Ho
                 HostContractReport report = await new ContractCheck(context, node, HostContract.Of(context))
                     .RunAsync(CancellationToken.None)
                     .ConfigureAwait(false);
-                foreach (BreakingChange change in node.Warning is null ? report.Changes : [])
+                BreakingChange[] changes = [.. report.AlreadyBroken, .. report.Changes];
+                foreach (BreakingChange change in node.Warning is null ? changes : [])
                     node.Logger.ContractBroken(Log.Escape(change.Message));
-                node.Warning = report.Changes is [var first, ..]
+                node.Warning = changes is [var first, ..]
                     ? $"This node cannot serve all versions that are in use. {Log.Escape(first.Message)}."
                     : null;
                 if (node.Warning is null)
@@ -74,9 +82,10 @@ internal sealed class ContractCheck(ClientContext context, NodeServices node, Ho
         // The program of a notebook has no deployment.
         foreach (string tenant in used.Where(one => one.Deployment.Length == 0).Select(one => one.Tenant).Distinct())
             await CheckApprovalsAsync(tenant, cancellationToken).ConfigureAwait(false);
-        IEnumerable<BreakingChange> changes = _findings
-            .GroupBy(one => (one.Function, one.Change), one => one.Version)
-            .Select(versions => Describe(versions.Key.Function, versions.Key.Change, versions))
+        ILookup<bool, BreakingChange> byIsNew = _findings
+            .GroupBy(one => one.Finding, one => one.Version)
+            .ToLookup(versions => versions.Key.IsNew, versions => Describe(versions.Key, versions));
+        IEnumerable<BreakingChange> changes = byIsNew[true]
             .Concat(
                 from tool in _approvals.CountBy(one => (one.Tool, one.Change))
                 let extent = $"the approvals of {Count(tool.Value, "notebook")}"
@@ -85,14 +94,16 @@ internal sealed class ContractCheck(ClientContext context, NodeServices node, Ho
             );
         return new HostContractReport(
             used.DistinctBy(one => (one.Tenant, one.Deployment, one.Number)).Count(),
-            [.. changes.OrderBy(change => change.Message, StringComparer.Ordinal)]
+            [.. changes.OrderBy(change => change.Message, StringComparer.Ordinal)],
+            [.. byIsNew[false].OrderBy(change => change.Message, StringComparer.Ordinal)]
         );
     }
 
     private static string Count(long count, string noun) => $"{count:N0} {noun}{(count == 1 ? "" : "s")}";
 
-    private static BreakingChange Describe(string function, string change, IEnumerable<UsedVersion> versions)
+    private static BreakingChange Describe(Finding finding, IEnumerable<UsedVersion> versions)
     {
+        (string function, string change, bool isOldCode, _) = finding;
         string[] deployments =
         [
             .. versions
@@ -103,7 +114,8 @@ internal sealed class ContractCheck(ClientContext context, NodeServices node, Ho
         ];
         long instances = versions.Sum(version => version.Instances);
         string extent = $"{Count(deployments.Length, "deployment")}, with {Count(instances, "instance")}";
-        return new BreakingChange(function, $"{function}: {change} breaks {extent}", deployments, instances);
+        string message = $"{function}: {change} breaks {(isOldCode ? "old code that still waits in " : "")}{extent}";
+        return new BreakingChange(function, message, deployments, instances, isOldCode);
     }
 
     /// <summary>
@@ -134,18 +146,30 @@ internal sealed class ContractCheck(ClientContext context, NodeServices node, Ho
         foreach (UsedVersion version in page.Where(version => templates.ContainsKey(version.Template)))
         {
             Template template = Template.Parser.ParseFrom(templates[version.Template]);
-            List<(string Function, string Change)> changes = [];
-            foreach (var call in await node.Hosts.ListCallsAsync(version.Tenant, template).ConfigureAwait(false))
+            IEnumerable<(string Name, string Signature)> calls =
+                version.OldCalls == 0
+                    ? await node.Hosts.ListCallsAsync(version.Tenant, template).ConfigureAwait(false)
+                    : template
+                        .OldHostFunctions.Where((_, index) => (version.OldCalls & OldHostCalls.BitOf(index)) != 0)
+                        .Select(old => (old.Name, old.Signature));
+            List<Finding> findings = [];
+            foreach ((string name, string signature) in calls)
             {
-                FunctionContract? today = await FindAsync(version.Tenant, call.Name).ConfigureAwait(false);
-                if (!compared.TryGetValue((call.Signature, today), out List<string>? found))
-                    compared[(call.Signature, today)] = found = new ContractComparison(call.Signature, today).Changes;
-                foreach (string change in found)
-                    changes.Add((Excerpt.Of(call.Name, 200), change));
+                List<string> changes = Compare(signature, await FindAsync(version.Tenant, name).ConfigureAwait(false));
+                if (changes.Count == 0)
+                    continue;
+                var running = await node.Hosts.FindContractAsync(version.Tenant, name).ConfigureAwait(false);
+                bool isNew = Compare(signature, running).Count == 0;
+                foreach (string change in changes)
+                    findings.Add(new Finding(Excerpt.Of(name, 200), change, version.OldCalls != 0, isNew));
             }
-            foreach ((string function, string change) in changes.Distinct().Take(MaxChangesPerVersion))
-                _findings.Enqueue((function, change, version));
+            foreach (Finding finding in findings.Distinct().OrderBy(one => !one.IsNew).Take(MaxChangesPerVersion))
+                _findings.Enqueue((finding, version));
         }
+
+        List<string> Compare(string signature, FunctionContract? today) =>
+            compared.GetValueOrDefault((signature, today))
+            ?? (compared[(signature, today)] = new ContractComparison(signature, today).Changes);
     }
 
     /// <summary>What is supplied for a tenant is taken to stay as it is, unless the contract states it.</summary>

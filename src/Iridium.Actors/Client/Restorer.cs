@@ -144,7 +144,7 @@ internal sealed class Restorer(ProgramId id, ClientContext context, NodeServices
             OriginBlobs = [],
             DeletesPendingCalls = true,
             WakesCallers = true,
-            State = fenced.State with
+            State = fenced.State.WithAllOldCallsOf(restored) with
             {
                 Status = StoredStatus.Passivated,
                 Detail = null,

@@ -372,8 +372,7 @@ internal sealed class Retrier(ClientContext context, NodeServices node, ProgramS
         {
             OfferedVersion target = trial.Request.Target
                 ?? throw TenantCopies.Impossible("no version had been offered");
-            Blob? linked = prepared.LinkedImage is null ? null : Blob.Of(prepared.LinkedImage);
-            (template, blobs) = CatalogRow.Upgrade(template, target, linked, prepared.SourceHash);
+            (template, _, blobs) = CatalogRow.Upgrade(template, target, prepared.LinkedImage, prepared.SourceHash);
         }
         DateTimeOffset now = node.Clock.Now;
         ProgramRecord next = program.WithNewEpoch(node.Environment.Random) with
@@ -381,9 +380,13 @@ internal sealed class Retrier(ClientContext context, NodeServices node, ProgramS
             Origin = Activation.OriginOf(template, template.Hash, program.Origin.CreatedAt),
         };
         bool isHeld = template.Version < program.State.HeldVersion;
-        CatalogState state = ActivationFailure.Interrupted(program.State, now);
+        CatalogState state = ActivationFailure.Interrupted(program.State, now).WithAllOldCallsOf(template);
         // An activation would only write this, and then take the memory of a program that has work.
-        if (prepared.Resting is { } resting && resting.Labels == state.Labels && state.Crashes is null)
+        if (
+            prepared.Resting is { } resting
+            && resting.Labels == state.Labels
+            && state is { Crashes: null, OldCalls: 0 }
+        )
             state = state with
             {
                 Tasks = resting.Tasks.IsEmpty ? null : resting.Tasks,

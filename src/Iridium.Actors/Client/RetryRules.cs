@@ -65,6 +65,7 @@ internal static class RetryRules
             RetryVerdict.MovedOn moved when !AreShort(moved.Effects) => TooLong,
             RetryVerdict.Prepared prepared => Check(prepared.Summary)
                 ?? StepCheck.Check(prepared.Resting)
+                ?? StepCheck.Check(prepared.LinkedImage)
                 ?? new StepCheck(isDurable: true, stored.LastSequence, stored.OutputEnd, fuel: 0).Check(
                     prepared.Commit
                 ),

@@ -102,18 +102,24 @@ internal sealed class CatalogRow(
         };
 
     /// <summary>Returns a program's template after an upgrade, and its blobs that may not be stored yet.</summary>
-    public static (Template Template, IReadOnlyList<ReadOnlyMemory<byte>> Blobs) Upgrade(
+    public static (Template Template, Blob? Linked, IReadOnlyList<ReadOnlyMemory<byte>> Blobs) Upgrade(
         Template current,
         OfferedVersion offer,
-        Blob? linked,
+        LinkedImage? image,
         string sourceHash
     )
     {
-        Template template = current.UpgradedTo(offer.Target.Template, linked?.Hash, sourceHash);
+        Blob? linked = image is null ? null : Blob.Of(image.Bytes);
+        Template template = current.UpgradedTo(
+            offer.Target.Template,
+            linked?.Hash,
+            image?.HostFunctions ?? [],
+            sourceHash
+        );
         List<ReadOnlyMemory<byte>> blobs = linked is null ? [] : [linked.Bytes];
         if (!ReferenceEquals(template, offer.Target.Template))
             blobs.Add(template.ToByteArray());
-        return (template, blobs);
+        return (template, linked, blobs);
     }
 
     public void NoteClaimed()
@@ -139,6 +145,7 @@ internal sealed class CatalogRow(
         Telemetry.RecordFuel(activation.Id.Tenant, fuel);
         // A workflow can set a label and then only wait, which needs no commit otherwise.
         _hasNewLabels |= IsNamed && program.IsLive && program.Labels != _state.Labels;
+        _isStateChanged |= IsNamed && program.IsLive && program.OldCalls != _state.OldCalls;
         return fuel;
     }
 
@@ -237,8 +244,12 @@ internal sealed class CatalogRow(
                 logger.UpgradeRejected(activation.Id.Tenant, activation.Id.Name, offer.Version, escaped);
             return;
         }
-        Blob? linked = upgraded.LinkedImage is null ? null : Blob.Of(upgraded.LinkedImage);
-        (Template template, _originBlobs) = Upgrade(activation.Template, offer, linked, upgraded.SourceHash);
+        (Template template, Blob? linked, _originBlobs) = Upgrade(
+            activation.Template,
+            offer,
+            upgraded.LinkedImage,
+            upgraded.SourceHash
+        );
         _record = _record with { Origin = Activation.OriginOf(template, template.Hash, _record.Origin.CreatedAt) };
         activation.Template = template;
         activation.Image = linked ?? offer.Target.Image;
@@ -404,6 +415,7 @@ internal sealed class CatalogRow(
             Restarts = program.Restarts,
             Tasks = null,
             WaitsAt = null,
+            OldCalls = program.OldCalls,
             Labels = program.Labels,
             MemoryBytes = MemoryBytes < MemoryBudget.BaseBytes ? 0 : MemoryBytes,
             ExitCode = program.End?.Code ?? _state.ExitCode,

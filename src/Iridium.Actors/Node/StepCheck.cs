@@ -94,6 +94,12 @@ internal sealed class StepCheck(bool isDurable, long sequenceNr, long outputEnd,
     public static string? Check(RestingProgram? resting) =>
         resting is null ? null : Check(resting.WaitsAt) ?? Check(new StepNotice.TasksChanged(resting.Tasks));
 
+    /// <summary>The host functions become part of a template, which every check of a contract reads.</summary>
+    public static string? Check(LinkedImage? linked) =>
+        linked?.HostFunctions.Sum(one => 1L + one.Name.Length + one.Signature.Length) > Vm.Isa.Limits.MaxImageBytes
+            ? "its old code has too many host functions"
+            : null;
+
     private static string? Check(SourceLocation? waitsAt) =>
         waitsAt is { Line: < 0 } or { File.Length: > SourceLocation.MaxFileLength }
             ? "it waits at an impossible line"
@@ -155,6 +161,7 @@ internal sealed class StepCheck(bool isDurable, long sequenceNr, long outputEnd,
             StepNotice.TasksChanged { Tasks.Length: > MaxTasks } => "it describes too many tasks",
             StepNotice.TasksChanged changed when changed.Tasks.Sum(LengthOf) > MaxTasksText => "its tasks are too long",
             StepNotice.Upgraded { SourceHash.Length: > MaxText } => "a hash is too long",
+            StepNotice.Upgraded upgraded => Check(upgraded.LinkedImage),
             _ => null,
         };
 

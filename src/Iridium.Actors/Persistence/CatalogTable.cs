@@ -14,7 +14,7 @@ internal static class CatalogTable
         p.owner, p.wake_at, p.ended_at, p.exit_code, p.restarts, p.calls, p.fuel, p.memory_bytes, p.failures, p.crashes,
         p.detail, p.last_failure, p.held_version, p.rejection, p.reserved_until, p.unobserved_failures, p.waits_at,
         p.labels, p.preferred_node, p.dismissed_failures, p.sender, p.previous_deletion, p.started_by, p.parent,
-        p.parent_sender, p.suspension,
+        p.parent_sender, p.suspension, p.old_calls,
         CASE WHEN p.suspension IS NOT NULL THEN (SELECT i.id FROM iridium_import i WHERE i.id = p.suspension) END
             AS staged_by
         """;
@@ -198,6 +198,7 @@ internal static class CatalogTable
                 ReservedUntil = row.TimeOrNull("reserved_until"),
                 UnobservedFailures = row.Long("unobserved_failures"),
                 WaitsAt = StoredStatus.ReadPlace(row.BytesOrNull("waits_at")),
+                OldCalls = row.Long("old_calls"),
                 Labels = row.DecodedOrNull("labels") ?? "",
             },
             row.TextOrNull("preferred_node")
@@ -244,6 +245,7 @@ internal static class CatalogTable
             ("rejection", state.Rejection is null ? null : ColumnCodec.Encode(state.Rejection)),
             ("unobserved_failures", state.UnobservedFailures),
             ("waits_at", StoredStatus.PlaceOf(state)),
+            ("old_calls", state.OldCalls),
             ("labels", ColumnCodec.Encode(state.Labels)),
         ];
 }

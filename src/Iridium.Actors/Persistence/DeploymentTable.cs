@@ -5,7 +5,15 @@ namespace Iridium.Actors.Persistence;
 /// <summary>A template that programs are on, or that new instances get.</summary>
 /// <param name="Deployment">Empty for programs that no deployment has started.</param>
 /// <param name="Instances">Those that have not ended.</param>
-internal sealed record UsedVersion(string Tenant, string Deployment, int Number, BlobHash Template, long Instances);
+/// <param name="OldCalls">If not 0, only the instances with these <see cref="CatalogState.OldCalls"/>.</param>
+internal sealed record UsedVersion(
+    string Tenant,
+    string Deployment,
+    int Number,
+    BlobHash Template,
+    long Instances,
+    long OldCalls
+);
 
 /// <summary>The versions of deployments, and which of them instances use.</summary>
 internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options)
@@ -130,28 +138,36 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
     public Task<IReadOnlyList<UsedVersion>> ListAllUsedAsync() =>
         database.QueryAsync(
             $"""
-            SELECT t.name, u.deployment, u.version, u.template, CAST(SUM(u.instances) AS BIGINT) AS instances
+            SELECT t.name, u.deployment, u.version, u.template, u.old_calls,
+                CAST(SUM(u.instances) AS BIGINT) AS instances
             FROM (
-                SELECT o.tenant, o.deployment, o.version, o.template, COUNT(*) AS instances
+                SELECT o.tenant, o.deployment, o.version, o.template, COUNT(*) AS instances, 0 AS old_calls
                 FROM iridium_origin o CROSS JOIN iridium_program p {Db.Index("iridium_program_origin")}
                 WHERE p.origin = o.id AND p.status < {(long)ProgramStatus.Completed} AND o.deleted_by IS NULL
                 GROUP BY o.id
                 UNION ALL
-                SELECT d.tenant, d.name, d.version, d.template, 0
+                SELECT o.tenant, o.deployment, o.version, o.template, p.instances, p.old_calls
+                FROM (SELECT origin, old_calls, COUNT(*) AS instances
+                    FROM iridium_program {Db.Index("iridium_program_old_calls")}
+                    WHERE old_calls <> 0 AND status < {(long)ProgramStatus.Completed} GROUP BY origin, old_calls) p
+                JOIN iridium_origin o ON o.id = p.origin WHERE o.deleted_by IS NULL
+                UNION ALL
+                SELECT d.tenant, d.name, d.version, d.template, 0, 0
                 FROM iridium_deployment latest JOIN iridium_deployment d ON d.tenant = latest.tenant
                     AND d.name = latest.name AND d.version IN (latest.version,
                         CASE WHEN latest.canary_percent > 0 THEN latest.stable_version END)
                 WHERE NOT EXISTS (SELECT 1 FROM iridium_deployment later
                     WHERE later.tenant = latest.tenant AND later.name = latest.name AND later.version > latest.version)
             ) u JOIN iridium_tenant t ON t.id = u.tenant
-            WHERE t.name NOT LIKE '#%' GROUP BY t.name, u.deployment, u.version, u.template
+            WHERE t.name NOT LIKE '#%' GROUP BY t.name, u.deployment, u.version, u.template, u.old_calls
             """,
             row => new UsedVersion(
                 row.Text("name"),
                 row.Text("deployment"),
                 row.Int("version"),
                 new BlobHash(row.Text("template")),
-                row.Long("instances")
+                row.Long("instances"),
+                row.Long("old_calls")
             )
         );
 

@@ -150,6 +150,16 @@ internal sealed record CatalogState
 
     /// <summary>Null for a program whose last activation closed gracefully.</summary>
     public CrashRecord? Crashes { get; init; }
+
+    /// <inheritdoc cref="ProgramState.OldCalls"/>
+    public long OldCalls { get; init; }
+
+    /// <summary>For a state that has been replaced. Only its next activation can tell which old code is left.</summary>
+    public CatalogState WithAllOldCallsOf(Template template) =>
+        this with
+        {
+            OldCalls = template.OldHostFunctions.Count > 0 ? long.MaxValue : 0,
+        };
 }
 
 /// <summary>What is known about activations that did not close gracefully.</summary>

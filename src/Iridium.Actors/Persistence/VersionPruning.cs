@@ -51,20 +51,28 @@ internal static class VersionPruning
         return page.Count == PageSize;
     }
 
+    /// <remarks>The row of a program that is stalled, faulted or suspended may not say that it waits.</remarks>
     private static ValueTask<bool> HasWaitingProgramAsync(
         SqlTransaction transaction,
         Candidate version,
         DateTimeOffset createdBy
-    ) =>
-        transaction.FindAsync<bool>(
-            $"""
-            SELECT 1 FROM iridium_program p {Db.Index("iridium_program_waiting")}
-            WHERE p.tenant = {version.Tenant} AND p.waits_at IS NOT NULL AND p.created_at <= {createdBy}
-                AND p.origin IN (
+    )
+    {
+        SqlText mayHaveRun = $"""
+            p.created_at <= {createdBy} AND p.origin IN (
                 SELECT o.id FROM iridium_origin o WHERE o.tenant = {version.Tenant} AND o.deployment = {version.Name})
-            LIMIT 1
+            """;
+        return transaction.FindAsync<bool>(
+            $"""
+            SELECT 1 WHERE EXISTS (SELECT 1 FROM iridium_program p {Db.Index("iridium_program_waiting")}
+                    WHERE p.tenant = {version.Tenant} AND p.waits_at IS NOT NULL AND {mayHaveRun})
+                OR EXISTS (SELECT 1 FROM iridium_program p {Db.Index("iridium_program_origin")}
+                    WHERE p.status IN ({(long)ProgramStatus.Stalled}, {(long)ProgramStatus.Faulted}) AND {mayHaveRun})
+                OR EXISTS (SELECT 1 FROM iridium_program p {Db.Index("iridium_program_suspended")}
+                    WHERE p.tenant = {version.Tenant} AND p.suspension IS NOT NULL AND {mayHaveRun})
             """
         );
+    }
 
     /// <returns>Whether the version was deleted.</returns>
     private static async ValueTask<bool> CheckAsync(

@@ -41,22 +41,36 @@ internal static class HostCommands
             "/host/check",
             contract
         );
-        session.Print(received, report =>
-            report.Changes.Count == 0
-                ? $"The release can serve {ClientSession.Count(report.Versions, "version")} in use, and breaks none."
-                : string.Join('\n', report.Changes.Select(Describe))
-        );
+        session.Print(received, Describe);
         if (received.Value.Changes.Count == 0)
             return;
+        bool isOldCode = received.Value.Changes.All(change => change.IsOldCode);
         throw new UserErrorException(
             new(
-                "this release would stall instances",
+                isOldCode
+                    ? "this release would fail workflows that wait on old code"
+                    : "this release would stall instances",
                 file,
-                "keep a renamed name with [FormerName], give a new parameter a default, or keep the old function "
-                    + "until no version uses it",
+                isOldCode
+                    ? "move them with `iridium retry DEPLOYMENT --waiting`, or keep the old function "
+                        + "until they have finished"
+                    : "keep a renamed name with [FormerName], give a new parameter a default, or keep the old function "
+                        + "until no version uses it",
                 ExitCode.Stopped
             )
         );
+    }
+
+    private static string Describe(HostContractReport report)
+    {
+        string versions = ClientSession.Count(report.Versions, "version");
+        string changes = string.Join('\n', report.Changes.Select(Describe));
+        if (report.AlreadyBroken is not [_, ..])
+            return changes.Length > 0 ? changes : $"The release can serve {versions} in use, and breaks none.";
+        string verdict =
+            changes.Length > 0 ? changes : $"The release breaks nothing that works today, in {versions} in use.";
+        string broken = string.Join('\n', report.AlreadyBroken.Select(Describe));
+        return $"{verdict}\nThe running application cannot serve these either:\n{broken}";
     }
 
     private static string Describe(BreakingChange change)

@@ -8,7 +8,10 @@ namespace Iridium.Palladium.Linkage;
 internal static class HostImports
 {
     /// <summary>Returns their qualified names, as in <see cref="HostFunctions.Names"/>, in ordinal order.</summary>
-    /// <remarks>The compiler includes only those functions of a stub that the program can reach.</remarks>
+    /// <remarks>
+    /// The compiler includes only those functions of a stub that the program can reach. Those of old code are left out,
+    /// or a program that an upgraded one starts would stall for them.
+    /// </remarks>
     internal static ImmutableArray<string> Of(VerifiedImage image) =>
         image.Values is not { } program
             ? []
@@ -16,7 +19,7 @@ internal static class HostImports
             [
                 .. program
                     .Functions.Select(function => function.Code)
-                    .Where(function => IsHostFunction(program, function))
+                    .Where(function => function.Retained is null && IsHostFunction(program, function))
                     .Select(function => NameOf(program, function))
                     .Distinct()
                     .Order(StringComparer.Ordinal),

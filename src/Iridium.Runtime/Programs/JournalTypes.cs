@@ -55,13 +55,24 @@ internal sealed partial class Template
     /// Returns the template that a program with this one has after an upgrade. It is often the target itself.
     /// </summary>
     /// <param name="linkedImage">The hash of the program's new image, if that is not the target's.</param>
+    /// <param name="old">The host functions of that image's old code.</param>
     /// <param name="sourceHash">For a started module, its source hash in the target.</param>
-    public Template UpgradedTo(Template target, string? linkedImage, string sourceHash)
+    public Template UpgradedTo(
+        Template target,
+        string? linkedImage,
+        IEnumerable<OldHostFunction> old,
+        string sourceHash
+    )
     {
         // A linked image also has the old code of suspended frames.
         Template upgraded = linkedImage is null
             ? target
-            : new Template(target) { Image = linkedImage, OldestLevel = Math.Max(OldestLevel, target.OldestLevel) };
+            : new Template(target)
+            {
+                Image = linkedImage,
+                OldestLevel = Math.Max(OldestLevel, target.OldestLevel),
+                OldHostFunctions = { old },
+            };
         if (Module.Length == 0)
             return upgraded;
         upgraded = new Template(upgraded)

@@ -1,8 +1,10 @@
+using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using Google.Protobuf;
 using Iridium.Palladium;
 using Iridium.Palladium.Errors;
 using Iridium.Palladium.Exchange;
+using Iridium.Palladium.Linkage;
 using Iridium.Palladium.Upgrades;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Image;
@@ -22,13 +24,16 @@ internal sealed record UpgradeOffer(ProgramVersion Target, IReadOnlyList<Call> W
     public string? Obstacle { get; init; }
 }
 
+/// <summary>A version's image with the old code that a program still reaches, and that code's host functions.</summary>
+internal sealed record LinkedImage(byte[] Bytes, ImmutableArray<OldHostFunction> HostFunctions);
+
 /// <summary>How an upgrade went. Either <see cref="Code"/> or <see cref="Rejection"/> is set.</summary>
 internal sealed record UpgradeOutcome(int Version, long Fuel)
 {
     public ProgramVersion? Code { get; init; }
 
     /// <summary>The image of <see cref="Code"/>, if it differs from the deployed one.</summary>
-    public byte[]? LinkedImage { get; init; }
+    public LinkedImage? LinkedImage { get; init; }
 
     public UpgradeReport Report { get; init; } = new();
 
@@ -53,7 +58,7 @@ internal sealed class ProgramUpgrades(
     /// <summary>A rejection is kept in the program's row, and its traceback can have any length.</summary>
     private const int MaxReason = 4000;
 
-    private static readonly ConditionalWeakTable<VerifiedImage, Tuple<string, byte[]>> LinkedImages = [];
+    private static readonly ConditionalWeakTable<VerifiedImage, Tuple<string, LinkedImage>> LinkedImages = [];
 
     private readonly List<DeferredRequest> _deferred = [.. snapshot.Deferred];
     private UpgradeOffer? _offer;
@@ -61,6 +66,7 @@ internal sealed class ProgramUpgrades(
     private HashSet<Call>? _queuedAtOffer;
     private Call? _inheritedCall;
     private long _inheritedReads;
+    private OldHostCalls? _oldCalls;
 
     /// <summary>
     /// Lets a plan cancel the upgrade of its copy, and learn the fuel that it has used. A program's own upgrade is
@@ -200,6 +206,20 @@ internal sealed class ProgramUpgrades(
         return true;
     }
 
+    /// <summary>Returns the <see cref="OldHostCalls.Mask"/>. It can include code that has just finished.</summary>
+    /// <param name="isExact">Whether that is worth reading the whole heap.</param>
+    public long FindOldHostCalls(bool isExact)
+    {
+        if (context.Template.OldHostFunctions.Count == 0 || executor.Current?.Machine is not PythonMachine python)
+            return 0;
+        // What the state no longer reaches, it cannot reach again.
+        if (_oldCalls?.Machine == python.Values && (_oldCalls.Mask == 0 || !(isExact || _oldCalls.IsOutdated)))
+            return _oldCalls.Mask;
+        IEnumerable<Call> calls = host.Schedule.Timers.Select(timer => timer.Call).Concat(inbox.Queued);
+        _oldCalls = new OldHostCalls(python.Values, calls.Select(call => call.Function));
+        return _oldCalls.Mask;
+    }
+
     public UpgradeOutcome? TakeOutcome()
     {
         UpgradeOutcome? outcome = _outcome;
@@ -213,10 +233,14 @@ internal sealed class ProgramUpgrades(
 
     public void Save(ProgramSnapshot snapshot) => snapshot.Deferred.AddRange(_deferred);
 
-    private static Tuple<string, byte[]> Serialize(VerifiedImage image)
+    private static Tuple<string, LinkedImage> Serialize(VerifiedImage image)
     {
         byte[] bytes = image.ToBytes();
-        return Tuple.Create(Template.HashOf(bytes), bytes);
+        IEnumerable<OldHostFunction> old =
+            from stub in OldHostCalls.StubsOf(image.Values!)
+            let name = HostImports.NameOf(stub.Program, stub.Code)
+            select new OldHostFunction { Name = name, Signature = HostSignatures.OfStub(stub) };
+        return Tuple.Create(Template.HashOf(bytes), new LinkedImage(bytes, [.. old]));
     }
 
     private static string ReasonOf(UpgradeResult.Rejected rejected)
@@ -228,10 +252,15 @@ internal sealed class ProgramUpgrades(
     private UpgradeOutcome Commit(UpgradeResult.Upgraded upgraded, ProgramVersion target, UpgradeHost staging)
     {
         VerifiedImage image = upgraded.Machine.Image;
-        Tuple<string, byte[]>? linked = image == target.Image ? null : LinkedImages.GetValue(image, Serialize);
+        Tuple<string, LinkedImage>? linked = image == target.Image ? null : LinkedImages.GetValue(image, Serialize);
         string module = context.Template.Module;
         string sourceHash = module.Length == 0 ? "" : Convert.ToHexString(target.Image.SourceHash(module).Span);
-        Template template = context.Template.UpgradedTo(target.Template, linked?.Item1, sourceHash);
+        Template template = context.Template.UpgradedTo(
+            target.Template,
+            linked?.Item1,
+            linked?.Item2.HostFunctions ?? [],
+            sourceHash
+        );
         ChangeVersion(template, image, upgraded.Report.Migrations);
         long hostCalls = host.UseNumbersUpTo(staging.HostCalls, executor.Current!);
         executor.Replace(upgraded.Machine, hostCalls, staging.RandomNumbers);
@@ -278,6 +307,7 @@ internal sealed class ProgramUpgrades(
         context.Template = template;
         context.Image = image;
         IsUntaken = true;
+        _oldCalls = null;
     }
 
     private void Emit(DeferredRequest deferred)

@@ -107,7 +107,8 @@ internal sealed class HostedProgram
         NoteChanges();
         ImmutableArray<ProgramEffect> effects = _results.Pass(_effects, step.Room);
         _effects.Clear();
-        return new StepResult(handled, commit, effects, _observer.TakeNotices(), StateAt(step.Now));
+        bool isLasting = commit?.Snapshot is not null || step.Commit >= CommitRule.Passivation;
+        return new StepResult(handled, commit, effects, _observer.TakeNotices(), StateAt(step.Now, isLasting));
     }
 
     private ProgramRuntime Recover(StoredProgram stored, DateTimeOffset now)
@@ -410,7 +411,8 @@ internal sealed class HostedProgram
         _tasks = tasks;
     }
 
-    private ProgramState StateAt(DateTimeOffset now)
+    /// <param name="isLasting">Whether the step has taken a snapshot, or is the activation's last.</param>
+    private ProgramState StateAt(DateTimeOffset now, bool isLasting)
     {
         IExecutionState execution = _runtime.Execution;
         bool holdsLargeResults = _runtime.ResultsInFlight.Sum(one => (long)one.Result.Size) > MaxUnconfirmedResultBytes;
@@ -430,6 +432,7 @@ internal sealed class HostedProgram
             WaitingBytes = _results.Bytes,
             Status = WaitingPlace.StatusOf(execution.Status, place),
             WaitsAt = place,
+            OldCalls = _runtime.IsLive ? _runtime.Upgrades.FindOldHostCalls(isExact: isLasting) : 0,
             Labels = ProgramLabels.Of((execution.Current?.Machine as PythonMachine)?.Values),
             Detail = execution.Detail,
             End = execution is { HasEnded: true, RunExit: { } exit }

@@ -125,7 +125,7 @@ internal abstract record RetryVerdict : CopyResponse
         : RetryVerdict
     {
         /// <inheritdoc cref="UpgradeOutcome.LinkedImage"/>
-        public byte[]? LinkedImage { get; init; }
+        public LinkedImage? LinkedImage { get; init; }
 
         public string SourceHash { get; init; } = "";
 

@@ -184,6 +184,9 @@ internal sealed record ProgramState
     /// <summary>Where it waits, if its status is <see cref="ProgramStatus.Waiting"/>; otherwise null.</summary>
     public SourceLocation? WaitsAt { get; init; }
 
+    /// <summary>Which of its template's old host functions it can still call; see <c>OldHostCalls.Mask</c>.</summary>
+    public long OldCalls { get; init; }
+
     /// <summary>Its labels, in the form of <c>ProgramLabels</c>.</summary>
     public string Labels { get; init; } = "";
 
@@ -255,7 +258,7 @@ internal abstract record StepNotice
         long Fuel,
         TimeSpan Duration,
         string? Rejection,
-        byte[]? LinkedImage,
+        LinkedImage? LinkedImage,
         string SourceHash
     ) : StepNotice;
 

@@ -228,7 +228,7 @@ public sealed class StallTests : IDisposable
             described.Detail?.StartsWith("no node can serve") == true && described.Status == ProgramStatus.Stalled
         );
 
-    private static async Task<string> ContractOfAsync(Delegate note, string name = "desk.note", string? tenant = null)
+    internal static async Task<string> ContractOfAsync(Delegate note, string name = "desk.note", string? tenant = null)
     {
         var services = new ServiceCollection();
         IIridiumBuilder iridium = services.AddIridium();

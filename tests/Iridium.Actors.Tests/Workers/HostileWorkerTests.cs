@@ -30,7 +30,12 @@ public sealed class HostileWorkerTests
             ("invalid call", Add(new ProgramEffect.Send(1, "a\0b", new Invoke("add", One, CallMode.OneWay), 0))),
             (
                 "had not been offered",
-                Change(result => result with { Notices = [new StepNotice.Upgraded(0, default, null, [1], "")] })
+                Change(result =>
+                    result with
+                    {
+                        Notices = [new StepNotice.Upgraded(0, default, null, new([1], []), "")],
+                    }
+                )
             ),
         ];
         await using TestNode node = await WorkerNode.StartAsync(options =>

@@ -85,6 +85,10 @@ public sealed class ReleasingTests : IAsyncLifetime
         Assert.Equal(ExitCode.Stopped, (await CheckAsync<Contracted.Helpdesk>()).Code);
         await DeployAsync(Scripts[1]);
         (await _tool.RunAsync("upgrade", "escalate")).Succeeded();
+        Outcome waiting = await CheckAsync<Contracted.Helpdesk>();
+        Assert.Equal(ExitCode.Stopped, waiting.Code);
+        AssertShown(waiting.Output);
+        Assert.Contains("iridium retry DEPLOYMENT --waiting", waiting.Errors);
         (await _tool.RunAsync("retry", "escalate", "--waiting", "--yes")).Succeeded();
 
         await ReleaseAsync<Contracted.Helpdesk>();
@@ -101,6 +105,7 @@ public sealed class ReleasingTests : IAsyncLifetime
         await StartAsync<Contracted.Helpdesk>();
         await StopOldestAsync();
         await UntilAsync(async () => await HealthAsync() == "Degraded");
+        AssertShown((await CheckAsync<Contracted.Helpdesk>()).Succeeded());
 
         await DeployAsync(Scripts[1]);
         (await _tool.RunAsync("upgrade", "escalate")).Succeeded();

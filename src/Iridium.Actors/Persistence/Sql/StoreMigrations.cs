@@ -9,7 +9,7 @@ namespace Iridium.Actors.Persistence.Sql;
 /// </remarks>
 internal static class StoreMigrations
 {
-    public static string[] All { get; } = [Version1, Version2, Version3, Version4, Version5, Version6];
+    public static string[] All { get; } = [Version1, Version2, Version3, Version4, Version5, Version6, Version7];
 
     // Large values are in the last column and outside the primary key's b-tree, so that SQLite finds a row without
     // reading them.
@@ -297,5 +297,11 @@ internal static class StoreMigrations
     private const string Version6 = """
         -- The oldest compatibility level that may use the store.
         ALTER TABLE iridium_store ADD COLUMN oldest_level BIGINT NOT NULL DEFAULT 1;
+        """;
+
+    private const string Version7 = """
+        -- Has a bit for each of its template's old host functions that the program can still call.
+        ALTER TABLE iridium_program ADD COLUMN old_calls BIGINT NOT NULL DEFAULT 0;
+        CREATE INDEX iridium_program_old_calls ON iridium_program (origin, old_calls, status) WHERE old_calls <> 0;
         """;
 }
