@@ -140,7 +140,8 @@ internal sealed record MembershipPolicy(ClusterView View, Observations Seen, Mem
         bool isUnreachable = member is not { IsReachable: true };
         if (isUnreachable && node.IsStopping)
             return "it has stopped";
-        if (isUnreachable && nodes.Any(other => other.HasLease && other.Alias == node.Alias))
+        // A holder that cannot be reached may be the predecessor, whose lease has outlived it while the store was out.
+        if (isUnreachable && nodes.Any(other => other.HasLease && other.Alias == node.Alias && View.Reaches(other)))
             return "a new node has its alias";
         return !View.IsInContact(node) && Seen.Of(node).Unreachable >= Options.UnreachableTimeout
             ? $"it has no lease, and has been unreachable for {Options.UnreachableTimeout.TotalSeconds} s"

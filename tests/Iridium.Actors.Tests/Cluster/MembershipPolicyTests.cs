@@ -95,6 +95,17 @@ public sealed class MembershipPolicyTests
     }
 
     [Fact]
+    public void The_lease_of_a_lost_node_does_not_remove_a_successor_that_is_still_joining()
+    {
+        Form(3);
+        Lose(3);
+
+        _table[4] = Row(4) with { Alias = "node3", HasLease = false };
+
+        Assert.Null(NextVerdicts(limit: 2));
+    }
+
+    [Fact]
     public void A_refused_port_revokes_at_once_and_removes_after_two_missed_renewals()
     {
         Form(3);
