@@ -96,11 +96,12 @@ internal sealed class InteractivePython
             values.Modules.Find(ProgramCompiler.MainModule)!,
             HostHeap.Create()
         );
-        var variables = ImmutableArray.CreateBuilder<(string, string)>();
-        for (int index = 0; index < globals.End; index++)
-            if (globals.IsAt(index) && globals.KeyAt(index).String is { } name && !name.StartsWith('_'))
-                variables.Add((name, ValuePreview.Of(values, globals.ItemAt(index))));
-        return variables.ToImmutable();
+        return
+        [
+            .. from variable in DictObject.NamedIn(globals)
+            where !variable.Name.StartsWith('_')
+            select (variable.Name, ValuePreview.Of(values, variable.Value)),
+        ];
     }
 
     /// <summary>Whether a word is a Python keyword or the name of a built-in.</summary>

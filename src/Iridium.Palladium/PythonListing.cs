@@ -50,19 +50,10 @@ internal static class PythonListing
         Functions(image).Select(one => (one.Function.QualifiedName, image.AddressOf(one.Function.Start)));
 
     /// <summary>Returns whether any function of the image has an <c>import</c> of a module.</summary>
-    internal static bool Imports(VerifiedImage image, string module)
-    {
-        if (image.Values is not { } code)
-            return false;
-        Operand name = InstructionSet.Get(Opcode.Import).Form.Operands[^1];
-        for (int offset = 0; offset < image.CodeBytes.Length; offset += 2 * InstructionSet.WordBytes)
-        {
-            ReadOnlySpan<byte> instruction = image.CodeBytes.AsSpan(offset);
-            if ((Opcode)instruction[0] == Opcode.Import && code.Constants[(int)name.Read(instruction)].String == module)
-                return true;
-        }
-        return false;
-    }
+    internal static bool Imports(VerifiedImage image, string module) =>
+        image.Values is { } code
+        && code.Functions.SelectMany(EncodedInstruction.AllOf)
+            .Any(one => one.Opcode == Opcode.Import && code.Constants[one.D].String == module);
 
     /// <summary>Formats an instruction, with a comment that explains its numeric operand.</summary>
     private static string Annotated(VerifiedImage image, ValueMachine reader, FunctionCode function, int address)

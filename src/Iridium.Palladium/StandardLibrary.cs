@@ -64,8 +64,6 @@ internal sealed class StandardLibrary : ILibrary
     /// <summary>The shared library. Pass it to the verifier to load a Python image.</summary>
     public static StandardLibrary Instance { get; } = new();
 
-    string ILibrary.Version => "1";
-
     internal IReadOnlyDictionary<string, Value> BuiltIns { get; }
 
     IReadOnlyDictionary<string, Value> ILibrary.BuiltIns => BuiltIns;

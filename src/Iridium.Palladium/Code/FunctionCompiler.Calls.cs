@@ -58,7 +58,7 @@ internal sealed partial class FunctionCompiler
                 // Bound the number of instructions that one source token can generate.
                 if (seen.Count == ChunkLength)
                     break;
-                if (!_bound.Has(_registers[variable]) || variable.IsCell || !seen.Add(name))
+                if (!_bound.Contains(_registers[variable]) || variable.IsCell || !seen.Add(name))
                     continue;
                 LoadConstant(name, copy + 1);
                 if (variable.Owner.Accumulates(name))

@@ -93,7 +93,7 @@ internal sealed partial class FunctionCompiler
     private void MatchAny(Pattern.Or or, int value, CodeLabel fails, List<(string Name, int Register)> captured)
     {
         var names = new List<string>();
-        PatternNames.Collect(or.Alternatives[0], names);
+        or.CollectNames(names);
         int first = Temporaries(names.Count);
         CodeLabel fits = _code.NewLabel();
         for (int i = 0; i < or.Alternatives.Length; i++)

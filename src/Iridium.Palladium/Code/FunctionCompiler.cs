@@ -190,7 +190,7 @@ internal sealed partial class FunctionCompiler
     /// <summary>Emits a check that a variable is bound, unless it is definitely assigned.</summary>
     private void Check(int register, string name)
     {
-        if (_bound.Has(register))
+        if (_bound.Contains(register))
             return;
         Emit(Opcode.Check, register, d: StringConstant(name));
         Bind(register, name);

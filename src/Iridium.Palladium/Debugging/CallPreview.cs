@@ -67,10 +67,7 @@ internal sealed class CallPreview(Machine machine)
     private string Arguments(TupleObject given)
     {
         IEnumerable<string> named = given[1].Ref is DictObject keywords
-            ? Enumerable
-                .Range(0, keywords.End)
-                .Where(keywords.IsAt)
-                .Select(index => $"{keywords.KeyAt(index).String}={Of(keywords.ItemAt(index))}")
+            ? keywords.Indexes.Select(index => $"{keywords.KeyAt(index).String}={Of(keywords.ItemAt(index))}")
             : [];
         return Join((given[0].Ref as TupleObject ?? TupleObject.Empty).Items.ToArray().Select(Of).Concat(named));
     }
@@ -99,10 +96,9 @@ internal sealed class CallPreview(Machine machine)
         ((TupleObject)plan.Ref!) switch
         {
             { Count: > 1 } => Parts(plan).Select(Planned),
-            var plain when plain[0].Ref is DictObject dict => Enumerable
-                .Range(0, dict.End)
-                .Where(dict.IsAt)
-                .SelectMany(index => new[] { Of(dict.KeyAt(index)), Of(dict.ItemAt(index)) }),
+            var plain when plain[0].Ref is DictObject dict => dict.Indexes.SelectMany(index =>
+                new[] { Of(dict.KeyAt(index)), Of(dict.ItemAt(index)) }
+            ),
             var plain => (plain[0].Ref as TupleObject ?? TupleObject.Empty).Items.ToArray().Select(Of),
         };
 

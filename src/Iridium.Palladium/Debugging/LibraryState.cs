@@ -65,15 +65,12 @@ internal static class LibraryState
         program.ModulesByName.TryGetValue(type.Module, out int module)
             ? program.Modules[module].IsLibrary
             : type.Attributes is { } members
-                && Enumerable
-                    .Range(0, members.End)
-                    .Where(members.IsAt)
-                    .Any(index =>
-                        members.ItemAt(index).Ref is FunctionObject { Code: var method }
-                        && program.Modules[method.Module].IsLibrary
-                        // The methods that the library generates for a user's dataclass have other names.
-                        && method.QualifiedName == $"{type.Name}.{method.Name}"
-                    );
+                && members.Indexes.Any(index =>
+                    members.ItemAt(index).Ref is FunctionObject { Code: var method }
+                    && program.Modules[method.Module].IsLibrary
+                    // The methods that the library generates for a user's dataclass have other names.
+                    && method.QualifiedName == $"{type.Name}.{method.Name}"
+                );
 
     /// <param name="IsCount">Whether only the length of a deque is shown, because its items are internal too.</param>
     private sealed record Field(string Label, string Attribute, bool IsCount = false)

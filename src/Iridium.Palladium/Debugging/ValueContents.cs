@@ -14,8 +14,6 @@ internal abstract class ValueContents(ValueMachine machine) : ObjectVisitor(mach
 
     private List<Value> _parts = [];
 
-    public override bool IsReading => false;
-
     /// <summary>
     /// Returns a hash of everything that a value contains. It is the same in a copy of the machine and in another
     /// process, so it can be stored.
@@ -51,15 +49,13 @@ internal abstract class ValueContents(ValueMachine machine) : ObjectVisitor(mach
                 break;
             // The order of a set's items depends on its history, which is no difference in content.
             case SetObject set
-                when Enumerable.Range(0, set.End).Where(set.IsAt).Select(set.KeyAt).ToArray() is var keys
-                    && keys.All(key => key.Ref is not HeapObject):
+                when set.Indexes.Select(set.KeyAt).ToArray() is var keys && keys.All(key => key.Ref is not HeapObject):
                 Charge(keys.Sum(key => 64L + (key.String?.Length ?? 0)) / 256 * int.Log2(keys.Length + 1));
                 _parts.AddRange(keys.OrderBy(key => key.String, StringComparer.Ordinal).ThenBy(key => key.Bits));
                 break;
             case HashTable table:
-                for (int index = 0; index < table.End; index++)
-                    if (table.IsAt(index))
-                        _parts.AddRange(table.KeyAt(index), table is DictObject dict ? dict.ItemAt(index) : default);
+                foreach (int index in table.Indexes)
+                    _parts.AddRange(table.KeyAt(index), table is DictObject dict ? dict.ItemAt(index) : default);
                 break;
             case InstanceObject instance:
                 _parts.Add(instance.Payload);
@@ -90,8 +86,6 @@ internal abstract class ValueContents(ValueMachine machine) : ObjectVisitor(mach
         );
         return _parts;
     }
-
-    public override int ValidateLength(int length, int used) => length;
 
     public override void Visit(ref Value field) => _parts.Add(field);
 

@@ -339,10 +339,7 @@ internal sealed partial class VariableTree(ValueMachine machine, int depth)
             ),
             ListObject list => Range(list.Count, index => ($"{index}", $"[{index}]", list[index])),
             TupleObject tuple => Range(tuple.Count, index => ($"{index}", $"[{index}]", tuple[index])),
-            HashTable table => Enumerable
-                .Range(0, table.End)
-                .Where(table.IsAt)
-                .Select(Child (entry, place) => () => EntryOf(table, entry, place)),
+            HashTable table => table.Indexes.Select(Child (entry, place) => () => EntryOf(table, entry, place)),
             InstanceObject instance => Attributes(LibraryState.Of(machine, instance) ?? AttributesOf(instance)),
             ModuleObject { IsLibrary: false } module => Attributes(DataOf(module.Number)),
             FileNode { Entries: { } entries } => ChildrenOf(entries),
@@ -370,11 +367,9 @@ internal sealed partial class VariableTree(ValueMachine machine, int depth)
 
     /// <summary>An instance's attributes, whichever way it stores them.</summary>
     public static IEnumerable<(string Name, Value Value)> AttributesOf(InstanceObject instance) =>
-        (
-            instance.Attributes is { } open
-                ? Named(open)
-                : instance.Shape.Names.Select((name, slot) => (Name: name, Value: instance.SlotAt(slot)))
-        ).Where(one => one.Value.IsBound && one.Name != ZoneMarker);
+        (instance.Attributes is { } open ? Named(open) : instance.ListAttributes()).Where(one =>
+            one.Value.IsBound && one.Name != ZoneMarker
+        );
 
     private static IEnumerable<Child> Attributes(IEnumerable<(string Name, Value Value)> attributes) =>
         attributes.Select(
@@ -394,10 +389,7 @@ internal sealed partial class VariableTree(ValueMachine machine, int depth)
         Enumerable.Range(0, count).Select(Child (index) => () => at(index));
 
     private static IEnumerable<(string Name, Value Value)> Named(DictObject variables) =>
-        from index in Enumerable.Range(0, variables.End)
-        where
-            variables.IsAt(index) && variables.KeyAt(index).String?.StartsWith("__", StringComparison.Ordinal) == false
-        select (variables.KeyAt(index).String!, variables.ItemAt(index));
+        DictObject.NamedIn(variables).Where(one => !one.Name.StartsWith("__", StringComparison.Ordinal));
 
     [GeneratedRegex("""^\w+|\G(?!^)(\.\w+|\[-?\d+\]|\{\d+\}|\['(\\.|[^'\\])*'\]|\["(\\.|[^"\\])*"\])""")]
     private static partial Regex Steps();

@@ -9,7 +9,6 @@ using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using Iridium.Palladium.Errors;
 using Iridium.Palladium.Host;
-using Iridium.Palladium.Library.Modules.Collections;
 using Iridium.Palladium.Library.Modules.Dates;
 using Iridium.Palladium.Library.Modules.Decimals;
 using Iridium.Vm.Values;
@@ -198,7 +197,10 @@ internal sealed class ArgumentCheck(JsonSerializerOptions options, bool followsS
         // A set would drop the duplicates of any other collection.
         if (value.Ref is not SetObject && name is ['s', 'e', 't', ..] && !followsSchema)
             return Wrong(name, value);
-        if (!TryGetItems(value, out ReadOnlySpan<Value> items) || value.Ref is SetObject && info.ElementType is null)
+        if (
+            !ValueWriter.TryGetItems(value, out ReadOnlySpan<Value> items)
+            || value.Ref is SetObject && info.ElementType is null
+        )
             return Wrong(name, value);
         Type[] ofTuple = info.ElementType is null ? info.Type.GenericTypeArguments : [];
         if (info.ElementType is null && items.Length != ofTuple.Length)
@@ -221,10 +223,8 @@ internal sealed class ArgumentCheck(JsonSerializerOptions options, bool followsS
         if (EntriesOf(value) is not { } entries)
             return Wrong(name, value);
         NullabilityInfo? ofItems = ElementOf(nullability, info);
-        for (int index = 0; index < entries.End; index++)
+        foreach (int index in entries.Indexes)
         {
-            if (!entries.IsAt(index))
-                continue;
             (Value key, Value item) = (entries.KeyAt(index), entries.ItemAt(index));
             Type keyType =
                 followsSchema && key.String is not null && !info.KeyType!.IsEnum ? typeof(string) : info.KeyType!;
@@ -241,10 +241,8 @@ internal sealed class ArgumentCheck(JsonSerializerOptions options, bool followsS
         if (EntriesOf(value) is not { } entries)
             return Wrong("dict", value);
         Span<bool> isGiven = fields.Count <= 64 ? stackalloc bool[64] : new bool[fields.Count];
-        for (int index = 0; index < entries.End; index++)
+        foreach (int index in entries.Indexes)
         {
-            if (!entries.IsAt(index))
-                continue;
             (Value key, Value item) = (entries.KeyAt(index), entries.ItemAt(index));
             // Most records have their fields in the declared order, and a lookup that ignores case is slow.
             Field? field = index < inOrder.Length && inOrder[index].Name == key.String ? inOrder[index] : null;
@@ -333,24 +331,11 @@ internal sealed class ArgumentCheck(JsonSerializerOptions options, bool followsS
         for (int index = 0; index < entries?.End; index++)
             if (entries.IsAt(index) && HasBytes(entries.ItemAt(index)))
                 return true;
-        TryGetItems(value, out ReadOnlySpan<Value> items);
+        ValueWriter.TryGetItems(value, out ReadOnlySpan<Value> items);
         foreach (Value item in items)
             if (HasBytes(item))
                 return true;
         return value.Ref is BytesObject;
-    }
-
-    private static bool TryGetItems(Value value, out ReadOnlySpan<Value> items)
-    {
-        items = value.Ref switch
-        {
-            ListObject list => list.Items,
-            TupleObject tuple => tuple.Items,
-            DequeObject deque => deque.ToArray(Meter.Unlimited()),
-            SetObject set => Enumerable.Range(0, set.End).Where(set.IsAt).Select(index => set.KeyAt(index)).ToArray(),
-            _ => default(ReadOnlySpan<Value>),
-        };
-        return value.Ref is ListObject or TupleObject or DequeObject or SetObject;
     }
 
     private static NullabilityInfo? ElementOf(NullabilityInfo? collection, JsonTypeInfo info) =>

@@ -123,10 +123,10 @@ internal sealed class DataWriter : IFieldVisitor
                 WriteItems(DataTag.Tuple, tuple.Items);
                 break;
             case SetObject set:
-                WriteKeys(set);
+                WriteTable(set.IsFrozen ? DataTag.FrozenSet : DataTag.Set, set);
                 break;
             case DictObject dict:
-                WriteDict(dict);
+                WriteTable(dict.Class == Classes.Record ? DataTag.Record : DataTag.Dict, dict);
                 break;
             case ProgramZone zone:
                 WriteZone(zone);
@@ -181,32 +181,17 @@ internal sealed class DataWriter : IFieldVisitor
         }
     }
 
-    private void WriteKeys(SetObject set)
+    private void WriteTable(DataTag tag, HashTable table)
     {
-        Tag(set.IsFrozen ? DataTag.FrozenSet : DataTag.Set);
-        _to.Number(set.Count);
-        _skipped += set.End - set.Count;
-        for (int index = 0; index < set.End; index++)
+        Tag(tag);
+        _to.Number(table.Count);
+        _skipped += table.End - table.Count;
+        foreach (int index in table.Indexes)
         {
-            if (!set.IsAt(index))
-                continue;
-            Value key = set.KeyAt(index);
+            Value key = table.KeyAt(index);
             Visit(ref key);
-        }
-    }
-
-    private void WriteDict(DictObject dict)
-    {
-        Tag(dict.Class == Classes.Record ? DataTag.Record : DataTag.Dict);
-        _to.Number(dict.Count);
-        _skipped += dict.End - dict.Count;
-        for (int index = 0; index < dict.End; index++)
-        {
-            if (!dict.IsAt(index))
-                continue;
-            Value key = dict.KeyAt(index);
-            Visit(ref key);
-            Visit(ref dict.ItemAt(index));
+            if (table is DictObject dict)
+                Visit(ref dict.ItemAt(index));
         }
     }
 
@@ -264,7 +249,7 @@ internal sealed class DataWriter : IFieldVisitor
         }
         Tag(DataTag.Instance);
         _to.Text(PublicForm.NameOf(instance.Class));
-        (string Name, Value Value)[] members = [.. AttributesOf(instance)];
+        (string Name, Value Value)[] members = [.. instance.ListAttributes()];
         _to.Number(members.Length);
         _skipped += 16L * Math.Max(0, (instance.Attributes?.End ?? 0) - members.Length);
         foreach ((string name, Value value) in members)
@@ -273,15 +258,6 @@ internal sealed class DataWriter : IFieldVisitor
             Value field = value;
             Visit(ref field);
         }
-    }
-
-    public static IEnumerable<(string Name, Value Value)> AttributesOf(InstanceObject instance)
-    {
-        if (instance.Attributes is not { } attributes)
-            return instance.Shape.Names.Select(name => (name, instance.GetAttribute(name)));
-        return from index in Enumerable.Range(0, attributes.End)
-            where attributes.IsAt(index) && attributes.KeyAt(index).String is not null
-            select (attributes.KeyAt(index).String!, attributes.ItemAt(index));
     }
 
     private void Tag(DataTag tag) => _to.Byte((byte)tag);

@@ -93,13 +93,9 @@ internal sealed class ProgramLoop
     public Dictionary<GeneratorObject, bool> ListCoroutines()
     {
         Dictionary<GeneratorObject, bool> found = [];
-        for (int index = 0; Tasks is { } tasks && index < tasks.End; index++)
-        {
-            if (!tasks.IsAt(index) || tasks.KeyAt(index).Ref is not InstanceObject task)
-                continue;
+        foreach (InstanceObject task in UnfinishedTasks)
             if (task.GetAttribute("_coro").Ref is GeneratorObject coroutine)
                 found[coroutine] = task.GetAttribute("_cancelling").Bits > 0;
-        }
         return found;
     }
 
@@ -193,6 +189,9 @@ internal sealed class ProgramLoop
 
     private DictObject? Tasks => PendingWork("_tasks") as DictObject;
 
+    private IEnumerable<InstanceObject> UnfinishedTasks =>
+        Tasks is { } tasks ? tasks.Indexes.Select(index => tasks.KeyAt(index).Ref).OfType<InstanceObject>() : [];
+
     private ListObject? Timers => PendingWork("_timers") as ListObject;
 
     /// <summary>Starts a step. Run the machine afterwards.</summary>
@@ -261,9 +260,8 @@ internal sealed class ProgramLoop
             return;
         // Code that still holds a task must not wait for it for ever.
         var error = new ExceptionObject(TasksModule.CancelledError);
-        for (int index = 0; index < (Tasks?.End ?? 0); index++)
-            if (Tasks!.IsAt(index) && Tasks.KeyAt(index).Ref is InstanceObject task)
-                MarkCancelled(task, error);
+        foreach (InstanceObject task in UnfinishedTasks)
+            MarkCancelled(task, error);
         Replace(loop, "_dead_timers", 0);
         foreach (string name in (string[])["_tasks", "_calls", "_unretrieved", "_conditions"])
             Replace(loop, name, new DictObject(Heap.Unlimited()));

@@ -467,9 +467,6 @@ internal sealed class PythonCalls(
         Loop.DropAll();
     }
 
-    /// <summary>Copies the call's result.</summary>
-    public T Result<T>() => Convert<T>(Values.Result);
-
     /// <exception cref="InvalidCastException">The value cannot be copied as that type.</exception>
     public T Convert<T>(Value value) => _writer.Write<T>(value);
 

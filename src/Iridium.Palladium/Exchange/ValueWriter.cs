@@ -242,22 +242,18 @@ internal sealed class ValueWriter(JsonSerializerOptions options, bool followsSch
                 return Ticks(duration);
             case SetObject set:
                 var items = new HashSet<object?>(set.Count, SeededComparer<object?>.Instance);
-                for (int index = 0; index < set.End; index++)
-                    if (set.IsAt(index))
-                        items.Add(ToObject(set.KeyAt(index), walk.Deeper));
+                foreach (int index in set.Indexes)
+                    items.Add(ToObject(set.KeyAt(index), walk.Deeper));
                 return items;
             case DictObject dict when HasStringKeys(dict):
                 var table = new Dictionary<string, object?>(dict.Count);
-                for (int index = 0; index < dict.End; index++)
-                    if (dict.IsAt(index))
-                        table.Add(dict.KeyAt(index).String!, ToObject(dict.ItemAt(index), walk.Deeper));
+                foreach (int index in dict.Indexes)
+                    table.Add(dict.KeyAt(index).String!, ToObject(dict.ItemAt(index), walk.Deeper));
                 return table;
             case DictObject dict:
                 var mixed = new Dictionary<object, object?>(dict.Count, SeededComparer<object>.Instance);
-                for (int index = 0; index < dict.End; index++)
+                foreach (int index in dict.Indexes)
                 {
-                    if (!dict.IsAt(index))
-                        continue;
                     object key = ToObject(dict.KeyAt(index), walk.Deeper) ?? "None";
                     // The message of Add would contain the key, and writing the digits of a large integer takes
                     // minutes.
@@ -312,14 +308,8 @@ internal sealed class ValueWriter(JsonSerializerOptions options, bool followsSch
             case BigIntegerObject big:
                 json.WriteRawValue(DigitsOf(big, walk));
                 break;
-            case ListObject list:
-                WriteItems(json, list.Items, walk);
-                break;
-            case TupleObject tuple:
-                WriteItems(json, tuple.Items, walk);
-                break;
-            case DequeObject deque:
-                WriteItems(json, deque.ToArray(Meter.Unlimited()), walk);
+            case HeapObject when TryGetItems(value, out ReadOnlySpan<Value> items):
+                WriteItems(json, items, walk);
                 break;
             case BytesObject { Count: > (int)MaxJsonBytes / 2 }:
                 throw new InvalidCastException($"A copy would take more than {MaxJsonBytes} bytes as JSON.");
@@ -348,13 +338,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options, bool followsSch
             case DecimalObject number:
                 json.WriteStringValue(TextOf(number));
                 break;
-            case SetObject set:
-                json.WriteStartArray();
-                for (int index = 0; index < set.End; index++)
-                    if (set.IsAt(index))
-                        WriteJson(json, set.KeyAt(index), walk.Deeper);
-                json.WriteEndArray();
-                break;
+
             case DictObject dict:
                 WriteEntries(json, dict, walk);
                 break;
@@ -420,10 +404,8 @@ internal sealed class ValueWriter(JsonSerializerOptions options, bool followsSch
     {
         HashSet<string>? names = HasStringKeys(dict) ? null : [];
         json.WriteStartObject();
-        for (int index = 0; index < dict.End; index++)
+        foreach (int index in dict.Indexes)
         {
-            if (!dict.IsAt(index))
-                continue;
             string name = Fitting(json, KeyOf(dict.KeyAt(index), walk));
             if (names?.Add(name) == false)
                 throw PublicForm.EqualKeys();
@@ -501,10 +483,24 @@ internal sealed class ValueWriter(JsonSerializerOptions options, bool followsSch
     private static bool HasContent(InstanceObject instance) =>
         instance.Payload.IsBound || instance.GetAttribute("_value_").IsBound;
 
+    /// <summary>Gets the items of a value that JSON has as an array.</summary>
+    public static bool TryGetItems(Value value, out ReadOnlySpan<Value> items)
+    {
+        items = value.Ref switch
+        {
+            ListObject list => list.Items,
+            TupleObject tuple => tuple.Items,
+            DequeObject deque => deque.ToArray(Meter.Unlimited()),
+            SetObject set => set.Indexes.Select(set.KeyAt).ToArray(),
+            _ => default(ReadOnlySpan<Value>),
+        };
+        return value.Ref is ListObject or TupleObject or DequeObject or SetObject;
+    }
+
     private static bool HasStringKeys(DictObject dict)
     {
-        for (int index = 0; index < dict.End; index++)
-            if (dict.IsAt(index) && dict.KeyAt(index).String is null)
+        foreach (int index in dict.Indexes)
+            if (dict.KeyAt(index).String is null)
                 return false;
         return true;
     }
@@ -514,7 +510,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options, bool followsSch
     {
         bool hasAny = false;
         bool hasPublic = false;
-        foreach ((string name, Value value) in DataWriter.AttributesOf(instance))
+        foreach ((string name, Value value) in instance.ListAttributes())
         {
             hasAny = true;
             if (!PublicForm.IsPublic(name))
@@ -529,9 +525,8 @@ internal sealed class ValueWriter(JsonSerializerOptions options, bool followsSch
     private static long KeyLengths(DictObject dict)
     {
         long total = dict.End - dict.Count;
-        for (int index = dict.Start; index < dict.End; index++)
-            if (dict.IsAt(index))
-                total += dict.KeyAt(index).String?.Length ?? 0;
+        foreach (int index in dict.Indexes)
+            total += dict.KeyAt(index).String?.Length ?? 0;
         return total;
     }
 

@@ -100,9 +100,9 @@ internal sealed class WaitingTasks(PythonMachine machine, ProgramLoop loop)
         if (loop.Instance?.GetAttribute("_tasks").Ref is not DictObject tasks)
             yield break;
         Dictionary<string, int> namesakes = [];
-        for (int index = tasks.Start; index < tasks.End; index++)
+        foreach (int index in tasks.Indexes)
         {
-            if (!tasks.IsAt(index) || tasks.KeyAt(index).Ref is not InstanceObject task)
+            if (tasks.KeyAt(index).Ref is not InstanceObject task)
                 continue;
             if (task.GetAttribute("_waits_for").Ref is not InstanceObject future)
                 continue;

@@ -20,7 +20,7 @@ internal static class ZoneData
         if (owner.GetAttribute("_value_").IsBound || (owner.Attributes?.End ?? owner.Shape.Count) > 4 * MaxValues)
             return Value.None;
         int left = MaxValues;
-        foreach ((string name, Value value) in DataWriter.AttributesOf(owner))
+        foreach ((string name, Value value) in owner.ListAttributes())
         {
             ReadOnlySpan<Value> items = value.Ref is TupleObject { Class.IsBuiltIn: true, Count: > 0 } tuple
                 ? tuple.Items

@@ -90,6 +90,15 @@ internal static class Iterables
         : place == 1 && call.Count == 2 ? call.Defer("with_second_items", call.Function!, call[0], call[1])
         : RetriedCalls.After(ref call, "with_items", place);
 
+    /// <summary>Like the other overload, but raises a TypeError if the argument is not iterable.</summary>
+    public static Value Leave(ref NativeCall call, int place, string notIterable) =>
+        IsIterable(call.Machine, call[place]) || call.Machine.Outcome != NativeOutcome.Nothing
+            ? Leave(ref call, place)
+            : call.Raise(ErrorKind.TypeError, notIterable);
+
+    public static Value RaiseNotIterable(ref NativeCall call, Value value) =>
+        call.Raise(ErrorKind.TypeError, $"'{Classes.Of(value).FullName}' object is not iterable");
+
     /// <summary>Whether <c>iter(value)</c> would succeed.</summary>
     public static bool IsIterable(ValueMachine machine, Value value) =>
         value.Ref is string or IteratorObject or NativeIterator or GeneratorObject

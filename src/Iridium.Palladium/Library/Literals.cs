@@ -155,6 +155,13 @@ internal static class Literals
         return buffer.Finish();
     }
 
+    /// <summary>Returns the shortest escape with a code point's number, such as <c>\xe9</c> or <c>\u20ac</c>.</summary>
+    [Bounded("An escape has at most ten characters.")]
+    public static string EscapeOf(int code) =>
+        code < 0x100 ? $"\\x{code:x2}"
+        : code < 0x10000 ? $"\\u{code:x4}"
+        : $"\\U{code:x8}";
+
     private static void AppendEscape(ref TextBuffer buffer, int code)
     {
         buffer.Append('\\');

@@ -255,50 +255,17 @@ internal sealed partial class NameCollector
 
     private void Bind(Pattern pattern)
     {
-        switch (pattern)
+        if (pattern is Pattern.Value value)
+            Visit(value.Expression);
+        else if (pattern is Pattern.Class type)
+            Visit(type.Type);
+        foreach ((int index, Pattern part) in pattern.Parts().Index())
         {
-            case Pattern.Value value:
-                Visit(value.Expression);
-                break;
-            case Pattern.Capture capture:
-                Bind(capture.Name, pattern);
-                break;
-            case Pattern.Star star:
-                Bind(star.Name, pattern);
-                break;
-            case Pattern.As named:
-                Bind(named.Inner);
-                Bind(named.Name, pattern);
-                break;
-            case Pattern.Or or:
-                foreach (Pattern alternative in or.Alternatives)
-                    Bind(alternative);
-                break;
-            case Pattern.Sequence sequence:
-                foreach (Pattern item in sequence.Items)
-                    Bind(item);
-                break;
-            case Pattern.Mapping mapping:
-                foreach (MappingPatternItem item in mapping.Items)
-                {
-                    Visit(item.Key);
-                    Bind(item.Value);
-                }
-                Bind(mapping.Rest, pattern);
-                break;
-            case Pattern.Class type:
-                Visit(type.Type);
-                foreach (Pattern item in type.Positional)
-                    Bind(item);
-                foreach (KeywordPattern item in type.Keywords)
-                    Bind(item.Value);
-                break;
+            if (pattern is Pattern.Mapping mapping)
+                Visit(mapping.Items[index].Key);
+            Bind(part);
         }
-    }
-
-    private void Bind(string? name, Pattern pattern)
-    {
-        if (name is not null)
+        if (pattern.OwnName() is { } name)
             Bind(name, pattern.Span);
     }
 

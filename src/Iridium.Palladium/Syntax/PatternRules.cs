@@ -38,39 +38,16 @@ internal static class PatternRules
     /// <summary>Collects the names that a pattern binds: each once, and the same in all alternatives.</summary>
     private static void CheckNames(Pattern pattern, HashSet<string> names, ErrorList errors)
     {
-        switch (pattern)
+        if (pattern is Pattern.Or or)
         {
-            case Pattern.Capture capture:
-                Bind(capture.Name, pattern, names, errors);
-                break;
-            case Pattern.Star star:
-                Bind(star.Name, pattern, names, errors);
-                break;
-            case Pattern.As named:
-                CheckNames(named.Inner, names, errors);
-                Bind(named.Name, pattern, names, errors);
-                break;
-            case Pattern.Sequence sequence:
-                if (sequence.Items.Count(item => item is Pattern.Star) > 1)
-                    errors.Add(pattern.Span, ErrorMessages.ManyStarredPatterns);
-                foreach (Pattern item in sequence.Items)
-                    CheckNames(item, names, errors);
-                break;
-            case Pattern.Mapping mapping:
-                foreach (MappingPatternItem item in mapping.Items)
-                    CheckNames(item.Value, names, errors);
-                Bind(mapping.Rest, pattern, names, errors);
-                break;
-            case Pattern.Class type:
-                foreach (Pattern item in type.Positional)
-                    CheckNames(item, names, errors);
-                foreach (KeywordPattern item in type.Keywords)
-                    CheckNames(item.Value, names, errors);
-                break;
-            case Pattern.Or or:
-                CheckAlternatives(or, names, errors);
-                break;
+            CheckAlternatives(or, names, errors);
+            return;
         }
+        if (pattern is Pattern.Sequence sequence && sequence.Items.Count(item => item is Pattern.Star) > 1)
+            errors.Add(pattern.Span, ErrorMessages.ManyStarredPatterns);
+        foreach (Pattern part in pattern.Parts())
+            CheckNames(part, names, errors);
+        Bind(pattern.OwnName(), pattern, names, errors);
     }
 
     private static void Bind(string? name, Pattern pattern, HashSet<string> names, ErrorList errors)

@@ -42,7 +42,9 @@ internal static class NameSuggestion
             return "";
         if (near.Get("self").Ref is InstanceObject self && HasAttribute(machine, self, name))
             return $". Did you mean: 'self.{name}'?";
-        IEnumerable<string> known = Keys(near)
+        IEnumerable<string> known = DictObject
+            .NamedIn(near)
+            .Select(variable => variable.Name)
             .Concat(machine.Introspection.VariableNamesOf(machine.Modules.Find("__main__")!))
             .Concat(machine.Library.BuiltIns.Keys);
         string? meant = Suggestion.For(name, known.Where(one => !one.StartsWith('_')).Distinct());
@@ -67,11 +69,4 @@ internal static class NameSuggestion
         from name in names
         where name.String!.StartsWith('_') == wanted.StartsWith('_')
         select name.String;
-
-    private static IEnumerable<string> Keys(DictObject names)
-    {
-        for (int index = 0; index < names.End; index++)
-            if (names.IsAt(index) && names.KeyAt(index).String is { } name)
-                yield return name;
-    }
 }

@@ -40,10 +40,6 @@ internal sealed record PythonLocation(string File, int Line, int Depth, string S
         return variables.Select(one => (one.Name, ValuePreview.Of(values, one.Value)));
     }
 
-    private static IEnumerable<(string Name, Value Value)> Named(DictObject variables)
-    {
-        for (int index = 0; index < variables.End; index++)
-            if (variables.IsAt(index) && variables.KeyAt(index).String is { } name && !name.StartsWith('_'))
-                yield return (name, variables.ItemAt(index));
-    }
+    private static IEnumerable<(string Name, Value Value)> Named(DictObject variables) =>
+        DictObject.NamedIn(variables).Where(one => !one.Name.StartsWith('_'));
 }

@@ -25,7 +25,7 @@ internal sealed class FileMerger(HeapMerge heaps)
             next.Fresh.Permissions = next.Live.Permissions;
             next.Fresh.Modified = next.Live.Modified;
             DropDeleted(next.Live, next.Fresh, next.Initial);
-            foreach ((string name, Value entry) in Structure.Named(next.Live.Entries))
+            foreach ((string name, Value entry) in DictObject.NamedIn(next.Live.Entries))
             {
                 var kept = (FileNode)entry.Ref!;
                 FileNode? other = next.Fresh.Find(name);
@@ -45,7 +45,7 @@ internal sealed class FileMerger(HeapMerge heaps)
     /// <summary>What the old top-level code created too, and the program no longer has, stays deleted.</summary>
     private void DropDeleted(FileNode live, FileNode fresh, FileNode? initial)
     {
-        foreach ((string name, _) in Structure.Named(fresh.Entries).ToArray())
+        foreach ((string name, _) in DictObject.NamedIn(fresh.Entries).ToArray())
         {
             if (live.Find(name) is null && initial?.Find(name) is not null)
                 fresh.Entries!.RemoveAt(_heap.Meter, fresh.Entries.Find(name));

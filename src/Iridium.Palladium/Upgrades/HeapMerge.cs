@@ -72,8 +72,8 @@ internal sealed class HeapMerge
         ExecutionTransfer.Take(Fresh, Live, Link.Working);
         Fresh.Heap.TakeStateFrom(Live.Heap);
         foreach (
-            (string name, Value kept) in Structure
-                .Named(Live.Singletons)
+            (string name, Value kept) in DictObject
+                .NamedIn(Live.Singletons)
                 .Where(entry => !UpgradeRecord.Owns(entry.Name))
         )
         {

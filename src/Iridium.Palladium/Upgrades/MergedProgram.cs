@@ -211,7 +211,9 @@ internal sealed class MergedProgram
                 .Concat(Values.Modules.Native)
         )
             walker.Add(module);
-        foreach ((_, Value value) in Structure.Named(Values.Singletons).Where(entry => !UpgradeRecord.Owns(entry.Name)))
+        foreach (
+            (_, Value value) in DictObject.NamedIn(Values.Singletons).Where(entry => !UpgradeRecord.Owns(entry.Name))
+        )
             walker.Add(value);
         walker.Add(Values.Heap.ArithmeticContext ?? default(Value));
         MachineFields.Visit(_parked, walker);

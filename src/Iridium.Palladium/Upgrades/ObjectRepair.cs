@@ -125,10 +125,8 @@ internal sealed class ObjectRepair(PythonMachine machine, UpgradeRunner runner)
     private (Value, Value)? FindEqualKeys(HashTable table)
     {
         foreach (
-            var group in Enumerable
-                .Range(0, table.End)
-                .Where(table.IsAt)
-                .GroupBy(table.StoredHashAt, table.KeyAt)
+            var group in table
+                .Indexes.GroupBy(table.StoredHashAt, table.KeyAt)
                 .Where(group => group.Skip(1).Any())
                 .ToArray()
         )

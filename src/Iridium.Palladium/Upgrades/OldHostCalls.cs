@@ -68,7 +68,7 @@ internal sealed class OldHostCalls
         Array.ForEach(retained, variable => Machine.Globals[variable.Slot] = default);
         MachineFields.Visit(Machine, walker);
         Array.ForEach(retained, variable => Machine.Globals[variable.Slot] = variable.Value);
-        foreach ((_, Value value) in Structure.Named(Machine.Singletons).Where(one => !UpgradeRecord.Owns(one.Name)))
+        foreach ((_, Value value) in DictObject.NamedIn(Machine.Singletons).Where(one => !UpgradeRecord.Owns(one.Name)))
             walker.Add(value);
         foreach (string function in called)
             walker.Add(Machine.Globals.ElementAtOrDefault(program.SlotOf(Machine.Modules.MainNumber, function)));
@@ -82,7 +82,7 @@ internal sealed class OldHostCalls
             // As in Retention, an attribute of a module is judged by its name.
             IEnumerable<(string Name, Value Value)> attributes = walker
                 .Objects.Where(IsCopy)
-                .SelectMany(copy => Structure.Named(copy.Attributes))
+                .SelectMany(copy => DictObject.NamedIn(copy.Attributes))
                 .Concat(retained.Select(variable => (program.Globals[variable.Slot].Name, variable.Value)));
             foreach ((_, Value value) in attributes.Where(one => names.Contains(one.Name)).ToArray())
                 walker.Add(value);

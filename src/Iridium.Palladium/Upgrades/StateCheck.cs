@@ -75,7 +75,7 @@ internal sealed class StateCheck(ValueMachine machine, HeapWalker walker, ClassC
             || given[0].Ref is not TupleObject positional
         )
             return;
-        string[] keywords = [.. Structure.Named(given[1].Ref as DictObject).Select(one => one.Name)];
+        string[] keywords = [.. DictObject.NamedIn(given[1].Ref as DictObject).Select(one => one.Name)];
         if (
             CallSignature.FindMismatch(current, positional.Count, keywords) is { } mismatch
             && CallSignature.FindMismatch(old, positional.Count, keywords) is null

@@ -61,23 +61,14 @@ internal sealed class Structure(ValueMachine machine, UpgradeLink link, UpgradeR
     public static string NameOfMember(HeapObject member) =>
         $"{member.Class.Name}.{Excerpt.Of(ObjectRepair.GetAttribute(member, "_name_").String ?? "")}";
 
-    /// <summary>Returns the entries of a dict that have string keys.</summary>
-    public static IEnumerable<(string Name, Value Value)> Named(DictObject? dict)
-    {
-        for (int index = 0; dict is not null && index < dict.End; index++)
-            if (dict.IsAt(index) && dict.KeyAt(index).String is { } name)
-                yield return (name, dict.ItemAt(index));
-    }
-
     public static IEnumerable<(string Name, Value Value)> AttributesOf(HeapObject item) =>
-        item is InstanceObject { Shape.IsOpen: false } instance
-            ? instance.Shape.Names.Select((name, slot) => (name, instance.SlotAt(slot)))
-            : Named(item.Attributes)
+        item is InstanceObject instance
+            ? instance
+                .ListAttributes()
                 .Concat(
-                    item is InstanceObject
-                        ? Named(item.Attributes!.Attributes).Select(slot => (slot.Name[1..], slot.Value))
-                        : []
-                );
+                    DictObject.NamedIn(instance.Attributes?.Attributes).Select(slot => (slot.Name[1..], slot.Value))
+                )
+            : DictObject.NamedIn(item.Attributes);
 
     /// <summary>Decides whether two values are structurally equal.</summary>
     /// <param name="left">A value of one heap.</param>
@@ -149,7 +140,9 @@ internal sealed class Structure(ValueMachine machine, UpgradeLink link, UpgradeR
                 [
                     partial.GetAttribute("func"),
                     partial.GetAttribute("args"),
-                    .. Named(partial.GetAttribute("keywords").Ref as DictObject).Select(entry => entry.Value),
+                    .. DictObject
+                        .NamedIn(partial.GetAttribute("keywords").Ref as DictObject)
+                        .Select(entry => entry.Value),
                 ],
                 FunctionObject function when !AssignsCaptures(function.Body) => function.Cells.Select(cell =>
                     cell.Content

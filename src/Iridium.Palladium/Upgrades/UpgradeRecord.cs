@@ -17,8 +17,8 @@ internal sealed class UpgradeRecord
 
     public UpgradeRecord(ValueMachine machine) =>
         _tables = Array.ConvertAll(Names, name =>
-            Structure
-                .Named(machine.Singletons?.Get(name).Ref as DictObject)
+            DictObject
+                .NamedIn(machine.Singletons?.Get(name).Ref as DictObject)
                 .ToDictionary(entry => entry.Name, entry => entry.Value)
         );
 
@@ -46,8 +46,8 @@ internal sealed class UpgradeRecord
         heap.Seed = machine.Heap.Seed;
         var singletons = new DictObject(heap);
         foreach (
-            (string name, Value value) in Structure
-                .Named(machine.Singletons)
+            (string name, Value value) in DictObject
+                .NamedIn(machine.Singletons)
                 .Where(entry => !Owns(entry.Name) && entry.Name != ValueMachine.CacheName)
         )
             singletons.Set(heap, name, value);

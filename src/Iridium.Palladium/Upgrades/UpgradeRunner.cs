@@ -86,13 +86,13 @@ internal sealed class UpgradeRunner(UpgradeRequest request)
     }
 
     /// <summary>
-    /// Like <see cref="Structure.Named"/>, and charges for each entry and for hashing its name. Many objects can share
-    /// one dict.
+    /// Like <see cref="DictObject.NamedIn"/>, and charges for each entry and for hashing its name. Many objects can
+    /// share one dict.
     /// </summary>
     public IEnumerable<(string Name, Value Value)> Named(DictObject? dict)
     {
         Charge(dict?.End ?? 0);
-        foreach ((string Name, Value Value) entry in Structure.Named(dict))
+        foreach ((string Name, Value Value) entry in DictObject.NamedIn(dict))
         {
             Charge(entry.Name.Length / 16);
             yield return entry;

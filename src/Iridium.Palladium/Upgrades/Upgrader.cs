@@ -160,8 +160,8 @@ internal sealed class Upgrader
             _report,
             new ClassChanges(heaps, classes, transfer, _runner)
         );
-        Dictionary<string, Value> old = Structure
-            .Named((DictObject)transfer.CopyOf(before)!)
+        Dictionary<string, Value> old = DictObject
+            .NamedIn((DictObject)transfer.CopyOf(before)!)
             .ToDictionary(entry => entry.Name, entry => entry.Value);
         program.Repair(
             transfer.Copies,

@@ -270,7 +270,9 @@ internal sealed class VariableMerger(HeapMerge heaps, UpgradeRecord record, Repo
             return;
         heaps.Structure.Runner.Charge((item as DictObject ?? item.Attributes)?.End ?? 0);
         foreach (
-            (string name, Value part) in item is DictObject dict ? Structure.Named(dict) : Structure.AttributesOf(item)
+            (string name, Value part) in item is DictObject dict
+                ? DictObject.NamedIn(dict)
+                : Structure.AttributesOf(item)
         )
         {
             heaps.Structure.Runner.Charge(name.Length / 16);
@@ -334,14 +336,11 @@ internal sealed class VariableMerger(HeapMerge heaps, UpgradeRecord record, Repo
         var heap = Heap.Unlimited();
         int[] missing =
         [
-            .. Enumerable
-                .Range(0, more.End)
-                .Where(index =>
-                    more.IsAt(index)
-                    && more.KeyAt(index).Ref is not HeapObject
-                    && table.TryFind(heap, more.KeyAt(index), out int found)
-                    && found < 0
-                ),
+            .. more.Indexes.Where(index =>
+                more.KeyAt(index).Ref is not HeapObject
+                && table.TryFind(heap, more.KeyAt(index), out int found)
+                && found < 0
+            ),
         ];
         if (missing.Length == 0 || !table.Class.IsBuiltIn)
             return;

@@ -22,9 +22,6 @@ internal static class Operation
         BadGoto = 107,
         BadGotone = 108;
 
-    /// <summary>PRTS of an unterminated string.</summary>
-    public const ushort BadString = 109;
-
     /// <summary>Forward jumps, which need no fuel check.</summary>
     public const ushort DjmpeAhead = 110,
         GotoAhead = 111,

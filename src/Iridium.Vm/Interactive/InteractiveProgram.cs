@@ -48,9 +48,6 @@ internal sealed class InteractiveProgram
     /// <summary>The code assembled so far.</summary>
     public ReadOnlyMemory<byte> Code => _code.WrittenMemory;
 
-    /// <summary>The read-only data assembled so far.</summary>
-    public ReadOnlyMemory<byte> ReadOnlyData => _data.WrittenMemory;
-
     /// <summary>
     /// Adds a line, or a complete source with sections, and moves the machine to its first instruction.
     /// </summary>

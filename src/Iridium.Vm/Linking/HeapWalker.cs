@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using Iridium.Vm.Values;
 
 namespace Iridium.Vm.Linking;
@@ -21,8 +20,6 @@ internal sealed class HeapWalker : ObjectVisitor
         IsSnapshot = true;
         _firstMark = machine.Marks.BeginTraversal();
     }
-
-    public override bool IsReading => false;
 
     /// <summary>The objects found so far.</summary>
     public IReadOnlyList<HeapObject> Objects => _objects;
@@ -83,29 +80,6 @@ internal sealed class HeapWalker : ObjectVisitor
         Report(field, _current >= 0 && _objects[_current] is FunctionObject or GeneratorObject { IsCompleted: false });
 
     public override void VisitTracedFunction(ref int number) => Report(Machine.Program.Functions[number], false);
-
-    public override void Visit([NotNullIfNotNull(nameof(field))] ref Value[]? field) =>
-        Visit(ref field!, field?.Length ?? 0);
-
-    public override void Visit(ref Value[] field, int used)
-    {
-        for (int index = 0; index < used; index++)
-            Visit(ref field[index]);
-    }
-
-    public override int ValidateLength(int length, int used) => length;
-
-    public override void Visit(ref long field) { }
-
-    public override void Visit(ref int field) { }
-
-    public override void Visit(ref double field) { }
-
-    public override void Visit(ref bool field) { }
-
-    public override void Visit([NotNullIfNotNull(nameof(field))] ref string? field) { }
-
-    public override void Visit([NotNullIfNotNull(nameof(field))] ref byte[]? field) { }
 
     /// <summary>A unit of code is in no image, and travels with the objects that refer to it.</summary>
     private void Report(FunctionBody function, bool canRun)

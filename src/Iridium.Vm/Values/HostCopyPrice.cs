@@ -11,7 +11,7 @@ namespace Iridium.Vm.Values;
 /// out, or all that follows would be free. A host either serializes the arguments whole, or converts their public
 /// parts, so there is a walk for each.
 /// </remarks>
-internal sealed class HostCopyPrice : IFieldVisitor
+internal sealed class HostCopyPrice(ValueMachine machine) : ObjectVisitor(machine)
 {
     private const int CallFuel = 100;
     private const int ValueFuel = 4;
@@ -22,24 +22,15 @@ internal sealed class HostCopyPrice : IFieldVisitor
     /// <summary>The deepest level of a request at which a value is a whole argument.</summary>
     private const int ArgumentDepth = 4;
 
-    private readonly Meter _meter;
-    private readonly ILibrary _library;
+    private readonly Meter _meter = machine.Meter;
     private bool _isConversion;
     private bool _isTooDeep;
     private int _depth;
 
-    private HostCopyPrice(Meter meter, ILibrary library)
+    public static void Charge(ValueMachine machine, Value request)
     {
-        _meter = meter;
-        _library = library;
-    }
-
-    public bool IsReading => false;
-
-    public static void Charge(Meter meter, ILibrary library, Value request)
-    {
-        meter.Work(CallFuel);
-        var price = new HostCopyPrice(meter, library);
+        machine.Meter.Work(CallFuel);
+        var price = new HostCopyPrice(machine);
         price.Charge(request);
         if (!price._isTooDeep)
             return;
@@ -148,34 +139,26 @@ internal sealed class HostCopyPrice : IFieldVisitor
     private void ChargeFields(LibraryObject item)
     {
         _meter.Loop(item.Class.Mro.Length);
-        if (_library.IsData(item.Class.Layout))
+        if (Machine.Library.IsData(item.Class.Layout))
             item.VisitFields(this);
         // A conversion leaves out the fields of most library objects.
         if (_isConversion)
             _isTooDeep = false;
     }
 
-    public int ValidateLength(int length, int used) => length;
-
-    public void Visit(ref Value field)
+    public override void Visit(ref Value field)
     {
         if (field.IsBound)
             Charge(field);
     }
 
-    public void Visit(ref long field) { }
+    public override void Visit([NotNullIfNotNull(nameof(field))] ref string? field) =>
+        _meter.Work((field?.Length ?? 0) / 4);
 
-    public void Visit(ref int field) { }
+    public override void Visit([NotNullIfNotNull(nameof(field))] ref byte[]? field) =>
+        _meter.Work((field?.Length ?? 0) / 8);
 
-    public void Visit(ref double field) { }
+    public override void Visit([NotNullIfNotNull(nameof(field))] ref Value[]? field) => ChargeAll(field);
 
-    public void Visit(ref bool field) { }
-
-    public void Visit([NotNullIfNotNull(nameof(field))] ref string? field) => _meter.Work((field?.Length ?? 0) / 4);
-
-    public void Visit([NotNullIfNotNull(nameof(field))] ref byte[]? field) => _meter.Work((field?.Length ?? 0) / 8);
-
-    public void Visit([NotNullIfNotNull(nameof(field))] ref Value[]? field) => ChargeAll(field);
-
-    public void Visit(ref Value[] field, int used) => ChargeAll(field.AsSpan(0, used));
+    public override void Visit(ref Value[] field, int used) => ChargeAll(field.AsSpan(0, used));
 }

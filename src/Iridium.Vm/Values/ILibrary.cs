@@ -8,9 +8,6 @@ namespace Iridium.Vm.Values;
 /// </summary>
 internal interface ILibrary : IImageLoader
 {
-    /// <summary>The library version. It must change whenever anything that a snapshot can refer to changes.</summary>
-    internal string Version { get; }
-
     /// <summary>The functions, types and exceptions that need no import.</summary>
     internal IReadOnlyDictionary<string, Value> BuiltIns { get; }
 

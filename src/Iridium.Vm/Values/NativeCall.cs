@@ -75,6 +75,9 @@ internal ref struct NativeCall
             };
     }
 
+    /// <summary>Like <see cref="Integer(int)"/>, for an argument that can be omitted.</summary>
+    public readonly long Integer(int index, long otherwise) => Has(index) ? Integer(index) : otherwise;
+
     /// <summary>Returns an <c>int</c>, <c>bool</c> or <c>float</c> argument as a float.</summary>
     public readonly double Float(int index)
     {
@@ -126,6 +129,10 @@ internal ref struct NativeCall
     public readonly Value Defer(string prelude, params ReadOnlySpan<Value> arguments) =>
         Machine.Defer(prelude, arguments);
 
+    /// <summary>Like <see cref="Defer"/>, after a native attempt that might have completed the call already.</summary>
+    public readonly Value DeferIfNeeded(string prelude, params ReadOnlySpan<Value> arguments) =>
+        Machine.Outcome == NativeOutcome.Nothing ? Machine.Defer(prelude, arguments) : default;
+
     /// <summary>Completes the call by delegating to any callable value.</summary>
     public readonly Value Call(Value callee, params ReadOnlySpan<Value> arguments) => Machine.Call(callee, arguments);
 
@@ -141,7 +148,7 @@ internal ref struct NativeCall
     /// <remarks>The host copies the arguments outside the engine, so that is charged here.</remarks>
     public readonly Value RequestFromHost(TupleObject function)
     {
-        HostCopyPrice.Charge(Meter, Machine.Library, function);
+        HostCopyPrice.Charge(Machine, function);
         return Machine.Ask(new HostRequest(HostRequestKind.Function, 0, int.MaxValue) { Payload = function });
     }
 

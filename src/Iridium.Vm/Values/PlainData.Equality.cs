@@ -294,10 +294,8 @@ internal static partial class PlainData
         CheckDepth(heap.Meter, depth, "in comparison");
         using Meter.NestingScope scope = heap.Meter.Nest(depth + 1);
         left.ChargeForDeletedEntries(heap.Meter);
-        for (int index = 0; index < left.End; index++)
+        foreach (int index in left.Indexes)
         {
-            if (!left.IsAt(index))
-                continue;
             heap.Meter.Work(1 + HashTable.LookupFuel);
             if (!right.TryFind(heap, left.KeyAt(index), out int other))
                 return false;

@@ -226,10 +226,8 @@ internal static partial class PlainData
         heap.Meter.Work(set.Count);
         var all = new CompoundHash(set.Count, isOrdered: false);
         set.ChargeForDeletedEntries(heap.Meter);
-        for (int index = 0; index < set.End; index++)
+        foreach (int index in set.Indexes)
         {
-            if (!set.IsAt(index))
-                continue;
             if (!TryHash(heap, set.KeyAt(index), seed, depth + 1, out hash))
                 return false;
             all.Add(hash);

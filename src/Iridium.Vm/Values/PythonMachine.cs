@@ -68,13 +68,6 @@ internal sealed class PythonMachine : Machine
         ValueInterpreter.RunForHost(this, values => values.Begin(callee, given, keywords));
     }
 
-    /// <summary>Starts the main module's top-level code, regardless of the current state.</summary>
-    internal void BeginTopLevelCode()
-    {
-        HostControl.BeginTopLevelCode(Values);
-        Last = default;
-    }
-
     /// <summary>Aborts the current call.</summary>
     internal void Abandon()
     {

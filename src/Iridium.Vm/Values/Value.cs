@@ -53,10 +53,6 @@ internal readonly struct Value
 
     internal static Value None => new(NoneTag, 0);
 
-    internal static Value True => new(BooleanTag, 1);
-
-    internal static Value False => new(BooleanTag, 0);
-
     /// <summary>Whether there is a value. False for an unassigned name or an omitted argument.</summary>
     public bool IsBound => Ref is not null;
 

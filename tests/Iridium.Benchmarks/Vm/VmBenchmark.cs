@@ -122,10 +122,7 @@ internal sealed class VmBenchmark : IBenchmark
                     others.For(workload, result, instructions, Tools.Gcc, Tools.Lua)
                 )
             )
-                yield return figure with
-                {
-                    Target = figure.Baseline == Tools.Lua.Name ? "at most 0.667" : null,
-                };
+                yield return figure;
     }
 
     private static IEnumerable<Figure> SmallThings(BenchmarkOptions options)

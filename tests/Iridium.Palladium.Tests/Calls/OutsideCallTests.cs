@@ -94,7 +94,7 @@ public sealed class OutsideCallTests
             calls.Begin("_private", NoArguments, isInternal: true);
             Run(machine);
         }
-        Assert.Equal(1, calls.Result<int>());
+        Assert.Equal(1, calls.Convert<int>(machine.Values.Result));
         Assert.NotNull(calls.BeforeCall());
     }
 

@@ -39,8 +39,6 @@ public sealed class ImageTests
 
     private sealed class NoLibrary : ILibrary
     {
-        public string Version => "none";
-
         public IReadOnlyDictionary<string, Value> BuiltIns { get; } = new Dictionary<string, Value>();
 
         public IReadOnlyDictionary<ClassObject, IReadOnlyDictionary<string, Value>> Members { get; } =

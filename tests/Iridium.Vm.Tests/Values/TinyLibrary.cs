@@ -7,8 +7,6 @@ internal sealed class TinyLibrary : ILibrary
 {
     public static TinyLibrary Instance { get; } = new();
 
-    public string Version => "tiny";
-
     public IReadOnlyDictionary<string, Value> BuiltIns { get; } =
         new Dictionary<string, Value>
         {

@@ -64,6 +64,17 @@ internal readonly record struct DoubleDouble(double High, double Low)
     /// <summary>Multiplies by a power of two, which is exact.</summary>
     public DoubleDouble Scale(double power) => new(High * power, Low * power);
 
+    /// <summary>Returns <c>1 / n!</c> for each n from 0 to the last term of a Taylor series.</summary>
+    [Bounded("It builds a constant table.")]
+    public static DoubleDouble[] InverseFactorials(int last)
+    {
+        var inverses = new DoubleDouble[last + 1];
+        inverses[0] = 1;
+        for (int term = 1; term <= last; term++)
+            inverses[term] = inverses[term - 1] / term;
+        return inverses;
+    }
+
     public static DoubleDouble Sqrt(DoubleDouble number)
     {
         if (number.High <= 0)

@@ -13,7 +13,7 @@ internal static class Exponentials
     private static readonly DoubleDouble Ln10 = new(2.302585092994046, -2.1707562233822494e-16);
 
     /// <summary><c>1 / n!</c></summary>
-    private static readonly DoubleDouble[] Inverses = MakeInverses();
+    private static readonly DoubleDouble[] Inverses = DoubleDouble.InverseFactorials(Terms);
 
     public static DoubleDouble Ln2 => new(0.6931471805599453, 2.3190468138462996e-17);
 
@@ -240,13 +240,4 @@ internal static class Exponentials
     private static DoubleDouble Power(int power) => Math.ScaleB(1, power);
 
     private static double Round(DoubleDouble number, int power) => Math.ScaleB(number.High, power);
-
-    private static DoubleDouble[] MakeInverses()
-    {
-        var inverses = new DoubleDouble[Terms + 1];
-        inverses[0] = 1;
-        for (int term = 1; term <= Terms; term++)
-            inverses[term] = inverses[term - 1] / term;
-        return inverses;
-    }
 }

@@ -14,7 +14,7 @@ internal static class Trigonometry
     /// <summary>pi/2 as the sum of three floats.</summary>
     private static readonly double[] Quarter = [1.5707963267948966, 6.123233995736766e-17, -1.4973849048591698e-33];
 
-    private static readonly DoubleDouble[] Inverses = MakeInverses();
+    private static readonly DoubleDouble[] Inverses = DoubleDouble.InverseFactorials(Terms);
     private static readonly Lazy<BigInteger> ExactQuarter = new(FindQuarter);
 
     public static DoubleDouble Pi => new(Math.PI, 1.2246467991473532e-16);
@@ -159,15 +159,6 @@ internal static class Trigonometry
         for (int term = Terms - 3; term >= 0; term -= 2)
             sum = Inverses[term] - sum * square;
         return sum;
-    }
-
-    private static DoubleDouble[] MakeInverses()
-    {
-        var inverses = new DoubleDouble[Terms + 1];
-        inverses[0] = 1;
-        for (int term = 1; term <= Terms; term++)
-            inverses[term] = inverses[term - 1] / term;
-        return inverses;
     }
 
     /// <summary>Machin's formula: <c>pi/4 = 4 * atan(1/5) - atan(1/239)</c>.</summary>

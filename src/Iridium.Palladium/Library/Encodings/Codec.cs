@@ -81,23 +81,12 @@ internal sealed class WideCodec(string name, int size, bool isBigEndian, bool ha
         if (!Rune.TryCreate(code, out Rune rune))
             return 0;
         if (size == 4)
-        {
-            if (isBigEndian)
-                BinaryPrimitives.WriteInt32BigEndian(room, code);
-            else
-                BinaryPrimitives.WriteInt32LittleEndian(room, code);
-            return 4;
-        }
+            return WriteWord(code, room);
         Span<char> units = stackalloc char[2];
-        int count = rune.EncodeToUtf16(units);
-        for (int index = 0; index < count; index++)
-        {
-            if (isBigEndian)
-                BinaryPrimitives.WriteUInt16BigEndian(room[(2 * index)..], units[index]);
-            else
-                BinaryPrimitives.WriteUInt16LittleEndian(room[(2 * index)..], units[index]);
-        }
-        return 2 * count;
+        int written = 0;
+        foreach (char unit in units[..rune.EncodeToUtf16(units)])
+            written += WriteWord(unit, room[written..]);
+        return written;
     }
 
     public override int Decode(ReadOnlySpan<byte> bytes, out int length, out string? error)
@@ -138,9 +127,7 @@ internal sealed class WideCodec(string name, int size, bool isBigEndian, bool ha
     public override byte[] EncodeSurrogate(int code)
     {
         byte[] word = new byte[size];
-        BinaryPrimitives.WriteUInt16LittleEndian(word, (ushort)code);
-        if (isBigEndian)
-            Array.Reverse(word);
+        WriteWord(code, word);
         return word;
     }
 
@@ -157,6 +144,14 @@ internal sealed class WideCodec(string name, int size, bool isBigEndian, bool ha
         if (isReversed || bytes.StartsWith(Mark))
             markLength = size;
         return new WideCodec(Name + (isReversed ? "-be" : "-le"), size, isReversed, hasMark: false);
+    }
+
+    /// <returns>The number of bytes written.</returns>
+    private int WriteWord(int word, Span<byte> room)
+    {
+        for (int index = 0; index < size; index++)
+            room[isBigEndian ? size - 1 - index : index] = (byte)(word >> 8 * index);
+        return size;
     }
 
     private char Unit(ReadOnlySpan<byte> bytes) =>

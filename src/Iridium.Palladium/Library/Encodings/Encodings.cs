@@ -161,13 +161,7 @@ internal static class Encodings
                     Write(bytes, codec, "}");
                     break;
                 case "backslashreplace" or "namereplace":
-                    Write(
-                        bytes,
-                        codec,
-                        code < 0x100 ? $"\\x{code:x2}"
-                            : code < 0x10000 ? $"\\u{code:x4}"
-                            : $"\\U{code:x8}"
-                    );
+                    Write(bytes, codec, Literals.EscapeOf(code));
                     break;
                 case "xmlcharrefreplace":
                     Write(bytes, codec, $"&#{code};");

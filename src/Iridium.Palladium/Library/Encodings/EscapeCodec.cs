@@ -23,9 +23,7 @@ internal sealed class EscapeCodec(bool isRaw) : Codec(isRaw ? "rawunicodeescape"
                 '\t' => "\\t",
                 '\\' => "\\\\",
                 >= ' ' and < 0x7F => ((char)code).ToString(),
-                < 0x100 => $"\\x{code:x2}",
-                < 0x10000 => $"\\u{code:x4}",
-                _ => $"\\U{code:x8}",
+                _ => Literals.EscapeOf(code),
             },
             room
         );

@@ -134,11 +134,7 @@ internal static class ExceptionText
             return $"character in position {start}";
         int offset = heap.CodePoints.OffsetOf(text, (int)start);
         int code = CodePoints.IsPair(text, offset) ? char.ConvertToUtf32(text, offset) : text[offset];
-        string escape =
-            code < 0x100 ? $"\\x{code:x2}"
-            : code < 0x10000 ? $"\\u{code:x4}"
-            : $"\\U{code:x8}";
-        return $"character '{escape}' in position {start}";
+        return $"character '{Literals.EscapeOf(code)}' in position {start}";
     }
 
     private static string DescribeBytes(ReadOnlySpan<byte> bytes, long start, long end) =>

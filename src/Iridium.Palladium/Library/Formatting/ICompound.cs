@@ -34,6 +34,18 @@ internal sealed class Parts(Meter meter)
         return this;
     }
 
+    /// <summary>Adds values with commas between them.</summary>
+    public Parts AddList(ReadOnlySpan<Value> values)
+    {
+        for (int index = 0; index < values.Length; index++)
+        {
+            if (index > 0)
+                Add(", ");
+            Add(values[index]);
+        }
+        return this;
+    }
+
     public Parts Add(Value value)
     {
         _parts.Add(value);

@@ -16,17 +16,9 @@ internal static class NumberText
     {
         // log10(2) * bits: below 4300 digits the estimate is exact enough to decide without the text.
         if (BigInteger.Abs(number).GetBitLength() > 14_285)
-            throw ProgramErrors.Value(
-                $"Exceeds the limit ({MaxDigits} digits) for integer string conversion; "
-                    + "use sys.set_int_max_str_digits() to increase the limit"
-            );
+            throw TooManyDigits();
         string text = IntegerArithmetic.ToDecimal(meter, number);
-        return text.Length - (number.Sign < 0 ? 1 : 0) <= MaxDigits
-            ? text
-            : throw ProgramErrors.Value(
-                $"Exceeds the limit ({MaxDigits} digits) for integer string conversion; "
-                    + "use sys.set_int_max_str_digits() to increase the limit"
-            );
+        return text.Length - (number.Sign < 0 ? 1 : 0) <= MaxDigits ? text : throw TooManyDigits();
     }
 
     public static void Append(ref TextBuffer buffer, long number, in FormatSpecification specification)
@@ -223,6 +215,12 @@ internal static class NumberText
             }
         });
     }
+
+    private static ProgramError TooManyDigits() =>
+        ProgramErrors.Value(
+            $"Exceeds the limit ({MaxDigits} digits) for integer string conversion; "
+                + "use sys.set_int_max_str_digits() to increase the limit"
+        );
 
     private static void AppendPart(ref TextBuffer text, double part, in FormatSpecification specification)
     {

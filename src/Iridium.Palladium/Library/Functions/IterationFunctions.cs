@@ -83,7 +83,7 @@ internal static class IterationFunctions
     private static Value FindByTruth(ref NativeCall call, string prelude, bool endsWith)
     {
         if (!Iterables.TryOpen(ref call, call[0], out Value iterator))
-            return call.Machine.Outcome == NativeOutcome.Nothing ? call.Defer(prelude, call[0]) : default;
+            return call.DeferIfNeeded(prelude, call[0]);
         while (Iteration.TryNext(call.Machine, iterator, out Value item))
         {
             call.Work(1);
@@ -138,9 +138,7 @@ internal static class IterationFunctions
     }
 
     private static Value ChooseInPrelude(ref NativeCall call, string name, Value source) =>
-        call.Machine.Outcome == NativeOutcome.Nothing
-            ? call.Defer("choose_item", name, source, call[1], call.Has(2), call[2])
-            : default;
+        call.DeferIfNeeded("choose_item", name, source, call[1], call.Has(2), call[2]);
 
     /// <summary>For the compiler: <c>value in {…}</c>, given the strings and integers of the set as a tuple.</summary>
     private static Value IsAmong(ref NativeCall call)
@@ -161,9 +159,7 @@ internal static class IterationFunctions
         bool isReversed = call.Truth(2);
         if (Iterables.TryGet(ref call, call[0], out ReadOnlySpan<Value> items))
             return Sort(ref call, new ListObject(call.Meter, items), call[1], isReversed);
-        return call.Machine.Outcome == NativeOutcome.Nothing
-            ? call.Defer("sorted_by_key", call[0], call[1], isReversed)
-            : default;
+        return call.DeferIfNeeded("sorted_by_key", call[0], call[1], isReversed);
     }
 
     /// <summary>Completes a call with the sorted items of a new list.</summary>
@@ -171,9 +167,7 @@ internal static class IterationFunctions
     {
         if ((key.IsNone ? items : DirectCalls.TryMap(ref call, key, items.Items)) is { } keys)
             return SortByKeys(ref call, items, keys, isReversed);
-        return call.Machine.Outcome != NativeOutcome.Nothing
-            ? default
-            : call.Defer("sorted_by_calls", items, key, isReversed);
+        return call.DeferIfNeeded("sorted_by_calls", items, key, isReversed);
     }
 
     /// <summary>Completes a call with the items sorted by their keys. It may reorder the list itself.</summary>
@@ -214,9 +208,7 @@ internal static class IterationFunctions
                 return total.Result;
         }
         if (!Iterables.TryOpen(ref call, call[0], out Value iterator))
-            return call.Machine.Outcome == NativeOutcome.Nothing
-                ? call.Defer("sum_portions", call[0], call[1])
-                : default;
+            return call.DeferIfNeeded("sum_portions", call[0], call[1]);
         while (Iteration.TryNext(call.Machine, iterator, out Value item))
         {
             call.Work(1);

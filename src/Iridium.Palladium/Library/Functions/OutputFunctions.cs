@@ -105,7 +105,7 @@ internal static class OutputFunctions
         if (Formatting.Representation.TryAppend(ref buffer, call.Machine, call[0]))
             return Literals.ToAscii(call.Heap, buffer.Finish());
         buffer.Release();
-        return call.Machine.Outcome == NativeOutcome.Nothing ? call.Defer("ascii_by_program", call[0]) : default;
+        return call.DeferIfNeeded("ascii_by_program", call[0]);
     }
 
     private static Value Format(ref NativeCall call)

@@ -1,5 +1,5 @@
 # Attributes of built-in objects that are included only if the program mentions them. See OptionalAttributes.cs.
-from _sys import calls, globals_at, locals_at, module as _module_named, special, variables
+from _sys import calls, globals_at, locals_at, special, variables
 from copy import _recipe, _state
 from copyreg import __newobj__
 from sys import getsizeof
@@ -85,8 +85,6 @@ class frame:
     def f_globals(self): return self._namespace(globals_at)
     @property
     def f_locals(self): return self._namespace(locals_at)
-    @property
-    def f_builtins(self): return builtin_names()
 
     def _namespace(self, find):
         active = calls()
@@ -116,11 +114,6 @@ def module_variables(module):
         _views[module] = _Variables()
         _views[module]._viewed_module = module
     return _views[module]._refreshed()
-
-
-def builtin_names():
-    module = _module_named("builtins")
-    return _views[module] if module in _views else module_variables(module)
 
 
 class _Variables(dict):

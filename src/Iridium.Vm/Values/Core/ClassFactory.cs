@@ -70,12 +70,9 @@ internal sealed class ClassFactory(ValueMachine machine)
         var members = new DictObject(heap);
         // There is room for __doc__.
         members.Reserve(heap.Meter, body.Count + 1);
-        for (int index = 0; index < body.End; index++)
-        {
-            if (!body.IsAt(index) || body.KeyAt(index).String is not { } key || key == "__classcell__")
-                continue;
-            members.Set(heap, key, Wrap(key, body.ItemAt(index)));
-        }
+        foreach (int index in body.Indexes)
+            if (body.KeyAt(index).String is { } key and not "__classcell__")
+                members.Set(heap, key, Wrap(key, body.ItemAt(index)));
         if (!members.Contains("__doc__"))
             members.Set(heap, "__doc__", Value.None);
         if (members.Contains("__eq__") && !members.Contains("__hash__"))
@@ -121,11 +118,9 @@ internal sealed class ClassFactory(ValueMachine machine)
         if (made.Mro.Skip(1).Any(parent => parent.Attributes?.Contains("__init_subclass__") == true))
             return true;
         DictObject members = made.Attributes!;
-        for (int index = 0; index < members.End; index++)
+        foreach (int index in members.Indexes)
         {
-            bool mayHaveHook =
-                members.IsAt(index)
-                && members.ItemAt(index).Ref is LibraryObject or HeapObject { Class.IsBuiltIn: false };
+            bool mayHaveHook = members.ItemAt(index).Ref is LibraryObject or HeapObject { Class.IsBuiltIn: false };
             if (mayHaveHook && machine.Members.FindMember(members.ItemAt(index), "__set_name__").IsBound)
                 return true;
         }

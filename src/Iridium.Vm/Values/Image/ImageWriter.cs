@@ -41,9 +41,8 @@ internal sealed class ImageWriter : ByteWriter
             case ConstantKind.FrozenSet:
                 var set = (SetObject)value.Ref!;
                 Number(set.Count);
-                for (int index = 0; index < set.End; index++)
-                    if (set.IsAt(index))
-                        Constant(set.KeyAt(index));
+                foreach (int index in set.Indexes)
+                    Constant(set.KeyAt(index));
                 break;
         }
     }

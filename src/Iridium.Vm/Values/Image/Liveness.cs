@@ -34,7 +34,7 @@ internal static unsafe class Liveness
             Apply(in ops[index], ref effects[index].Kept, function);
             Apply(in ops[index], ref effects[index].Read, function);
             // Only temporaries die at a write. Variables stay live.
-            effects[index].Read.Add(variables);
+            effects[index].Read |= variables;
         }
         bool changes = true;
         for (int pass = 0; changes; pass++)
@@ -46,17 +46,14 @@ internal static unsafe class Liveness
             {
                 RegisterSet before = FallsThrough(ops[index].Plain) ? live[index + 1] : default;
                 if (IsJump(ops[index].Plain))
-                    before.Add(live[index + ops[index].D / Op.Bytes]);
-                before.Keep(effects[index].Kept);
-                before.Add(effects[index].Read);
+                    before |= live[index + ops[index].D / Op.Bytes];
+                before = before & effects[index].Kept | effects[index].Read;
                 if (handlers[index] >= 0)
                 {
                     HandlerRange range = function.Code.Handlers[handlers[index]];
-                    RegisterSet handler = live[range.Handler];
-                    handler.Remove(range.Register);
-                    before.Add(handler);
+                    before |= live[range.Handler].Without(range.Register);
                 }
-                if (before.Equals(live[index]))
+                if (before == live[index])
                     continue;
                 live[index] = before;
                 changes = true;
@@ -93,11 +90,11 @@ internal static unsafe class Liveness
     {
         var variables = default(RegisterSet);
         for (int register = 0; register < code.Parameters.Length + code.Captures.Length; register++)
-            variables.Add(register);
+            variables = variables.With(register);
         foreach ((_, byte register) in code.Variables)
-            variables.Add(register);
+            variables = variables.With(register);
         if ((code.Kind & FunctionKind.ClassBody) != 0)
-            variables.Add(0);
+            variables = variables.With(0);
         return variables;
     }
 
@@ -114,21 +111,19 @@ internal static unsafe class Liveness
         switch (op.Plain)
         {
             case Opcode.Callv:
-                live.Remove(a);
+                live = live.Without(a);
                 // The argument count excludes the receiver's register.
                 AddRange(ref live, a, 1 + op.B + (op.C != 0 ? 1 : 0));
                 return;
             case Opcode.Callx:
-                live.Remove(a);
+                live = live.Without(a);
                 AddRange(ref live, a, 3);
                 return;
             case Opcode.Method or Opcode.Special:
-                live.Remove(a);
-                live.Remove(a + 1);
-                live.Add(b);
+                live = live.Without(a).Without(a + 1).With(b);
                 return;
             case Opcode.List or Opcode.Tuple or Opcode.Set or Opcode.Join or Opcode.Dict or Opcode.Slice:
-                live.Remove(a);
+                live = live.Without(a);
                 AddRange(
                     ref live,
                     b,
@@ -140,22 +135,21 @@ internal static unsafe class Liveness
             case Opcode.Unpack or Opcode.Unpackx:
                 int count = op.Plain == Opcode.Unpack ? op.D : (op.D & 0xFFFF) + (op.D >> 16) + 1;
                 for (int register = a; register < a + count; register++)
-                    live.Remove(register);
-                live.Add(b);
+                    live = live.Without(register);
+                live = live.With(b);
                 return;
             case Opcode.Function:
-                live.Remove(a);
+                live = live.Without(a);
                 foreach (byte register in function.Program.Functions[op.D].Code.Captures)
-                    live.Add(register);
+                    live = live.With(register);
                 break;
             case Opcode.Handle:
-                live.Remove(b);
-                live.Add(a);
+                live = live.Without(b).With(a);
                 return;
         }
         Instruction row = InstructionSet.Get(op.Plain);
         if (Writes(op.Plain) && row.Form.Operands is [{ Kind: OperandKind.Register, Offset: 1 }, ..])
-            live.Remove(a);
+            live = live.Without(a);
         foreach (Operand operand in row.Form.Operands)
         {
             if (operand.Kind != OperandKind.Register)
@@ -165,14 +159,14 @@ internal static unsafe class Liveness
                 : operand.Offset == 2 ? op.B
                 : op.C;
             if (distance != Op.NoRegister && (operand.Offset > 1 || Reads(op.Plain)))
-                live.Add(distance / Op.Bytes);
+                live = live.With(distance / Op.Bytes);
         }
     }
 
     private static void AddRange(ref RegisterSet live, int first, int count)
     {
         for (int register = first; register < first + count; register++)
-            live.Add(register);
+            live = live.With(register);
     }
 
     /// <summary>Whether an instruction reads register a.</summary>

@@ -2,87 +2,50 @@ using System.Numerics;
 
 namespace Iridium.Vm.Values;
 
-/// <summary>A set of registers in a frame.</summary>
-internal struct RegisterSet
+/// <summary>A set of a frame's 255 registers, such as those that are live or definitely assigned.</summary>
+internal readonly record struct RegisterSet(ulong A, ulong B, ulong C, ulong D)
 {
-    private ulong _0,
-        _1,
-        _2,
-        _3;
+    /// <summary>
+    /// The set for unreachable code, such as after a <c>return</c>, where everything counts as assigned.
+    /// </summary>
+    public static readonly RegisterSet All = new(~0UL, ~0UL, ~0UL, ~0UL);
 
     /// <summary>The highest register plus one, or 0 for an empty set.</summary>
-    public readonly int End =>
-        _3 != 0 ? 256 - BitOperations.LeadingZeroCount(_3)
-        : _2 != 0 ? 192 - BitOperations.LeadingZeroCount(_2)
-        : _1 != 0 ? 128 - BitOperations.LeadingZeroCount(_1)
-        : 64 - BitOperations.LeadingZeroCount(_0);
+    public int End =>
+        D != 0 ? 256 - BitOperations.LeadingZeroCount(D)
+        : C != 0 ? 192 - BitOperations.LeadingZeroCount(C)
+        : B != 0 ? 128 - BitOperations.LeadingZeroCount(B)
+        : 64 - BitOperations.LeadingZeroCount(A);
 
-    public readonly bool Contains(int register) => (Word(register) >> register & 1) != 0;
+    public static RegisterSet operator &(RegisterSet left, RegisterSet right) =>
+        new(left.A & right.A, left.B & right.B, left.C & right.C, left.D & right.D);
 
-    public void Add(int register)
-    {
-        switch (register >> 6)
-        {
-            case 0:
-                _0 |= 1UL << register;
-                break;
-            case 1:
-                _1 |= 1UL << register;
-                break;
-            case 2:
-                _2 |= 1UL << register;
-                break;
-            default:
-                _3 |= 1UL << register;
-                break;
-        }
-    }
+    public static RegisterSet operator |(RegisterSet left, RegisterSet right) =>
+        new(left.A | right.A, left.B | right.B, left.C | right.C, left.D | right.D);
 
-    public void Remove(int register)
-    {
-        switch (register >> 6)
-        {
-            case 0:
-                _0 &= ~(1UL << register);
-                break;
-            case 1:
-                _1 &= ~(1UL << register);
-                break;
-            case 2:
-                _2 &= ~(1UL << register);
-                break;
-            default:
-                _3 &= ~(1UL << register);
-                break;
-        }
-    }
+    public static RegisterSet operator ~(RegisterSet set) => new(~set.A, ~set.B, ~set.C, ~set.D);
 
-    public void Add(RegisterSet other)
-    {
-        _0 |= other._0;
-        _1 |= other._1;
-        _2 |= other._2;
-        _3 |= other._3;
-    }
+    public bool Contains(int register) => (Word(register) >> register & 1) != 0;
 
-    /// <summary>Removes the registers that are not in another set.</summary>
-    public void Keep(RegisterSet other)
-    {
-        _0 &= other._0;
-        _1 &= other._1;
-        _2 &= other._2;
-        _3 &= other._3;
-    }
+    public RegisterSet With(int register) => this | Of(register);
 
-    public readonly bool Equals(RegisterSet other) =>
-        _0 == other._0 && _1 == other._1 && _2 == other._2 && _3 == other._3;
+    public RegisterSet Without(int register) => this & ~Of(register);
 
-    private readonly ulong Word(int register) =>
+    private ulong Word(int register) =>
         (register >> 6) switch
         {
-            0 => _0,
-            1 => _1,
-            2 => _2,
-            _ => _3,
+            0 => A,
+            1 => B,
+            2 => C,
+            _ => D,
+        };
+
+    private static RegisterSet Of(int register) =>
+        (register >> 6) switch
+        {
+            0 => new(1UL << register, 0, 0, 0),
+            1 => new(0, 1UL << register, 0, 0),
+            2 => new(0, 0, 1UL << register, 0),
+            _ => new(0, 0, 0, 1UL << register),
         };
 }

@@ -111,10 +111,9 @@ internal static unsafe class Calls
                 ? few[..keywords.Count]
                 : machine.Meter.Scratch<Value>(keywords.Count);
         keywords.ChargeForDeletedEntries(machine.Meter);
-        for (int index = 0, at = 0; index < keywords.End; index++)
+        int at = 0;
+        foreach (int index in keywords.Indexes)
         {
-            if (!keywords.IsAt(index))
-                continue;
             if (PlainData.Unwrap(keywords.KeyAt(index)).String is not { } name)
                 return machine.Throw(ErrorKind.TypeError, "keywords must be strings");
             machine.Meter.Debt += name.Length / 64;

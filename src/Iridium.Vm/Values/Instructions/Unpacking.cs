@@ -132,10 +132,8 @@ internal static unsafe class Unpacking
             return true;
         machine.Meter.Work(HashTable.LookupFuel * more.Count);
         more.ChargeForDeletedEntries(machine.Meter);
-        for (int index = 0; index < more.End; index++)
+        foreach (int index in more.Indexes)
         {
-            if (!more.IsAt(index))
-                continue;
             Value key = more.KeyAt(index);
             bool isKeyword = op->C == 1 && key.String is not null;
             if (isKeyword && target.TryFind(machine.Heap, key, out int known) && known >= 0)

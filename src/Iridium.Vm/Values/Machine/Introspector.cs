@@ -135,14 +135,12 @@ internal sealed unsafe class Introspector(ValueMachine machine)
     [Bounded("Only the host calls it, for a suggestion, and it copies nothing.")]
     public IEnumerable<string> VariableNamesOf(ModuleObject module)
     {
-        IEnumerable<string?> declared =
+        IEnumerable<string> declared =
             from variable in Program.Modules[module.Number].Globals
             where machine.Globals[variable.Slot].IsBound
             select variable.Name;
-        IEnumerable<string?> added =
-            from index in Enumerable.Range(0, module.Attributes?.End ?? 0)
-            select module.Attributes!.KeyAt(index).String;
-        return declared.Concat(added).OfType<string>().Where(name => name.Length <= 2 * Suggestion.MaxNameLength);
+        IEnumerable<string> added = DictObject.NamedIn(module.Attributes).Select(variable => variable.Name);
+        return declared.Concat(added).Where(name => name.Length <= 2 * Suggestion.MaxNameLength);
     }
 
     [Bounded(
@@ -222,30 +220,11 @@ internal sealed unsafe class Introspector(ValueMachine machine)
     }
 
     /// <summary>Returns an exception's traceback, outermost first, without library frames.</summary>
-    public IEnumerable<TraceLine> TraceOf(ExceptionObject exception)
-    {
-        for (int index = exception.Traceback.Count - 1; index >= 0; index--)
-        {
-            (int number, int instruction) = exception.Traceback[index];
-            if (LineAt(Program.Functions[number], instruction) is { } line)
-                yield return line;
-        }
-    }
+    public IEnumerable<TraceLine> TraceOf(ExceptionObject exception) => LinesOf(exception.Traceback);
 
     /// <summary>Returns the active calls, outermost first, without library frames.</summary>
     [ChargedByCaller("The depth.")]
-    public List<TraceLine> TraceCalls()
-    {
-        var lines = new List<TraceLine>();
-        for (int depth = 1; depth <= machine.Stack.Depth; depth++)
-        {
-            Op* at = depth == machine.Stack.Depth ? machine.Next : machine.Stack.Frames[depth + 1].Call;
-            FunctionBody body = Program.FunctionAt(at);
-            if (LineAt(body, (int)(at - body.Start)) is { } line)
-                lines.Add(line);
-        }
-        return lines;
-    }
+    public List<TraceLine> TraceCalls() => [.. LinesOf(CallsOf(default))];
 
     /// <summary>Returns the frames of a traceback or generator, or else the active frames, innermost first.</summary>
     [ChargedByCaller("The depth, for the active frames.")]
@@ -265,14 +244,19 @@ internal sealed unsafe class Introspector(ValueMachine machine)
         return calls;
     }
 
-    /// <summary>Returns the traceback line for an instruction, or null for library code.</summary>
-    private TraceLine? LineAt(FunctionBody body, int instruction)
+    /// <summary>Returns the lines of calls in reverse order, without those of library code.</summary>
+    private IEnumerable<TraceLine> LinesOf(List<TracebackEntry> calls)
     {
-        ModuleCode module = Program.SourceOf(body.Code);
-        if (module.IsLibrary)
-            return null;
-        CodePosition position = body.PositionOf(instruction);
-        return new TraceLine(module.File, position, body.Code.QualifiedName, module.LineOf(position.Line));
+        for (int index = calls.Count - 1; index >= 0; index--)
+        {
+            (int number, int instruction) = calls[index];
+            FunctionBody body = Program.Functions[number];
+            ModuleCode module = Program.SourceOf(body.Code);
+            if (module.IsLibrary)
+                continue;
+            CodePosition position = body.PositionOf(instruction);
+            yield return new TraceLine(module.File, position, body.Code.QualifiedName, module.LineOf(position.Line));
+        }
     }
 
     /// <summary>Returns the bound variables of an active frame by name.</summary>

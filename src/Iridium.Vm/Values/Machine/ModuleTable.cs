@@ -215,9 +215,8 @@ internal sealed class ModuleTable(ValueMachine machine)
     {
         heap.Meter.Work(from.Count);
         from.ChargeForDeletedEntries(heap.Meter);
-        for (int index = 0; index < from.End; index++)
-            if (from.IsAt(index))
-                to.TrySet(heap, from.KeyAt(index), from.ItemAt(index));
+        foreach (int index in from.Indexes)
+            to.TrySet(heap, from.KeyAt(index), from.ItemAt(index));
     }
 
     /// <summary>Returns a module that is already imported or is native.</summary>
@@ -303,13 +302,9 @@ internal sealed class ModuleTable(ValueMachine machine)
             if ((module.IsLibrary ? Find(module.Name) : At(numbers[module.Number])) is not { } own)
                 continue;
             own.Identity = module.Identity;
-            for (int index = 0; module.Attributes is { } attributes && index < attributes.End; index++)
-            {
-                if (!attributes.IsAt(index) || attributes.KeyAt(index).String is not { } name)
-                    continue;
+            foreach ((string name, Value value) in DictObject.NamedIn(module.Attributes))
                 if (Program.SlotOf(own.Number, name) < 0)
-                    (own.Attributes ??= new DictObject(Heap)).Set(Heap, name, attributes.ItemAt(index));
-            }
+                    (own.Attributes ??= new DictObject(Heap)).Set(Heap, name, value);
             replacements[module] = own;
         }
     }

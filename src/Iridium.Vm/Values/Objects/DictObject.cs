@@ -18,6 +18,16 @@ internal sealed class DictObject : HashTable
         return copy;
     }
 
+    /// <summary>Returns the entries of a dict that have string keys.</summary>
+    public static IEnumerable<(string Name, Value Value)> NamedIn(DictObject? dict)
+    {
+        if (dict is null)
+            yield break;
+        foreach (int index in dict.Indexes)
+            if (dict.KeyAt(index).String is { } name)
+                yield return (name, dict.ItemAt(index));
+    }
+
     /// <summary>Returns the value of the existing entry at an index.</summary>
     public ref Value ItemAt(int index) => ref Item(index);
 

@@ -66,11 +66,11 @@ internal abstract partial class HashTable : HeapObject
 
     private long BytesPerEntry => this is DictObject ? EntryBytes : KeyBytes;
 
-    /// <summary>
-    /// The exclusive upper bound of entry indexes. To enumerate, go from 0 to this value and skip indexes where
-    /// <see cref="IsAt"/> is false. Keys added during enumeration change <see cref="Count"/>.
-    /// </summary>
+    /// <summary>The exclusive upper bound of entry indexes, among which are those of deleted entries.</summary>
     public int End => _used;
+
+    /// <summary>The indexes of the entries. Keys added during enumeration change <see cref="Count"/>.</summary>
+    public TableIndexes Indexes => new(this);
 
     /// <summary>The index of the first entry, so that draining a table from its front takes linear time.</summary>
     public int Start { get; private set; }
@@ -460,9 +460,8 @@ internal abstract partial class HashTable : HeapObject
         meter.Work(other.Count);
         other.ChargeForDeletedEntries(meter);
         Reserve(meter, other.Count);
-        for (int index = 0; index < other.End; index++)
-            if (other.IsAt(index))
-                AddFrom(meter, other, index, this is DictObject ? other.Item(index) : default);
+        foreach (int index in other.Indexes)
+            AddFrom(meter, other, index, this is DictObject ? other.Item(index) : default);
     }
 
     /// <summary>

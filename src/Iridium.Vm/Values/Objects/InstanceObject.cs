@@ -80,6 +80,10 @@ internal sealed class InstanceObject : HeapObject
         }
     }
 
+    /// <summary>Returns the attributes that have names, whichever way the instance stores them.</summary>
+    public IEnumerable<(string Name, Value Value)> ListAttributes() =>
+        Attributes is { } open ? DictObject.NamedIn(open) : Shape.Names.Select((name, slot) => (name, SlotAt(slot)));
+
     /// <summary>Returns an instance attribute, or an unbound value. Class members are not searched.</summary>
     public Value GetAttribute(string name)
     {
@@ -164,9 +168,9 @@ internal sealed class InstanceObject : HeapObject
             return attributes;
         attributes.Attributes = new DictObject(heap);
         heap.Meter.Work((long)attributes.End * Class.Mro.Length);
-        for (int index = 0; index < attributes.End; index++)
+        foreach (int index in attributes.Indexes)
         {
-            if (!attributes.IsAt(index) || attributes.KeyAt(index).String is not { } name || !IsSlot(name))
+            if (attributes.KeyAt(index).String is not { } name || !IsSlot(name))
                 continue;
             heap.Meter.Take(ValueMachine.StringBytes(name.Length + 1));
             attributes.Attributes.Set(heap, $".{name}", attributes.ItemAt(index));

@@ -55,11 +55,14 @@ internal abstract class LibraryObject(ClassObject @class) : HeapObject(@class)
         return true;
     }
 
-    /// <summary>Compares for equality. By default, an object equals only itself.</summary>
+    /// <summary>
+    /// Compares for equality. By default, an object equals itself, and those that
+    /// <see cref="HeapObject.CompareFreely"/> finds equal.
+    /// </summary>
     /// <returns>False if user code is needed to decide.</returns>
     public virtual bool TryEquals(Heap heap, Value other, out bool equal)
     {
-        equal = ReferenceEquals(this, other.Ref);
+        equal = other.Ref is HeapObject item && (item == this || CompareFreely(item) == 0);
         return true;
     }
 
@@ -70,7 +73,7 @@ internal abstract class LibraryObject(ClassObject @class) : HeapObject(@class)
     /// <returns>False if the values cannot be ordered.</returns>
     public virtual bool TryCompare(Heap heap, Value other, out int order)
     {
-        order = 0;
-        return false;
+        order = other.Ref is HeapObject item ? CompareFreely(item) : Unordered;
+        return order != Unordered;
     }
 }

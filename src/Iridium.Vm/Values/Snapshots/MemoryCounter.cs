@@ -33,8 +33,6 @@ internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machin
     private bool _isReplayed;
     private Action<HeapObject>? _met;
 
-    public override bool IsReading => false;
-
     public static long Count(ValueMachine machine, Action<HeapObject>? met = null)
     {
         var counter = new MemoryCounter(machine)
@@ -120,8 +118,6 @@ internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machin
         return isShared;
     }
 
-    public override int ValidateLength(int length, int used) => length;
-
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public override void Visit(ref Value field)
     {
@@ -146,24 +142,11 @@ internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machin
             Add(field);
     }
 
-    public override void Visit([NotNullIfNotNull(nameof(field))] ref Value[]? field) =>
-        Visit(ref field!, field?.Length ?? 0);
-
     public override void Visit(ref Value[] field, int used)
     {
         for (int index = 0; index < used; index++)
             Visit(ref field[index]);
     }
-
-    public override void Visit(ref long field) { }
-
-    public override void Visit(ref int field) { }
-
-    public override void Visit(ref double field) { }
-
-    public override void Visit(ref bool field) { }
-
-    public override void Visit([NotNullIfNotNull(nameof(field))] ref byte[]? field) { }
 
     public override void Visit(ref FunctionBody field) => Add(field.Code.Unit);
 

@@ -3,35 +3,41 @@ using System.Diagnostics.CodeAnalysis;
 namespace Iridium.Vm.Values;
 
 /// <summary>A visitor that knows the program, so it can encode functions as indexes and types as names.</summary>
+/// <remarks>By default it reads nothing, and passes over the fields that hold no values.</remarks>
 internal abstract class ObjectVisitor(ValueMachine machine) : IFieldVisitor
 {
     public ValueMachine Machine { get; } = machine;
 
-    public abstract bool IsReading { get; }
+    public virtual bool IsReading => false;
 
     public bool IsSnapshot { get; protected init; }
 
-    public abstract int ValidateLength(int length, int used);
+    public virtual int ValidateLength(int length, int used) => length;
 
     public abstract void Visit(ref Value field);
 
-    public abstract void Visit(ref long field);
+    public virtual void Visit(ref long field) { }
 
-    public abstract void Visit(ref int field);
+    public virtual void Visit(ref int field) { }
 
-    public abstract void Visit(ref double field);
+    public virtual void Visit(ref double field) { }
 
-    public abstract void Visit(ref bool field);
+    public virtual void Visit(ref bool field) { }
 
-    public abstract void Visit([NotNullIfNotNull(nameof(field))] ref string? field);
+    public virtual void Visit([NotNullIfNotNull(nameof(field))] ref string? field) { }
 
-    public abstract void Visit([NotNullIfNotNull(nameof(field))] ref byte[]? field);
+    public virtual void Visit([NotNullIfNotNull(nameof(field))] ref byte[]? field) { }
 
-    public abstract void Visit([NotNullIfNotNull(nameof(field))] ref Value[]? field);
+    public virtual void Visit([NotNullIfNotNull(nameof(field))] ref Value[]? field) =>
+        Visit(ref field!, field?.Length ?? 0);
 
-    public abstract void Visit(ref Value[] field, int used);
+    public virtual void Visit(ref Value[] field, int used)
+    {
+        for (int index = 0; index < used; index++)
+            Visit(ref field[index]);
+    }
 
-    public abstract void Visit(ref FunctionBody field);
+    public virtual void Visit(ref FunctionBody field) { }
 
     /// <summary>Visits the index of a function in a traceback.</summary>
     public virtual void VisitTracedFunction(ref int number) => Visit(ref number);

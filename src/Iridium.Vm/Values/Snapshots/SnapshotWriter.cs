@@ -47,8 +47,6 @@ internal sealed class SnapshotWriter : ObjectVisitor
         _firstMark = machine.Marks.BeginTraversal();
     }
 
-    public override bool IsReading => false;
-
     /// <param name="comparer">
     /// Determines which strings are shared. The default is reference equality, so that a restored machine counts the
     /// same memory.
@@ -95,8 +93,6 @@ internal sealed class SnapshotWriter : ObjectVisitor
                 || (item is BigIntegerObject && item.Class.IsBuiltIn)
             ) && !writer._hasNativeFunctions;
     }
-
-    public override int ValidateLength(int length, int used) => length;
 
     public override void Visit(ref Value field)
     {

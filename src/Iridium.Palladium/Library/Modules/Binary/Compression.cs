@@ -22,15 +22,17 @@ internal static class Compression
                 { "deflate", "data, is_stored, is_last, /", Compress },
                 { "inflate", "data, header, resume, history, limit, /", Inflate },
                 { "crc32", "data, value=0, /", Crc32 },
-                { "adler32", "data, value=1, /", Adler32 },
+                { "adler32", "data, value=1, /", static (ref call) => Checksum(ref call, Adler32) },
             }
         );
 
-    public static Value Crc32(ref NativeCall call)
+    public static Value Crc32(ref NativeCall call) => Checksum(ref call, Crc32);
+
+    private static Value Checksum(ref NativeCall call, Func<ReadOnlySpan<byte>, uint, uint> sum)
     {
         ReadOnlySpan<byte> bytes = BytesLike.Read(call[0]);
         call.Work(1 + bytes.Length / 8 + ((call[1].Ref as BigIntegerObject)?.Size ?? 0) / 64);
-        return (long)Crc32(bytes, (uint)(ulong)(PlainData.Integer(call[1]) & uint.MaxValue));
+        return (long)sum(bytes, (uint)(ulong)(PlainData.Integer(call[1]) & uint.MaxValue));
     }
 
     private static uint Crc32(ReadOnlySpan<byte> bytes, uint start)
@@ -53,13 +55,6 @@ internal static class Compression
             remainders[index] = rest;
         }
         return remainders;
-    }
-
-    private static Value Adler32(ref NativeCall call)
-    {
-        ReadOnlySpan<byte> bytes = BytesLike.Read(call[0]);
-        call.Work(1 + bytes.Length / 8 + ((call[1].Ref as BigIntegerObject)?.Size ?? 0) / 64);
-        return (long)Adler32(bytes, (uint)(ulong)(PlainData.Integer(call[1]) & uint.MaxValue));
     }
 
     private static uint Adler32(ReadOnlySpan<byte> bytes, uint start)

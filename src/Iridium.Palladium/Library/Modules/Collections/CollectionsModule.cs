@@ -37,10 +37,9 @@ internal static class CollectionsModule
             return Value.None;
         call.Work(counts.End * (1L + System.Numerics.BitOperations.Log2((uint)counts.End)) / 4);
         long[] order = call.Meter.Scratch<long>(counts.Count);
-        for (int index = 0, used = 0; index < counts.End; index++)
+        int used = 0;
+        foreach (int index in counts.Indexes)
         {
-            if (!counts.IsAt(index))
-                continue;
             if (counts.ItemAt(index) is not { IsInteger: true, Bits: > int.MinValue and <= int.MaxValue } count)
                 return Value.None;
             order[used++] = -count.Bits << 32 | (uint)index;

@@ -32,7 +32,7 @@ internal static class DequeMembers
             { "pop", "self, /", Pop },
             { "popleft", "self, /", PopLeft },
             { "extend", "self, iterable, /", static (ref call) => Extend(ref call, Value.None) },
-            { "extendleft", "self, iterable, /", ExtendLeft },
+            { "extendleft", "self, iterable, /", static (ref call) => Extend(ref call, Value.None, atStart: true) },
             {
                 "clear",
                 "self, /",
@@ -86,9 +86,7 @@ internal static class DequeMembers
         if (!Iterables.TryTake(ref call, call[1], out ReadOnlySpan<Value> items))
             return Iterables.Leave(ref call, 1);
         call.Work(items.Length / 8);
-        if (deque.MaxLength >= 0 && items.Length > deque.MaxLength)
-            items = items[^(int)deque.MaxLength..];
-        deque.Fill(call.Meter, items);
+        deque.Fill(call.Meter, Last(deque.MaxLength, items));
         return deque;
     }
 
@@ -140,9 +138,7 @@ internal static class DequeMembers
             : call.Defer("items_contain", call[0], call[1]);
 
     private static Value Count(ref NativeCall call) =>
-        SequenceItems.TryCount(ref call, Self(ref call).ToArray(call.Meter), call[1], out int count)
-            ? count
-            : call.Defer("items_count", call[0], call[1]);
+        SequenceItems.Count(ref call, Self(ref call).ToArray(call.Meter));
 
     private static Value Index(ref NativeCall call)
     {
@@ -188,26 +184,18 @@ internal static class DequeMembers
             ? deque.RemoveFirst()
             : call.Raise(ErrorKind.IndexError, "pop from an empty deque");
 
-    private static Value Extend(ref NativeCall call, Value result)
+    private static Value Extend(ref NativeCall call, Value result, bool atStart = false)
     {
         DequeObject deque = Self(ref call);
         if (!Iterables.TryTake(ref call, call[1], out ReadOnlySpan<Value> items))
             return Iterables.Leave(ref call, 1);
         call.Work(items.Length / 4);
         foreach (Value item in items)
-            deque.AddLast(call.Meter, item);
+            if (atStart)
+                deque.AddFirst(call.Meter, item);
+            else
+                deque.AddLast(call.Meter, item);
         return result;
-    }
-
-    private static Value ExtendLeft(ref NativeCall call)
-    {
-        DequeObject deque = Self(ref call);
-        if (!Iterables.TryTake(ref call, call[1], out ReadOnlySpan<Value> items))
-            return Iterables.Leave(ref call, 1);
-        call.Work(items.Length / 4);
-        foreach (Value item in items)
-            deque.AddFirst(call.Meter, item);
-        return Value.None;
     }
 
     private static Value Add(ref NativeCall call)

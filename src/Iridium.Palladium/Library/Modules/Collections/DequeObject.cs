@@ -9,7 +9,6 @@ internal sealed class DequeObject(ClassObject @class) : LibraryObject(@class), I
 {
     private Value[] _ring = [];
     private int _first;
-    private long _maxLength = -1;
 
     public static ClassObject Type { get; } =
         new("deque", "collections", Classes.Object, static () => new DequeObject(Type!));
@@ -19,11 +18,7 @@ internal sealed class DequeObject(ClassObject @class) : LibraryObject(@class), I
     internal override int PlainLength => Count;
 
     /// <summary>The maximum length, or -1 if unbounded.</summary>
-    public long MaxLength
-    {
-        get => _maxLength;
-        set => _maxLength = value;
-    }
+    public long MaxLength = -1;
 
     /// <summary>Counts insertions and removals, so that iterators can detect them.</summary>
     public int Changes { get; private set; }
@@ -46,7 +41,7 @@ internal sealed class DequeObject(ClassObject @class) : LibraryObject(@class), I
         var unmetered = Meter.Unlimited();
         Value[]? items = ToArray(unmetered);
         fields.Visit(ref items);
-        fields.Visit(ref _maxLength);
+        fields.Visit(ref MaxLength);
         int capacity = _ring.Length;
         if (fields.IsSnapshot)
             fields.Visit(ref capacity);
@@ -111,7 +106,7 @@ internal sealed class DequeObject(ClassObject @class) : LibraryObject(@class), I
                 parts.Add(", ");
             parts.Add(this[index]);
         }
-        parts.Add(_maxLength < 0 ? "])" : $"], maxlen={_maxLength})");
+        parts.Add(MaxLength < 0 ? "])" : $"], maxlen={MaxLength})");
     }
 
     public string RecursiveRepr => "[...]";
@@ -119,7 +114,7 @@ internal sealed class DequeObject(ClassObject @class) : LibraryObject(@class), I
     /// <summary>Appends an item, and drops the first one if the deque is full.</summary>
     public void AddLast(Meter meter, Value item)
     {
-        if (Count == _maxLength)
+        if (Count == MaxLength)
         {
             if (Count == 0)
                 return;
@@ -133,7 +128,7 @@ internal sealed class DequeObject(ClassObject @class) : LibraryObject(@class), I
 
     public void AddFirst(Meter meter, Value item)
     {
-        if (Count == _maxLength)
+        if (Count == MaxLength)
         {
             if (Count == 0)
                 return;

@@ -84,10 +84,8 @@ internal sealed class PlainCopy(Heap heap)
     {
         var copy = new DictObject(heap);
         _copies[dict] = copy;
-        for (int index = dict.Start; index < dict.End; index++)
+        foreach (int index in dict.Indexes)
         {
-            if (!dict.IsAt(index))
-                continue;
             if (!IsImmutable(dict.KeyAt(index)) || Copy(dict.ItemAt(index), depth) is not { IsBound: true } item)
                 return default;
             copy.AddFrom(heap.Meter, dict, index, item);

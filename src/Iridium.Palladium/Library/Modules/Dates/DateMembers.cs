@@ -112,20 +112,12 @@ internal static class DateMembers
         return DateClasses.Describe(ref call, $"{date.Year}, {date.Month}, {date.Day}");
     }
 
-    private static Value Replace(ref NativeCall call)
-    {
-        DateOnly date = Self(ref call).Date;
-        return DateClasses.CompleteAsSubclass(
-            ref call,
-            new DateObject(
-                DayObject.DayOf(
-                    !call.Has(1) ? date.Year : call.Integer(1),
-                    !call.Has(2) ? date.Month : call.Integer(2),
-                    !call.Has(3) ? date.Day : call.Integer(3)
-                )
-            )
-        );
-    }
+    private static Value Replace(ref NativeCall call) =>
+        DateClasses.CompleteAsSubclass(ref call, new DateObject(ReplaceParts(ref call, Self(ref call).Date)));
+
+    /// <summary>Returns the number of a day after replacing its parts with the arguments that are given.</summary>
+    public static int ReplaceParts(ref NativeCall call, DateOnly date) =>
+        DayObject.DayOf(call.Integer(1, date.Year), call.Integer(2, date.Month), call.Integer(3, date.Day));
 
     private static Value Add(ref NativeCall call, int sign)
     {

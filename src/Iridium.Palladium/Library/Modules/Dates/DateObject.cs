@@ -105,18 +105,6 @@ internal sealed class DateObject : DayObject
         return true;
     }
 
-    public override bool TryEquals(Heap heap, Value other, out bool equal)
-    {
-        equal = other.Ref is DateObject date && date._day == _day;
-        return true;
-    }
-
     internal override int CompareFreely(HeapObject other) =>
         other is DateObject date ? _day.CompareTo(date._day) : Unordered;
-
-    public override bool TryCompare(Heap heap, Value other, out int order)
-    {
-        order = other.Ref is DateObject date ? _day.CompareTo(date._day) : 0;
-        return other.Ref is DateObject;
-    }
 }

@@ -186,34 +186,15 @@ internal static class DateTimeMembers
     {
         DateTimeObject moment = Self(ref call);
         DateOnly date = moment.Date;
-        long second = moment.OfDay / TimeDeltaObject.Second;
-        long fraction = moment.OfDay % TimeDeltaObject.Second;
-        string text = $"{date.Year}, {date.Month}, {date.Day}, {second / 3600}, {second / 60 % 60}";
-        if (second % 60 != 0 || fraction != 0)
-            text += $", {second % 60}";
-        if (fraction != 0)
-            text += $", {fraction}";
-        if (moment.IsSecond)
-            text += ", fold=1";
-        return DateClasses.Describe(ref call, text, moment.Zone);
+        string text = $"{date.Year}, {date.Month}, {date.Day}, {TimeMembers.FieldsOf(moment.OfDay)}";
+        return DateClasses.Describe(ref call, moment.IsSecond ? $"{text}, fold=1" : text, moment.Zone);
     }
 
     private static Value Replace(ref NativeCall call)
     {
         DateTimeObject moment = Self(ref call);
-        DateOnly date = moment.Date;
-        long second = moment.OfDay / TimeDeltaObject.Second;
-        int day = DayObject.DayOf(
-            Given(ref call, 1, date.Year),
-            Given(ref call, 2, date.Month),
-            Given(ref call, 3, date.Day)
-        );
-        long clock = TimeObject.Of(
-            Given(ref call, 4, second / 3600),
-            Given(ref call, 5, second / 60 % 60),
-            Given(ref call, 6, second % 60),
-            Given(ref call, 7, moment.OfDay % TimeDeltaObject.Second)
-        );
+        int day = DateMembers.ReplaceParts(ref call, moment.Date);
+        long clock = TimeMembers.ReplaceParts(ref call, 4, moment.OfDay);
         ZoneObject? zone = call.Has(8) ? ZoneMembers.Read(call[8]) : moment.Zone;
         bool isSecond = call.Has(9) ? ReadFold(ref call, 9) : moment.IsSecond;
         return DateClasses.CompleteAsSubclass(
@@ -221,9 +202,6 @@ internal static class DateTimeMembers
             new DateTimeObject(day * TimeDeltaObject.Day + clock, zone, isSecond)
         );
     }
-
-    private static long Given(ref NativeCall call, int index, long otherwise) =>
-        call.Has(index) ? call.Integer(index) : otherwise;
 
     private static Value Add(ref NativeCall call, int sign)
     {

@@ -87,23 +87,10 @@ internal sealed class TimeDeltaObject : LibraryObject
         ) * 31
         + 17;
 
-    public override bool TryEquals(Heap heap, Value other, out bool equal)
-    {
-        equal =
-            other.Ref is TimeDeltaObject duration && duration._days == _days && duration._microseconds == _microseconds;
-        return true;
-    }
-
     internal override int CompareFreely(HeapObject other) =>
         other is not TimeDeltaObject duration ? Unordered
         : _days != duration._days ? _days.CompareTo(duration._days)
         : _microseconds.CompareTo(duration._microseconds);
-
-    public override bool TryCompare(Heap heap, Value other, out int order)
-    {
-        order = other.Ref is TimeDeltaObject duration ? CompareFreely(duration) : 0;
-        return other.Ref is TimeDeltaObject;
-    }
 
     /// <summary>Formats as <c>datetime.timedelta(days=1, seconds=5)</c>.</summary>
     [Bounded("Three numbers and the name of a class.")]

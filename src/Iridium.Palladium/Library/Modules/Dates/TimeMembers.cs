@@ -49,6 +49,29 @@ internal static class TimeMembers
         return table;
     }
 
+    /// <summary>Returns the hour and minute for a <c>repr</c>, and the smaller parts unless they are zero.</summary>
+    [Bounded("Four numbers.")]
+    public static string FieldsOf(long microseconds)
+    {
+        (long second, long fraction) = Math.DivRem(microseconds, TimeDeltaObject.Second);
+        string text = $"{second / 3600}, {second / 60 % 60}";
+        return fraction != 0 ? $"{text}, {second % 60}, {fraction}"
+            : second % 60 != 0 ? $"{text}, {second % 60}"
+            : text;
+    }
+
+    /// <summary>Replaces the parts of a time of day with those of four consecutive arguments that are given.</summary>
+    public static long ReplaceParts(ref NativeCall call, int first, long microseconds)
+    {
+        (long second, long fraction) = Math.DivRem(microseconds, TimeDeltaObject.Second);
+        return TimeObject.Of(
+            call.Integer(first, second / 3600),
+            call.Integer(first + 1, second / 60 % 60),
+            call.Integer(first + 2, second % 60),
+            call.Integer(first + 3, fraction)
+        );
+    }
+
     private static TimeObject Self(ref NativeCall call) => call.Object<TimeObject>(0);
 
     private static string Text(TimeObject clock, string precision) =>
@@ -64,18 +87,15 @@ internal static class TimeMembers
             )
         );
 
-    [Bounded("Four numbers.")]
     private static Value Describe(ref NativeCall call)
     {
         TimeObject clock = Self(ref call);
-        long second = clock.Microseconds / TimeDeltaObject.Second;
-        long fraction = clock.Microseconds % TimeDeltaObject.Second;
-        string text = $"{second / 3600}, {second / 60 % 60}";
-        if (second % 60 != 0 || fraction != 0)
-            text += $", {second % 60}";
-        if (fraction != 0)
-            text += $", {fraction}";
-        return DateClasses.Describe(ref call, text, clock.Zone, clock.IsSecond ? ", fold=1" : "");
+        return DateClasses.Describe(
+            ref call,
+            FieldsOf(clock.Microseconds),
+            clock.Zone,
+            clock.IsSecond ? ", fold=1" : ""
+        );
     }
 
     private static Value Format(ref NativeCall call)
@@ -90,17 +110,10 @@ internal static class TimeMembers
     private static Value Replace(ref NativeCall call)
     {
         TimeObject clock = Self(ref call);
-        long second = clock.Microseconds / TimeDeltaObject.Second;
-        long microseconds = TimeObject.Of(
-            !call.Has(1) ? second / 3600 : call.Integer(1),
-            !call.Has(2) ? second / 60 % 60 : call.Integer(2),
-            !call.Has(3) ? second % 60 : call.Integer(3),
-            !call.Has(4) ? clock.Microseconds % TimeDeltaObject.Second : call.Integer(4)
-        );
         return DateClasses.CompleteAsSubclass(
             ref call,
             new TimeObject(
-                microseconds,
+                ReplaceParts(ref call, 1, clock.Microseconds),
                 call.Has(5) ? ZoneMembers.Read(call[5]) : clock.Zone,
                 !call.Has(6) ? clock.IsSecond : DateTimeMembers.ReadFold(ref call, 6)
             )

@@ -51,14 +51,7 @@ internal static class ContextMembers
         Value plain = PlainData.Unwrap(value);
         if (name == "rounding")
         {
-            int rounding = DecimalContext.FindRounding(plain.String);
-            context.Rounding =
-                rounding >= 0
-                    ? (DecimalRounding)rounding
-                    : throw ProgramErrors.Type(
-                        "valid values for rounding are:\n  [ROUND_CEILING, ROUND_FLOOR, ROUND_UP, ROUND_DOWN,\n"
-                            + "   ROUND_HALF_UP, ROUND_HALF_DOWN, ROUND_HALF_EVEN,\n   ROUND_05UP]"
-                    );
+            context.Rounding = DecimalContext.RoundingOf(plain.String);
             return;
         }
         if (name is "flags" or "traps")

@@ -22,12 +22,12 @@ internal sealed class DecimalContext : LibraryObject
 {
     public const long MaxExponent = 999_999;
 
-    private long _precision = 28;
+    public long Precision = 28;
     private int _rounding;
-    private long _emin = -MaxExponent;
-    private long _emax = MaxExponent;
-    private bool _isClamped;
-    private bool _isLower;
+    public long Emin = -MaxExponent;
+    public long Emax = MaxExponent;
+    public bool IsClamped;
+    public bool IsLower;
     private DictObject? _flags;
     private DictObject? _traps;
 
@@ -67,40 +67,10 @@ internal sealed class DecimalContext : LibraryObject
         "ROUND_05UP",
     ];
 
-    public long Precision
-    {
-        get => _precision;
-        set => _precision = value;
-    }
-
     public DecimalRounding Rounding
     {
         get => (DecimalRounding)_rounding;
         set => _rounding = (int)value;
-    }
-
-    public long Emin
-    {
-        get => _emin;
-        set => _emin = value;
-    }
-
-    public long Emax
-    {
-        get => _emax;
-        set => _emax = value;
-    }
-
-    public bool IsClamped
-    {
-        get => _isClamped;
-        set => _isClamped = value;
-    }
-
-    public bool IsLower
-    {
-        get => _isLower;
-        set => _isLower = value;
     }
 
     /// <summary>
@@ -119,12 +89,12 @@ internal sealed class DecimalContext : LibraryObject
     {
         if (fields.IsReading)
             Meter = fields.Meter;
-        fields.Visit(ref _precision);
+        fields.Visit(ref Precision);
         fields.Visit(ref _rounding);
-        fields.Visit(ref _emin);
-        fields.Visit(ref _emax);
-        fields.Visit(ref _isClamped);
-        fields.Visit(ref _isLower);
+        fields.Visit(ref Emin);
+        fields.Visit(ref Emax);
+        fields.Visit(ref IsClamped);
+        fields.Visit(ref IsLower);
         fields.Visit(ref _flags);
         fields.Visit(ref _traps);
     }
@@ -133,12 +103,12 @@ internal sealed class DecimalContext : LibraryObject
     {
         var copy = new DecimalContext(heap)
         {
-            Precision = _precision,
+            Precision = Precision,
             Rounding = Rounding,
-            Emin = _emin,
-            Emax = _emax,
-            IsClamped = _isClamped,
-            IsLower = _isLower,
+            Emin = Emin,
+            Emax = Emax,
+            IsClamped = IsClamped,
+            IsLower = IsLower,
         };
         foreach (string name in DecimalSignals.Names)
         {
@@ -148,8 +118,14 @@ internal sealed class DecimalContext : LibraryObject
         return copy;
     }
 
-    /// <returns>The index in <see cref="RoundingNames"/>, or -1.</returns>
-    public static int FindRounding(string? name) => Array.IndexOf(RoundingNames, name);
+    /// <exception cref="ProgramError">TypeError: it is not one of the <see cref="RoundingNames"/>.</exception>
+    public static DecimalRounding RoundingOf(string? name) =>
+        Array.IndexOf(RoundingNames, name) is >= 0 and var index
+            ? (DecimalRounding)index
+            : throw ProgramErrors.Type(
+                "valid values for rounding are:\n  [ROUND_CEILING, ROUND_FLOOR, ROUND_UP, ROUND_DOWN,\n"
+                    + "   ROUND_HALF_UP, ROUND_HALF_DOWN, ROUND_HALF_EVEN,\n   ROUND_05UP]"
+            );
 
     public static bool IsSet(DictObject signals, string name) =>
         IndexOf(signals, name) is >= 0 and int index
@@ -218,34 +194,34 @@ internal sealed class DecimalContext : LibraryObject
             return number;
         int digits = number.DigitCount;
         long adjusted = number.Exponent + digits - 1;
-        if (digits <= _precision && adjusted <= _emax && adjusted >= _emin)
+        if (digits <= Precision && adjusted <= Emax && adjusted >= Emin)
             return number;
         if (number.IsZero)
         {
-            long exponent = Math.Clamp(number.Exponent, _emin - _precision + 1, _emax);
+            long exponent = Math.Clamp(number.Exponent, Emin - Precision + 1, Emax);
             if (exponent != number.Exponent)
                 Signal("Clamped");
             return exponent == number.Exponent ? number : new DecimalObject(number.IsNegative, 0, exponent);
         }
-        long dropped = Math.Max(digits - _precision, _emin - _precision + 1 - number.Exponent);
+        long dropped = Math.Max(digits - Precision, Emin - Precision + 1 - number.Exponent);
         if (dropped > 0)
         {
             BigInteger rounded = Round(number.Digits, dropped, number.IsNegative, Rounding, out bool isExact);
-            if (PowersOfTen.CountDigits(rounded) > _precision)
+            if (PowersOfTen.CountDigits(rounded) > Precision)
             {
                 rounded /= 10;
                 dropped++;
             }
             number = new DecimalObject(number.IsNegative, rounded, number.Exponent + dropped);
             SignalRounding(isExact);
-            if (adjusted < _emin && !isExact)
+            if (adjusted < Emin && !isExact)
                 Signal("Underflow");
             if (number.IsZero)
                 Signal("Clamped");
         }
-        if (adjusted < _emin)
+        if (adjusted < Emin)
             Signal("Subnormal");
-        if (number.Adjusted <= _emax)
+        if (number.Adjusted <= Emax)
             return number;
         Signal("Overflow");
         SignalRounding(isExact: false);
@@ -257,8 +233,8 @@ internal sealed class DecimalContext : LibraryObject
 
     public DecimalObject Largest(bool isNegative)
     {
-        PowersOfTen.Charge(Meter, _precision);
-        return new(isNegative, PowersOfTen.Of(_precision) - 1, _emax - _precision + 1);
+        PowersOfTen.Charge(Meter, Precision);
+        return new(isNegative, PowersOfTen.Of(Precision) - 1, Emax - Precision + 1);
     }
 
     public void SignalRounding(bool isExact)
@@ -318,7 +294,7 @@ internal sealed class DecimalContext : LibraryObject
     {
         string flags = string.Join(", ", DecimalSignals.Names.Where(name => IsSet(Flags, name)));
         string traps = string.Join(", ", DecimalSignals.Names.Where(name => IsSet(Traps, name)));
-        return $"Context(prec={_precision}, rounding={RoundingNames[_rounding]}, Emin={_emin}, Emax={_emax}, "
-            + $"capitals={(_isLower ? 0 : 1)}, clamp={(_isClamped ? 1 : 0)}, flags=[{flags}], traps=[{traps}])";
+        return $"Context(prec={Precision}, rounding={RoundingNames[_rounding]}, Emin={Emin}, Emax={Emax}, "
+            + $"capitals={(IsLower ? 0 : 1)}, clamp={(IsClamped ? 1 : 0)}, flags=[{flags}], traps=[{traps}])";
     }
 }

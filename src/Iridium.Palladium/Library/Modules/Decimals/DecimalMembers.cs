@@ -79,7 +79,7 @@ internal static class DecimalMembers
             { "__divmod__", "self, other, /", (ref NativeCall call) => DivMod(ref call, false) },
             { "__rdivmod__", "self, other, /", (ref NativeCall call) => DivMod(ref call, true) },
             { "__pow__", "self, other, modulo=None, /", PowerModulo },
-            { "__rpow__", "self, other, /", Reflected(DecimalFunctions.Power) },
+            { "__rpow__", "self, other, /", Operator(DecimalFunctions.Power, isReflected: true) },
             { "quantize", "self, exp, rounding=None, context=None", Quantize },
             { "to_integral_value", "self, rounding=None, context=None", ToIntegral },
             { "to_integral", "self, rounding=None, context=None", ToIntegral },
@@ -177,14 +177,18 @@ internal static class DecimalMembers
             { "__copy__", "self, /", (ref NativeCall call) => call[0] },
             { "__deepcopy__", "self, memo, /", (ref NativeCall call) => call[0] },
         };
-        AddOperator(table, "add", (_, context, left, right) => DecimalArithmetic.Add(context, left, right));
-        AddOperator(table, "sub", (_, context, left, right) => DecimalArithmetic.Subtract(context, left, right));
-        AddOperator(table, "mul", DecimalArithmetic.Multiply);
-        AddDivision(table, "truediv", "DivisionByZero", DecimalArithmetic.Divide);
-        AddDivision(table, "floordiv", "DivisionByZero", (heap, context, left, right) =>
+        AddOperator(table, "add", byZero: null, (_, context, left, right) =>
+            DecimalArithmetic.Add(context, left, right)
+        );
+        AddOperator(table, "sub", byZero: null, (_, context, left, right) =>
+            DecimalArithmetic.Subtract(context, left, right)
+        );
+        AddOperator(table, "mul", byZero: null, DecimalArithmetic.Multiply);
+        AddOperator(table, "truediv", "DivisionByZero", DecimalArithmetic.Divide);
+        AddOperator(table, "floordiv", "DivisionByZero", (heap, context, left, right) =>
             DecimalArithmetic.IntegerDivide(heap.Meter, context, left, right, wantsRest: false).Quotient
         );
-        AddDivision(table, "mod", "InvalidOperation", (heap, context, left, right) =>
+        AddOperator(table, "mod", "InvalidOperation", (heap, context, left, right) =>
             DecimalArithmetic.IntegerDivide(heap.Meter, context, left, right, wantsQuotient: false).Remainder
         );
         table.AddClassMethod("from_float", "cls, f, /", (ref NativeCall call) => DecimalObject.Of(call[1]) is { } number
@@ -202,58 +206,37 @@ internal static class DecimalMembers
 
     private static DecimalObject ChargedSelf(ref NativeCall call) => call.Object<DecimalObject>(0).Charge(call.Meter);
 
-    private static void AddOperator(MemberTable table, [Bounded("A literal.")] string name, Operation operation)
-    {
-        table.Add($"__{name}__", "self, other, /", (ref NativeCall call) =>
-            Operand(call.Meter, call[1]) is { } other
-                ? Charged(ref call, operation(call.Heap, Context(ref call), ChargedSelf(ref call), other))
-                : SingletonObject.NotImplemented
-        );
-        table.Add($"__r{name}__", "self, other, /", Reflected(operation));
-    }
-
-    /// <param name="table">The members of the type.</param>
-    /// <param name="name">The name of the operator.</param>
-    /// <param name="signal">What a divisor of zero signals, unless the dividend is zero too.</param>
-    /// <param name="operation">The division.</param>
-    private static void AddDivision(
+    /// <summary>Adds a binary operator and its reflected form.</summary>
+    /// <param name="byZero">For a division, what a divisor of zero signals, unless the dividend is zero too.</param>
+    private static void AddOperator(
         MemberTable table,
         [Bounded("A literal.")] string name,
-        string signal,
+        string? byZero,
         Operation operation
     )
     {
-        table.Add($"__{name}__", "self, other, /", (ref NativeCall call) =>
-            Operand(call.Meter, call[1]) is { } other
-                ? Divide(ref call, ChargedSelf(ref call), other)
-                : SingletonObject.NotImplemented
-        );
-        table.Add($"__r{name}__", "self, other, /", (ref NativeCall call) =>
-            Operand(call.Meter, call[1]) is { } other
-                ? Divide(ref call, other, ChargedSelf(ref call))
-                : SingletonObject.NotImplemented
-        );
+        table.Add($"__{name}__", "self, other, /", Operator(operation, isReflected: false, byZero));
+        table.Add($"__r{name}__", "self, other, /", Operator(operation, isReflected: true, byZero));
+    }
 
-        Value Divide(ref NativeCall call, DecimalObject left, DecimalObject right)
+    private static Native Operator(Operation operation, bool isReflected, string? byZero = null) =>
+        (ref NativeCall call) =>
         {
+            if (Operand(call.Meter, call[1]) is not { } other)
+                return SingletonObject.NotImplemented;
+            DecimalObject self = ChargedSelf(ref call);
+            (DecimalObject left, DecimalObject right) = isReflected ? (other, self) : (self, other);
             DecimalContext context = Context(ref call);
-            if (right is { IsFinite: true, IsZero: true } && left.IsFinite)
+            if (byZero is not null && right is { IsFinite: true, IsZero: true } && left.IsFinite)
             {
                 bool isTrapped = left.IsZero
                     ? context.TryTrap(ref call, "InvalidOperation", "DivisionUndefined")
-                    : context.TryTrap(ref call, signal, signal);
+                    : context.TryTrap(ref call, byZero, byZero);
                 if (isTrapped)
                     return default;
             }
             return Charged(ref call, operation(call.Heap, context, left, right));
-        }
-    }
-
-    private static Native Reflected(Operation operation) =>
-        (ref NativeCall call) =>
-            Operand(call.Meter, call[1]) is { } other
-                ? Charged(ref call, operation(call.Heap, Context(ref call), other, ChargedSelf(ref call)))
-                : SingletonObject.NotImplemented;
+        };
 
     /// <summary>Charges for a new number, and for the object that holds its digits.</summary>
     public static Value Charged(ref NativeCall call, DecimalObject result)
@@ -409,18 +392,8 @@ internal static class DecimalMembers
         );
     }
 
-    private static DecimalRounding ReadRounding(ref NativeCall call, int index, DecimalContext context)
-    {
-        if (call[index].IsNone)
-            return context.Rounding;
-        int rounding = DecimalContext.FindRounding(call[index].String);
-        return rounding >= 0
-            ? (DecimalRounding)rounding
-            : throw ProgramErrors.Type(
-                "valid values for rounding are:\n  [ROUND_CEILING, ROUND_FLOOR, ROUND_UP, ROUND_DOWN,\n"
-                    + "   ROUND_HALF_UP, ROUND_HALF_DOWN, ROUND_HALF_EVEN,\n   ROUND_05UP]"
-            );
-    }
+    private static DecimalRounding ReadRounding(ref NativeCall call, int index, DecimalContext context) =>
+        call[index].IsNone ? context.Rounding : DecimalContext.RoundingOf(call[index].String);
 
     private static Value Quantize(ref NativeCall call)
     {

@@ -23,9 +23,8 @@ internal sealed class LocalContext : LibraryObject
             call[0].IsNone ? DecimalMembers.Context(ref call) : call.Object<DecimalContext>(0)
         ).Copy(call.Heap);
         DictObject options = call.Object<DictObject>(1);
-        for (int index = 0; index < options.End; index++)
-            if (options.IsAt(index))
-                ContextMembers.Set(context, options.KeyAt(index).String!, options.ItemAt(index));
+        foreach (int index in options.Indexes)
+            ContextMembers.Set(context, options.KeyAt(index).String!, options.ItemAt(index));
         return new LocalContext { _inner = context };
     }
 

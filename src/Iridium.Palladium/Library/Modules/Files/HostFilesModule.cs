@@ -73,10 +73,8 @@ internal static class HostFilesModule
             var directory = (TupleObject)directories[next].Ref!;
             DictObject entries = ((FileNode)directory[1].Ref!).Entries!;
             call.Work(4L * entries.End);
-            for (int index = 0; index < entries.End; index++)
+            foreach (int index in entries.Indexes)
             {
-                if (!entries.IsAt(index))
-                    continue;
                 var node = (FileNode)entries.ItemAt(index).Ref!;
                 string path = call.Meter.Interpolate($"{directory[0].String!}/{entries.KeyAt(index).String!}");
                 call.Meter.Take(TupleObject.BytesFor(3));

@@ -30,9 +30,7 @@ internal static class BisectModule
         Value wanted = inserts ? KeyOf(ref call, call[1]) : call[1];
         long place = wanted.IsBound ? TrySearch(ref call, call[0], wanted, low, high, isRight) : -1;
         if (place < 0 || inserts && call[0].Ref is not ListObject)
-            return call.Machine.Outcome == NativeOutcome.Nothing
-                ? call.Defer("bisect_items", call[0], call[1], low, high, call[4], isRight, inserts)
-                : default;
+            return call.DeferIfNeeded("bisect_items", call[0], call[1], low, high, call[4], isRight, inserts);
         if (!inserts)
             return place;
         var list = (ListObject)call[0].Ref!;

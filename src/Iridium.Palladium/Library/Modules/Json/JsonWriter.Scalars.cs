@@ -114,12 +114,12 @@ internal sealed partial class JsonWriter
         Value[] keys = heap.Meter.NewArray<Value>(dict.Count);
         Value[] places = heap.Meter.Scratch<Value>(dict.Count);
         dict.ChargeForDeletedEntries(heap.Meter);
-        for (int index = 0, count = 0; index < dict.End; index++)
-            if (dict.IsAt(index))
-            {
-                keys[count] = dict.KeyAt(index);
-                places[count++] = index;
-            }
+        int count = 0;
+        foreach (int index in dict.Indexes)
+        {
+            keys[count] = dict.KeyAt(index);
+            places[count++] = index;
+        }
         if (!Sorting.TrySort(heap, keys, places, isReversed: false, raises: true))
             throw ProgramErrors.Type("keys that compare by code of the program cannot be sorted in Iridium");
         var sorted = new DictObject(heap);

@@ -22,17 +22,7 @@ internal sealed class AttributeGetter(TupleObject? names) : LibraryObject(Type),
 
     public override void VisitFields(IFieldVisitor fields) => fields.Visit(ref _names);
 
-    public void AddParts(Parts parts)
-    {
-        parts.Add("operator.attrgetter(");
-        for (int index = 0; index < _names!.Count; index++)
-        {
-            if (index > 0)
-                parts.Add(", ");
-            parts.Add(_names[index]);
-        }
-        parts.Add(")");
-    }
+    public void AddParts(Parts parts) => parts.Add("operator.attrgetter(").AddList(_names!.Items).Add(")");
 
     private static Value New(ref NativeCall call)
     {

@@ -16,17 +16,7 @@ internal sealed class ItemGetter(TupleObject? keys) : LibraryObject(Type), IComp
 
     public override void VisitFields(IFieldVisitor fields) => fields.Visit(ref _keys);
 
-    public void AddParts(Parts parts)
-    {
-        parts.Add("operator.itemgetter(");
-        for (int index = 0; index < _keys!.Count; index++)
-        {
-            if (index > 0)
-                parts.Add(", ");
-            parts.Add(_keys[index]);
-        }
-        parts.Add(")");
-    }
+    public void AddParts(Parts parts) => parts.Add("operator.itemgetter(").AddList(_keys!.Items).Add(")");
 
     private static Value New(ref NativeCall call)
     {

@@ -68,10 +68,7 @@ internal sealed class NamedTupleFactory(string? name, TupleObject? fields, DictO
         DictObject defaults = call.Object<NamedTupleFactory>(0)._defaults!;
         call.Work(defaults.End);
         call.Meter.Take(TupleObject.BytesFor(defaults.Count));
-        Value[] values =
-        [
-            .. Enumerable.Range(0, defaults.End).Where(defaults.IsAt).Select(index => defaults.ItemAt(index)),
-        ];
+        Value[] values = [.. defaults.Indexes.Select(index => defaults.ItemAt(index))];
         return values.Length == 0 ? Value.None : new TupleObject(values);
     }
 

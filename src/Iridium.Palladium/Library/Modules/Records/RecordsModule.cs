@@ -146,10 +146,9 @@ internal static class RecordsModule
         Value[] keywords = machine.Meter.Scratch<Value>(named.Count);
         Value[] arguments = machine.Meter.Scratch<Value>(given.Count + named.Count);
         given.Items.CopyTo(arguments);
-        for (int index = 0, at = 0; index < named.End; index++)
+        int at = 0;
+        foreach (int index in named.Indexes)
         {
-            if (!named.IsAt(index))
-                continue;
             keywords[at] = PlainData.Unwrap(named.KeyAt(index)).String
                 ?? throw ProgramErrors.Type("keywords must be strings");
             arguments[given.Count + at++] = named.ItemAt(index);

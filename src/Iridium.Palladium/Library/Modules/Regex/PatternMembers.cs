@@ -44,7 +44,7 @@ internal static class PatternMembers
     private static RegexTask Start(ref NativeCall call, RegexTaskKind kind, MatchKind matchKind)
     {
         var task = new RegexTask(call.Heap, Self(ref call), call[1], kind, matchKind);
-        long end = call.Has(3) ? call.Integer(3) : int.MaxValue;
+        long end = call.Integer(3, int.MaxValue);
         long start = call.Integer(2);
         if (start != 0 || call.Has(3))
             task.Restrict(start, end);

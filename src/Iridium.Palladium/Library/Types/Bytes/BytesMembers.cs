@@ -109,13 +109,7 @@ internal static partial class BytesMembers
     {
         ClassObject type = call.Object<ClassObject>(0);
         if (!TryRead(ref call, out ReadOnlySpan<byte> bytes))
-            return Payloads.Give(
-                ref call,
-                type,
-                call.Machine.Outcome == NativeOutcome.Nothing
-                    ? call.Defer("bytes_from", Classes.Bytes, call[1])
-                    : default
-            );
+            return Payloads.Give(ref call, type, call.DeferIfNeeded("bytes_from", Classes.Bytes, call[1]));
         if (call.Has(1) && call[1].Ref is BytesObject && type.IsBuiltIn)
             return call[1];
         return Payloads.Give(ref call, type, new BytesObject(call.Meter.ScratchCopy(bytes)));
@@ -385,9 +379,7 @@ internal static partial class BytesMembers
     private static Value Join(ref NativeCall call)
     {
         if (!Iterables.TryGet(ref call, call[1], out ReadOnlySpan<Value> items))
-            return Iterables.IsIterable(call.Machine, call[1]) || call.Machine.Outcome != NativeOutcome.Nothing
-                ? Iterables.Leave(ref call, 1)
-                : call.Raise(ErrorKind.TypeError, "can only join an iterable");
+            return Iterables.Leave(ref call, 1, "can only join an iterable");
         call.Work(items.Length);
         ReadOnlySpan<byte> separator = Self(ref call);
         long length = (long)separator.Length * Math.Max(0, items.Length - 1);

@@ -67,6 +67,6 @@ internal sealed class EnumerateIterator(Value source, long index) : NativeIterat
             return LazyTypes.GenerateFromOpened(ref call, "enumerate_items", source, call[2]);
         return Iterables.IsIterable(call.Machine, call[1])
             ? LazyTypes.Generate(ref call, "enumerate_items", call[1], call[2])
-            : call.Raise(ErrorKind.TypeError, $"'{Classes.Of(call[1]).FullName}' object is not iterable");
+            : Iterables.RaiseNotIterable(ref call, call[1]);
     }
 }

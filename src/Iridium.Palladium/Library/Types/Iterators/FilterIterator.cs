@@ -50,7 +50,7 @@ internal sealed class FilterIterator(Value function, Value source) : NativeItera
     private static Value New(ref NativeCall call)
     {
         if (!Iterables.IsIterable(call.Machine, call[2]))
-            return call.Raise(ErrorKind.TypeError, $"'{Classes.Of(call[2]).FullName}' object is not iterable");
+            return Iterables.RaiseNotIterable(ref call, call[2]);
         if (Iteration.TryIterate(call.Machine, call[2]) is not { IsBound: true } source)
             return LazyTypes.Generate(ref call, "filter_items", call[1], call[2]);
         bool isNative = call[1].IsNone || call[1].Ref is NativeFunction or IPlainGetter;

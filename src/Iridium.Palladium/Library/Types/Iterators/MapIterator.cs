@@ -54,10 +54,7 @@ internal sealed class MapIterator(Value function, Value[] sources) : NativeItera
         for (int index = 0; index < sources.Length; index++)
         {
             if (!Iterables.IsIterable(call.Machine, given[index + 1]))
-                return call.Raise(
-                    ErrorKind.TypeError,
-                    $"'{Classes.Of(given[index + 1]).FullName}' object is not iterable"
-                );
+                return Iterables.RaiseNotIterable(ref call, given[index + 1]);
             if (!Iterables.TryOpen(ref call, given[index + 1], out sources[index]))
                 return call.Machine.Outcome == NativeOutcome.Nothing
                     ? LazyTypes.Generate(ref call, "map_items", given[0], new TupleObject(given[1..]))

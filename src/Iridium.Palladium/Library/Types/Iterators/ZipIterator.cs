@@ -164,10 +164,7 @@ internal sealed class ZipIterator(Value[] sources, bool isStrict) : NativeIterat
         for (int index = 0; index < sources.Length; index++)
         {
             if (!Iterables.IsIterable(call.Machine, iterables[index]))
-                return call.Raise(
-                    ErrorKind.TypeError,
-                    $"'{Classes.Of(iterables[index]).FullName}' object is not iterable"
-                );
+                return Iterables.RaiseNotIterable(ref call, iterables[index]);
             if (!Iterables.TryOpen(ref call, iterables[index], out sources[index]))
                 return call.Machine.Outcome == NativeOutcome.Nothing
                     ? LazyTypes.Generate(ref call, "zip_items", call[1], call[2])

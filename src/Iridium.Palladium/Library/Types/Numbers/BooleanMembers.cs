@@ -5,41 +5,23 @@ namespace Iridium.Palladium.Library;
 /// <summary>The members that <c>bool</c> overrides from <c>int</c>.</summary>
 internal static class BooleanMembers
 {
-    public static MemberTable Table { get; } =
-        new()
-        {
-            { "__new__", "cls, object=False, /", New },
-            {
-                "__and__",
-                "self, value, /",
-                static (ref call) => Combine(ref call, "__and__", static (left, right) => left & right)
-            },
-            {
-                "__rand__",
-                "self, value, /",
-                static (ref call) => Combine(ref call, "__rand__", static (left, right) => left & right)
-            },
-            {
-                "__or__",
-                "self, value, /",
-                static (ref call) => Combine(ref call, "__or__", static (left, right) => left | right)
-            },
-            {
-                "__ror__",
-                "self, value, /",
-                static (ref call) => Combine(ref call, "__ror__", static (left, right) => left | right)
-            },
-            {
-                "__xor__",
-                "self, value, /",
-                static (ref call) => Combine(ref call, "__xor__", static (left, right) => left ^ right)
-            },
-            {
-                "__rxor__",
-                "self, value, /",
-                static (ref call) => Combine(ref call, "__rxor__", static (left, right) => left ^ right)
-            },
-        };
+    public static MemberTable Table { get; } = MakeTable();
+
+    private static MemberTable MakeTable()
+    {
+        var table = new MemberTable { { "__new__", "cls, object=False, /", New } };
+        AddOperation(table, "and", static (left, right) => left & right);
+        AddOperation(table, "or", static (left, right) => left | right);
+        AddOperation(table, "xor", static (left, right) => left ^ right);
+        return table;
+    }
+
+    [Bounded("It builds a static table.")]
+    private static void AddOperation(MemberTable table, string name, Func<bool, bool, bool> combine)
+    {
+        foreach (string method in (string[])[$"__{name}__", $"__r{name}__"])
+            table.Add(method, "self, value, /", (ref call) => Combine(ref call, method, combine));
+    }
 
     private static Value New(ref NativeCall call) =>
         Conditions.TryTruth(call[1], out bool truth) ? truth : call.Defer("truth_of", call[1]);

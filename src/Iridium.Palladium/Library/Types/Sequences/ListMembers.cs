@@ -19,7 +19,11 @@ internal static class ListMembers
             { "__getitem__", "self, key, /", GetItem },
             { "__setitem__", "self, key, value, /", SetItem },
             { "__delitem__", "self, key, /", DeleteItem },
-            { "__contains__", "self, key, /", Contains },
+            {
+                "__contains__",
+                "self, key, /",
+                static (ref call) => SequenceItems.Contains(ref call, Self(ref call).Items)
+            },
             { "__add__", "self, value, /", Add },
             { "__iadd__", "self, value, /", static (ref call) => Extend(ref call, call[0]) },
             { "__mul__", "self, value, /", Multiply },
@@ -28,7 +32,7 @@ internal static class ListMembers
             { "append", "self, object, /", Append },
             { "clear", "self, /", Clear },
             { "copy", "self, /", static (ref call) => new ListObject(call.Meter, Self(ref call).Items) },
-            { "count", "self, value, /", Count },
+            { "count", "self, value, /", static (ref call) => SequenceItems.Count(ref call, Self(ref call).Items) },
             { "extend", "self, iterable, /", static (ref call) => Extend(ref call, Value.None) },
             { "index", "self, value, start=0, stop=9223372036854775807, /", Index },
             { "insert", "self, index, object, /", Insert },
@@ -56,7 +60,7 @@ internal static class ListMembers
             return Collect(ref call, source);
         if (Iterables.TryMakeList(ref call, call[1]) is { } list)
             return list;
-        return call.Machine.Outcome == NativeOutcome.Nothing ? call.Defer("collect", call[1]) : default;
+        return call.DeferIfNeeded("collect", call[1]);
     }
 
     /// <summary>Takes items natively for as long as that is possible, and leaves the rest to the prelude.</summary>
@@ -117,9 +121,7 @@ internal static class ListMembers
             return Value.None;
         }
         if (!Iterables.TryTake(ref call, call[2], out ReadOnlySpan<Value> items))
-            return Iterables.IsIterable(call.Machine, call[2]) || call.Machine.Outcome != NativeOutcome.Nothing
-                ? Iterables.Leave(ref call, 2)
-                : call.Raise(ErrorKind.TypeError, "must assign iterable to extended slice");
+            return Iterables.Leave(ref call, 2, "must assign iterable to extended slice");
         call.Work(items.Length / 8);
         if (ReferenceEquals(call[2].Ref, list))
             items = call.Meter.ScratchCopy(items);
@@ -178,11 +180,6 @@ internal static class ListMembers
         return Value.None;
     }
 
-    private static Value Contains(ref NativeCall call) =>
-        SequenceItems.TryFind(ref call, Self(ref call).Items, call[1], 0, Self(ref call).Count, out int found)
-            ? found >= 0
-            : call.Defer("items_contain", call[0], call[1]);
-
     private static Value Add(ref NativeCall call)
     {
         if (call[1].Ref is not ListObject other)
@@ -194,9 +191,7 @@ internal static class ListMembers
     {
         ListObject list = Self(ref call);
         if (!Iterables.TryTake(ref call, call[1], out ReadOnlySpan<Value> items))
-            return call.Machine.Outcome == NativeOutcome.Nothing
-                ? call.Defer("list_extend", list, call[1], result)
-                : default;
+            return call.DeferIfNeeded("list_extend", list, call[1], result);
         if (ReferenceEquals(call[1].Ref, list))
             items = call.Meter.ScratchCopy(items);
         call.Work(items.Length / 8);
@@ -232,11 +227,6 @@ internal static class ListMembers
         Self(ref call).Clear();
         return Value.None;
     }
-
-    private static Value Count(ref NativeCall call) =>
-        SequenceItems.TryCount(ref call, Self(ref call).Items, call[1], out int count)
-            ? count
-            : call.Defer("items_count", call[0], call[1]);
 
     private static Value Index(ref NativeCall call)
     {
@@ -308,9 +298,7 @@ internal static class ListMembers
             && Sorting.TrySort(call.Heap, keys.Items, list.Items, isReversed);
         if (isSorted)
             return Value.None;
-        return call.Machine.Outcome == NativeOutcome.Nothing
-            ? call.Defer("list_sort", list, call[1], isReversed)
-            : default;
+        return call.DeferIfNeeded("list_sort", list, call[1], isReversed);
     }
 
     /// <summary>For the prelude: exchanges the contents of two lists, and returns the second.</summary>

@@ -87,7 +87,7 @@ internal static class RangeMembers
                 );
         if (!call.Has(2))
             return new RangeObject(0, call.Integer(1), 1);
-        long step = call.Has(3) ? call.Integer(3) : 1;
+        long step = call.Integer(3, 1);
         if (step == 0)
             return call.Raise(ErrorKind.ValueError, "range() arg 3 must not be zero");
         var range = new RangeObject(call.Integer(1), call.Integer(2), step);

@@ -99,17 +99,24 @@ internal static class SequenceItems
         return true;
     }
 
-    public static bool TryCount(ref NativeCall call, ReadOnlySpan<Value> items, Value wanted, out int count)
+    /// <summary>Implements <c>__contains__</c> for a receiver that has these items.</summary>
+    public static Value Contains(ref NativeCall call, ReadOnlySpan<Value> items) =>
+        TryFind(ref call, items, call[1], 0, items.Length, out int found)
+            ? found >= 0
+            : call.Defer("items_contain", call[0], call[1]);
+
+    /// <summary>Implements <c>count</c> for a receiver that has these items.</summary>
+    public static Value Count(ref NativeCall call, ReadOnlySpan<Value> items)
     {
-        count = 0;
+        int count = 0;
         foreach (Value item in items)
         {
             call.Work(1);
-            if (!PlainData.TryEquals(call.Heap, item, wanted, out bool equal))
-                return false;
+            if (!PlainData.TryEquals(call.Heap, item, call[1], out bool equal))
+                return call.Defer("items_count", call[0], call[1]);
             if (equal)
                 count++;
         }
-        return true;
+        return count;
     }
 }

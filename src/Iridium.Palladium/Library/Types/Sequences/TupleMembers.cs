@@ -16,12 +16,16 @@ internal static class TupleMembers
             { "__iter__", "self, /", static (ref call) => new IteratorObject(IteratorKind.Tuple, call[0]) },
             { "__reversed__", "self, /", static (ref call) => new IteratorObject(IteratorKind.ReversedTuple, call[0]) },
             { "__getitem__", "self, key, /", GetItem },
-            { "__contains__", "self, key, /", Contains },
+            {
+                "__contains__",
+                "self, key, /",
+                static (ref call) => SequenceItems.Contains(ref call, Self(ref call).Items)
+            },
             { "__add__", "self, value, /", Add },
             { "__mul__", "self, value, /", Multiply },
             { "__rmul__", "self, value, /", Multiply },
             { "__hash__", "self, /", static (ref call) => Hash(ref call) },
-            { "count", "self, value, /", Count },
+            { "count", "self, value, /", static (ref call) => SequenceItems.Count(ref call, Self(ref call).Items) },
             {
                 "__getnewargs__",
                 "self, /",
@@ -68,11 +72,6 @@ internal static class TupleMembers
             : default;
     }
 
-    private static Value Contains(ref NativeCall call) =>
-        SequenceItems.TryFind(ref call, Self(ref call).Items, call[1], 0, Self(ref call).Count, out int found)
-            ? found >= 0
-            : call.Defer("items_contain", call[0], call[1]);
-
     private static Value Add(ref NativeCall call)
     {
         if (call[1].Ref is not TupleObject other)
@@ -95,11 +94,6 @@ internal static class TupleMembers
             ? hash
             : call.Defer("hash_items", call.Meter.TakeObject(plain));
     }
-
-    private static Value Count(ref NativeCall call) =>
-        SequenceItems.TryCount(ref call, Self(ref call).Items, call[1], out int count)
-            ? count
-            : call.Defer("items_count", call[0], call[1]);
 
     private static Value Index(ref NativeCall call)
     {

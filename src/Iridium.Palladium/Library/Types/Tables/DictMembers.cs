@@ -90,9 +90,9 @@ internal static class DictMembers
                 return result;
             call.Work(HashTable.LookupFuel * more.Count);
             more.ChargeForDeletedEntries(call.Meter);
-            for (int index = 0; index < more.End; index++)
+            foreach (int index in more.Indexes)
             {
-                if (more.IsAt(index) && !dict.TrySet(call.Heap, more.KeyAt(index), more.ItemAt(index)))
+                if (!dict.TrySet(call.Heap, more.KeyAt(index), more.ItemAt(index)))
                     return call.Defer("dict_fill", dict, source, result);
             }
             return result;
@@ -103,9 +103,7 @@ internal static class DictMembers
             source.Ref is HeapObject && call.Machine.Members.FindMember(source, "keys").IsBound
             || !Iterables.TryTake(ref call, source, out ReadOnlySpan<Value> pairs)
         )
-            return call.Machine.Outcome == NativeOutcome.Nothing
-                ? call.Defer("dict_fill", dict, source, result)
-                : default;
+            return call.DeferIfNeeded("dict_fill", dict, source, result);
         call.Work((1 + HashTable.LookupFuel) * pairs.Length);
         dict.Reserve(call.Meter, Math.Min(pairs.Length, TableKeys.MaxReserved));
         for (int index = 0; index < pairs.Length; index++)
@@ -270,9 +268,7 @@ internal static class DictMembers
     {
         ClassObject type = call.Object<ClassObject>(0);
         if (!type.IsBuiltIn || !Iterables.TryGet(ref call, call[1], out ReadOnlySpan<Value> keys))
-            return call.Machine.Outcome == NativeOutcome.Nothing
-                ? call.Defer("dict_from_keys", type, call[1], call[2])
-                : default;
+            return call.DeferIfNeeded("dict_from_keys", type, call[1], call[2]);
         var dict = new DictObject(call.Heap, type);
         call.Work(HashTable.LookupFuel * keys.Length);
         dict.Reserve(call.Meter, Math.Min(keys.Length, TableKeys.MaxReserved));

@@ -65,7 +65,7 @@ internal static class DictViewMembers
     private static Value Combine(ref NativeCall call, string name, Value left, Value right)
     {
         if (!Iterables.IsIterable(call.Machine, left))
-            return call.Raise(ErrorKind.TypeError, $"'{Classes.Of(left).FullName}' object is not iterable");
+            return Iterables.RaiseNotIterable(ref call, left);
         if (name == "and" && Common(ref call) is { } common)
             return common;
         if (name == "and" && Lopsided(ref call) is var (large, small))
@@ -181,8 +181,7 @@ internal static class DictViewMembers
             && TableKeys.TryAddAll(call.Heap, set, keys)
         )
             return true;
-        if (call.Machine.Outcome == NativeOutcome.Nothing)
-            call.Defer("with_sets", call.Function!.Name, call[0], call[1]);
+        call.DeferIfNeeded("with_sets", call.Function!.Name, call[0], call[1]);
         return false;
     }
 

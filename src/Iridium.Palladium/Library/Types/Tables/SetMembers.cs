@@ -199,9 +199,8 @@ internal static class SetMembers
         heap.Meter.Work(HashTable.LookupFuel * other.Count);
         other.ChargeForDeletedEntries(heap.Meter);
         set.Reserve(heap.Meter, other.Count);
-        for (int index = other.Start; index < other.End; index++)
-            if (other.IsAt(index))
-                set.AddFrom(heap.Meter, other, index);
+        foreach (int index in other.Indexes)
+            set.AddFrom(heap.Meter, other, index);
         return true;
     }
 
@@ -210,10 +209,8 @@ internal static class SetMembers
     {
         heap.Meter.Work(HashTable.LookupFuel * set.Count);
         set.ChargeForDeletedEntries(heap.Meter);
-        for (int index = set.Start; index < set.End; index++)
+        foreach (int index in set.Indexes)
         {
-            if (!set.IsAt(index))
-                continue;
             if (!large.TryFindFrom(heap, set, index, out int found))
                 return false;
             if (found >= 0)
@@ -298,7 +295,7 @@ internal static class SetMembers
             holds = isSubset ? HasEach(call.Heap, other, set, isIn: true) : HasEach(call.Heap, set, other, isIn: true);
         if (holds is { } known)
             return known;
-        return call.Machine.Outcome == NativeOutcome.Nothing ? call.Defer(request, set, call[1]) : default;
+        return call.DeferIfNeeded(request, set, call[1]);
     }
 
     /// <summary>Walks the smaller table. Null if user code must compare.</summary>
@@ -312,10 +309,8 @@ internal static class SetMembers
     internal static bool? HasEach(Heap heap, HashTable whole, HashTable part, bool isIn)
     {
         part.ChargeForDeletedEntries(heap.Meter);
-        for (int index = part.Start; index < part.End; index++)
+        foreach (int index in part.Indexes)
         {
-            if (!part.IsAt(index))
-                continue;
             heap.Meter.Work(HashTable.LookupFuel);
             if (!whole.TryFindFrom(heap, part, index, out int found))
                 return null;
@@ -389,7 +384,7 @@ internal static class SetMembers
         HashTable? other = (combination == Combination.Difference ? TableOf(right) : null)
             ?? TryMakeSet(ref call, right);
         if (other is null)
-            return call.Machine.Outcome == NativeOutcome.Nothing ? call.Defer(method, left, right) : default;
+            return call.DeferIfNeeded(method, left, right);
         // An intersection takes as long as its smaller set, as in CPython.
         if (combination == Combination.Intersection && other.Count < left.Count / 16)
             return TryIntersectWithSmall(call.Heap, left, other) ?? call.Defer(method, left, right);
@@ -442,10 +437,8 @@ internal static class SetMembers
         heap.Meter.Work((3 + HashTable.LookupFuel) * small.Count);
         small.ChargeForDeletedEntries(heap.Meter);
         var common = new MeteredList<(int InLarge, int InSmall)>(heap.Meter);
-        for (int index = small.Start; index < small.End; index++)
+        foreach (int index in small.Indexes)
         {
-            if (!small.IsAt(index))
-                continue;
             if (!large.TryFindFrom(heap, small, index, out int found))
                 return null;
             if (found >= 0)
@@ -478,15 +471,15 @@ internal static class SetMembers
     {
         call.Work((1 + HashTable.LookupFuel) * other.End);
         int[] found = call.Meter.Scratch<int>(other.End);
-        for (int index = 0; index < other.End; index++)
-            if (other.IsAt(index) && !set.TryFind(call.Heap, other.KeyAt(index), out found[index]))
+        foreach (int index in other.Indexes)
+            if (!set.TryFind(call.Heap, other.KeyAt(index), out found[index]))
                 return false;
         // Adding can move entries, so it comes last.
-        for (int index = 0; index < other.End; index++)
-            if (other.IsAt(index) && found[index] >= 0 && set.IsAt(found[index]))
+        foreach (int index in other.Indexes)
+            if (found[index] >= 0 && set.IsAt(found[index]))
                 set.RemoveAt(call.Meter, found[index]);
-        for (int index = 0; index < other.End; index++)
-            if (other.IsAt(index) && found[index] < 0)
+        foreach (int index in other.Indexes)
+            if (found[index] < 0)
                 set.AddFrom(call.Meter, other, index);
         return true;
     }
@@ -496,10 +489,8 @@ internal static class SetMembers
     {
         heap.Meter.Work(HashTable.LookupFuel * from.Count);
         from.ChargeForDeletedEntries(heap.Meter);
-        for (int index = 0; index < from.End; index++)
+        foreach (int index in from.Indexes)
         {
-            if (!from.IsAt(index))
-                continue;
             if (!other.TryFindFrom(heap, from, index, out int found))
                 return false;
             // Of 1 and True an intersection has the one from the smaller set, as in CPython.

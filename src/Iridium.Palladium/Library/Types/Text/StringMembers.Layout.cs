@@ -175,10 +175,8 @@ internal static partial class StringMembers
                 return call.Raise(ErrorKind.TypeError, "if you give only one argument to maketrans it must be a dict");
             call.Work(given.Count);
             given.ChargeForDeletedEntries(call.Meter);
-            for (int index = 0; index < given.End; index++)
+            foreach (int index in given.Indexes)
             {
-                if (!given.IsAt(index))
-                    continue;
                 Value key = given.KeyAt(index);
                 if (key.Ref is string character)
                 {

@@ -153,9 +153,7 @@ internal static partial class StringMembers
     {
         string separator = call.String(0);
         if (!Iterables.TryTake(ref call, call[1], out ReadOnlySpan<Value> items))
-            return Iterables.IsIterable(call.Machine, call[1]) || call.Machine.Outcome != NativeOutcome.Nothing
-                ? Iterables.Leave(ref call, 1)
-                : call.Raise(ErrorKind.TypeError, "can only join an iterable");
+            return Iterables.Leave(ref call, 1, "can only join an iterable");
         if (items.IsEmpty)
             return "";
         call.Work(items.Length);
