@@ -31,11 +31,11 @@ public sealed class MigrationRuleTests
     [Fact]
     public void A_migration_that_stores_have_is_never_edited() =>
         Assert.Equal(
-            "b8054706 820b6154 5ed0ce41 2eb4cc0a eba53130",
+            "b8054706 820b6154 5ed0ce41 2eb4cc0a eba53130 e3156a7a 044b9c44",
             string.Join(
                 ' ',
                 StoreMigrations
-                    .All.Take(5)
+                    .All.Take(7)
                     .Select(script => BlobHash.Of(Encoding.UTF8.GetBytes(Normalize(script))).Hex[..8])
             )
         );
