@@ -32,6 +32,7 @@ public static class IridiumClientExtensions
     /// <remarks>
     /// It throws what a node's client throws, and <see cref="UnauthorizedAccessException"/> if the token is rejected
     /// or lacks a role. It retries by itself, and gives each call an idempotency key, so that none runs twice.
+    /// A response can have 256 MiB. To change that, set <see cref="HttpClient.MaxResponseContentBufferSize"/>.
     /// </remarks>
     /// <param name="services">The application's services.</param>
     /// <param name="configure">Sets the options, which are validated when the host starts.</param>
@@ -61,7 +62,11 @@ public static class IridiumClientExtensions
             OptionsOf(provider).Tenant
         ));
         return services
-            .AddHttpClient(ApiConnection.ClientName, http => http.Timeout = Timeout.InfiniteTimeSpan)
+            .AddHttpClient(ApiConnection.ClientName, http =>
+            {
+                http.Timeout = Timeout.InfiniteTimeSpan;
+                http.MaxResponseContentBufferSize = 256 << 20;
+            })
             .ConfigurePrimaryHttpMessageHandler(provider => ApiClient.CreateHandler(OptionsOf(provider).Addresses));
     }
 

@@ -191,6 +191,33 @@ public sealed class HttpClientRetryTests(SecuredApplication node) : IClassFixtur
         Assert.Throws<OptionsValidationException>(() => services.BuildServiceProvider().GetService<IIridiumClient>());
     }
 
+    [Theory]
+    [InlineData(HttpStatusCode.OK, "{}")]
+    [InlineData(HttpStatusCode.OK, "null")]
+    [InlineData(HttpStatusCode.NoContent, "")]
+    public async Task A_success_that_is_not_from_the_API_is_explained(HttpStatusCode status, string body)
+    {
+        Fault other = _ => Task.FromResult(new HttpResponseMessage(status) { Content = new StringContent(body) });
+        IIridiumClient client = Connect(Enumerable.Repeat(other, 3));
+
+        await Assert.ThrowsAsync<HttpRequestException>(() => client.CancelAsync(new CallId("cart", "k")));
+        await Assert.ThrowsAsync<HttpRequestException>(() => client.GetProgram("cart").SendAsync("add", []));
+        await Assert.ThrowsAsync<HttpRequestException>(() => client.DeployAsync("cart", new("x = 1", "x.py")));
+    }
+
+    [Fact]
+    public async Task A_response_beyond_the_limit_is_neither_read_nor_requested_again()
+    {
+        var large = new HttpResponseMessage { Content = new StreamContent(new MemoryStream("1"u8.ToArray())) };
+        large.Content.Headers.ContentLength = 1 << 29;
+
+        var failure = await Assert.ThrowsAsync<HttpRequestException>(() =>
+            Connect([_ => Task.FromResult(large)]).GetProgram("cart").QueryAsync<int>("1")
+        );
+
+        Assert.Equal(HttpRequestError.ConfigurationLimitExceeded, failure.HttpRequestError);
+    }
+
     [Fact]
     public void Each_exception_of_the_client_has_its_own_row_in_the_table()
     {

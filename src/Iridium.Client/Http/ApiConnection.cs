@@ -79,7 +79,10 @@ internal sealed class ApiConnection(
     /// <summary>Whether no node has replied. A proxy reports that with a status of its own.</summary>
     private static bool IsLost(Exception failure) =>
         failure is IOException or OperationCanceledException
-        || (failure is HttpRequestException http && (int?)http.StatusCode is null or 429 or 502 or 503 or 504);
+        || (
+            failure is HttpRequestException { HttpRequestError: not HttpRequestError.ConfigurationLimitExceeded } http
+            && (int?)http.StatusCode is null or 429 or 502 or 503 or 504
+        );
 
     /// <summary>A quota for which waiting does not help has a time only in the header, for other clients.</summary>
     private static bool IsTransient(ApiException rejection) =>
@@ -152,6 +155,13 @@ internal sealed class ApiConnection(
             .ConfigureAwait(false);
         // A large result needs time of its own.
         patience.CancelAfter(options.Value.Timeout + Grace);
-        return await api.ReadAsync<T>(response).ConfigureAwait(false);
+        await response
+            .Content.LoadIntoBufferAsync(http.MaxResponseContentBufferSize, patience.Token)
+            .ConfigureAwait(false);
+        Received<T> received = await api.ReadAsync<T>(response).ConfigureAwait(false);
+        // Every operation has a body, and only a program's result can be null.
+        return received.Json.ValueKind == JsonValueKind.Undefined || received.Value is null
+            ? throw ApiClient.NotAnApi(response.StatusCode)
+            : received;
     }
 }

@@ -1,12 +1,13 @@
+using System.Text.Json.Serialization;
 using Iridium.Palladium.Errors;
 
 namespace Iridium.Client.Http;
 
 /// <summary>A call that has been committed and has no result yet.</summary>
-internal sealed record AcceptedCall(string CallId);
+internal sealed record AcceptedCall([property: JsonRequired] string CallId);
 
 /// <param name="Cancelled">False if the call had already completed.</param>
-internal sealed record Cancellation(bool Cancelled);
+internal sealed record Cancellation([property: JsonRequired] bool Cancelled);
 
 internal sealed record QueryBody
 {
@@ -100,7 +101,10 @@ internal sealed record DeployRequest(
         };
 }
 
-internal sealed record DeployResult(Deployment Deployment, IReadOnlyList<SourceProblem> Warnings);
+internal sealed record DeployResult(
+    [property: JsonRequired] Deployment Deployment,
+    [property: JsonRequired] IReadOnlyList<SourceProblem> Warnings
+);
 
 /// <param name="Text">The error as a compiler prints it, with its source line.</param>
 internal sealed record SourceProblem(string File, int Line, int Column, string Kind, string Message, string Text)
