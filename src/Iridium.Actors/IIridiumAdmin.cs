@@ -137,6 +137,20 @@ public interface IIridiumAdmin : IIridiumClient
         CancellationToken cancellationToken = default
     );
 
+    /// <summary>Lists the events that handlers have yet to accept, the oldest first, with the reasons.</summary>
+    /// <param name="query">Which to list; <see langword="null"/> for all of the tenant's.</param>
+    /// <param name="cancellationToken">Cancels the enumeration.</param>
+    IAsyncEnumerable<WaitingEvent> ListEventsAsync(
+        EventQuery? query = null,
+        CancellationToken cancellationToken = default
+    );
+
+    /// <summary>Drops waiting events for good. One that is being delivered at that moment may still run.</summary>
+    /// <param name="query">Which to drop. It must name an id, a deployment or a program.</param>
+    /// <param name="cancellationToken">Stops discarding.</param>
+    /// <returns>How many were dropped. An event counts once for each of its handlers.</returns>
+    Task<long> DiscardEventsAsync(EventQuery query, CancellationToken cancellationToken = default);
+
     /// <summary>
     /// Reads an archive into this client's tenant, entirely or not at all. Its programs and deployments stay suspended
     /// until they are resumed.

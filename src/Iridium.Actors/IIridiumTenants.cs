@@ -125,8 +125,8 @@ public interface IIridiumTenants
 public sealed record TenantLimits
 {
     /// <summary>
-    /// Named programs in the cluster. The default is <see cref="LimitOptions.MaxProgramsPerTenant"/>, and no limit for
-    /// the default tenant.
+    /// Named programs in the cluster that have not ended. The default is
+    /// <see cref="LimitOptions.MaxProgramsPerTenant"/>, and no limit for the default tenant.
     /// </summary>
     public long? MaxPrograms { get; init; }
 

@@ -55,6 +55,9 @@ public sealed record Deployment
 
     /// <summary>The version's own grants. Its programs may use only what the tenant's grants allow too.</summary>
     public Grants Grants { get; init; } = new();
+
+    /// <summary>How long an instance may be idle before it ends; <see langword="null"/> for ever.</summary>
+    public TimeSpan? ExpireAfter { get; init; }
 }
 
 /// <summary>
@@ -92,6 +95,12 @@ public sealed record DeployOptions
     /// arguments.
     /// </summary>
     public IReadOnlyList<string>? Arguments { get; init; }
+
+    /// <summary>
+    /// Ends instances that have been idle for this long without a timer, a waiting task or an open failure. The next
+    /// call or event starts a new one. <see cref="TimeSpan.Zero"/> means never. By default a deployment keeps its time.
+    /// </summary>
+    public TimeSpan? ExpireAfter { get; init; }
 
     /// <summary>
     /// Limits the instances, and the programs that they start, to a part of the tenant's grants. By default an existing

@@ -66,6 +66,17 @@ public interface IIridiumClient
     T GetProxy<T>(string deployment, string key = "")
         where T : class;
 
+    /// <summary>Publishes an event, and returns its id when it is committed.</summary>
+    /// <remarks>
+    /// From then on it reaches each handler exactly once, in each deployment whose current version subscribes to it.
+    /// After any failure, publish the same object again: its id keeps it from being delivered twice.
+    /// </remarks>
+    /// <param name="published">The event.</param>
+    /// <param name="cancellationToken">Cancels the wait. The event may still be published.</param>
+    /// <exception cref="PayloadTooLargeException">Its data is too large.</exception>
+    /// <exception cref="QuotaExceededException">The tenant stores too much, or publishes too fast.</exception>
+    Task<string> PublishAsync(IridiumEvent published, CancellationToken cancellationToken = default);
+
     /// <summary>Waits for the result of a call that was sent, timed out, or had an idempotency key.</summary>
     /// <typeparam name="T">The type to convert the result to.</typeparam>
     /// <param name="id">

@@ -35,6 +35,7 @@ public sealed class HostFunctions
 
     /// <summary>The functions by each qualified name that a version can have, former or current.</summary>
     private readonly Dictionary<string, HostFunction> _served = [];
+    private readonly SortedDictionary<string, Type> _events = new(StringComparer.Ordinal);
     private ValueReader? _reader;
     private SemaphoreSlim? _callSlots;
     private ValueWriter? _writer;
@@ -133,6 +134,17 @@ public sealed class HostFunctions
         return this;
     }
 
+    /// <summary>Declares a type of events. The stub of <c>host</c> then has a class for its data.</summary>
+    /// <exception cref="ArgumentException">The type is invalid, or is already declared.</exception>
+    internal void AddEvent(string type, Type data)
+    {
+        Actors.EventNames.ValidateType(type);
+        if (!_events.TryAdd(type, data))
+            throw new ArgumentException($"The event '{type}' is already declared.", nameof(type));
+    }
+
+    internal Type? DataTypeOf(string eventType) => _events.GetValueOrDefault(eventType);
+
     internal HostFunctions Add(HostFunction function)
     {
         if (function.Options is { IsAtMostOnce: true, Retry: not null })
@@ -178,6 +190,8 @@ public sealed class HostFunctions
             copy.Add(function);
         foreach ((string name, HostClass type) in _classes.Where(_ => IsGranted(MainModule)))
             copy._classes.Add(name, type);
+        foreach ((string type, Type data) in _events.Where(_ => IsGranted(MainModule)))
+            copy._events.Add(type, data);
         return copy;
     }
 
@@ -237,6 +251,7 @@ public sealed class HostFunctions
                 _functions.Values.Where(function => function.Module == name),
                 _classes.Values,
                 within,
+                _events.Where(_ => name == MainModule),
                 Writer
             ),
             within.Length > 0 ? $"{path}/__init__.pyi" : $"{path}.pyi",
@@ -367,7 +382,7 @@ public sealed class HostFunctions
     internal SortedSet<string> Modules()
     {
         var modules = new SortedSet<string>(StringComparer.Ordinal);
-        if (_classes.Count > 0)
+        if (_classes.Count + _events.Count > 0)
             modules.Add(MainModule);
         foreach (HostFunction function in _functions.Values.Where(function => !IsHidden(function.Module)))
             for (

@@ -132,6 +132,16 @@ public sealed class IridiumTestClock
             await node.Watches.DeliverAsync(tenant).WaitAsync(cancellationToken).ConfigureAwait(false);
             return (UtcNow, $"A program of tenant {tenant} cannot be told that what it waits for has ended.");
         }
+        // An event that is held waits for an operator, or for a commit that wakes it.
+        TimeSpan ever = TimeSpan.FromDays(1);
+        if (
+            (await store.Events.ListDueLanesAsync(ever).ConfigureAwait(false)).FirstOrDefault(one => !one.IsHeld) is
+            { } lane
+        )
+        {
+            await node.Events.DeliverAsync(lane, ever).WaitAsync(cancellationToken).ConfigureAwait(false);
+            return (UtcNow, $"Events of tenant {lane.Tenant} keep being published or delivered.");
+        }
         IReadOnlyList<DueProgram> programs = await store
             .Catalog.ListDueProgramsAsync(DateTimeOffset.MaxValue, DueProgram.Start, MaxWaking)
             .ConfigureAwait(false);

@@ -85,6 +85,44 @@ public abstract class ClientContractTests(TestApplication node)
     }
 
     [Fact]
+    public async Task An_event_arrives_once_with_its_attributes_and_its_depth()
+    {
+        const string Rules = """
+            from iridium import on, until
+            seen = []
+            @on("a.*", per="subject")
+            def note(e): seen.append(f"{e.type} {e.id} {e.source} {e.subject} {e.time} {e.data!r}")
+            async def wait():
+                await until(lambda: len(seen) >= 2)
+                return seen
+            """;
+        var options = new DeployOptions { ExpireAfter = TimeSpan.FromDays(30) };
+        await Client.DeployAsync("rules", new ProgramSource(Rules, "rules.py"), options);
+        var first = new IridiumEvent("a.b", new { UnitPrice = 2 })
+        {
+            Id = "7",
+            Source = "/shop",
+            Subject = "s/é",
+            Time = new DateTimeOffset(2030, 1, 1, 2, 0, 0, TimeSpan.FromHours(2)),
+        };
+
+        Assert.Equal("7", await Client.PublishAsync(first));
+        Assert.Equal("7", await Client.PublishAsync(first));
+        await Client.PublishAsync(first with { Id = "8", Depth = 20 });
+        await Client.PublishAsync(first with { Id = "9", Depth = 19, Data = "hi"u8.ToArray() });
+
+        const string Rest = "/shop s/é 2030-01-01 00:00:00+00:00";
+        string[]? seen = await Client.GetProgram("rules", "s/é").CallAsync<string[]>("wait", []);
+        Assert.Equal([$"a.b 7 {Rest} {{'unit_price': 2}}", $"a.b 9 {Rest} b'hi'"], seen!);
+        Assert.Equal(
+            options.ExpireAfter,
+            (await node.Client.ForTenant(Client.Tenant).GetDeploymentAsync("rules"))!.ExpireAfter
+        );
+        await Assert.ThrowsAsync<ArgumentException>(() => Client.PublishAsync(new IridiumEvent("webhook.a")));
+        await Assert.ThrowsAsync<ArgumentException>(() => Client.PublishAsync(first with { Subject = "\n" }));
+    }
+
+    [Fact]
     public async Task Values_with_type_hints_keep_their_types()
     {
         IProgramHandle shop = await DeployAsync();

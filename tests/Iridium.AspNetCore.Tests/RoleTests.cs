@@ -12,7 +12,7 @@ public sealed class RoleTests(SecuredApplication app) : IClassFixture<SecuredApp
         IridiumRoles.Call,
         "call callSingleton send sendSingleton getResult cancel writeInput writeInputSingleton "
             + "describeDeployment getDeploymentOpenApi getOpenApi runCell streamCell getCell describeNotebookTools "
-            + "deleteNotebook listNotebookFiles readNotebookFile writeNotebookFile deleteNotebookFile"
+            + "deleteNotebook listNotebookFiles readNotebookFile writeNotebookFile deleteNotebookFile publishEvent"
     )]
     [InlineData(
         IridiumRoles.Deploy,
@@ -30,7 +30,7 @@ public sealed class RoleTests(SecuredApplication app) : IClassFixture<SecuredApp
         IridiumRoles.Operate,
         "retryCall retryCallSingleton dismissFailures dismissFailuresSingleton resumeProgram resumeProgramSingleton "
             + "cancel startBatch previewBatch listJobs describeJob listJobOutcomes setJobRate cancelJob "
-            + "describeDeployment getDeploymentOpenApi getOpenApi"
+            + "describeDeployment getDeploymentOpenApi getOpenApi discardEvents"
     )]
     [InlineData(IridiumRoles.Read, null)]
     public async Task Every_route_rejects_and_audits_too_weak_a_role(IridiumRoles role, string? allowed)

@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Iridium.Actors.Persistence;
+using Iridium.Palladium.Code;
 
 namespace Iridium.Actors.Archives;
 
@@ -23,6 +24,7 @@ internal sealed class ArchiveRules
     private readonly Dictionary<string, BlobHash> _settings = [];
 
     private readonly Dictionary<(string Deployment, int Version), string> _versions = [];
+    private readonly Dictionary<string, string> _handlers = [];
     private readonly HashSet<string> _startedModules = [];
     private readonly HashSet<string> _deployments = [];
     private ArchiveHeader? _header;
@@ -107,6 +109,13 @@ internal sealed class ArchiveRules
                 Require(record.Deletions.Items.All(one => one.Number > 0), "a deletion has no number");
                 _hasDeletions = true;
                 break;
+            case ArchiveRecord.KindOneofCase.Delivery:
+                CheckDelivery(record.Delivery);
+                break;
+            case ArchiveRecord.KindOneofCase.EventId:
+                Require(IsKey(record.EventId.Key), "the id of an event is invalid");
+                RequireTime(record.EventId.ExpiresAt);
+                break;
             case ArchiveRecord.KindOneofCase.End:
                 CheckEnd(record.End);
                 break;
@@ -118,6 +127,30 @@ internal sealed class ArchiveRules
                 break;
         }
         Require(_images.Count + _templates.Count <= MaxCodeRecords, "it has too many versions for one archive");
+    }
+
+    /// <summary>Returns the <see cref="Template.StoredHandlers"/> of a template in the archive.</summary>
+    public string? HandlersOf(string template) => _handlers.GetValueOrDefault(template);
+
+    private static bool IsKey(string key) => key.Length == 32 && key.All(char.IsAsciiHexDigitLower);
+
+    private void CheckDelivery(ArchivedDelivery delivery)
+    {
+        StoredEvent stored = StoredEvent.Parser.ParseFrom(delivery.Event);
+        ProgramId target = null!;
+        RequireName("an event", () =>
+        {
+            target = ProgramId.Parse(_header!.Tenant, delivery.Target);
+            Names.ValidateNonEmpty(delivery.Function, "", "function's name");
+            Names.ValidateNonEmpty(stored.Id, "", "id");
+            Names.ValidateKey(stored.Subject, "", "subject");
+        });
+        bool isValid =
+            EventNames.IsType(stored.Type) && stored.Source.Length <= 4 * Names.MaxBytes && IsKey(delivery.Key);
+        Require(isValid && stored.Time is >= StoredEvent.MinTime and <= StoredEvent.MaxTime, "an event is invalid");
+        bool isInScope =
+            target.Name == delivery.Target && (_header!.Program.Length == 0 || _header.Program == target.Name);
+        Require(isInScope && _deployments.Contains(target.Deployment), $"an event for '{target}' has no deployment");
     }
 
     private void CheckHeader(ArchiveHeader header)
@@ -164,6 +197,8 @@ internal sealed class ArchiveRules
         var settings = new Template(template) { Image = "" };
         settings.OldHostFunctions.Clear();
         _settings[hash.Hex] = BlobHash.Of(settings.ToByteArray());
+        if (template.StoredHandlers is { } handlers)
+            _handlers[hash.Hex] = Handler.Format(Handler.Parse(handlers));
         if (template.Module.Length == 0)
             return;
         Require(origin.Kind == ProgramKind.Service, "a started module is not a service");

@@ -128,6 +128,7 @@ internal sealed class Exporter(ProgramStore store, string tenant, ExportOptions 
         };
         await WriteAsync(new() { Header = header }, cancellationToken).ConfigureAwait(false);
         await WriteDeploymentsAsync(cancellationToken).ConfigureAwait(false);
+        await WriteEventsAsync(header, cancellationToken).ConfigureAwait(false);
         await foreach (ProgramRecord[] page in ListAsync(cancellationToken).Chunk(Page).ConfigureAwait(false))
         {
             long[] instances = [.. page.Select(program => program.Instance)];
@@ -146,6 +147,50 @@ internal sealed class Exporter(ProgramStore store, string tenant, ExportOptions 
             throw new ProgramRejectedException(
                 $"'{late.Id}' was created or resumed during the move, so two copies could act. Export again."
             );
+    }
+
+    /// <remarks>
+    /// Ids come before events, and events before programs. An event that moves on meanwhile is then in both places,
+    /// where its instance recognizes it, and never in neither.
+    /// </remarks>
+    private async Task WriteEventsAsync(ArchiveHeader header, CancellationToken cancellationToken)
+    {
+        string after = "";
+        while (
+            header is { Deployment: "", Program: "" }
+            && await store.Events.ExportIdsAsync(tenant, after, Page).ConfigureAwait(false) is [_, ..] ids
+        )
+        {
+            foreach ((string key, DateTimeOffset expiresAt) in ids)
+            {
+                var id = new ArchivedEventId { Key = key, ExpiresAt = ArchiveFormat.TimeOf(expiresAt) };
+                await WriteAsync(new() { EventId = id }, cancellationToken).ConfigureAwait(false);
+            }
+            after = ids[^1].Key;
+        }
+        var query = new EventQuery
+        {
+            Deployment = options.Deployment,
+            Program = options.Program is null ? null : header.Program,
+        };
+        while (await store.Events.ExportAsync(tenant, query).ConfigureAwait(false) is [_, ..] page)
+        {
+            foreach ((_, (string target, string function, bool isSerial, string key), byte[]? whole) in page)
+            {
+                if (!_latestVersions.ContainsKey(target.Split('/')[0]))
+                    await WriteVersionsAsync(target.Split('/')[0], cancellationToken).ConfigureAwait(false);
+                var delivery = new ArchivedDelivery
+                {
+                    Target = target,
+                    Function = function,
+                    IsSerial = isSerial,
+                    Key = key,
+                    Event = whole!.ToByteString(),
+                };
+                await WriteAsync(new() { Delivery = delivery }, cancellationToken).ConfigureAwait(false);
+            }
+            query = query with { After = page[^1].Number };
+        }
     }
 
     /// <remarks>They come last, so that they include a callee that was deleted before its turn.</remarks>

@@ -145,8 +145,11 @@ internal sealed class Importer(ProgramStore store, string tenant, TenantLimits q
             throw TooLarge("too large a history", "max-program-memory-bytes");
     }
 
-    private QuotaExceededException TooLarge(string what, string setting) =>
-        new($"'{_program!.Record.Id}' has {what}. Nothing was imported. Raise {setting}, and import again.");
+    private QuotaExceededException TooLarge(string what, string setting, string? program = null) =>
+        new(
+            $"'{program ?? _program!.Record.Id.Name}' has {what}. Nothing was imported. "
+                + $"Raise {setting}, and import again."
+        );
 
     private async Task StageAsync(CancellationToken cancellationToken)
     {
@@ -167,7 +170,11 @@ internal sealed class Importer(ProgramStore store, string tenant, TenantLimits q
                 _batch.AddBlob(record.Template.Memory);
                 break;
             case ArchiveRecord.KindOneofCase.Version:
-                AddVersion(record.Version, rules.OriginOf(record.Version.Template));
+                AddVersion(
+                    record.Version,
+                    rules.OriginOf(record.Version.Template),
+                    rules.HandlersOf(record.Version.Template)
+                );
                 break;
             case ArchiveRecord.KindOneofCase.Program:
                 AddProgram(record.Program, rules.OriginOf(record.Program.Template));
@@ -188,13 +195,20 @@ internal sealed class Importer(ProgramStore store, string tenant, TenantLimits q
             case ArchiveRecord.KindOneofCase.Result:
                 AddResult(record.Result);
                 break;
+            case ArchiveRecord.KindOneofCase.Delivery:
+                AddDelivery(record.Delivery);
+                break;
+            case ArchiveRecord.KindOneofCase.EventId:
+                var id = new RecentEvent(record.EventId.Key, ArchiveFormat.ToTime(record.EventId.ExpiresAt));
+                _batch.AddEvent(0, (transaction, owner, import) => EventTable.InsertId(transaction, owner, id, import));
+                break;
             case ArchiveRecord.KindOneofCase.Watch:
                 AddWatch(record.Watch);
                 break;
         }
     }
 
-    private void AddVersion(ArchivedVersion version, ProgramOrigin origin) =>
+    private void AddVersion(ArchivedVersion version, ProgramOrigin origin, string? handlers) =>
         _batch.AddVersion(
             new DeploymentRecord(
                 tenant,
@@ -205,6 +219,7 @@ internal sealed class Importer(ProgramStore store, string tenant, TenantLimits q
                 ArchiveFormat.ToTime(version.DeployedAt)
             )
             {
+                Handlers = handlers,
                 Canary = version.CanaryPercent > 0 ? new Canary(version.CanaryPercent, version.StableVersion) : null,
             }
         );
@@ -309,6 +324,18 @@ internal sealed class Importer(ProgramStore store, string tenant, TenantLimits q
                 result.Data.Memory
             )
         );
+
+    private void AddDelivery(ArchivedDelivery delivery)
+    {
+        byte[] whole = delivery.Event.ToArrayWithoutCopy();
+        if (whole.Length > (long)programLimits.PayloadBytes + MaxEnvelopeBytes)
+            throw TooLarge($"an event of {whole.Length:N0} bytes", "iridium.limits.max-payload-bytes", delivery.Target);
+        StoredEvent header = StoredEvent.Parser.WithDiscardUnknownFields(true).ParseFrom(whole).ToHeader();
+        var route = new EventRoute(delivery.Target, delivery.Function, delivery.IsSerial, delivery.Key);
+        _batch.AddEvent(whole.Length, (transaction, owner, import) =>
+            EventTable.Insert(transaction, owner, header, whole, route, import)
+        );
+    }
 
     private void AddWatch(ArchivedWatch watch) =>
         _batch.AddWatch(

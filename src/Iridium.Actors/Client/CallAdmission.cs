@@ -51,6 +51,22 @@ internal sealed class CallAdmission(string name, ClientContext context)
         }
     }
 
+    /// <exception cref="QuotaExceededException">The tenant makes calls, or publishes events, too fast.</exception>
+    public static void TakeCall(Tenant tenant)
+    {
+        if (tenant.CallRate is { } rate && !rate.TryTake())
+        {
+            throw new QuotaExceededException(
+                $"Tenant {tenant.Name} is over its limit of {rate.Rate:N0} calls per second on this node "
+                    + $"(MaxCallsPerSecond).",
+                TimeSpan.FromSeconds(1 / rate.Rate)
+            )
+            {
+                Limit = nameof(TenantLimits.MaxCallsPerSecond),
+            };
+        }
+    }
+
     public static void ThrowIfSuspended(Tenant tenant)
     {
         if (tenant.IsSuspended)
@@ -195,17 +211,7 @@ internal sealed class CallAdmission(string name, ClientContext context)
             // A tenant that stores too much must still be able to look at its programs.
             if (request.IsOrdered || tenant.IsSuspended)
                 Check(tenant);
-            if (tenant.CallRate is { } rate && !rate.TryTake())
-            {
-                throw new QuotaExceededException(
-                    $"Tenant {name} is over its limit of {rate.Rate:N0} calls per second on this node "
-                        + $"(MaxCallsPerSecond).",
-                    TimeSpan.FromSeconds(1 / rate.Rate)
-                )
-                {
-                    Limit = nameof(TenantLimits.MaxCallsPerSecond),
-                };
-            }
+            TakeCall(tenant);
         }
         catch (IridiumException)
         {

@@ -4,6 +4,7 @@ using Google.Protobuf;
 using Iridium.Actors.Node;
 using Iridium.Actors.Persistence;
 using Iridium.Actors.Protocol;
+using Iridium.Palladium.Code;
 using Iridium.Vm.Image;
 
 namespace Iridium.Actors.Client;
@@ -153,6 +154,7 @@ internal sealed class Deployer(string tenant, string name, ClientContext context
             node.Clock.Now
         )
         {
+            Handlers = template.StoredHandlers is { } handlers ? Handler.Format(Handler.Parse(handlers)) : null,
             Canary = options.CanaryPercent is { } percent
                 ? new Canary(percent, candidate.Current!.Stable.Version)
                 : null,
@@ -219,6 +221,11 @@ internal sealed class Deployer(string tenant, string name, ClientContext context
         if (options.Note is { } note && (note.Length > DeployOptions.MaxNoteLength || note.Any(char.IsControl)))
             throw new ArgumentException(
                 $"A note must be one line of at most {DeployOptions.MaxNoteLength} characters.",
+                nameof(options)
+            );
+        if (options.ExpireAfter is { Ticks: < 0 } or { TotalDays: > 36_500 })
+            throw new ArgumentException(
+                "The time after which instances expire must be from 0 to 36,500 days.",
                 nameof(options)
             );
         if (options.PlanInstances < 1)
@@ -340,6 +347,11 @@ internal sealed class Deployer(string tenant, string name, ClientContext context
         Sign(template, options);
         // A rollback keeps the current grants, so that it never brings back one that was taken away.
         template.Grants = options.Grants?.ToStored() ?? previous?.Template.Grants ?? "";
+        template.ExpireAfter = options.ExpireAfter is { } idle
+            ? (long)Math.Ceiling(idle.TotalMilliseconds)
+            : previous?.Template.ExpireAfter ?? 0;
+        if (template.ExpireAfter > 0)
+            template.OldestLevel = Math.Max(template.OldestLevel, Compatibility.Events);
         var candidate = new Candidate(new StoredVersion(template, blob), current, previous);
         // The same source can fit a changed host, for example if it never passed a parameter that is gone.
         if (candidate.IsUnchanged && await HasObstacleAsync(previous!.Template).ConfigureAwait(false))

@@ -41,6 +41,17 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         return new IridiumClient(tenant, context);
     }
 
+    public Task<string> PublishAsync(IridiumEvent published, CancellationToken cancellationToken = default) =>
+        new IridiumEvents(tenant, context).PublishAsync(published, cancellationToken);
+
+    public IAsyncEnumerable<WaitingEvent> ListEventsAsync(
+        EventQuery? query = null,
+        CancellationToken cancellationToken = default
+    ) => new IridiumEvents(tenant, context).ListAsync(query ?? new EventQuery(), cancellationToken);
+
+    public Task<long> DiscardEventsAsync(EventQuery query, CancellationToken cancellationToken = default) =>
+        new IridiumEvents(tenant, context).DiscardAsync(query, cancellationToken);
+
     public async Task<IReadOnlyList<PythonModule>> GetStubsAsync(CancellationToken cancellationToken = default) =>
         [.. (await GetGrantedAsync(new Grants(), cancellationToken).ConfigureAwait(false)).GetStubs()];
 

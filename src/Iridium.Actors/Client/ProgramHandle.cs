@@ -258,9 +258,10 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
             throw new ProgramRejectedException(
                 $"The program '{id}' has ended, so its status is final. Delete it if you no longer need it."
             );
-        (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         if (record.OpenFailures > 0)
             await store.DismissAsync(record).WaitAsync(cancellationToken).ConfigureAwait(false);
+        node.Watches.Nudge(id.Tenant);
         return record.OpenFailures;
     }
 
@@ -357,6 +358,8 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
         var invoke = new Invoke(failed.Summary.Function, failed.Arguments, CallMode.Send)
         {
             IdempotencyKey = failed.IdempotencyKey,
+            Depth = failed.Depth,
+            Event = failed.IsSerial is { } isSerial ? new EventMark(Delivery: 0, isSerial) : null,
         };
         var request = new PendingRequest(id, invoke);
         IResponse response = await DeliverAsync(request, invoke.Arguments.Length, TimeoutOf(null), cancellationToken)

@@ -76,6 +76,7 @@ internal enum RareBranch
 
     NodeReleased,
     WakeDeferred,
+    EventHeld,
     JobStepRepeated,
     BatchProgramPostponed,
 }

@@ -107,7 +107,13 @@ internal sealed class GuardianActor : ReceiveActor
             node.Logger
         );
         var turns = new ProbationTurns(node.Environment.Time);
-        var outlets = new ProgramOutlets(node.OutputSinks, node.ProgramLogger, node.Transmitter, node.Watches);
+        var outlets = new ProgramOutlets(
+            node.OutputSinks,
+            node.ProgramLogger,
+            node.Transmitter,
+            node.Watches,
+            node.Events
+        );
         var functions = new HostFunctionCaller(node.Hosts, node.Ledger, node.Options.Limits, node.Environment.Time);
         var modules = new ModuleTemplates(node.Catalog, node.Session, node.Environment);
         VmActor.PartsFactory createParts = (activation, actor) =>
@@ -130,6 +136,8 @@ internal sealed class GuardianActor : ReceiveActor
                 node.Session,
                 node.Transmitter,
                 node.Watches,
+                node.Publisher,
+                node.Clock,
                 node.Options.Limits,
                 submitted: () => actor.Tell(new ActivationCommand.Continue(), ActorRefs.NoSender)
             );
@@ -139,7 +147,15 @@ internal sealed class GuardianActor : ReceiveActor
 
     private static Props SchedulerProps(NodeServices node) =>
         Props.Create(() =>
-            new SchedulerActor(node.Session, node.Membership, node.Transmitter, node.Watches, node.Clock, node.Logger)
+            new SchedulerActor(
+                node.Session,
+                node.Membership,
+                node.Transmitter,
+                node.Watches,
+                node.Events,
+                node.Clock,
+                node.Logger
+            )
         );
 
     private static Props JobProps(NodeServices node, ClientContext clients)

@@ -164,6 +164,20 @@ public static partial class IridiumHostingExtensions
         return builder;
     }
 
+    /// <summary>
+    /// Declares a type of events that the application publishes. The stub of the module <c>host</c> gets a class for
+    /// its data, and from then on a subscription to a type that is not declared gets a warning.
+    /// </summary>
+    /// <typeparam name="T">The type of its <see cref="IridiumEvent.Data"/>.</typeparam>
+    /// <param name="builder">The builder.</param>
+    /// <param name="type">Its <see cref="IridiumEvent.Type"/>, such as <c>ticket.updated</c>.</param>
+    /// <returns>The builder.</returns>
+    public static IIridiumBuilder AddEvent<T>(this IIridiumBuilder builder, string type)
+    {
+        EventNames.ValidateType(type);
+        return builder.AddHostFunctions(host => host.AddEvent(type, typeof(T)));
+    }
+
     /// <summary>Offers delegates to programs as host functions.</summary>
     /// <param name="builder">The builder.</param>
     /// <param name="configure">Adds the functions.</param>

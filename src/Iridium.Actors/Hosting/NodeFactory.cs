@@ -121,6 +121,7 @@ internal sealed class NodeFactory(
             clock.Provider,
             logger
         );
+        var events = new EventDelivery(session, transmitter, environment.Time, logger);
         var node = new NodeServices
         {
             Options = options,
@@ -135,6 +136,8 @@ internal sealed class NodeFactory(
             Routes = new Routes(membership, cluster.Network),
             Transmitter = transmitter,
             Watches = new WatchDelivery(session, transmitter, options.Limits.CallTimeout, environment.Time),
+            Events = events,
+            Publisher = new EventPublisher(session, tenants, transmitter.LatestDeletion, events, clock),
             CellRequests = new CellRequests(environment.Time),
             Upgrades = new UpgradeSource(session, catalog, hosts),
             Memory = new MemoryBudget(budget, options.Node.MaxActivePrograms, () => environment.Milliseconds),

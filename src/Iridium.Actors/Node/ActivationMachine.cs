@@ -282,6 +282,8 @@ internal sealed class ActivationMachine
         // A retry may have taken the row and left work in it. Only a commit reveals that, and ends this activation.
         if (request.Body is Wake && IsNamed && _row.IsClaimed)
             _row.RequireWrite();
+        if (request.Body is FailuresClosed closed)
+            _row.Note(closed);
         if (request.Body is CheckCall check)
             _host.AskAgain(check.Message);
         if (FindRejection(requester) is { } rejection)
@@ -457,6 +459,8 @@ internal sealed class ActivationMachine
         _keepsRoom = false;
         if (commit.CallWatches.Any(watch => watch.IsDue))
             _host.DeliverWatches();
+        if (commit.WakesEvents)
+            _host.DeliverEvents();
         if (commit.State is { Owner: null })
             Deactivate();
         else
@@ -896,6 +900,7 @@ internal sealed class ActivationMachine
             IsCautious = _row.State.Crashes is { IsOnProbation: true },
             IsTracing = Telemetry.IsTracing,
             LatestDeletion = _host.LatestDeletion,
+            ClosedFailures = _row.ClosedFailures,
         };
 
     private void Send(Step step)
@@ -1229,7 +1234,7 @@ internal sealed class ActivationMachine
         {
             Coverage.Reach(RareBranch.CommitFenced);
         }
-        Deactivate(isInDoubt: outcome != CommitOutcome.TooManyPrograms);
+        Deactivate(isInDoubt: outcome != CommitOutcome.TooManyPrograms || _activation.IsStored || !_activation.IsNew);
     }
 
     private void Distrust(string violation)

@@ -61,6 +61,9 @@ internal sealed class CatalogRow(
 
     public CatalogState State => _state;
 
+    /// <inheritdoc cref="Step.ClosedFailures"/>
+    public long ClosedFailures => _state.UnobservedFailures > _record.DismissedFailures ? 0 : _state.Failures;
+
     /// <summary>The row that claims the program before its replay.</summary>
     public ProgramRecord Claim => _record with { State = _state with { Status = ActiveStatus(_state.Status) } };
 
@@ -95,6 +98,8 @@ internal sealed class CatalogRow(
             SettledHostCalls = taken.SettledHostCalls,
             AnsweredHostCalls = taken.AnsweredHostCalls,
             CallWatches = taken.CallWatches,
+            AcceptedEvents = taken.AcceptedEvents,
+            WakesEvents = taken.WakesEvents,
             SettledAt = now,
             WaitingSince = taken.WaitingSince,
             FailedSince = taken.FailedSince,
@@ -179,6 +184,12 @@ internal sealed class CatalogRow(
 
     /// <summary>Has the next step commit, even if nothing has changed.</summary>
     public void RequireWrite() => _isStateChanged = true;
+
+    public void Note(FailuresClosed closed)
+    {
+        if (closed.Instance == _record.Instance && closed.Dismissed > _record.DismissedFailures)
+            _record = _record with { DismissedFailures = closed.Dismissed };
+    }
 
     public void Note(StepNotice.Failed failed, DateTimeOffset now)
     {
@@ -308,6 +319,8 @@ internal sealed class CatalogRow(
             commit = commit with { DropsWatches = true };
         bool hasJustEnded = program.End is not null && _state.Status != program.Status;
         bool hasStartedAgain = program.End is null && _state.Status.IsFinal;
+        if (hasStartedAgain)
+            commit = commit with { StartsAgain = true, DropsWatches = true };
         bool isRowDue =
             _isStateChanged
             || !IsClaimed

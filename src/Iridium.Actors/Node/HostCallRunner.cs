@@ -269,6 +269,7 @@ internal sealed class HostCallRunner(
             HostCallRequest.HostFunction function => function.Arguments.Length
                 + (function.Target?.Length ?? 0)
                 + sizeof(char) * (function.Signature?.Length ?? 0),
+            HostCallRequest.Publish publish => publish.Data.Length,
             HostCallRequest.Watch watch => watch.Arguments.Length,
             _ => 0,
         };

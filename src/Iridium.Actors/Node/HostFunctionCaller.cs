@@ -40,6 +40,8 @@ internal sealed class HostFunctionCaller(
             Started = call => running = call,
             Meter = activation.Tenant.CpuRate is { } cpu ? (time, used => cpu.Spend(used.TotalSeconds)) : null,
         };
+        if (effect.Depth > 0)
+            IridiumEvent.AmbientDepth.Value = effect.Depth;
         long began = Stopwatch.GetTimestamp();
         using Activity? span = Telemetry.StartHostCall(program, function.Name, effect.TraceParent);
         HostResultData result;

@@ -90,6 +90,9 @@ internal interface IActivationHost
     /// <summary>Starts to deliver the tenant's due watches, which the scheduler would do within a second.</summary>
     void DeliverWatches();
 
+    /// <summary>Delivers the program's events, which a commit has woken.</summary>
+    void DeliverEvents();
+
     /// <summary>Asks for the result of a call to another program, if that is in flight.</summary>
     void AskAgain(long message);
 

@@ -49,6 +49,10 @@ internal sealed class NodeServices
 
     public required WatchDelivery Watches { get; init; }
 
+    public required EventDelivery Events { get; init; }
+
+    public required EventPublisher Publisher { get; init; }
+
     public required UpgradeSource Upgrades { get; init; }
 
     public required CellRequests CellRequests { get; init; }

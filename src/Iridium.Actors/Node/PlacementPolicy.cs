@@ -83,7 +83,7 @@ internal static class PlacementPolicy
         }
         if (state.Owner is { } owner && owner != request.ReleasedBy && ownerStatus == OwnerStatus.HasLease)
             return ToOwner(request, owner, view);
-        if (GivesUpName(record, request.Creation))
+        if (GivesUpName(record, request))
         {
             // The replacement would overwrite the record of the deletion that makes this request outdated.
             if (request.LatestDeletion < record.PreviousDeletion)
@@ -296,13 +296,16 @@ internal static class PlacementPolicy
 
     /// <summary>
     /// A service that never started does not keep its name, and <c>start()</c> takes over the name of one that has
-    /// ended.
+    /// ended. So does an event, if the program cannot start again by itself because it has ended without running.
     /// </summary>
-    private static bool GivesUpName(ProgramRecord record, Creation? creation) =>
+    private static bool GivesUpName(ProgramRecord record, Request request) =>
         record.Origin.Kind == ProgramKind.Service
-        && creation is not null
+        && request.Creation is { } creation
         && (
             record.State.Status == ProgramStatus.Failed
+            || (
+                record.State is { Status.IsFinal: true, Detail: not null } && request.Body is Invoke { Event: not null }
+            )
             || (record.State.Status.IsFinal && creation.Template is not null && !record.WasStartedBy(creation))
         );
 

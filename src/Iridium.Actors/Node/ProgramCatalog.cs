@@ -120,6 +120,10 @@ internal sealed class ProgramCatalog(StoreSession session, TimeProvider time)
             Author = template.Author.Length > 0 ? template.Author : null,
             Note = template.Note.Length > 0 ? template.Note : null,
             Grants = Grants.FromStored(template.Grants),
+            ExpireAfter =
+                template.ExpireAfter > 0
+                    ? TimeSpan.FromMilliseconds(Math.Min(template.ExpireAfter, StoredEvent.MaxTime / 1000))
+                    : null,
         };
     }
 

@@ -10,7 +10,8 @@ internal sealed record ProgramOutlets(
     IReadOnlyList<IProgramOutputSink> Sinks,
     ILogger Logger,
     Transmitter Transmitter,
-    WatchDelivery Watches
+    WatchDelivery Watches,
+    EventDelivery Events
 );
 
 /// <summary>
@@ -140,6 +141,8 @@ internal sealed class ProgramEffects(
     public string? FindWork() => _hostCalls?.FindWork();
 
     public void DeliverWatches() => outlets.Watches.Nudge(activation.Id.Tenant);
+
+    public void DeliverEvents() => outlets.Events.Nudge(activation.Id);
 
     public void AskAgain(long message) => _hostCalls?.AskAgain(message);
 

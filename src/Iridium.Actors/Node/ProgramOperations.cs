@@ -18,6 +18,8 @@ internal sealed class ProgramOperations(
     StoreSession session,
     Transmitter transmitter,
     WatchDelivery watches,
+    EventPublisher events,
+    ClusterClock clock,
     LimitOptions limits,
     Action submitted
 )
@@ -63,6 +65,7 @@ internal sealed class ProgramOperations(
                         HostCallRequest.Start start => StartAsync(start, call, code, stopped),
                         HostCallRequest.Find find => FindAsync(find.Program),
                         HostCallRequest.Watch watch => WatchAsync(watch, call),
+                        HostCallRequest.Publish publish => PublishAsync(publish, call),
                         HostCallRequest.End end => EndAsync(end, call, stopped),
                         _ => throw new InvalidOperationException(
                             $"{call.Request} is not performed outside the runtime."
@@ -177,6 +180,16 @@ internal sealed class ProgramOperations(
             .ConfigureAwait(false);
         watches.Nudge(Id.Tenant);
         return HostResultData.None;
+    }
+
+    private async Task<HostResultData> PublishAsync(HostCallRequest.Publish request, ProgramEffect.CallHost call)
+    {
+        // The runtime has checked this, but a worker can be compromised.
+        if (request.Data.Length > limits.MaxPayloadBytes)
+            throw new ArgumentException($"The event's data is larger than {limits.MaxPayloadBytes:N0} bytes.");
+        var published = StoredEvent.Of(request, Id.Name, call.Cause, Math.Max(0, call.Depth), clock.Now);
+        await events.PublishAsync(Id.Tenant, published).ConfigureAwait(false);
+        return HostResultData.OfObject(published.Id);
     }
 
     private async Task<HostResultData> EndAsync(

@@ -28,6 +28,7 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers, ISchedulerHost
     private readonly Membership _membership;
     private readonly Transmitter _transmitter;
     private readonly WatchDelivery _watches;
+    private readonly EventDelivery _events;
     private readonly ClusterClock _clock;
     private readonly ILogger _logger;
     private readonly SchedulerMachine _machine;
@@ -37,6 +38,7 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers, ISchedulerHost
         Membership membership,
         Transmitter transmitter,
         WatchDelivery watches,
+        EventDelivery events,
         ClusterClock clock,
         ILogger logger
     )
@@ -45,6 +47,7 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers, ISchedulerHost
         _membership = membership;
         _transmitter = transmitter;
         _watches = watches;
+        _events = events;
         _clock = clock;
         _logger = logger;
         _machine = new SchedulerMachine(this);
@@ -138,6 +141,7 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers, ISchedulerHost
     void ISchedulerHost.DeliverWatches() => Run(new Maintained(), async _ =>
         {
             await _watches.NudgeAllAsync().ConfigureAwait(false);
+            await _events.NudgeAllAsync().ConfigureAwait(false);
             return new Maintained();
         });
 
@@ -148,7 +152,8 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers, ISchedulerHost
             var due = await store.Catalog.ListDueProgramsAsync(Horizon, DueProgram.Start, 1).ConfigureAwait(false);
             IReadOnlyList<JobRecord> jobs = await store.Jobs.ListRunningAsync().ConfigureAwait(false);
             IReadOnlyList<string> watches = await store.Watches.ListDueTenantsAsync().ConfigureAwait(false);
-            bool hasDueWork = due.Count > 0 || watches.Count > 0 || jobs.Any(job => !job.IsDeletion);
+            IReadOnlyList<DueLane> events = await store.Events.ListDueLanesAsync().ConfigureAwait(false);
+            bool hasDueWork = due.Count + watches.Count + events.Count > 0 || jobs.Any(job => !job.IsDeletion);
             return new WorkFound(_session.Status.Nodes, hasDueWork);
         });
 

@@ -34,7 +34,7 @@ internal interface ISchedulerHost
     /// <summary>Releases a page of a node's programs, and calls <see cref="SchedulerMachine.OnReleased"/>.</summary>
     void Release(NodeRecord node);
 
-    /// <summary>Starts to deliver due watches, and calls <see cref="SchedulerMachine.OnMaintained"/>.</summary>
+    /// <summary>Delivers due watches and events, and calls <see cref="SchedulerMachine.OnMaintained"/>.</summary>
     void DeliverWatches();
 
     /// <summary>Calls <see cref="SchedulerMachine.OnWorkFound"/>.</summary>

@@ -84,6 +84,8 @@ internal sealed class StepCheck(bool isDurable, long sequenceNr, long outputEnd,
         }
         if (!commit.CallWatches.All(watch => IsProgram(watch.Caller)))
             return "it wakes an invalid program";
+        if (!commit.AcceptedEvents.All(accepted => IsText(accepted.Key)))
+            return "it accepts an invalid event";
         long maxTime = MaxTime.ToUnixTimeMilliseconds();
         bool areResultsValid = commit.Results.All(one =>
             one.Result.At >= 0 && one.Result.At < maxTime && (one.Key.IdempotencyKey is not { } key || IsText(key))
@@ -144,7 +146,8 @@ internal sealed class StepCheck(bool isDurable, long sequenceNr, long outputEnd,
         );
 
     private static bool IsPlain(ProgramEffect.Send send) =>
-        send.Invoke is { Mode: CallMode.Call or CallMode.OneWay, IdempotencyKey: null, DelayMilliseconds: 0 }
+        send.Invoke
+            is { Mode: CallMode.Call or CallMode.OneWay, IdempotencyKey: null, DelayMilliseconds: 0, Event: null }
         && IsProgram(send.Program)
         && IsText(send.Invoke.Function)
         && (send.Invoke.Caller is null || IsProgram(send.Invoke.Caller));

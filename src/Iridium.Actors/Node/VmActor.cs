@@ -281,6 +281,8 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
 
     void IActivationHost.DeliverWatches() => _parts.Effects.DeliverWatches();
 
+    void IActivationHost.DeliverEvents() => _parts.Effects.DeliverEvents();
+
     void IActivationHost.AskAgain(long message) => _parts.Effects.AskAgain(message);
 
     void IActivationHost.Record(StepNotice notice) => _parts.Effects.Record(notice);

@@ -147,12 +147,11 @@ internal sealed class WatchDelivery(StoreSession session, Transmitter transmitte
     {
         IRequest call = watch.Notice
             ?? new Invoke(watch.Function, watch.Arguments, CallMode.OneWay) { IdempotencyKey = watch.IdempotencyKey };
+        var target = new ProgramId(watch.Watched.Tenant, watch.Target);
+        if (call is FailuresClosed && await store.FindProgramAsync(target).ConfigureAwait(false) is { } row)
+            call = new FailuresClosed(row.Instance, row.DismissedFailures);
         // A watcher that was deleted is not created again.
-        var request = new PendingRequest(new ProgramId(watch.Watched.Tenant, watch.Target), call)
-        {
-            Creation = null,
-            FailsWhenBusy = true,
-        };
+        var request = new PendingRequest(target, call) { Creation = null, FailsWhenBusy = true };
         IResponse response = await transmitter
             .SendAsync(request, timeout, CancellationToken.None)
             .ConfigureAwait(false);

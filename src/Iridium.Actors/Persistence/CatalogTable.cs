@@ -125,6 +125,7 @@ internal static class CatalogTable
     public static SqlStatement Dismiss(SqlTransaction transaction, ProgramRecord program)
     {
         long failures = program.State.UnobservedFailures;
+        EventTable.AnnounceClosedFailures(transaction, program, failures);
         return transaction.Add(
             $"""
             UPDATE iridium_program SET dismissed_failures = {failures}, status = CASE

@@ -63,7 +63,13 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
         foreach (PendingCommit[] creations in ByTenant(commits.Where(commit => commit.IsLimited)))
         {
             transaction.Subject = creations;
-            TenantTable.RequireAtMost(transaction, creations[0].Tenant, creations.Min(one => one.Commit.MaxPrograms));
+            long limit = creations.Min(one => one.Commit.MaxPrograms);
+            TenantTable.RequireAtMost(
+                transaction,
+                creations[0].Tenant,
+                limit,
+                spare: creations.Any(one => one.HasEnded) ? 1 : 0
+            );
         }
     }
 
@@ -112,7 +118,7 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
             foreach (PendingCommit creation in tried)
                 Guard(creation);
             await transaction.FlushAsync().ConfigureAwait(false);
-            room -= tried.Count(creation => creation.Outcome == CommitOutcome.Committed);
+            room -= tried.Count(creation => creation is { Outcome: CommitOutcome.Committed, HasEnded: false });
         }
         foreach (PendingCommit creation in creations)
             creation.Namesake = CatalogTable.Find(transaction, creation.Commit.Program.Id);
@@ -206,6 +212,13 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
             PendingCallTable.Settle(transaction, commit, options);
         if (commit.DeletesPendingCalls)
             PendingCallTable.DeleteAll(transaction, pending.Instance);
+        if (commit.AcceptedEvents.Count > 0)
+            EventTable.Accept(transaction, commit.Program.Id, commit.AcceptedEvents);
+        // An event that a failure has held goes to the successor.
+        if (commit.WakesEvents || (pending.HasEnded && commit.Kind != CommitKind.Create))
+            EventTable.Wake(transaction, TenantTable.IdOf(pending.Tenant), commit.Program.Id.Name);
+        if (commit.WakesCallers)
+            EventTable.AnnounceClosedFailures(transaction, commit.Program, commit.Program.Epoch);
         foreach (CallWatch watch in commit.CallWatches)
             WatchTable.Put(transaction, WatchRecord.OfCall(commit.Program.Id, watch), watch.IsDue);
     }

@@ -114,6 +114,7 @@ internal sealed class DeletionJobs(SqlDatabase database)
         if (versions.Changes + origins.Changes == 0)
             return await JobTable.JoinAsync(transaction, job).ConfigureAwait(false);
         FailureTable.HideDeployment(transaction, id, name);
+        EventTable.Delete(transaction, id, name, isDeployment: true);
         await JobTable.CancelForDeletionAsync(transaction, job).ConfigureAwait(false);
         BatchTable.Erase(transaction, job.Description.Tenant, name);
         await JobTable.RequireRoomAsync(transaction, job, maxJobs).ConfigureAwait(false);

@@ -156,7 +156,7 @@ internal sealed class Deletions(SqlDatabase database)
         );
     }
 
-    /// <summary>Deletes programs as a user asks for it: their children without names follow them.</summary>
+    /// <summary>Deletes programs for a user: their events and their children without names follow them.</summary>
     /// <remarks>
     /// Retention does not come here. A child can have work left long after its parent has ended, and a program that has
     /// not ended never expires.
@@ -169,6 +169,7 @@ internal sealed class Deletions(SqlDatabase database)
             transaction.Add(
                 $"UPDATE iridium_tombstone SET sender = {program.Record.Sender} WHERE instance = {program.Instance}"
             );
+            EventTable.Delete(transaction, program.Tenant, program.Record.Id.Name, isDeployment: false);
         }
     }
 

@@ -68,6 +68,7 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
             ("template", version.Template.Hex),
             ("image", version.Image.Hex),
             ("deployed_at", version.DeployedAt),
+            ("handlers", version.Handlers),
             ("canary_percent", version.Canary?.Percent ?? 0),
             ("stable_version", version.Canary?.StableVersion ?? 0),
         ];

@@ -48,6 +48,15 @@ internal sealed class ImportBatch
 
     public List<Deletion> Deletions { get; } = [];
 
+    /// <summary>Inserts rows of events, given the ids of the tenant and the import.</summary>
+    public List<Action<SqlTransaction, long, long>> Events { get; } = [];
+
+    public void AddEvent(int bytes, Action<SqlTransaction, long, long> insert)
+    {
+        Count(bytes);
+        Events.Add(insert);
+    }
+
     public void AddDeletion(Deletion deletion)
     {
         Count(0);

@@ -140,6 +140,8 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
             insert(transaction);
         foreach ((WatchRecord watch, bool isDue) in batch.Watches)
             WatchTable.InsertSuspended(transaction, _tenantId, watch, isDue, Id);
+        foreach (Action<SqlTransaction, long, long> insert in batch.Events)
+            insert(transaction, _tenantId, Id);
         // These stay if the import fails. Until they expire, they can only fail a request that is older.
         if (batch.Deletions.Count > 0)
             await DeletionLog.ImportAsync(transaction, tenant, batch.Deletions).ConfigureAwait(false);

@@ -182,7 +182,11 @@ internal static class ImportTable
     /// <returns>Whether there were any.</returns>
     private static async ValueTask<bool> RemoveRowsAsync(SqlTransaction transaction, long id, long tenant)
     {
-        SqlStatement watches = transaction.Add(Db.DeletePage("iridium_watch", $"suspension = {id}", PageSize));
+        string[] tables = ["iridium_watch", "iridium_event", "iridium_delivery"];
+        SqlStatement[] pages =
+        [
+            .. tables.Select(table => transaction.Add(Db.DeletePage(table, $"suspension = {id}", PageSize))),
+        ];
         List<long> programs = await transaction
             .QueryAsync<long>($"SELECT instance FROM iridium_program WHERE suspension = {id} LIMIT {PageSize}")
             .ConfigureAwait(false);
@@ -200,6 +204,6 @@ internal static class ImportTable
             BlobTable.DeleteReferences(transaction, "iridium_deployment", isStaged);
             OriginTable.DeleteUnused(transaction, tenant, name);
         }
-        return watches.Changes + deployments.Count > 0;
+        return pages.Sum(page => page.Changes) + deployments.Count > 0;
     }
 }

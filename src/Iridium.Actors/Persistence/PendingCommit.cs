@@ -30,7 +30,7 @@ internal sealed class PendingCommit : TaskCompletionSource<CommitOutcome>
         if (commit.Results.Count > 0)
             Bytes += commit.Results.Sum(result => RowBytes + result.Key.Length + result.Data.Length);
         Bytes += RowBytes * (commit.SettledHostCalls.Count + commit.AnsweredHostCalls.Count);
-        Bytes += 2 * RowBytes * (commit.Failures.Count + commit.CallWatches.Count);
+        Bytes += 2 * RowBytes * (commit.Failures.Count + commit.CallWatches.Count + commit.AcceptedEvents.Count);
         if (commit.OriginBlobs is { } blobs)
             Bytes += blobs.Sum(blob => (long)blob.Length);
     }
@@ -61,6 +61,8 @@ internal sealed class PendingCommit : TaskCompletionSource<CommitOutcome>
         || Commit.Failures.Count > 0
         || Commit.SettledHostCalls.Count > 0
         || Commit.CallWatches.Count > 0
+        || Commit.AcceptedEvents.Count > 0
+        || Commit.WakesEvents
         || Commit.DeletesPendingCalls;
 
     /// <summary>
@@ -75,8 +77,12 @@ internal sealed class PendingCommit : TaskCompletionSource<CommitOutcome>
     /// <summary>Whether its guard is all that it writes, so that nothing depends on the guard's success.</summary>
     public bool IsOnlyGuard => !HasAttachments && !ChangesTenant && Commit.Labels is null;
 
-    /// <summary>Whether it creates a program of a tenant that has a limit of programs.</summary>
-    public bool IsLimited => Commit is { Kind: CommitKind.Create, MaxPrograms: < long.MaxValue };
+    /// <summary>Whether it creates or restarts a program of a tenant that has a limit of programs.</summary>
+    public bool IsLimited =>
+        Commit is { MaxPrograms: < long.MaxValue } and ({ Kind: CommitKind.Create } or { StartsAgain: true });
+
+    /// <summary>Whether its program has ended. One that ends as it is created needs room, but keeps none.</summary>
+    public bool HasEnded => Commit.State is { Status.IsFinal: true };
 
     /// <summary>
     /// Whether it updates the catalog row. A new row already has its state and its first entry's size.
@@ -98,7 +104,7 @@ internal sealed class PendingCommit : TaskCompletionSource<CommitOutcome>
 
     public CommitOutcome Outcome =>
         Guard?.Changes == 1 ? CommitOutcome.Committed
-        : Namesake is { Count: 0 } ? CommitOutcome.TooManyPrograms
+        : Namesake is { } found && (found.Count == 0 || Commit.StartsAgain) ? CommitOutcome.TooManyPrograms
         : CommitOutcome.Fenced;
 
     /// <summary>Forgets the statements of a transaction that was rolled back.</summary>

@@ -39,6 +39,8 @@ internal sealed class ProgramStore(SqlDatabase database, StoreOptions options, I
 
     public WatchTable Watches { get; } = new(database);
 
+    public EventTable Events { get; } = new(database);
+
     public PendingCallTable PendingCalls { get; } = new(database);
 
     public BlobTable Blobs { get; } = new(database);

@@ -22,9 +22,9 @@ internal sealed record Rollout(DeploymentRecord Latest, DeploymentRecord Stable)
     }
 
     /// <summary>The hash must be the same on every node and in every release.</summary>
-    public static bool IsInCanary(ProgramId program, int percent) =>
-        XxHash3.HashToUInt64(Encoding.UTF8.GetBytes(program.Name)) % 100 < (ulong)percent;
+    public static bool IsInCanary(string program, int percent) =>
+        XxHash3.HashToUInt64(Encoding.UTF8.GetBytes(program)) % 100 < (ulong)percent;
 
     public DeploymentRecord For(ProgramId program) =>
-        Latest.Canary is { } canary && !IsInCanary(program, canary.Percent) ? Stable : Latest;
+        Latest.Canary is { } canary && !IsInCanary(program.Name, canary.Percent) ? Stable : Latest;
 }

@@ -269,6 +269,15 @@ internal sealed record ProgramCommit(ProgramRecord Program, CommitKind Kind)
     /// </summary>
     public bool WakesCallers { get; init; }
 
+    /// <inheritdoc cref="RuntimeCommit.AcceptedEvents"/>
+    public IReadOnlyList<AcceptedEvent> AcceptedEvents { get; init; } = [];
+
+    /// <inheritdoc cref="RuntimeCommit.WakesEvents"/>
+    public bool WakesEvents { get; init; }
+
+    /// <summary>Whether the program had ended, so that it needs room among its tenant's programs again.</summary>
+    public bool StartsAgain { get; init; }
+
     /// <summary>The time at which the rows of host calls are closed.</summary>
     public DateTimeOffset SettledAt { get; init; }
 
@@ -356,6 +365,9 @@ internal sealed record DeploymentRecord(
 {
     public Canary? Canary { get; init; }
 
+    /// <summary>The <see cref="Template.StoredHandlers"/> of a version that is added. It is not read back.</summary>
+    public string? Handlers { get; init; }
+
     /// <summary>Whether a move or an import keeps the deployment from creating instances.</summary>
     public bool IsSuspended { get; init; }
 }
@@ -376,6 +388,7 @@ internal sealed record WatchRecord(string Key, ProgramId Watched, string Target,
     public IRequest? Notice =>
         Function.Length > 0 ? null
         : Arguments.Length == CallBytes ? new CheckCall(BinaryPrimitives.ReadInt64LittleEndian(Arguments))
+        : BinaryPrimitives.ReadInt64LittleEndian(Arguments) == 0 ? new FailuresClosed(Instance: 0, Dismissed: 0)
         : new CheckHostCall(BinaryPrimitives.ReadInt64LittleEndian(Arguments));
 
     /// <summary>Returns the watch that tells a program about the end of a call that it awaits.</summary>
@@ -395,6 +408,16 @@ internal sealed record WatchRecord(string Key, ProgramId Watched, string Target,
         BinaryPrimitives.WriteInt64LittleEndian(number, row.Number);
         return new WatchRecord(KeyOf(program.Tenant, $"{row.Id}-{row.Instance:x}"), program, program.Name, "", number);
     }
+
+    /// <summary>Returns the watch that tells a program of closed failures. No host call has its number.</summary>
+    public static WatchRecord OfClosedFailures(ProgramRecord program, long occasion) =>
+        new(
+            KeyOf(program.Id.Tenant, $"closed-{program.Instance:x}-{occasion:x}"),
+            program.Id,
+            program.Id.Name,
+            "",
+            new byte[sizeof(long)]
+        );
 
     /// <summary>A key includes its tenant, because an imported program's watches can have twins in another.</summary>
     public static string KeyOf(string tenant, string idempotencyKey) => $"{tenant}/{idempotencyKey}";

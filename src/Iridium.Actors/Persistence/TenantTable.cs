@@ -35,11 +35,17 @@ internal sealed class TenantTable(SqlDatabase database)
         """;
 
     /// <summary>
-    /// The programs that count toward a limit. Deleted ones are exempt only up to that limit, or else slow
-    /// deletions would let a tenant keep any number of rows.
+    /// The programs that count toward a limit: those that have not ended. Deleted ones are exempt only up to that
+    /// limit, or else slow deletions would let a tenant keep any number of rows.
     /// </summary>
+    /// <remarks>It reads an index entry for each, which the limit bounds.</remarks>
     private static SqlText Limited(long limit) =>
-        $"({Programs} - CASE WHEN {Deleted} < {limit} THEN {Deleted} ELSE {limit} END)";
+        $"""
+            ((SELECT COUNT(*) FROM iridium_origin o CROSS JOIN iridium_program p {Db.Index("iridium_program_origin")}
+                WHERE o.tenant = iridium_tenant.id AND o.deleted_by IS NULL
+                    AND p.origin = o.id AND p.status < {StoredStatus.FirstFinal:literal})
+                + CASE WHEN {Deleted} > {limit} THEN {Deleted} - {limit} ELSE 0 END)
+            """;
 
     private static readonly SqlText StoredBytesOfTenant =
         $"(SELECT CAST(COALESCE(SUM(u.stored_bytes), 0) AS BIGINT) {OfTenant})";
@@ -114,12 +120,16 @@ internal sealed class TenantTable(SqlDatabase database)
     /// Makes the transaction fail if the tenant would have more programs than this. It takes the same lock as
     /// <see cref="LockQuotaAsync"/>, so it should directly precede the commit.
     /// </summary>
-    public static void RequireAtMost(SqlTransaction transaction, string tenant, long maxPrograms)
+    /// <param name="spare">The room that must remain.</param>
+    public static void RequireAtMost(SqlTransaction transaction, string tenant, long maxPrograms, int spare)
     {
         transaction.Lock(AdvisoryLock.Quota, tenant);
         transaction.Require(
             transaction.Add<long>(
-                $"SELECT id FROM iridium_tenant WHERE name = {tenant} AND {Limited(maxPrograms)} <= {maxPrograms}"
+                $"""
+                SELECT id FROM iridium_tenant WHERE name = {tenant} AND {maxPrograms - spare} >=
+                    CASE WHEN {Programs} <= {maxPrograms - spare} THEN 0 ELSE {Limited(maxPrograms)} END
+                """
             )
         );
     }

@@ -77,13 +77,15 @@ internal sealed class WatchTable(SqlDatabase database)
         });
 
     /// <summary>Adds a watch, or changes whether it is due.</summary>
-    public static void Put(SqlTransaction transaction, WatchRecord watch, bool isDue)
+    /// <param name="condition">What follows the condition on <c>iridium_tenant</c>; null for nothing.</param>
+    public static void Put(SqlTransaction transaction, WatchRecord watch, bool isDue, SqlText? condition = null)
     {
         (string, SqlValue)[] columns = ColumnsOf(watch);
         transaction.Add(
             $"""
             INSERT INTO iridium_watch ({columns:names}, tenant, is_due)
-            SELECT {columns:values}, id, {isDue} FROM iridium_tenant WHERE name = {watch.Watched.Tenant} {Db.Share}
+            SELECT {columns:values}, id, {isDue} FROM iridium_tenant WHERE name = {watch.Watched.Tenant}
+                {condition ?? SqlText.Empty} {Db.Share}
             ON CONFLICT (key) DO UPDATE SET is_due = excluded.is_due
             """
         );

@@ -12,7 +12,7 @@ internal static class MessageTypes
     /// The <see cref="Compatibility.Level"/> that has added each later request. A new response needs no entry, because
     /// it may only answer a new request.
     /// </summary>
-    private static readonly Dictionary<Type, int> Levels = [];
+    private static readonly Dictionary<Type, int> Levels = new() { [typeof(FailuresClosed)] = Compatibility.Events };
 
     public static IReadOnlyDictionary<Type, string> Names { get; } =
         new Dictionary<Type, string>
@@ -35,6 +35,7 @@ internal static class MessageTypes
             [typeof(EvictDeleted)] = "evict-deleted",
             [typeof(EvictScripts)] = "evict-scripts",
             [typeof(Failed)] = "failed",
+            [typeof(FailuresClosed)] = "failures-closed",
             [typeof(FetchPiece)] = "fetch-piece",
             [typeof(GetActivity)] = "get-activity",
             [typeof(GetResult)] = "get-result",
@@ -81,5 +82,6 @@ internal static class MessageTypes
     public static Dictionary<(Type Type, string Property), string> FormerNames { get; } = [];
 
     /// <summary>Returns the oldest compatibility level that knows a request.</summary>
-    public static int LevelOf(IRequest request) => Levels.GetValueOrDefault(request.GetType(), 1);
+    public static int LevelOf(IRequest request) =>
+        request is Invoke { Event: not null } ? Compatibility.Events : Levels.GetValueOrDefault(request.GetType(), 1);
 }

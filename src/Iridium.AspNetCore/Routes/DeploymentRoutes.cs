@@ -180,7 +180,10 @@ internal static class DeploymentRoutes
                 Modules = ModulesOf(body.Modules ?? []),
                 Files = files,
             },
-            body.ToOptions(request.Caller.Name)
+            body.ToOptions(request.Caller.Name) with
+            {
+                ExpireAfter = body.ExpireAfter is { } idle ? Duration.Parse(idle, "expireAfter", Duration.Max) : null,
+            }
         );
     }
 

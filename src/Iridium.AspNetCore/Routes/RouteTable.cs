@@ -20,6 +20,7 @@ internal sealed class RouteTable
             .. new ProgramRoutes().All,
             .. FailureRoutes.All,
             .. PendingRoutes.All,
+            .. EventRoutes.All,
             .. FileRoutes.All,
             .. new NotebookRoutes(services).All,
             .. DeploymentRoutes.All,

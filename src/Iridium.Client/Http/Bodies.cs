@@ -74,6 +74,9 @@ internal sealed record DeployRequest(
     Grants? Grants = null
 ) : RolloutRequest
 {
+    /// <summary>A duration such as <c>30d</c> after which idle instances end, or 0 for never.</summary>
+    public string? ExpireAfter { get; init; }
+
     public static DeployRequest Of(ProgramSource source, DeployOptions options) =>
         new(source.Text, source.File, Arguments: options.Arguments?.ToArray(), Grants: options.Grants)
         {
@@ -82,6 +85,7 @@ internal sealed record DeployRequest(
                 module => module.Value.Text
             ),
             Files = source.Files.ToDictionary(file => file.Key, file => file.Value.ToArray()),
+            ExpireAfter = options.ExpireAfter is { } idle ? $"{(long)Math.Ceiling(idle.TotalMilliseconds)}ms" : null,
             CanaryPercent = options.CanaryPercent,
             Prune = options.Prune,
             Force = options.Force,

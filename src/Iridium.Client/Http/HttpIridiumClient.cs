@@ -44,6 +44,12 @@ internal sealed class HttpIridiumClient : IIridiumClient
         return result.Deployment with { Warnings = [.. result.Warnings.Select(warning => warning.ToError())] };
     }
 
+    public async Task<string> PublishAsync(IridiumEvent published, CancellationToken cancellationToken = default)
+    {
+        var operation = new ApiOperation(Tenant, HttpMethod.Post, _ => "/events", EventBody.Of(published));
+        return (await _api.SendAsync<Published>(operation, cancellationToken).ConfigureAwait(false)).Value.Id;
+    }
+
     public async Task<T> GetResultAsync<T>(CallId id, CancellationToken cancellationToken = default)
     {
         // Half of the time is left for another node, if this one fails at the end of the wait.

@@ -22,6 +22,7 @@ internal sealed class ClientCommand(
             .. ProgramCommands.Create(),
             FailureCommand.Create(),
             PendingCommands.Create(),
+            .. EventCommands.Create(),
             FileCommands.Create(),
             NotebookCommands.Create(),
             .. ArchiveCommands.Create(),

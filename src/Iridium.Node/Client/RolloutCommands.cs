@@ -71,6 +71,12 @@ internal sealed class RolloutCommands
             HelpName = "name=value",
         };
         grants.CompletionSources.Add(GrantArguments.Completions);
+        var expireAfter = new Option<string>("--expire-after")
+        {
+            Description =
+                "End instances that have been idle for this long, such as 30d; later versions keep it; 0 is never",
+            HelpName = "duration",
+        };
         var deployment = new Argument<string>("deployment") { Description = "The deployment's name" };
         var program = new Argument<string>("program") { Description = "deployment or deployment/key" };
         var point = new Option<string>("--to")
@@ -87,7 +93,7 @@ internal sealed class RolloutCommands
             Func<string[], Task<bool>>? confirm
         )
         {
-            DeployRequest body = sources.Read();
+            DeployRequest body = sources.Read() with { ExpireAfter = words.GetValue(expireAfter) };
             if (words.GetValue(grants) is { Length: > 0 } changes)
                 body = body with
                 {
@@ -104,7 +110,7 @@ internal sealed class RolloutCommands
             new ClientCommand(
                 "deploy",
                 "Deploy a Python module, or upgrade its instances to changed source",
-                [file, name, .. _dependencies.All, grants, watch, .. Shared],
+                [file, name, .. _dependencies.All, grants, expireAfter, watch, .. Shared],
                 (words, session) =>
                 {
                     var sources = new SourceBundle(

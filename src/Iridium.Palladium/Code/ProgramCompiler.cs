@@ -116,6 +116,7 @@ internal sealed class ProgramCompiler
             compiler._unused.UnionWith(
                 LibraryCheck.Run(module, findings, compiler.Find, own, allowsPrograms, hasTests, missingGrants)
             );
+            HandlerReader.Check(module, findings, maySubscribe: !isImported || tests is not null, () => find("host"));
             if (hasTests)
                 NoEffectCheck.RunOnTests(module);
         }

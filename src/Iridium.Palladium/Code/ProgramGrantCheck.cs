@@ -38,6 +38,7 @@ internal static class ProgramGrantCheck
         return function switch
         {
             "iridium.start" => Start,
+            "iridium.publish" => Call,
             "iridium.end" when Others.Contains(First()) => End,
             "iridium.call" or "iridium.send" or "iridium.schedule" when IsOfOther(First()) => Call,
             _ => IsOfOther(function) ? Call : null,

@@ -29,6 +29,9 @@ internal sealed class DataReader : IFieldVisitor
     /// <summary>Whether instances are read in their <see cref="PublicForm"/>.</summary>
     private bool _isPublic;
 
+    /// <summary>Whether the keys of all dicts become attributes too.</summary>
+    private bool _hasOnlyRecords;
+
     /// <summary>The error for the first value that has no public form.</summary>
     private InvalidCastException? _rejection;
 
@@ -58,6 +61,11 @@ internal sealed class DataReader : IFieldVisitor
         Func<string, ClassObject?>? find = null,
         ProgramCode? image = null
     ) => new DataReader(heap, bytes, find ?? (_ => null), image).ReadAll();
+
+    /// <summary>Deserializes data so that the keys of its dicts are also attributes, as they are in JSON.</summary>
+    /// <exception cref="InvalidDataException">The data is corrupt.</exception>
+    public static Value ToRecords(Heap heap, ReadOnlyMemory<byte> bytes) =>
+        new DataReader(heap, bytes, _ => null, image: null) { _hasOnlyRecords = true }.ReadAll();
 
     private Value ReadAll()
     {
@@ -159,7 +167,7 @@ internal sealed class DataReader : IFieldVisitor
             case DataTag.Tuple:
                 return ReadTuple();
             case DataTag.Dict or DataTag.Record:
-                return ReadDict(tag == DataTag.Record ? Classes.Record : Classes.Dict);
+                return ReadDict(tag == DataTag.Record || _hasOnlyRecords ? Classes.Record : Classes.Dict);
             case DataTag.Set or DataTag.FrozenSet:
                 return ReadSet(tag == DataTag.FrozenSet);
             case DataTag.Library:

@@ -71,6 +71,9 @@ internal abstract record HostCallRequest
     /// </param>
     public sealed record Watch(string Watched, string? Program, string Function, byte[] Arguments) : HostCallRequest;
 
+    /// <param name="Data">As <see cref="DataWriter"/> has written it.</param>
+    public sealed record Publish(string Type, byte[] Data, string? Subject) : HostCallRequest;
+
     public sealed record End(string Program, bool FreesName = false) : HostCallRequest
     {
         /// <summary>Whether the request completes only when the program has ended.</summary>
@@ -119,6 +122,7 @@ internal abstract record HostCallRequest
                 "timers" => new ListTimers(),
                 "cancel" => new CancelTimer(Text(0), given.Items[1].Bits),
                 "watch" => new Watch(Text(0), given.Items[1].String, Text(2), Bytes(3)),
+                "publish" => new Publish(Text(0), Bytes(1), given.Items[2].String),
                 "end" => new End(Text(0), given.Items[1].Bits != 0),
                 _ => throw new InvalidCastException(),
             };

@@ -19,17 +19,21 @@ internal static class StubWriter
     /// <param name="functions">The module's functions.</param>
     /// <param name="offered">The classes that have methods.</param>
     /// <param name="within">The submodules, if the module is a package.</param>
+    /// <param name="events">The types of events that the host publishes, each with the type of its data.</param>
     /// <param name="writer">Determines the names of object members.</param>
     public static string Write(
         IEnumerable<HostFunction> functions,
         IEnumerable<HostClass> offered,
         IEnumerable<string> within,
+        IEnumerable<KeyValuePair<string, Type>> events,
         ValueWriter writer
     )
     {
         var types = new PythonTypes(writer.Options);
         functions = [.. functions.OrderBy(function => function.Name, StringComparer.Ordinal)];
         string body = string.Concat(functions.Select(function => Write(function, types, isMethod: false)));
+        foreach ((string type, Type data) in events)
+            body += $"{Code.HandlerReader.Declaration}{type} has the data {types.ForStub(data, isTaken: false)}\n";
         Dictionary<string, string> methods = offered.ToDictionary(
             one => types.ForStub(one.Type, isTaken: false),
             one =>

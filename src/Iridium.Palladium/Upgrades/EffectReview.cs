@@ -30,6 +30,7 @@ internal sealed class EffectReview(ReportBuilder report)
                 send.Function,
                 $"{send.Delay.TotalSeconds:F0}"
             ),
+            HostCallRequest.Publish publish => new Effect("an event", publish.Type, publish.Subject ?? ""),
             HostCallRequest.Watch watch => new Effect("a watch", watch.Function, watch.Watched),
             _ => null,
         };

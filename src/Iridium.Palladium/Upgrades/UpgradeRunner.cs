@@ -248,6 +248,7 @@ internal sealed class UpgradeRunner(UpgradeRequest request)
             LoopRequest.StartCall other => $"calls {other.Function}() of the program '{other.Program}'",
             HostCallRequest.Sleep or LoopRequest.Wait or LoopRequest.Take => "sleeps or waits",
             LoopRequest.Returned or LoopRequest.Failed { CallNumber: not 0 } => "runs a waiting call to its end",
+            HostCallRequest.Publish when step == UpgradeStep.Migration => "publishes an event",
             HostCallRequest.Start { Name: "" } => "calls start() without a name",
             _ => null,
         };

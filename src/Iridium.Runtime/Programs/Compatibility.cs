@@ -7,13 +7,16 @@ namespace Iridium.Runtime.Programs;
 internal static class Compatibility
 {
     /// <summary>This release's level. Each release but a patch raises it by one.</summary>
-    public const int Level = 1;
+    public const int Level = 2;
 
     /// <summary>
     /// The oldest level that runs what this release compiles; 0 for all. Set it to <see cref="Level"/> when the
     /// compiler or the Python library begins to use a new instruction or native function.
     /// </summary>
     public const int OldestForImages = 0;
+
+    /// <summary>The level that has added events, and the expiry of instances.</summary>
+    public const int Events = 2;
 
     public static string Describe(int needed) => $"a newer release of Iridium, with compatibility level {needed}";
 }

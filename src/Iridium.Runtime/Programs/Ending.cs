@@ -82,7 +82,8 @@ internal sealed class Ending(ProgramClock clock, ProgramSnapshot snapshot)
 
     public void Apply(EndRequest request)
     {
-        _state ??= new EndingState { Status = (int)ProgramStatus.Terminated };
+        ProgramStatus status = request.IsCompletion ? ProgramStatus.Completed : ProgramStatus.Terminated;
+        _state ??= new EndingState { Status = (int)status };
         _state.FreesName |= request.FreesName;
         _state.IsUndoable = false;
         if (_state.Phase == EndingPhase.Draining)

@@ -62,6 +62,8 @@ internal sealed class HostCallBroker(
     public CellLog? Cells { get; } =
         Names.IsNotebook(context.Id.Name) ? new CellLog(snapshot.Notebook ?? new(), inbox, log.Clock) : null;
 
+    public EventGate Events { get; } = new(context, log.Clock, inbox, snapshot.Events);
+
     public Ending Ending { get; } = new(log.Clock, snapshot);
 
     /// <summary>The timer that fires next, unless the program is ending.</summary>
@@ -503,6 +505,7 @@ internal sealed class HostCallBroker(
         Causation.Save(snapshot);
         Chains.Save(snapshot);
         Ending.Save(snapshot);
+        Events.Save(snapshot);
         Cells?.Save(snapshot);
         snapshot.Pending = Pending;
         snapshot.CancelledTimers.AddRange(_cancelledTimers);
@@ -634,7 +637,8 @@ internal sealed class HostCallBroker(
                 TraceParentOf(machine),
                 Acknowledged,
                 chain,
-                inbox.RunningCall(machine)
+                inbox.RunningCall(machine),
+                Events.DepthOf(machine)
             );
     }
 
@@ -686,6 +690,8 @@ internal sealed class HostCallBroker(
             Arguments = send.Arguments.ToByteString(),
             Mode = (int)CallMode.OneWay,
             TraceParent = TraceParentOf(machine) ?? "",
+            // A schedule goes on by itself, whatever has set it.
+            Depth = send.Schedule is null ? Events.DepthOf(machine) : 0,
         };
         // A timer gets another cause when it fires.
         if (!isOwn)
@@ -810,6 +816,9 @@ internal sealed class HostCallBroker(
             case HostCallRequest.Watch watch:
                 effects.Add("watch", watch.Watched);
                 break;
+            case HostCallRequest.Publish:
+                effects.Add("publish");
+                break;
             case HostCallRequest.End end:
                 effects.Add("end", end.Program);
                 break;
@@ -859,6 +868,7 @@ internal sealed class HostCallBroker(
                         KeptKeys = Pending.Kept?.ToByteArray(),
                         Chain = Chains.OfBlockingCall(machine),
                         TraceParent = TraceParentOf(machine),
+                        Depth = Events.DepthOf(machine),
                     },
                     AcknowledgedBy(call.Program)
                 )
@@ -883,6 +893,7 @@ internal sealed class HostCallBroker(
             MayHaveStarted = Pending.MayHaveStarted,
             Addressee = AddressPending(isRepeated),
             CallKey = CallKeyOf(machine),
+            Depth = Events.DepthOf(machine),
         };
     }
 

@@ -113,6 +113,10 @@ internal sealed record OutsideRequest(string Program, string Function, ByteStrin
             },
             HostCallRequest.Start start => OnProgram("start", start),
             HostCallRequest.Find find => OnProgram("find", find) with { IsLookup = true },
+            HostCallRequest.Publish publish => OnProgram("publish", publish) with
+            {
+                Arguments = publish.Data.ToByteString(),
+            },
             HostCallRequest.End end => OnProgram("end", end),
             HostCallRequest.Watch watch => OnProgram("watch", watch) with
             {

@@ -1,10 +1,12 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
+using Iridium.Palladium.Code;
 using Iridium.Palladium.Exchange;
 using Iridium.Palladium.Linkage;
 using Iridium.Vm.Image;
 using Iridium.Vm.Isa;
+using Iridium.Vm.Values;
 
 namespace Iridium.Runtime.Programs;
 
@@ -17,6 +19,12 @@ internal sealed record ImageSummary(
     ImmutableArray<string> Migrations
 )
 {
+    /// <summary>The module's handlers of events, in their stored form.</summary>
+    public string Handlers { get; init; } = "";
+
+    /// <summary>The oldest compatibility level that can run the image; 0 for all.</summary>
+    public int OldestLevel { get; init; }
+
     /// <summary>Each <c>start()</c> needs a summary, and making one reads the whole image.</summary>
     private static readonly ConditionalWeakTable<VerifiedImage, ConcurrentDictionary<string, ImageSummary>> Known = [];
 
@@ -32,11 +40,20 @@ internal sealed record ImageSummary(
         string sourceHash = Convert.ToHexString(image.SourceHash(module).Span);
         if (module.Length == 0)
             sourceHash += Convert.ToHexString(image.SourceHash().Span);
+        string handlers = Handler.Format(HandlerReader.Of(image, module));
+        // Only a name tells. A wrong guess keeps a version from older nodes, which costs less than a failed import.
+        bool usesEvents = handlers.Length > 0 || (Mentions("iridium") && Mentions("publish"));
         return new ImageSummary(
             sourceHash,
             isPython,
             [.. HostImports.Of(image).Select(name => (name, HostSignatures.Find(image, name)!))],
             [.. ProgramUpgrades.MigrationsOf(image)]
-        );
+        )
+        {
+            Handlers = handlers,
+            OldestLevel = Math.Max(Compatibility.OldestForImages, usesEvents ? Compatibility.Events : 0),
+        };
+
+        bool Mentions(string name) => image.Values?.Constants.Any(constant => constant.String == name) == true;
     }
 }

@@ -22,6 +22,8 @@ internal sealed class Inbox
     private readonly List<CallKey> _cancellations = [];
     private List<(CallKey Key, CallResult Result)> _untaken = [];
     private List<CallWatch>? _watches;
+    private HashSet<CallKey>? _serial;
+    private bool _wakesEvents;
     private long _tasksStarted;
     private int _tasksWithChain;
 
@@ -108,6 +110,9 @@ internal sealed class Inbox
     /// </summary>
     public CallKey[] CallsInFlight =>
         [.. _queue.Concat(Tasks).Where(call => ReferenceEquals(FindPending(call.Key), call)).Select(call => call.Key)];
+
+    /// <summary>The calls of serial handlers that have no result. There is at most one for each handler.</summary>
+    public IEnumerable<Call> SerialCalls => _serial?.Select(key => _pending[key].Call) ?? [];
 
     public long Bytes { get; private set; }
 
@@ -299,6 +304,23 @@ internal sealed class Inbox
         WriteWatch(pending.Call, isDue: false);
     }
 
+    /// <summary>Has the commit that ends one of the <see cref="SerialCalls"/> wake the program's events.</summary>
+    public void WakeEventsAfter(Call call) => _pending[call.Key].IsWatched = true;
+
+    /// <summary>Has the next commit wake the program's events.</summary>
+    public void WakeEvents()
+    {
+        _wakesEvents = true;
+        _gate.RequireCommit();
+    }
+
+    public bool TakeWakesEvents()
+    {
+        bool wakes = _wakesEvents;
+        _wakesEvents = false;
+        return wakes;
+    }
+
     /// <summary>Returns the watches for the next commit.</summary>
     public IReadOnlyList<CallWatch> TakeWatches()
     {
@@ -340,8 +362,11 @@ internal sealed class Inbox
         pending.IsCompleted = true;
         ClearCancellation(call);
         // A replay can run on beyond its journal. No commit has made the watch of a call due that ends there.
-        if (call.Caller.Length > 0 && (pending.IsWatched || pending.IsInherited) && _log.IsBeyondJournal)
+        bool isAwaited = (pending.IsWatched || pending.IsInherited) && _log.IsBeyondJournal;
+        if (call.Caller.Length > 0 && isAwaited)
             WriteWatch(call, isDue: true);
+        if (_serial?.Remove(call.Key) == true && isAwaited)
+            WakeEvents();
         result.Number = call.Number;
         result.At = Math.Max(Math.Max(call.At, call.Due / TimeSpan.MicrosecondsPerMillisecond), now);
         if (call.IdempotencyKey.Length > 0)
@@ -434,6 +459,8 @@ internal sealed class Inbox
         // During a replay, a key can recur after its result had expired.
         if (call.Sender != 0 && (call.IsRetained || call.CallMode != CallMode.OneWay))
             _pending[call.Key] = new PendingCall(call) { IsInherited = !_log.IsLive };
+        if (call.Event is { IsSerial: true } && _pending.ContainsKey(call.Key))
+            (_serial ??= []).Add(call.Key);
     }
 
     private void Account(Call call, int sign)

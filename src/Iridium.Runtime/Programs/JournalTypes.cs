@@ -27,6 +27,9 @@ internal sealed partial class Template
     /// <summary>What all versions of a started module have in common.</summary>
     public string Lineage => $"{Deployment}/{Module}";
 
+    /// <summary>Its <see cref="Handlers"/>; null if neither events nor an expiry concern its instances.</summary>
+    public string? StoredHandlers => Handlers.Length > 0 || ExpireAfter > 0 ? Handlers : null;
+
     public static string HashOf(ReadOnlySpan<byte> blob) => Convert.ToHexStringLower(SHA256.HashData(blob));
 
     /// <summary>Returns a template for one module of an image.</summary>
@@ -44,7 +47,8 @@ internal sealed partial class Template
             Module = module,
             Kind = (int)kind,
             WasDurable = true,
-            OldestLevel = Compatibility.OldestForImages,
+            OldestLevel = image.OldestLevel,
+            Handlers = kind == ProgramKind.Service && module.Length == 0 ? image.Handlers : "",
             SourceHash = image.SourceHash,
             HostFunctions = { image.HostFunctions.Select(function => function.Name) },
             HostSignatures = { image.HostFunctions.Select(function => function.Signature) },
@@ -93,8 +97,8 @@ internal sealed partial class Template
     /// Returns whether two templates have the same source and settings, whichever compiler made their images.
     /// </summary>
     public bool IsEquivalentTo(Template other) =>
-        (SourceHash, Kind, Restart, IsInputClosed, Grants)
-            == (other.SourceHash, other.Kind, other.Restart, other.IsInputClosed, other.Grants)
+        (SourceHash, Kind, Restart, IsInputClosed, Grants, ExpireAfter)
+            == (other.SourceHash, other.Kind, other.Restart, other.IsInputClosed, other.Grants, other.ExpireAfter)
         && Arguments.Equals(other.Arguments)
         && Environment.Equals(other.Environment);
 
@@ -231,6 +235,7 @@ internal sealed partial class Call
         {
             Cause = Causation.FromBytes(Cause),
             KeptKeys = Kept?.ToByteArray(),
+            Depth = Depth,
             Cancels = Cancels,
             IsInquiry = IsInquiry,
             Probe = Probe,

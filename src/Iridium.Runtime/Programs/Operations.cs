@@ -99,7 +99,8 @@ internal sealed class Operations
         string? traceParent,
         long acknowledged,
         string[] chain,
-        Call? running
+        Call? running,
+        int depth
     )
     {
         if (Count >= limits.MaxHostCalls)
@@ -116,6 +117,7 @@ internal sealed class Operations
             Number = machine.HostCalls + 1,
             StartedAt = _log.Clock.Monotonic,
             TraceParent = traceParent ?? "",
+            Depth = depth,
             Cause = Causation.ToBytes(_causes.OfNextHostCall(machine)),
         };
         if (request is LoopRequest.StartCall call)
@@ -214,6 +216,7 @@ internal sealed class Operations
                     IsDeferred = operation.IsDeferred,
                     MayHaveStarted = operation.MayHaveStarted,
                     CallKey = operation.CallKey,
+                    Depth = operation.Depth,
                 }
             );
             return;
@@ -222,6 +225,7 @@ internal sealed class Operations
         {
             TraceParent = operation.TraceParent is "" ? null : operation.TraceParent,
             Cause = Causation.ForCallee(Causation.FromBytes(operation.Cause), operation.Kept),
+            Depth = operation.Depth,
             KeptKeys = operation.Kept?.ToByteArray(),
             Chain = operation.Chain.Count > 0 ? [.. operation.Chain] : null,
             Caller = _context.IsDurable ? _context.Id.Name : null,

@@ -42,6 +42,9 @@ internal abstract record ProgramEffect
         byte[]? Image = null
     ) : ProgramEffect
     {
+        /// <inheritdoc cref="Invoke.Depth"/>
+        public int Depth { get; init; }
+
         /// <summary>Whether an earlier attempt has left the call pending, so that it only needs its decision.</summary>
         public bool IsDeferred { get; init; }
 
@@ -139,6 +142,12 @@ internal sealed record RuntimeCommit(
 
     /// <summary>The watches of awaited calls that the commit writes, in order.</summary>
     public IReadOnlyList<CallWatch> CallWatches { get; init; } = [];
+
+    /// <summary>The events that the program has accepted since the previous commit.</summary>
+    public IReadOnlyList<AcceptedEvent> AcceptedEvents { get; init; } = [];
+
+    /// <summary>Whether an event that the program has turned away may be accepted now.</summary>
+    public bool WakesEvents { get; init; }
 
     /// <summary>With a snapshot: the time from which a retry of the calls that wait needs the history.</summary>
     public DateTimeOffset? WaitingSince { get; init; }

@@ -211,7 +211,18 @@ internal sealed class ProgramRuntime
     }
 
     /// <summary>When <see cref="Tick"/> next has something to do.</summary>
-    public DateTimeOffset? NextWakeUp => NextDeadline is var next and < long.MaxValue ? _log.Clock.ToWall(next) : null;
+    public DateTimeOffset? NextWakeUp =>
+        NextDeadline is var next and < long.MaxValue ? _log.Clock.ToWall(next) : Expiry;
+
+    /// <summary>When an instance ends, if it stays without a call, a timer, a task and an open failure.</summary>
+    private DateTimeOffset? Expiry =>
+        _host.Events.FindExpiry(_executor.Failures.Count) is { } expiry
+        && _executor.MayComplete
+        && IsIdle
+        && _host.Schedule.TimerCount + _host.Operations.Count + _executor.Current!.Calls!.Loop.TaskCount == 0
+        && NextDeadline == long.MaxValue
+            ? expiry
+            : null;
 
     /// <summary>The oldest tasks of a service that wait for something.</summary>
     public ImmutableArray<ProgramTask> Tasks =>
@@ -460,6 +471,8 @@ internal sealed class ProgramRuntime
         if (decision.Record is { CallAccepted.Due: > 0 })
             _log.RecordTime();
         decision.Record?.CallAccepted?.AwaitsVersion = Upgrades.AwaitedVersion;
+        if (decision.Record?.CallAccepted is { } marked)
+            _host.Events.Mark(marked, (Invoke)request.Body, _executor.Failures.Count);
         if (decision.Record is { } accepted)
             Record(accepted);
         if (decision.Response is { } response)
@@ -469,6 +482,54 @@ internal sealed class ProgramRuntime
         if (_inbox.HasCancellations || _executor.EndingDeadline is not null)
             Tick(now);
         SendProbes();
+    }
+
+    /// <summary>Handles an <see cref="Invoke"/> that has an event from the store.</summary>
+    /// <param name="runTopLevel">
+    /// Lets a new instance start. It accepts nothing before, because it would drop the event if that code failed.
+    /// </param>
+    public void HandleEvent(DeliveredRequest delivery, DateTimeOffset now, Action runTopLevel)
+    {
+        _log.Advance(now);
+        var call = (Invoke)delivery.Request.Body;
+        bool isNew = _requests.IsNew(delivery.Request, call, delivery.Stored);
+        if (isNew && FindObstacle() is { } obstacle)
+        {
+            Respond(delivery, obstacle);
+            return;
+        }
+        // The row of a copy is gone too, unless an import has brought it back.
+        if (!isNew)
+            _gate.RequireCommit();
+        Handle(delivery with { Request = delivery.Request with { Body = EventGate.Bind(call) } }, now);
+        if (!isNew || _inbox.Knows(CallKey.Of(0, 0, call.IdempotencyKey)))
+            _host.Events.Acknowledge(call);
+
+        IResponse? FindObstacle()
+        {
+            // A successor in the same row keeps the undelivered messages of its predecessor.
+            if (
+                _executor is { HasEnded: true, HasFailedToInitialize: false }
+                && TryStartAgain(delivery.Request, delivery.Stored) is { } notYet
+            )
+                return notYet;
+            if (_executor.IsStarting)
+                runTopLevel();
+            return _executor.HasEnded ? _executor.EndedResponse
+                : _executor.IsStarting ? new Busy("its top-level code has not finished")
+                : _host.Ending.HasBegun ? new Busy("it is ending")
+                : _host.Events.FindObstacle(call);
+        }
+    }
+
+    /// <inheritdoc cref="EventGate.CloseFailures"/>
+    public void CloseFailures(long number) => _host.Events.CloseFailures(number);
+
+    /// <summary>Continues what has waited for a failure to be closed.</summary>
+    public void ReleaseEvents()
+    {
+        _inbox.WakeEvents();
+        TryComplete();
     }
 
     /// <summary>Drops the results that a request without a number acknowledges, in later replays too.</summary>
@@ -542,6 +603,7 @@ internal sealed class ProgramRuntime
         while (_host.Operations.NextOverdue is { } call && call.OverdueAt <= _log.Clock.Monotonic)
             Record(new JournalRecord { CancellationOverdue = call.Number });
         _executor.EnforceEndingDeadline();
+        TryComplete();
         // A script can be upgraded only while it waits, so its sleep must not end first.
         if (Upgrades.IsDue && _context.Template.ProgramKind == ProgramKind.Script)
             return;
@@ -566,7 +628,7 @@ internal sealed class ProgramRuntime
                 Apply(input);
             else if (!_log.IsLive && !_log.HasMoreToReplay)
                 break;
-            else if (_executor.TryStep(engine, ref fuel))
+            else if (TryComplete() || _executor.TryStep(engine, ref fuel))
                 continue;
             else if (_log.IsLive)
                 break;
@@ -587,7 +649,7 @@ internal sealed class ProgramRuntime
     {
         _log.Advance(now);
         // A deadline must not be later than any time that the journal knows by more than its delay.
-        if (result.Retry is not null || result.DeferredFor is not null)
+        if (result.Retry is not null || result.DeferredFor is not null || _context.Template.ExpireAfter > 0)
             _log.RecordTime();
         bool isApplied = true;
         if (number < 0)
@@ -698,6 +760,8 @@ internal sealed class ProgramRuntime
             SettledHostCalls = _host.Settlements.Take(),
             AnsweredHostCalls = _host.Settlements.TakeAnswered(),
             CallWatches = _inbox.TakeWatches(),
+            AcceptedEvents = _host.Events.TakeAccepted(),
+            WakesEvents = _inbox.TakeWakesEvents(),
             WaitingSince = withSnapshot ? WaitingSince : null,
             FailedSince = withSnapshot ? _executor.Service.TakeFailedSince() : null,
         };
@@ -896,6 +960,17 @@ internal sealed class ProgramRuntime
         _host.Save(snapshot);
         Upgrades.Save(snapshot);
         return snapshot.ToByteArray();
+    }
+
+    /// <summary>Ends an instance whose one event is done with, or that has expired. That frees its name.</summary>
+    private bool TryComplete()
+    {
+        bool isFinished = _host.Events.IsFinished && _executor.MayComplete;
+        // A version that is about to arrive may have another expiry.
+        if (Upgrades.IsUntaken || !(isFinished || (!Upgrades.IsPending && Expiry <= Now)))
+            return false;
+        _executor.Complete(freesName: !isFinished);
+        return true;
     }
 
     /// <summary>Starts an instance whose name is free again, if the request is a new call that may create it.</summary>
@@ -1099,6 +1174,7 @@ internal sealed class ProgramRuntime
         {
             case { CallAccepted: { } call }:
                 _inbox.Accept(call);
+                _host.Events.Accept(call);
                 _host.Chains.Examine(call.Chain);
                 if (call.Due > 0)
                     _host.Schedule.AddDelayed(call);

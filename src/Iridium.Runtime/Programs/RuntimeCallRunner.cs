@@ -302,7 +302,11 @@ internal sealed class RuntimeCallRunner : ILoopHost<CallResult>
             _log.Observer?.CallStarted(call);
             _host.Cells?.Begin(call);
             _host.Causation.BeginCall(current, call);
-            if (current.Begin(call) is { } rejected)
+            _host.Events.Begin(call);
+            CallResult? rejected = call.Event is { Refusal: [_, ..] refusal }
+                ? CallResult.Failed(FailureKind.Raised, $"RuntimeError: {refusal}", "RuntimeError")
+                : current.Begin(call);
+            if (rejected is not null)
                 Finish(current, _inbox.Dequeue(), rejected);
         }
         return true;
@@ -397,6 +401,8 @@ internal sealed class RuntimeCallRunner : ILoopHost<CallResult>
                 _host.Causation.BeginLoopTimer(current, current.Calls!.Loop.NextTimer!.Value);
                 break;
         }
+        // The end of a step is not in the journal, so each activation would take it for new activity.
+        _host.Events.NoteActivity();
         current.Begin(step, argument);
     }
 
@@ -551,6 +557,9 @@ internal sealed class RuntimeCallRunner : ILoopHost<CallResult>
         // Its caller has stopped waiting. A replay may apply that record earlier, so the failure is not counted.
         else if (isUnexpected && _log.IsLive && call is { IsRetained: true, IdempotencyKey: "" })
             _failures.ReportUncounted(call.Function, result);
+        if (isUnexpected && call is { Event.IsSerial: true })
+            _host.Events.Fail(call, _failures.Count);
+        _host.Events.NoteActivity(call?.At ?? 0);
         _output.Flush(_log.Clock.Now);
         if (call is null)
         {

@@ -140,6 +140,12 @@ internal sealed class RuntimeExecutor : IExecutionState
 
     public bool CanRun => IsInRun && !IsBlocked && HasWork;
 
+    /// <summary>Whether a service's top-level code has yet to succeed.</summary>
+    public bool IsStarting => IsInRun && (Current is { IsRunning: true, Function: null } || HasFailedToInitialize);
+
+    /// <summary>Whether a live service is between calls, and no end has begun.</summary>
+    public bool MayComplete => _log.IsLive && Kind == ProgramKind.Service && IsBetweenCalls && !Service.IsEnding;
+
     private bool IsBetweenCalls => IsInRun && !Current!.IsRunning;
 
     private bool IsBlocked => _host.Pending is not null || IsWaitingForLine || IsWaitingForCommit;
@@ -319,6 +325,14 @@ internal sealed class RuntimeExecutor : IExecutionState
         return request.Waits && IsInRun && _host.Ending.HasBegun ? new Busy("it is ending") : new Done();
     }
 
+    /// <summary>Ends a service that has nothing left to do. Tasks that still wait are cancelled first.</summary>
+    public void Complete(bool freesName)
+    {
+        BeginCancelling(new GracefulEnd(Guid.Empty, freesName, Waits: false), isCompletion: true);
+        if (Service.HasFinishedPhase(Loop!))
+            TryExit(ProgramStatus.Completed, 0);
+    }
+
     /// <summary>Cuts the current phase of a graceful end short, if its time is up.</summary>
     public void EnforceEndingDeadline()
     {
@@ -414,6 +428,7 @@ internal sealed class RuntimeExecutor : IExecutionState
     public void Restart()
     {
         _host.Ending.Clear();
+        _host.Events.Restart();
         _host.Confirm();
         Service.Reset();
         _isClosed = false;
@@ -484,9 +499,10 @@ internal sealed class RuntimeExecutor : IExecutionState
         return Service.TryBeginNext(current);
     }
 
-    private void BeginCancelling(GracefulEnd? request = null)
+    private void BeginCancelling(GracefulEnd? request = null, bool isCompletion = false)
     {
         JournalRecord requested = _host.Ending.RecordFor(Limits.CallTimeout, request);
+        requested.EndRequested.IsCompletion = isCompletion;
         _log.Record(requested);
         _host.Ending.Apply(requested.EndRequested);
     }

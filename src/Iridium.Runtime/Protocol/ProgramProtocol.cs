@@ -215,7 +215,28 @@ internal sealed record Invoke(string Function, byte[] Arguments, CallMode Mode) 
 
     /// <summary>The W3C <c>traceparent</c> of the call, if it is sampled.</summary>
     public string? TraceParent { get; init; }
+
+    /// <summary>The depth of the events that the call causes.</summary>
+    public int Depth { get; init; }
+
+    /// <summary>Null unless it takes an event to its handler.</summary>
+    public EventMark? Event { get; init; }
 }
+
+/// <param name="Delivery">
+/// The number of the event's row, and the call's arguments are that event. It is 0 if a failed call is sent again.
+/// </param>
+/// <param name="IsSerial">Whether the handler's next event waits for it, and all events wait after its failure.</param>
+internal sealed record EventMark(long Delivery, bool IsSerial)
+{
+    /// <summary>The message with which the call fails instead of starting; otherwise null.</summary>
+    public string? Refusal { get; init; }
+}
+
+/// <summary>Tells a program that failures were dismissed or retried. The reply is <see cref="Done"/>.</summary>
+/// <param name="Instance">The id of the row that was read.</param>
+/// <param name="Dismissed">How many that row has counted.</param>
+internal sealed record FailuresClosed(long Instance, long Dismissed) : IRequest;
 
 /// <summary>How to create a program that does not exist.</summary>
 /// <param name="Template">The hash of its template; null to use the deployment of its name.</param>
@@ -341,6 +362,9 @@ internal sealed record Busy(string Reason) : IResponse
 
     /// <summary>Whether the program exists. The request is then meant for it, and not for a successor.</summary>
     public bool HasMetProgram { get; init; }
+
+    /// <summary>For an event: whether the program wakes its events when the obstacle is gone.</summary>
+    public bool WakesEvents { get; init; }
 }
 
 /// <summary>

@@ -1,11 +1,14 @@
 using System.Security.Cryptography;
+using Google.Protobuf;
 using Iridium.Palladium;
+using Iridium.Palladium.Code;
 using Iridium.Palladium.Exchange;
 using Iridium.Palladium.Library.Modules.Programs;
 using Iridium.Runtime.Programs;
 using Iridium.Runtime.Protocol;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Image;
+using Iridium.Vm.Values;
 
 namespace Iridium.Runtime.Testing;
 
@@ -47,6 +50,9 @@ internal sealed class VirtualCluster(
 
     /// <summary>The requests without a final response, by their numbers.</summary>
     private readonly Dictionary<long, (Request Request, Action<IResponse> Done)> _unanswered = [];
+
+    /// <summary>The events that each instance has yet to accept. Only the first is on its way.</summary>
+    private readonly Dictionary<string, Queue<Invoke>> _events = [];
 
     private readonly PriorityQueue<Action, DateTimeOffset> _alarms = new();
 
@@ -101,7 +107,8 @@ internal sealed class VirtualCluster(
         Send(program, invoke, Test, message, response => done(HostCallBroker.ToResult(response, program)));
 
     /// <summary>Performs what a node does outside the runtime.</summary>
-    public void Perform(string caller, HostCallRequest request, Action<HostResultData> done)
+    /// <param name="depth">That of an event which it publishes.</param>
+    public void Perform(string caller, HostCallRequest request, Action<HostResultData> done, int depth = 0)
     {
         switch (request)
         {
@@ -124,6 +131,9 @@ internal sealed class VirtualCluster(
                 _watches.Add((watch.Program ?? caller, watch));
                 done(HostResultData.None);
                 break;
+            case HostCallRequest.Publish publish:
+                done(Publish(publish, caller, depth));
+                break;
             case HostCallRequest.HostFunction { Name: HttpLibrary.SendFunction }:
                 done(HostResultData.Error("HostError", HttpLibrary.NoNode));
                 break;
@@ -137,6 +147,42 @@ internal sealed class VirtualCluster(
                 );
                 break;
         }
+    }
+
+    private HostResultData Publish(HostCallRequest.Publish request, string caller, int depth)
+    {
+        StoredEvent published;
+        try
+        {
+            published = StoredEvent.Of(request, caller, Guid.NewGuid(), depth, Now);
+        }
+        catch (ArgumentException invalid)
+        {
+            return HostResultData.Error("ValueError", invalid.Message);
+        }
+        foreach (
+            string module in image.Values!.ModulesByName.Keys.Where(name => PythonListing.HasOwnModule(image, name))
+        )
+        foreach (
+            EventRoute route in published.Route(module, Handler.Parse(ImageSummary.Of(image, module).Handlers), salt: 0)
+        )
+        {
+            _events.TryAdd(route.Target, []);
+            _events[route.Target].Enqueue(published.ToCall(route, ++_requests, published.ToByteArray()));
+            if (_events[route.Target].Count == 1)
+                SendFirstEvent(route.Target);
+        }
+        return HostResultData.OfObject(published.Id);
+    }
+
+    private void SendFirstEvent(string name)
+    {
+        if (_events[name].TryPeek(out Invoke? first))
+            Send(name, first, Test, message: 0, _ =>
+            {
+                _events[name].Dequeue();
+                SendFirstEvent(name);
+            });
     }
 
     private DateTimeOffset After(TimeSpan time) =>
@@ -154,6 +200,7 @@ internal sealed class VirtualCluster(
             Kind = (int)ProgramKind.Service,
             Deployment = module,
             Version = 1,
+            OldestLevel = Compatibility.Level,
         };
         var recorded = new RecordedLimits
         {
@@ -172,6 +219,7 @@ internal sealed class VirtualCluster(
             recorded
         );
         program.Activate(Now);
+        program.CloseFailures(0);
         _senders[program] = Test + 1 + _senders.Count;
         return _programs[name] = program;
     }
@@ -227,7 +275,11 @@ internal sealed class VirtualCluster(
             return;
         }
         _unanswered.Add(request.Correlation, (request, done));
-        program.Handle(new DeliveredRequest(request.Correlation, request), Now);
+        var delivery = new DeliveredRequest(request.Correlation, request);
+        if (body is Invoke { Event: not null })
+            program.HandleEvent(delivery, Now, runTopLevel: () => program.RunSlice(Engine, SliceFuel, Now));
+        else
+            program.Handle(delivery, Now);
     }
 
     private void RunAt(DateTimeOffset time)
@@ -325,7 +377,7 @@ internal sealed class VirtualCluster(
                 NotifyWatchers();
                 break;
             case ProgramEffect.CallHost call:
-                Perform(name, call.Request, result => program.CompleteHostCall(call.Number, result, Now));
+                Perform(name, call.Request, result => program.CompleteHostCall(call.Number, result, Now), call.Depth);
                 break;
         }
     }

@@ -37,6 +37,7 @@ internal static class WireFormat
             typeof(HostCallRequest.Find),
             typeof(HostCallRequest.Watch),
             typeof(HostCallRequest.End),
+            typeof(HostCallRequest.Publish),
         ],
     };
 

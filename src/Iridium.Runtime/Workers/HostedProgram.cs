@@ -145,6 +145,7 @@ internal sealed class HostedProgram
     private void Apply(Step step)
     {
         ApplySettings();
+        _runtime.CloseFailures(step.ClosedFailures);
         foreach (StepInput input in step.Inputs)
             Apply(input, step.Now);
         FireTimers(step);
@@ -214,6 +215,9 @@ internal sealed class HostedProgram
             case var _ when delivery.IsOutdated && _runtime.WouldTakeEffect(request, delivery.Stored):
                 _runtime.Respond(delivery, new Outdated());
                 break;
+            case Invoke { Event.Delivery: not 0 }:
+                _runtime.HandleEvent(delivery, now, runTopLevel: () => CatchUp(step));
+                break;
             case Invoke { IsJson: true } call:
                 BindAndHandle(delivery, call, bound, now);
                 break;
@@ -273,14 +277,20 @@ internal sealed class HostedProgram
     private IResponse RunBatch(BatchRequest batch, CallResult? stored, Step step)
     {
         // A program that gets a call in every step would otherwise never be found between its calls.
-        bool catchesUp = step.Pace == Pace.Running && BatchRunner.ReadsState(batch);
-        for (int slice = 0; catchesUp && slice < step.Slices && _runtime.CanRun; slice++)
-            RunSlice(_context.Options.SliceFuel, step.Now);
+        if (BatchRunner.ReadsState(batch))
+            CatchUp(step);
         var runner = new BatchRunner(_runtime, _context.Template.ProgramKind, _images, _engine);
         IResponse response = runner.Run(batch, stored, step.Now);
         if (runner.Fuel > 0)
             _observer.Note(new StepNotice.QueryRan(runner.Fuel));
         return response;
+    }
+
+    /// <summary>Lets the program run before the step's next request, if it may.</summary>
+    private void CatchUp(Step step)
+    {
+        for (int slice = 0; step.Pace == Pace.Running && slice < step.Slices && _runtime.CanRun; slice++)
+            RunSlice(_context.Options.SliceFuel, step.Now);
     }
 
     private IResponse Answer(IRequest request, DateTimeOffset now)
@@ -289,6 +299,9 @@ internal sealed class HostedProgram
         {
             case CheckHostCall check:
                 _runtime.CheckHostCall(check.Number);
+                return new Done();
+            case FailuresClosed:
+                _runtime.ReleaseEvents();
                 return new Done();
             case CheckCall check:
                 return _runtime.Awaits(check.Message) ? new Busy("it is asking for the result") : new Done();

@@ -45,7 +45,14 @@ internal sealed class RetryBuilder(
             CopyRunner.Open(context, recording.Rewind(attempt.Start).State),
             attempt.Steps
         );
-        return new RetryVerdict.Found(summary, attempt.Start.Call.Arguments.ToByteArray(), Failure.AgainKey);
+        Call failed = attempt.Start.Call;
+        return new RetryVerdict.Found(
+            summary,
+            failed.Arguments.ToByteArray(),
+            Failure.AgainKey,
+            failed.Event?.IsSerial,
+            failed.Depth
+        );
     }
 
     /// <summary>Returns the attempt with the steps that the retry is to make again.</summary>

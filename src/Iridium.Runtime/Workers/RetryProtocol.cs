@@ -139,7 +139,9 @@ internal abstract record RetryVerdict : CopyResponse
     }
 
     /// <summary>The answer to <see cref="RetryMode.Again"/>.</summary>
-    public sealed record Found(RetrySummary Summary, byte[] Arguments, string IdempotencyKey) : RetryVerdict;
+    /// <param name="IsSerial">As in its <see cref="Protocol.EventMark"/>; null if it has none.</param>
+    public sealed record Found(RetrySummary Summary, byte[] Arguments, string IdempotencyKey, bool? IsSerial, int Depth)
+        : RetryVerdict;
 
     /// <summary>A retry with the same idempotency key has been committed.</summary>
     public sealed record Repeated(RetrySummary Summary) : RetryVerdict;

@@ -32,6 +32,9 @@ internal sealed record Step(long Program, DateTimeOffset Now) : WorkerRequest
     /// <inheritdoc cref="Journal.LatestDeletion"/>
     public long? LatestDeletion { get; init; }
 
+    /// <summary>The number of failures that the program has had, if none of them is open; otherwise 0.</summary>
+    public long ClosedFailures { get; init; }
+
     /// <summary>Only a live program gets inputs.</summary>
     public ImmutableArray<StepInput> Inputs { get; init; } = [];
 

@@ -140,6 +140,41 @@ public sealed class VirtualTimeTests
             """
         );
 
+    [Fact]
+    public void A_test_publishes_to_the_handlers_of_the_modules_that_it_imports() =>
+        AssertPass(
+            2,
+            """
+            import other, pytest
+            from iridium import instance, publish
+            from iridium.testing import advance
+            def test_serial():
+                for number in range(3): publish("ticket.updated", {"number": number}, subject="t")
+                assert instance("other", "t").state() == [0]
+                advance(100)
+                assert instance("other", "t").state() == [0, 1]
+                with pytest.raises(ValueError): publish("webhook.x")
+            def test_loop():
+                publish("ping")
+                assert len(instance("other").state()) == 20
+            """,
+            other: """
+            import asyncio
+            from iridium import instance, on, publish
+            seen = []
+            def state(): return seen
+            def note(item): seen.append(item)
+            @on("ticket.*", per="subject", serial=True)
+            async def sync(event):
+                note(event.data.number)
+                await asyncio.sleep(60)
+            @on("ping")
+            def ping(event):
+                instance("other").note(event.type)
+                publish("ping")
+            """
+        );
+
     private static void AssertPass(int count, string source, string other = "")
     {
         PythonTests tests = PythonTests.Compile(source, find: name =>

@@ -60,6 +60,55 @@ public sealed class TestClockTests(ITestOutputHelper output) : IAsyncLifetime
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    public async Task Only_an_instance_without_a_timer_a_task_or_an_open_failure_expires(bool isPassivated)
+    {
+        const string Source = """
+            from iridium import on
+            seen = 0
+            @on("go", per="subject")
+            async def go(event):
+                global seen
+                seen += 1
+                if event.subject == "timer": send(count, after=3 * DAY)
+                if event.subject == "task": await asyncio.sleep(3 * DAY)
+                if event.subject == "failure": raise ValueError()
+            def count(): return seen
+            """;
+        string[] keys = ["failure", "idle", "task", "timer"];
+        await StartAsync();
+        await _host.Client.DeployAsync(
+            "app",
+            new(Prelude + Source, "app.py"),
+            new() { ExpireAfter = TimeSpan.FromDays(2) }
+        );
+        foreach (string key in keys)
+            await _host.Client.PublishAsync(new IridiumEvent("go") { Subject = key });
+
+        Assert.Empty(await EndedAfterAsync(days: 1));
+        Assert.Equal(1, await _host.Client.GetProgram("app", "idle").Call<int>("count"));
+        Assert.Empty(await EndedAfterAsync(days: 1.9));
+        Assert.Equal(["idle"], await EndedAfterAsync(days: 2));
+        Assert.Equal(["idle", "task", "timer"], await EndedAfterAsync(days: 0.2));
+        await _host.Client.GetProgram("app", "failure").DismissFailuresAsync();
+        Assert.Equal(keys, await EndedAfterAsync(days: 0));
+        Assert.Equal(0, await _host.Client.GetProgram("app", "idle").Call<int>("count"));
+
+        async Task<string[]> EndedAfterAsync(double days)
+        {
+            await AdvanceAsync(days: 0);
+            await PassivateAsync(isPassivated ? [.. keys.Select(key => $"app/{key}")] : []);
+            await AdvanceAsync(days);
+            return await _host
+                .Client.ListProgramsAsync()
+                .Where(one => one.Status == ProgramStatus.Completed)
+                .Select(one => one.Id.Key)
+                .ToArrayAsync();
+        }
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
     public async Task What_a_timer_causes_in_other_programs_happens_before_the_next(bool isPassivated)
     {
         await StartAsync();

@@ -9,7 +9,8 @@ namespace Iridium.Actors.Persistence.Sql;
 /// </remarks>
 internal static class StoreMigrations
 {
-    public static string[] All { get; } = [Version1, Version2, Version3, Version4, Version5, Version6, Version7];
+    public static string[] All { get; } =
+    [Version1, Version2, Version3, Version4, Version5, Version6, Version7, Version8];
 
     // Large values are in the last column and outside the primary key's b-tree, so that SQLite finds a row without
     // reading them.
@@ -303,5 +304,46 @@ internal static class StoreMigrations
         -- Has a bit for each of its template's old host functions that the program can still call.
         ALTER TABLE iridium_program ADD COLUMN old_calls BIGINT NOT NULL DEFAULT 0;
         CREATE INDEX iridium_program_old_calls ON iridium_program (origin, old_calls, status) WHERE old_calls <> 0;
+        """;
+
+    private const string Version8 = """
+        -- The handlers of a version. It is null unless there are any, or its instances expire.
+        ALTER TABLE iridium_deployment ADD COLUMN handlers TEXT;
+        CREATE INDEX iridium_deployment_handlers ON iridium_deployment (tenant, name, version)
+            WHERE handlers IS NOT NULL;
+
+        -- The ids of recent events. The key is a hash of the source and the id. suspension is that of its import.
+        CREATE TABLE iridium_event (
+            tenant BIGINT NOT NULL REFERENCES iridium_tenant (id) ON DELETE CASCADE,
+            key {name} NOT NULL,
+            expires_at BIGINT NOT NULL,
+            suspension BIGINT,
+            PRIMARY KEY (tenant, key));
+        CREATE INDEX iridium_event_expiry ON iridium_event (expires_at);
+        CREATE INDEX iridium_event_suspension ON iridium_event (suspension) WHERE suspension IS NOT NULL;
+
+        -- An event that one handler has yet to accept. The lane is a hash of the tenant and the deployment, and is odd
+        -- while the row is held. due_at is on the database's clock. The header is the event without its data.
+        CREATE TABLE iridium_delivery (
+            number {identity},
+            tenant BIGINT NOT NULL REFERENCES iridium_tenant (id) ON DELETE CASCADE,
+            deployment {name} NOT NULL,
+            target {name} NOT NULL,
+            function TEXT NOT NULL,
+            is_serial BIGINT NOT NULL,
+            key TEXT NOT NULL,
+            lane BIGINT NOT NULL,
+            due_at BIGINT,
+            refusals BIGINT NOT NULL DEFAULT 0,
+            suspension BIGINT,
+            id TEXT NOT NULL,
+            reason {bytes},
+            header {bytes} NOT NULL,
+            event {bytes} NOT NULL);
+        CREATE INDEX iridium_delivery_line ON iridium_delivery (tenant, target, number);
+        CREATE INDEX iridium_delivery_tenant ON iridium_delivery (tenant, number);
+        CREATE INDEX iridium_delivery_timed ON iridium_delivery (tenant, target, number) WHERE due_at IS NOT NULL;
+        CREATE INDEX iridium_delivery_due ON iridium_delivery (lane, due_at) WHERE due_at IS NOT NULL;
+        CREATE INDEX iridium_delivery_suspension ON iridium_delivery (suspension) WHERE suspension IS NOT NULL;
         """;
 }

@@ -73,6 +73,17 @@ internal sealed record StoreTable(string Name, string Size = "", string Owner = 
         new("iridium_failure_count", "100"),
         new("iridium_label", "100 + 3 * #key + 3 * #value + 2 * #name") { IsDeletedWithProgram = true },
         new("iridium_secret", "100 + 2 * #name + #host + #header + #ciphertext"),
+        new("iridium_event", "150")
+        {
+            Since = 8,
+            IsDeletedWithTenant = true,
+            ExpiresAt = "expires_at",
+        },
+        new("iridium_delivery", "300 + #deployment + 3 * #target + #function + #id + #header + #event")
+        {
+            Since = 8,
+            IsDeletedWithTenant = true,
+        },
     ];
 
     public static IEnumerable<StoreTable> Billed => All.Where(table => table.Size.Length > 0);

@@ -37,10 +37,12 @@ internal static class ProgramsModule
     public const string Stub = """"
         from collections.abc import Awaitable, Callable
         from datetime import datetime, timedelta, tzinfo
-        from typing import Any, Literal, ParamSpec, TypeVar, overload
+        from typing import Any, Generic, Literal, ParamSpec, TypeVar, overload
 
         from . import http as http, testing as testing
 
+        _Data = TypeVar("_Data")
+        _Handler = TypeVar("_Handler", bound=Callable[[Any], Any])
         _Module = TypeVar("_Module")
         _Parameters = ParamSpec("_Parameters")
         _Result = TypeVar("_Result")
@@ -103,6 +105,17 @@ internal static class ProgramsModule
             A schedule replaces the one that has the same `name`, or without a name, the same function and arguments.
             These five options are not passed to the function.
             """
+        def on(type: str, /, *, per: Literal["subject"] | None = None,
+               serial: bool = False) -> Callable[[_Handler], _Handler]:
+            """Subscribes a top-level function of the main module to a type of events, or with `"ticket.*"` to a prefix.
+
+            Each event gets an instance of its own. With `per="subject"`, the events of a subject share one, and start
+            in order. With `serial=True` too, each waits until the previous one has succeeded or was dismissed.
+            """
+
+        def publish(type: str, data: Any = None, subject: str | None = None) -> str:
+            """Publishes an event to the handlers of all of the tenant's deployments, and returns its id."""
+
         def timers() -> list[PendingTimer]:
             """Returns the timers and schedules that this program has set, the earliest first."""
         def watch(program: Any, function: Callable[..., Any], /, *arguments: Any, **named: Any) -> None:
@@ -142,6 +155,15 @@ internal static class ProgramsModule
             every: timedelta | None
             def cancel(self) -> bool:
                 """Removes the timer, and returns whether that prevented a call."""
+
+        class Event(Generic[_Data]):
+            """The type hint for a handler's argument, which is plain data. `time` is in UTC."""
+            type: str
+            id: str
+            source: str
+            subject: str | None
+            time: datetime
+            data: _Data
 
         class Info:
             """The result of `info()`. The key of a singleton is empty."""
@@ -190,6 +212,9 @@ internal static class ProgramsModule
 
     public static ClassObject Ended { get; } = new("Ended", "iridium", Classes.Of(ErrorKind.Exception));
 
+    /// <summary>Only hints use it. An event is a record, so that a program can keep it and send it.</summary>
+    public static ClassObject Event { get; } = new("Event", "iridium", Classes.Dict);
+
     public static NativeModule Module { get; } =
         new(
             "iridium",
@@ -221,6 +246,20 @@ internal static class ProgramsModule
                     "schedule",
                     "function, /, *arguments, cron=None, every=None, tz='UTC', name=None, overlap='skip', **named",
                     Schedule
+                },
+                { "Event", Event },
+                // Subscriptions are read from the source, so the decorator has nothing to do.
+                {
+                    "on",
+                    "type, /, *, per=None, serial=False",
+                    static (ref call) => Module!.Members.Members["_handler"]
+                },
+                { "_handler", "function, /", static (ref call) => call[0] },
+                {
+                    "publish",
+                    "type, data=None, subject=None",
+                    static (ref call) =>
+                        Ask(ref call, "publish", call.String(0), call[1], call[2].IsNone ? Value.None : call.String(2))
                 },
                 { "timers", "", static (ref call) => Ask(ref call, "timers") },
                 { "until", "predicate, /", static (ref call) => TasksModule.InLoop(ref call, "until", call[0]) },
@@ -259,7 +298,7 @@ internal static class ProgramsModule
         [Bounded("Each caller lists them.")] params ReadOnlySpan<Value> arguments
     )
     {
-        if (what is "call" or "send" or "find" or "watch" or "end")
+        if (what is "call" or "send" or "find" or "watch" or "end" or "publish")
             call.Work(MessageFuel);
         return call.RequestFromHost(new TupleObject(Prefix + what, new TupleObject(arguments)));
     }

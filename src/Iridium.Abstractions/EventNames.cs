@@ -1,0 +1,43 @@
+namespace Iridium.Actors;
+
+/// <summary>The rules for the types and subjects of events.</summary>
+internal static class EventNames
+{
+    /// <summary>Only the node publishes types with this prefix, so that a handler can trust their signatures.</summary>
+    public const string WebhookPrefix = "webhook.";
+
+    /// <summary>The key of an instance that handles one event starts with this, and no subject does.</summary>
+    public const string OwnKeyPrefix = "iridium.event-";
+
+    public static bool IsType(string text) =>
+        text.Length is > 0 and <= Names.MaxBytes && text.All(letter => letter is > ' ' and <= '~' and not '*');
+
+    /// <summary>Returns whether a text is a type, or the start of types followed by an asterisk.</summary>
+    public static bool IsPattern(string text) => text == "*" || IsType(text.EndsWith('*') ? text[..^1] : text);
+
+    public static bool Matches(string pattern, string type) =>
+        pattern.EndsWith('*') ? type.StartsWith(pattern[..^1], StringComparison.Ordinal) : pattern == type;
+
+    public static bool IsOwnKey(string key) => key.StartsWith(OwnKeyPrefix, StringComparison.Ordinal);
+
+    /// <summary>Validates a type that an application or a program publishes.</summary>
+    public static void ValidateType(string type)
+    {
+        if (type is null || !IsType(type))
+            throw new ArgumentException(
+                $"An event's type must be 1 to {Names.MaxBytes} ASCII characters without spaces or '*', such as "
+                    + "'ticket.created'."
+            );
+        if (type.StartsWith(WebhookPrefix, StringComparison.Ordinal))
+            throw new ArgumentException($"Types that start with '{WebhookPrefix}' are reserved. Choose another.");
+    }
+
+    public static void ValidateSubject(string subject)
+    {
+        Names.ValidateKey(subject, null!, "event's subject");
+        if (subject.Length == 0)
+            throw new ArgumentException("The event's subject must not be empty. Leave it out instead.");
+        if (IsOwnKey(subject))
+            throw new ArgumentException($"Subjects that start with '{OwnKeyPrefix}' are reserved. Choose another.");
+    }
+}

@@ -1,0 +1,80 @@
+using Iridium.AspNetCore.Http;
+using Iridium.Client.Http;
+
+namespace Iridium.AspNetCore.Routes;
+
+/// <summary>Publishes events, and lists and discards those that wait.</summary>
+internal static class EventRoutes
+{
+    private static readonly ApiParameter Id = new("id", "string", "Only the event with this id.");
+
+    private static readonly ApiParameter Deployment = new("deployment", "string", "Only those for this deployment.");
+
+    private static readonly ApiParameter Program = new("program", "string", "Only those for this instance.");
+
+    public static ApiRoute[] All =>
+        [
+            new(
+                "publishEvent",
+                "POST",
+                "/events",
+                IridiumRoles.Call,
+                "Publishes a CloudEvent, and returns its id once it is committed. A repeated id is ignored.",
+                ApiHandler.Json<EventBody, Published>(PublishAsync) with
+                {
+                    Status = 202,
+                }
+            )
+            {
+                IsTraffic = true,
+            },
+            new(
+                "listEvents",
+                "GET",
+                "/events",
+                IridiumRoles.Read,
+                "Lists the events that handlers have yet to accept, the oldest first, with the reasons.",
+                ApiHandler.Json(ListAsync)
+            )
+            {
+                Parameters = [Id, Deployment, Program, Page.After, Page.Limit],
+            },
+            new(
+                "discardEvents",
+                "DELETE",
+                "/events",
+                IridiumRoles.Operate,
+                "Drops waiting events for good. It needs an id, a deployment or a program.",
+                ApiHandler.Json(DiscardAsync)
+            )
+            {
+                Parameters = [Id, Deployment, Program],
+            },
+        ];
+
+    private static async Task<Published> PublishAsync(ApiRequest request, EventBody body) =>
+        new(await request.Client.PublishAsync(body.ToEvent(), request.Cancellation));
+
+    private static Task<Page<WaitingEvent>> ListAsync(ApiRequest request)
+    {
+        EventQuery query = QueryOf(request) with { After = request.Number(Page.After, 0, long.MaxValue) ?? 0 };
+        return Page.TakeAsync(request, request.Client.ListEventsAsync(query, request.Cancellation), one =>
+            $"{one.Number}"
+        );
+    }
+
+    private static async Task<Discarded> DiscardAsync(ApiRequest request)
+    {
+        long count = await request.Client.DiscardEventsAsync(QueryOf(request), request.Cancellation);
+        request.AuditDetail = $"{count} events";
+        return new Discarded(count);
+    }
+
+    private static EventQuery QueryOf(ApiRequest request) =>
+        new()
+        {
+            Id = request.Text(Id),
+            Deployment = request.Text(Deployment),
+            Program = request.Text(Program),
+        };
+}

@@ -1,0 +1,72 @@
+using System.Text.Json;
+using Iridium.Palladium;
+
+namespace Iridium.Actors;
+
+/// <summary>Something that has happened in a tenant, with the attributes of a CloudEvent.</summary>
+public sealed record IridiumEvent
+{
+    /// <summary>The depth of the events that the running host function causes.</summary>
+    internal static readonly AsyncLocal<int> AmbientDepth = new();
+
+    /// <summary>A handler's argument adds a few levels, and programs exchange data up to 64 deep.</summary>
+    private static readonly JsonSerializerOptions Format = new(PythonJson.Default) { MaxDepth = 47 };
+
+    /// <summary>Creates an event with a new id.</summary>
+    /// <param name="type">The <see cref="Type"/>.</param>
+    /// <param name="data">The <see cref="Data"/>.</param>
+    public IridiumEvent(string type, object? data = null) => (Type, Data) = (type, data);
+
+    /// <summary>
+    /// What has happened, such as <c>ticket.created</c>: up to 256 ASCII characters without spaces or <c>*</c>. Types
+    /// that start with <c>webhook.</c> are reserved.
+    /// </summary>
+    public string Type { get; init; }
+
+    /// <summary>
+    /// What handlers get as <c>event.data</c>. A <see cref="byte"/> array becomes <c>bytes</c>. Anything else travels
+    /// as JSON, with the names of properties in snake case.
+    /// </summary>
+    public object? Data { get; init; }
+
+    /// <summary>What the event is about: the key of an instance. <see langword="null"/> means the singleton.</summary>
+    public string? Subject { get; init; }
+
+    /// <summary>An event whose id and <see cref="Source"/> were published within seven days is ignored.</summary>
+    public string Id { get; init; } = Guid.NewGuid().ToString("N");
+
+    /// <summary>Where the event comes from. Each source has its own ids. The default is <c>/</c>.</summary>
+    public string Source { get; init; } = "/";
+
+    /// <summary>When it happened; <see langword="null"/> for the time at which it is published.</summary>
+    public DateTimeOffset? Time { get; init; }
+
+    /// <summary>
+    /// How many events in a row have caused this one. At 20 it becomes a failure, which ends a loop. An event that is
+    /// created in a host function gets its depth by itself, so only code that stores and relays events sets it.
+    /// </summary>
+    public int Depth { get; init; } = AmbientDepth.Value;
+
+    /// <summary>Validates an event, and returns its data as JSON; null if that is bytes.</summary>
+    /// <exception cref="ArgumentException">An attribute is invalid, or the data cannot be serialized.</exception>
+    internal static byte[]? ValidateAndSerialize(IridiumEvent published)
+    {
+        ArgumentNullException.ThrowIfNull(published);
+        EventNames.ValidateType(published.Type);
+        Names.ValidateNonEmpty(published.Id, null!, "event's id");
+        Names.ValidateNonEmpty(published.Source, null!, "event's source");
+        if (published.Subject is not null)
+            EventNames.ValidateSubject(published.Subject);
+        if (published.Depth < 0)
+            throw new ArgumentException("The event's depth must not be negative.");
+        try
+        {
+            return published.Data is byte[] ? null : JsonSerializer.SerializeToUtf8Bytes(published.Data, Format);
+        }
+        catch (Exception unsendable)
+            when (unsendable is JsonException or NotSupportedException or InvalidOperationException)
+        {
+            throw new ArgumentException($"The event's data cannot be sent: {unsendable.Message}", unsendable);
+        }
+    }
+}

@@ -1,0 +1,94 @@
+using System.CommandLine;
+using System.Text.Json;
+using Iridium.Actors;
+using Iridium.Client.Http;
+
+namespace Iridium.Node.Client;
+
+/// <summary><c>publish</c>, <c>events</c> and <c>events discard</c>.</summary>
+internal static class EventCommands
+{
+    public static Command[] Create()
+    {
+        var type = new Argument<string>("type") { Description = "What has happened, such as ticket.created" };
+        var data = new Argument<string?>("data")
+        {
+            Description = "JSON, or else a string",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        Option<string> subject = Text("--subject", "key", "What the event is about: the key of an instance");
+        Option<string> newId = Text("--id", "id", "Ignore the event if this id has come within seven days");
+        Option<string> source = Text("--source", "text", "Where the event comes from; each source has its own ids");
+        Option<string> id = Text("--id", "id", "Only the event with this id");
+        Option<string> deployment = Text("--deployment", "name", "Only the events for this deployment");
+        Option<string> program = Text("--program", "name", "Only the events for this instance, such as rules/ticket-7");
+        Option<bool> yes = ClientCommand.NewYesOption();
+
+        string PathOf(ParseResult words) =>
+            ApiPath.WithQuery(
+                "/events",
+                ("id", words.GetValue(id)),
+                ("deployment", words.GetValue(deployment)),
+                ("program", words.GetValue(program))
+            );
+
+        async Task PublishAsync(ParseResult words, ClientSession session)
+        {
+            var body = new EventBody
+            {
+                Type = words.GetRequiredValue(type),
+                Subject = words.GetValue(subject),
+                Id = words.GetValue(newId),
+                Source = words.GetValue(source),
+            };
+            // The data goes as it was written, so that the node judges it.
+            string attributes = JsonSerializer.Serialize(body, ClientJson.Options)[..^1];
+            string json = words.GetValue(data) is { } word ? CallArguments.ValueOf(word) : "null";
+            var published = await session.Api.PostAsync<Published>("/events", $"{attributes},\"data\":{json}}}");
+            session.Print(published, one => one.Id);
+        }
+
+        async Task DiscardAsync(ParseResult words, ClientSession session)
+        {
+            if (session.CanAsk && !words.GetValue(yes))
+                await session.ConfirmAsync("Drop these events for good, so that their handlers never get them");
+            var discarded = await session.Api.SendAsync<Discarded>(HttpMethod.Delete, PathOf(words));
+            session.Print(discarded, all => $"Discarded {ClientSession.Count(all.Count, "event")}.");
+        }
+
+        Command discard = new ClientCommand(
+            "discard",
+            "Drop waiting events, chosen by id, deployment or instance",
+            [id, deployment, program, yes],
+            DiscardAsync
+        );
+        return
+        [
+            new ClientCommand(
+                "publish",
+                "Publish an event, and print its id",
+                [type, data, subject, newId, source],
+                PublishAsync
+            ),
+            new ClientCommand(
+                "events",
+                "List the events that wait for their handlers, with the reasons",
+                [id, deployment, program, discard],
+                (words, session) =>
+                    session.PrintTableAsync(
+                        session.ListAsync<WaitingEvent>(PathOf(words)),
+                        "No event waits.",
+                        ("ID", row => row.Id),
+                        ("TYPE", row => row.Type),
+                        ("TIME", row => row.Time),
+                        ("PROGRAM", row => row.Program),
+                        ("HANDLER", row => row.Handler),
+                        ("REASON", row => row.Reason.ReplaceLineEndings(" "))
+                    )
+            ),
+        ];
+    }
+
+    private static Option<string> Text(string name, string helpName, string description) =>
+        new(name) { Description = description, HelpName = helpName };
+}

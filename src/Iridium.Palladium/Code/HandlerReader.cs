@@ -1,0 +1,139 @@
+using Iridium.Actors;
+using Iridium.Palladium.Errors;
+using Iridium.Palladium.Names;
+using Iridium.Palladium.Syntax;
+using Iridium.Vm.Image;
+using Iridium.Vm.Values;
+
+namespace Iridium.Palladium.Code;
+
+/// <summary>
+/// Reads the subscriptions of a module from its source. Events must find their handlers before any instance exists, so
+/// a use of <c>on</c> that only a run would reveal is an error.
+/// </summary>
+internal sealed class HandlerReader(SourceModule module)
+{
+    /// <summary>Starts a line of the stub of <c>host</c> that declares a type of events.</summary>
+    public const string Declaration = "# event ";
+
+    private const string Package = LibrarySources.NativePackage;
+
+    private readonly Origins _origins = new(module, name => name == Package);
+
+    /// <param name="name">One of the image's modules; empty for the first.</param>
+    public static IEnumerable<Handler> Of(VerifiedImage image, string name) =>
+        image.Values is { } program
+        && program.Modules[program.ModulesByName.GetValueOrDefault(name)] is { Source: { } source } code
+        && source.Contains(Package, StringComparison.Ordinal)
+            ? Read(SourceModule.Read(code.Name, new SourceText(source, code.File))).Select(one => one.Handler)
+            : [];
+
+    /// <summary>Reports the subscriptions that cannot work, and those to types that the host does not have.</summary>
+    /// <param name="maySubscribe">Whether the module is the main one, or one that a test deploys.</param>
+    /// <param name="findHost">Returns the stub of <c>host</c>.</param>
+    public static void Check(SourceModule module, Findings findings, bool maySubscribe, Func<PythonModule?> findHost)
+    {
+        if (!module.Errors.Source.Text.Contains(Package, StringComparison.Ordinal))
+            return;
+        string[]? declared = null;
+        foreach ((Handler handler, Span span) in Read(module))
+        {
+            declared ??= DeclaredIn(findHost()?.Text ?? "");
+            bool isKnown =
+                declared.Length == 0
+                || handler.Pattern.StartsWith(EventNames.WebhookPrefix, StringComparison.Ordinal)
+                || declared.Any(type => EventNames.Matches(handler.Pattern, type));
+            if (!maySubscribe)
+                module.Errors.Add(SourceErrorKind.TypeError, span, "only the main module can have handlers", "move it");
+            else if (!isKnown)
+                findings.Warnings.Add(
+                    SourceErrorKind.RuntimeWarning,
+                    span,
+                    $"the host publishes no event '{handler.Pattern}'",
+                    module.Errors.Source.Suggest(handler.Pattern, declared) is { } near
+                        ? $"did you mean '{near}'?"
+                        : "this is fine if a program publishes it"
+                );
+        }
+    }
+
+    private static string[] DeclaredIn(string stub) =>
+        [
+            .. from line in stub.Split('\n')
+            where line.StartsWith(Declaration, StringComparison.Ordinal)
+            select line[Declaration.Length..].Split(' ')[0],
+        ];
+
+    private static List<(Handler Handler, Span Span)> Read(SourceModule module) => new HandlerReader(module).Read();
+
+    private List<(Handler Handler, Span Span)> Read()
+    {
+        var decorated = new Dictionary<Expression, string>(ReferenceEqualityComparer.Instance);
+        // A later definition replaces an earlier one of the same name, whose events would then go to the wrong code.
+        foreach (
+            Statement.Function last in module
+                .Tree.Body.OfType<Statement.Function>()
+                .Reverse()
+                .DistinctBy(one => one.Name)
+        )
+        foreach (Expression decorator in last.Decorators)
+            decorated[decorator] = last.Name;
+
+        List<(Handler, Span)> handlers = [];
+        foreach ((Expression.Call call, _) in module.Names.Calls.Where(found => IsOn(found.Call.Function, found.Scope)))
+        {
+            if (!decorated.TryGetValue(call, out string? function) || !Handler.IsFunction(function))
+                Reject(
+                    call,
+                    "@on must decorate a top-level function with a name of its own that does not start with _"
+                );
+            else if (handlers.Count == Handler.Max)
+                Reject(call, $"a module can have {Handler.Max} subscriptions; use a pattern such as \"ticket.*\"");
+            else if (Read(call, function) is { } handler)
+                handlers.Add((handler, call.Span));
+        }
+        foreach (Expression bare in decorated.Keys.Where(decorator => IsOn(decorator, module.Names.Module)))
+            Reject(bare, "@on needs the type of the events, as in @on(\"ticket.created\")");
+        return handlers;
+    }
+
+    private bool IsOn(Expression function, Scope scope) =>
+        _origins.Of(function, scope) is { } origin
+            ? origin == $"{Package}.on"
+            : function is Expression.Name { Id: "on" }
+                && module.StarSources.Contains(Package)
+                && !module.Names.Binding.Contains("on");
+
+    private Handler? Read(Expression.Call call, string function)
+    {
+        if (
+            call.Arguments is not [{ Kind: ArgumentKind.Positional } first, .. var options]
+            || _origins.StringOf(first.Value) is not { } pattern
+            || !EventNames.IsPattern(pattern)
+        )
+            return Reject(
+                call,
+                "@on takes a literal type such as \"ticket.created\", or a prefix such as \"ticket.*\""
+            );
+        (bool isPerSubject, bool isSerial) = (false, false);
+        foreach (Argument option in options)
+        {
+            if (option is { Name: "per", Value: Expression.Constant { Value: "subject" or null } per })
+                isPerSubject = per.Value is not null;
+            else if (option is { Name: "serial", Value: Expression.Constant { Value: bool serial } })
+                isSerial = serial;
+            else
+                return Reject(option.Value, "the options of @on are per=\"subject\" and serial=True, as literals");
+        }
+        if (isSerial && !isPerSubject)
+            return Reject(call, "serial=True needs per=\"subject\": otherwise each event has an instance of its own");
+        HandlerKind shared = isSerial ? HandlerKind.Serial : HandlerKind.Subject;
+        return new Handler(pattern, function, isPerSubject ? shared : HandlerKind.Own);
+    }
+
+    private Handler? Reject(Expression place, string message)
+    {
+        module.Errors.Add(SourceErrorKind.TypeError, place.Span, message);
+        return null;
+    }
+}

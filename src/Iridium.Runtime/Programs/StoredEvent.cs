@@ -1,0 +1,92 @@
+using System.Security.Cryptography;
+using System.Text;
+using Google.Protobuf;
+using Iridium.Palladium.Code;
+using Iridium.Palladium.Exchange;
+using Iridium.Runtime.Protocol;
+
+namespace Iridium.Runtime.Programs;
+
+/// <summary>The call that takes one event to one handler.</summary>
+/// <param name="Target">The name of the instance.</param>
+/// <param name="Key">The call's idempotency key: 32 hexadecimal digits, which no other call has.</param>
+internal sealed record EventRoute(string Target, string Function, bool IsSerial, string Key);
+
+internal sealed partial class StoredEvent
+{
+    /// <summary>An event of this depth is taken for a part of a loop.</summary>
+    public const int MaxDepth = 20;
+
+    /// <summary>The range of <see cref="DateTimeOffset"/>, in Unix microseconds.</summary>
+    public const long MinTime = -62_135_596_800_000_000,
+        MaxTime = 253_402_300_799_999_999;
+
+    public DateTimeOffset At
+    {
+        get => DateTimeOffset.UnixEpoch.AddTicks(Time * TimeSpan.TicksPerMicrosecond);
+        set => Time = (value - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
+    }
+
+    /// <summary>Returns the event of a program's <c>publish()</c>.</summary>
+    /// <param name="cause">Identifies the request, so that its repetition has the same id.</param>
+    /// <exception cref="ArgumentException">The type or the subject is invalid.</exception>
+    public static StoredEvent Of(
+        HostCallRequest.Publish request,
+        string program,
+        Guid cause,
+        int depth,
+        DateTimeOffset now
+    )
+    {
+        EventNames.ValidateType(request.Type);
+        if (request.Subject is not null)
+            EventNames.ValidateSubject(request.Subject);
+        return new StoredEvent
+        {
+            Type = request.Type,
+            Id = $"{cause:N}",
+            Source = $"/programs/{program}",
+            Subject = request.Subject ?? "",
+            At = now,
+            Depth = depth,
+            Value = request.Data.ToByteString(),
+        };
+    }
+
+    /// <summary>Returns a copy without the data.</summary>
+    public StoredEvent ToHeader() => new(this) { Json = ByteString.Empty, Value = ByteString.Empty };
+
+    /// <summary>Returns the calls that take the event to the handlers of one version.</summary>
+    /// <param name="salt">Makes the keys differ from those of an earlier event that has had the same id.</param>
+    public IEnumerable<EventRoute> Route(string deployment, IEnumerable<Handler> handlers, long salt) =>
+        handlers
+            .Where(handler => EventNames.Matches(handler.Pattern, Type))
+            .DistinctBy(handler => handler.Function)
+            .Select(handler =>
+            {
+                byte[] hash = SHA256.HashData(Encoding.UTF8.GetBytes($"{Source}\n{Id}\n{salt}\n{handler.Function}"));
+                string key = Convert.ToHexStringLower(hash, 0, 16);
+                string instance = handler.Kind == HandlerKind.Own ? EventNames.OwnKeyPrefix + key[..20] : Subject;
+                string target = instance.Length == 0 ? deployment : $"{deployment}/{instance}";
+                // An event that never reaches its handler must not hold up the subject's other events.
+                bool isSerial =
+                    handler.Kind == HandlerKind.Own || (handler.Kind == HandlerKind.Serial && Depth < MaxDepth);
+                return new EventRoute(target, handler.Function, isSerial, key);
+            });
+
+    /// <param name="delivery">The number of the event's row.</param>
+    /// <param name="whole">The serialized event, with its data.</param>
+    public Invoke ToCall(EventRoute route, long delivery, byte[] whole) =>
+        new(route.Function, whole, CallMode.Send)
+        {
+            IdempotencyKey = $"event-{route.Key}",
+            Cause = Guid.ParseExact(route.Key, "N"),
+            Depth = Math.Clamp(Depth, 0, MaxDepth) + 1,
+            Event = new EventMark(delivery, route.IsSerial) { Refusal = Depth < MaxDepth ? null : DescribeLoop(route) },
+        };
+
+    private string DescribeLoop(EventRoute route) =>
+        $"Event loop: '{Type}' from {Source} was not delivered to {route.Function}() of '{route.Target}', because it "
+        + $"has the depth {MaxDepth}. Handlers have caused each other's events that often in a row. Have one of them "
+        + "stop publishing, and dismiss this failure.";
+}

@@ -1,0 +1,41 @@
+namespace Iridium.Node.Tests.Client;
+
+public sealed class EventCommandTests(Daemon daemon) : IClassFixture<Daemon>
+{
+    private const string Source = """
+        from iridium import on, until
+        seen = []
+        @on("note", per="subject", serial=True)
+        def note(event):
+            seen.append([event.id, event.data])
+            assert event.data != "bad"
+        async def wait(count):
+            await until(lambda: len(seen) >= count)
+            return seen
+        """;
+
+    [Fact]
+    public async Task Events_are_published_listed_and_discarded()
+    {
+        string file = Path.Combine(Directory.CreateTempSubdirectory().FullName, "rules.py");
+        await File.WriteAllTextAsync(file, Source);
+        Assert.Contains("a duration", (await daemon.RunAsync("deploy", file, "--expire-after", "soon")).Errors);
+        await RunAsync("deploy", file, "--expire-after", "30d");
+        Directory.Delete(Path.GetDirectoryName(file)!, recursive: true);
+
+        Assert.Equal("1", await RunAsync("publish", "note", """{"a": 1}""", "--subject", "s", "--id", "1"));
+        await RunAsync("publish", "note", "bad", "--subject", "s", "--id", "2");
+        Assert.Equal("""{"id":"3"}""", await RunAsync("publish", "note", "--subject=s", "--id=3", "--output=json"));
+
+        Assert.Equal(
+            """[["1",{"a":1}],["2","bad"]]""",
+            await RunAsync("call", "rules/s", "wait", "2", "--output=json")
+        );
+        Assert.Matches("3 +note .* rules/s +note", await RunAsync("events"));
+        Assert.Contains("reserved", (await daemon.RunAsync("publish", "webhook.a")).Failed());
+        Assert.Equal("Discarded 1 event.", await RunAsync("events", "discard", "--program", "rules/s", "--yes"));
+        Assert.Equal("", await RunAsync("events", "--deployment", "rules"));
+
+        async Task<string> RunAsync(params string[] words) => (await daemon.RunAsync(words)).Succeeded();
+    }
+}
