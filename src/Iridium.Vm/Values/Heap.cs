@@ -15,7 +15,7 @@ internal sealed class Heap(Meter meter, int seed = 0)
     public readonly Meter Meter = meter;
 
     /// <summary>
-    /// The seed for string hashes. It is per program, so that untrusted input cannot be crafted to collide.
+    /// The seed for string hashes. It is 0 in every program, so keys can be crafted to collide, which costs fuel.
     /// </summary>
     public int Seed = seed;
 

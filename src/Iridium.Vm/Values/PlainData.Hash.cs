@@ -23,7 +23,7 @@ internal static partial class PlainData
     public static bool TryHash(Heap heap, Value value, int seed, out long hash) =>
         TryHash(heap, value, seed, 0, out hash);
 
-    /// <summary>Hashes a string. The result is deterministic for a seed and hard to predict without it.</summary>
+    /// <summary>Hashes a string. The result is the same in every process.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static long HashString(string text, int seed) => HashBytes(MemoryMarshal.AsBytes(text.AsSpan()), seed);
 

@@ -27,6 +27,22 @@ public sealed class ParserAndRecordTests
         );
 
     [Theory]
+    [InlineData(32, "make(tuple)")]
+    [InlineData(40, "make(tuple)")]
+    [InlineData(40, "dataclasses.assign(Plain(), names, names, True)")]
+    public void Each_lookup_of_a_long_field_name_costs_fuel(int fields, string work)
+    {
+        string before = $$"""
+            {{Maker}}
+            import dataclasses
+            class Plain: pass
+            names = ('a' * 64_000,) * {{fields}}
+            make = Maker('f', names, {names[0]: 1})
+            """;
+        Assert.InRange(Run($"{before}\n{work}").FuelUsed - Run(before).FuelUsed, fields * 2000, long.MaxValue);
+    }
+
+    [Theory]
     [InlineData("parse_int", "1")]
     [InlineData("parse_float", "1.")]
     public void The_text_of_a_number_for_a_hook_takes_memory(string hook, string start)

@@ -49,8 +49,11 @@ internal sealed class NamedTupleFactory(string? name, TupleObject? fields, DictO
             return default;
         for (int index = arguments.Length - 1 - keywords.Length; index < values.Length; index++)
         {
-            if (!values[index].IsBound)
-                values[index] = _defaults!.Get(fields[index].String!);
+            if (values[index].IsBound)
+                continue;
+            string field = fields[index].String!;
+            machine.Meter.Work(field.Length / RecordsModule.CharactersPerFuel);
+            values[index] = _defaults!.Get(field);
             if (!values[index].IsBound)
                 return default;
         }
@@ -79,7 +82,7 @@ internal sealed class NamedTupleFactory(string? name, TupleObject? fields, DictO
     {
         var maker = call.Object<NamedTupleFactory>(0);
         ReadOnlySpan<Value> values = call[1].IsNone ? [] : call.Object<TupleObject>(1).Items;
-        call.Work(values.Length);
+        call.Work(values.Length + RecordsModule.WorkFor(maker._fields!.Items));
         maker._defaults = new DictObject(call.Heap);
         for (int back = Math.Min(values.Length, maker._fields!.Count); back > 0; back--)
             maker._defaults.Set(call.Heap, maker._fields.Items[^back].String!, values[^back]);

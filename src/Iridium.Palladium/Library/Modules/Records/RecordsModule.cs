@@ -5,6 +5,8 @@ namespace Iridium.Palladium.Library.Modules.Records;
 /// <summary><c>_records</c>: native support for dataclasses and named tuples.</summary>
 internal static class RecordsModule
 {
+    public const int CharactersPerFuel = 32;
+
     private static readonly string[] CopyHooks =
     [
         "__new__",
@@ -141,7 +143,7 @@ internal static class RecordsModule
         DictObject named
     )
     {
-        machine.Meter.Work(names.Length * (8L + named.End) / 8 + named.End);
+        machine.Meter.Work(WorkFor(names) * (8L + named.End) / 8 + named.End);
         machine.Meter.Take(TupleObject.BytesFor(names.Length));
         Value[] keywords = machine.Meter.Scratch<Value>(named.Count);
         Value[] arguments = machine.Meter.Scratch<Value>(given.Count + named.Count);
@@ -168,6 +170,19 @@ internal static class RecordsModule
     }
 
     /// <summary>
+    /// Returns the fuel for looking up names. A script can repeat one huge name many times, and the backstop cannot
+    /// interrupt a single call.
+    /// </summary>
+    [Bounded("Callers charge its result, which covers this loop too.")]
+    public static long WorkFor(ReadOnlySpan<Value> names)
+    {
+        long work = names.Length;
+        foreach (Value name in names)
+            work += name.String!.Length / CharactersPerFuel;
+        return work;
+    }
+
+    /// <summary>
     /// Sets the attributes of a new object. If <c>raw</c> is true, a frozen class's <c>__setattr__</c> is bypassed.
     /// </summary>
     /// <returns>False, with no change, if any attribute needs user code.</returns>
@@ -180,7 +195,7 @@ internal static class RecordsModule
         CheckNames(call.Meter, names);
         if (values.Length != names.Length)
             throw ProgramErrors.Value("the numbers of names and values differ");
-        call.Work(names.Length);
+        call.Work(WorkFor(names));
         foreach (Value name in names)
             if (!PlainAttributes.CanSet(call.Machine, instance.Class, name.String!, isRaw: call[3].Bits != 0))
                 return false;
