@@ -40,6 +40,8 @@ internal sealed unsafe class MemberLookup(ValueMachine machine)
     {
         if (type.IsBuiltIn)
             return machine.LibraryIndex.Find(type, name);
+        // A computed name can have any length, and is hashed for each ancestor.
+        machine.Meter.Debt += (long)type.Mro.Length * (name.Length / 64);
         return type.TryGetCached(name, out Value known) ? known : FindAndCache(type, name);
     }
 
