@@ -97,6 +97,9 @@ internal sealed class StandardLibrary : ILibrary
     string? ILibrary.NoteOnAttribute(Value target, string name) =>
         name.Length < MaxNameLength && UnsupportedApis.HasAttribute(target, name) ? UnsupportedApis.Note : null;
 
+    string? ILibrary.FindRenamedField(ValueMachine machine, DictObject record, string name) =>
+        name.Length < MaxNameLength ? HostRenames.Of(machine.Program).FindField(machine.Meter, record, name) : null;
+
     string? ILibrary.NoteOnModule(ProgramFiles files, string name) =>
         name is "requests" or "httpx" ? "; " + MissingModules.HttpClients
         : name.Length < MaxNameLength && NativeFiles.HasExtension(files, name) ? NativeFiles.Note

@@ -520,6 +520,7 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
                         + $"Its id is {request.CallId}.",
                     request.CallId
                 ),
+                Query when request.BusyReason is not null => new IridiumTimeoutException(waited),
                 Query => new IridiumTimeoutException($"{waited} A query waits while a call is computing; try again."),
                 _ => new IridiumTimeoutException($"{waited} The outcome is unknown: the line may still be delivered."),
             };

@@ -54,8 +54,8 @@ internal static class HostCommands
                 isOldCode
                     ? "move them with `iridium retry DEPLOYMENT --waiting`, or keep the old function "
                         + "until they have finished"
-                    : "keep a renamed name with [FormerName], give a new parameter a default, or keep the old function "
-                        + "until no version uses it",
+                    : "keep the old function beside the new one until no version uses it; a rename needs only "
+                        + "[FormerName], and a new parameter only a default",
                 ExitCode.Stopped
             )
         );

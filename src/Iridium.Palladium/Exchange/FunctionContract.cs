@@ -44,6 +44,12 @@ internal sealed class FunctionContract
     /// <summary>The fields of the records that the types name.</summary>
     public Dictionary<string, Members?>? Records { get; init; }
 
+    /// <summary>
+    /// Whether records answer to the former names of their fields. Versions that 1.0.0-rc.1 compiled lack it, so that a
+    /// journal in which such a name has failed replays the same.
+    /// </summary>
+    public bool? HasRenamedFields { get; init; }
+
     /// <summary>The JSON, on one line.</summary>
     [JsonIgnore]
     public string Text => field ??= JsonSerializer.Serialize(this, Json);
@@ -83,6 +89,9 @@ internal sealed class FunctionContract
             Parameters = parameters,
             Result = result,
             Records = records.Count == 0 ? null : records,
+            HasRenamedFields = records.Values.Any(fields => fields!.Values.Any(one => one.FormerNames is not null))
+                ? true
+                : null,
         };
     }
 

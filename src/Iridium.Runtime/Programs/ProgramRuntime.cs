@@ -904,11 +904,12 @@ internal sealed class ProgramRuntime
         if (effect is not ProgramEffect.CallHost { Number: > 0 } call)
             return null;
         bool isBlocking = _host.IsCallingHost && call.Number == current.HostCalls + 1;
+        if (_host.Operations.Find(call.Number) is { Arguments: var given } awaited)
+            return new(awaited.Function, given.ToByteArray(), $"({preview.Arguments(given.Memory)})", call.Number);
         (string name, byte[] arguments) =
-            _host.Operations.Find(call.Number) is { } awaited ? (awaited.Function, awaited.Arguments.ToByteArray())
-            : isBlocking && current.Python.PendingCall is { } request
+            isBlocking && current.Python.PendingCall is { } request
                 ? (request[0].String!, DataWriter.TryToBytes(request[1]) ?? [])
-            : ((call.Request as HostCallRequest.HostFunction)?.Name ?? "", []);
+                : ((call.Request as HostCallRequest.HostFunction)?.Name ?? "", []);
         string tuple = preview.Value(arguments);
         return new(
             name,

@@ -33,6 +33,9 @@ internal interface ILibrary : IImageLoader
     /// </summary>
     internal string? NoteOnAttribute(Value target, string name) => null;
 
+    /// <summary>Returns the key under which a host's record has a field that has been renamed, or null.</summary>
+    internal string? FindRenamedField(ValueMachine machine, DictObject record, string name) => null;
+
     /// <summary>
     /// Returns a note to append to a ModuleNotFoundError if the program's files have the module in a form that cannot
     /// run; otherwise null.

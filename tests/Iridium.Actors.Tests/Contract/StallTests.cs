@@ -97,6 +97,27 @@ public sealed class StallTests : IDisposable
     }
 
     [Fact]
+    public async Task A_query_of_a_stalled_program_gives_only_the_reason_for_the_stall()
+    {
+        await RunFirstReleaseAsync();
+        await using TestNode node = await StartAsync(Second);
+        ProgramHandle app = node.Client.GetProgram("app");
+        await node.Services.Transmitter.WakeAsync(app.Id);
+        await UntilStalled(app);
+        node.Services.Options.Limits.CallTimeout = TimeSpan.FromMilliseconds(100);
+        string message = "";
+
+        // A query can time out before it has learned the reason.
+        await TestNode.Until(async () =>
+        {
+            message = (await Assert.ThrowsAsync<IridiumTimeoutException>(() => app.QueryAsync<int>("1"))).Message;
+            return message.Contains("no node can serve");
+        });
+
+        Assert.DoesNotContain("computing", message);
+    }
+
+    [Fact]
     public async Task A_program_that_rejects_the_corrected_version_stalls_again_before_it_calls_the_host()
     {
         await RunFirstReleaseAsync();

@@ -47,6 +47,7 @@ public sealed class ReleasingTests : IAsyncLifetime
 
         Assert.Equal((ExitCode.Stopped, ExitCode.Stopped), (broken.Code, json.Code));
         AssertShown(broken.Output);
+        Assert.Contains("keep the old function beside the new one", broken.Errors);
         Assert.Equal(5, JsonElement.Parse(json.Output).GetProperty("changes")[0].GetProperty("instances").GetInt32());
         (await _tool.RunAsync("host", "check", $"{Contract}.missing")).Failed(ExitCode.Usage);
         Assert.Contains(

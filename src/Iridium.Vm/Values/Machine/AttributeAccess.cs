@@ -412,7 +412,7 @@ internal sealed unsafe class AttributeAccess(ValueMachine machine)
                 machine.Modules.SetVariable(module, name, value);
                 return Value.None;
             case DictObject record when type == Classes.Record:
-                record.Set(Heap, name, value);
+                record.Set(Heap, KeyOf(record, name), value);
                 return Value.None;
             case FunctionObject or ExceptionObject or MethodWrapper { Mark: not HeapObject.Shared }:
             case HeapObject when !type.IsBuiltIn && type.Allows(name):
@@ -447,7 +447,8 @@ internal sealed unsafe class AttributeAccess(ValueMachine machine)
             case ModuleObject module when machine.Modules.GetVariable(module, name).IsBound:
                 machine.Modules.SetVariable(module, name, default);
                 return Value.None;
-            case DictObject record when record.Class == Classes.Record && record.Find(name) is >= 0 and var item:
+            case DictObject record
+                when record.Class == Classes.Record && record.Find(KeyOf(record, name)) is >= 0 and var item:
                 record.RemoveAt(Meter, item);
                 return Value.None;
             case HeapObject { Attributes: { } attributes }
@@ -540,6 +541,8 @@ internal sealed unsafe class AttributeAccess(ValueMachine machine)
     {
         const int MaxConvertedLength = 64;
         Value field = record.Get(name);
+        if (!field.IsBound && !isMember && machine.Library.FindRenamedField(machine, record, name) is { } key)
+            return record.Get(key);
         if (field.IsBound || isMember)
             return field;
         bool isSnakeCase = name.Length <= MaxConvertedLength && name.IndexOf('_') > 0;
@@ -547,10 +550,13 @@ internal sealed unsafe class AttributeAccess(ValueMachine machine)
             return field;
         Meter.Work(10);
         string[] words = name.Split('_', StringSplitOptions.RemoveEmptyEntries);
-        return record.Get(
-            words[0] + string.Concat(words.Skip(1).Select(word => char.ToUpperInvariant(word[0]) + word[1..]))
-        );
+        IEnumerable<string> rest = words.Skip(1).Select(word => char.ToUpperInvariant(word[0]) + word[1..]);
+        return record.Get(KeyOf(record, words[0] + string.Concat(rest)));
     }
+
+    /// <summary>A record that had a field under two of its names could not be passed back to the host.</summary>
+    private string KeyOf(DictObject record, string name) =>
+        machine.Library.FindRenamedField(machine, record, name) ?? name;
 
     public Value DeleteAttribute(Value target, string name) =>
         machine.Members.FindOverride(Classes.Of(target), "__delattr__").IsBound

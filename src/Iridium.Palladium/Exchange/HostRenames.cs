@@ -1,0 +1,50 @@
+using System.Runtime.CompilerServices;
+using Iridium.Palladium.Linkage;
+using Iridium.Vm.Values;
+
+namespace Iridium.Palladium.Exchange;
+
+/// <summary>The former names in the contracts that a version was compiled against.</summary>
+/// <remarks>They come from the image and not from today's host, so every replay finds the same.</remarks>
+internal sealed class HostRenames
+{
+    private static readonly ConditionalWeakTable<ProgramCode, HostRenames> Known = [];
+
+    /// <summary>For each name of a renamed field: all of its names, and those of all fields of its record.</summary>
+    private readonly ILookup<string, (string[] OfField, HashSet<string> OfRecord)> _fields;
+
+    private HostRenames(ProgramCode program) =>
+        _fields = (
+            from contract in HostSignatures.Of(program).Values.Select(FunctionContract.Parse)
+            where contract?.HasRenamedFields == true
+            from record in contract.Records?.Values.OfType<Dictionary<string, ContractMember>>() ?? []
+            let all = record.SelectMany(NamesOf).ToHashSet()
+            from names in record.Select(NamesOf)
+            where names.Length > 1
+            from name in names
+            select (name, Names: (names, all))
+        ).ToLookup(one => one.name, one => one.Names);
+
+    public bool HasFields => _fields.Count > 0;
+
+    public static HostRenames Of(ProgramCode program) => Known.GetValue(program.Base, static one => new(one));
+
+    /// <summary>
+    /// Returns the key under which a record has a renamed field, or null. A record does not know its type, so it must
+    /// have only fields of the type with that field. Any other record with a <c>title</c> would gain a <c>subject</c>.
+    /// </summary>
+    public string? FindField(Meter meter, DictObject record, string name)
+    {
+        foreach ((string[] ofField, HashSet<string> ofRecord) in _fields[name])
+        {
+            meter.Work(10 * ofRecord.Count);
+            string[] keys = [.. ofRecord.Where(key => record.Find(key) >= 0)];
+            if (keys.Length == record.Count && !keys.Contains(name) && Array.Find(keys, ofField.Contains) is { } found)
+                return found;
+        }
+        return null;
+    }
+
+    private static string[] NamesOf(KeyValuePair<string, ContractMember> member) =>
+        [member.Key, .. member.Value.FormerNames?.OfType<string>() ?? []];
+}
