@@ -10,13 +10,24 @@ internal sealed class HostRenames
 {
     private static readonly ConditionalWeakTable<ProgramCode, HostRenames> Known = [];
 
+    private readonly Dictionary<string, (string Name, FunctionContract Contract)> _functions = [];
+
     /// <summary>For each name of a renamed field: all of its names, and those of all fields of its record.</summary>
     private readonly ILookup<string, (string[] OfField, HashSet<string> OfRecord)> _fields;
 
-    private HostRenames(ProgramCode program) =>
+    private HostRenames(ProgramCode program)
+    {
+        foreach ((string name, string signature) in HostSignatures.Of(program))
+            if (
+                signature.Contains("\"formerNames\"", StringComparison.Ordinal)
+                && FunctionContract.Parse(signature) is { } contract
+            )
+                // The version's own functions come first, so they win over old code's stub of a former name.
+                foreach (string one in (contract.FormerNames ?? []).Append(name).OfType<string>())
+                    _functions.TryAdd(one, (name, contract));
         _fields = (
-            from contract in HostSignatures.Of(program).Values.Select(FunctionContract.Parse)
-            where contract?.HasRenamedFields == true
+            from contract in _functions.Values.Select(one => one.Contract).Distinct()
+            where contract.HasRenamedFields == true
             from record in contract.Records?.Values.OfType<Dictionary<string, ContractMember>>() ?? []
             let all = record.SelectMany(NamesOf).ToHashSet()
             from names in record.Select(NamesOf)
@@ -24,6 +35,7 @@ internal sealed class HostRenames
             from name in names
             select (name, Names: (names, all))
         ).ToLookup(one => one.name, one => one.Names);
+    }
 
     public bool HasFields => _fields.Count > 0;
 
@@ -43,6 +55,28 @@ internal sealed class HostRenames
                 return found;
         }
         return null;
+    }
+
+    public string FunctionOf(string name) => _functions.GetValueOrDefault(name).Name ?? name;
+
+    /// <summary>Returns an awaited call's arguments in a form that is equal for all names of their keywords.</summary>
+    /// <returns>Null if they can be compared as they are.</returns>
+    public byte[]? Normalize(string function, Value arguments)
+    {
+        if (
+            _functions.GetValueOrDefault(function).Contract?.Parameters is not { } parameters
+            || arguments.Ref is not TupleObject { Count: 2 } given
+            || given[1].Ref is not DictObject { Count: > 0 } named
+        )
+            return null;
+        List<Value> all = [given[0]];
+        foreach (int index in named.Indexes)
+        {
+            string key = named.KeyAt(index).String ?? "";
+            all.Add(parameters.FirstOrDefault(one => NamesOf(one).Contains(key)).Key ?? key);
+            all.Add(named.ItemAt(index));
+        }
+        return DataWriter.TryToBytes(new TupleObject(all.ToArray()));
     }
 
     private static string[] NamesOf(KeyValuePair<string, ContractMember> member) =>

@@ -49,15 +49,6 @@ internal sealed class CallReplay
         _records = records;
         _baseline = baseline;
         _copies = copies;
-        foreach (Exchange exchange in baseline?._exchanges ?? [])
-        {
-            exchange.Match = null;
-            foreach ((string, int?, uint?) key in KeysOf(exchange))
-            {
-                _candidates.TryAdd(key, []);
-                _candidates[key].Enqueue(exchange);
-            }
-        }
         Now = StartOf(records);
         runtime.Activate(Now);
     }
@@ -122,6 +113,15 @@ internal sealed class CallReplay
 
     public void Run()
     {
+        foreach (Exchange exchange in _baseline?._exchanges ?? [])
+        {
+            exchange.Match = null;
+            foreach ((string, int?, uint?) key in KeysOf(exchange))
+            {
+                _candidates.TryAdd(key, []);
+                _candidates[key].Enqueue(exchange);
+            }
+        }
         long maxFuel = Runtime.Execution.Fuel + MaxFuel;
         int end = _baseline?._position ?? _records.Length;
         for (_position = 0; _position < end && Runtime.Execution.Fuel < maxFuel; _position++)
@@ -164,12 +164,17 @@ internal sealed class CallReplay
     /// The same request in the same call is the best match, another request to the same function the next best, and
     /// the same request in another call the last.
     /// </summary>
-    private static (string, int?, uint?)[] KeysOf(Exchange exchange) =>
+    private (string, int?, uint?)[] KeysOf(Exchange exchange)
+    {
+        var renames = HostRenames.Of(Runtime.Execution.Current!.Python.Values.Program);
+        string name = exchange.Effect is ProgramEffect.Send ? exchange.Name : renames.FunctionOf(exchange.Name);
+        return
         [
-            (exchange.Name, exchange.Input, exchange.Checksum),
-            (exchange.Name, exchange.Input, null),
-            (exchange.Name, null, exchange.Checksum),
+            (name, exchange.Input, exchange.Checksum),
+            (name, exchange.Input, null),
+            (name, null, exchange.Checksum),
         ];
+    }
 
     private static string FirstLineOf(Failed failure) => failure.Message.Split('\n')[0];
 

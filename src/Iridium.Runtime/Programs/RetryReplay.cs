@@ -1,4 +1,5 @@
 using Iridium.Palladium.Debugging;
+using Iridium.Palladium.Exchange;
 using Iridium.Runtime.Protocol;
 
 namespace Iridium.Runtime.Programs;
@@ -70,8 +71,9 @@ internal sealed class RetryReplay : IRequestTracker
             // A failed step that had no effect can be requested anew, with any arguments.
             if ((step.HadNoEffect && IsFailed(step)) || attempt.IsCancellation(made))
                 continue;
-            _candidates.TryAdd(step.Request.Content, []);
-            _candidates[step.Request.Content].Enqueue(step);
+            object content = Renamed(step.Request).Content;
+            _candidates.TryAdd(content, []);
+            _candidates[content].Enqueue(step);
             if (!step.HadNoEffect)
                 _owedSteps.Add(step);
         }
@@ -163,7 +165,7 @@ internal sealed class RetryReplay : IRequestTracker
             Match(earlier, request);
             return;
         }
-        if (_candidates.GetValueOrDefault(request.Content) is not { Count: > 0 } same)
+        if (_candidates.GetValueOrDefault(Renamed(request).Content) is not { Count: > 0 } same)
         {
             _new.Add((request, request.ToText(_copy.Execution.Current!)));
             if (!request.IsCancellation)
@@ -221,6 +223,20 @@ internal sealed class RetryReplay : IRequestTracker
     }
 
     private static CallKey KeyOf(Call call) => CallKey.Of(call.Sender, call.Number, idempotencyKey: null);
+
+    /// <summary>Returns a request as it is compared: a former name in a host call counts as the present one.</summary>
+    private OutsideRequest Renamed(OutsideRequest request)
+    {
+        if (request is not { Program: "", Target.IsEmpty: true })
+            return request;
+        var renames = HostRenames.Of(_copy.Execution.Current!.Python.Values.Program);
+        var awaited = request.Operation is null ? default : CallPreview.Read(request.Arguments.Memory);
+        return request with
+        {
+            Function = renames.FunctionOf(request.Function),
+            Arguments = renames.Normalize(request.Function, awaited)?.ToByteString() ?? request.Arguments,
+        };
+    }
 
     private bool IsFailed(RecordedStep step) => _attempt.FailedSteps.Contains(step);
 
@@ -358,7 +374,8 @@ internal sealed class RetryReplay : IRequestTracker
     {
         bool isOpen = IsFailed(step) || (step is { Result: null, Request.IsMessage: false } && !IsInFlight(step));
         bool isGone =
-            step.Request is { Program: "", Target.IsEmpty: true } request && !hostFunctions.Contains(request.Function);
+            Renamed(step.Request) is { Program: "", Target.IsEmpty: true } request
+            && !hostFunctions.Contains(request.Function);
         return isOpen && (Result is { Failure: 0 } || isGone);
     }
 
@@ -366,7 +383,7 @@ internal sealed class RetryReplay : IRequestTracker
     {
         foreach (RecordedStep step in _attempt.Steps.Where(_owedSteps.Contains))
         {
-            if (_new.Find(made => made.Request.Name == step.Request.Name) is ({ } changed, var text))
+            if (_new.Find(made => Renamed(made.Request).Name == Renamed(step.Request).Name) is ({ } changed, var text))
                 return new RetryRefusal(
                     RetryRejection.ArgumentsChanged,
                     "the new code would pass other arguments to a step that may already have happened",

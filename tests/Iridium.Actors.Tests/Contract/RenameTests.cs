@@ -1,8 +1,9 @@
+using System.Collections.Concurrent;
 using Iridium.Palladium;
 
 namespace Iridium.Actors.Tests.Contract;
 
-/// <summary>A release renames a field while a workflow waits.</summary>
+/// <summary>A release renames a function, a parameter and a field while a workflow waits.</summary>
 public sealed class RenameTests : IDisposable
 {
     private const string Header = """
@@ -16,6 +17,7 @@ public sealed class RenameTests : IDisposable
     private static readonly CallOptions Keyed = new() { IdempotencyKey = "k" };
 
     private readonly TestStore _store = new();
+    private readonly ConcurrentQueue<string> _refunds = [];
 
     public void Dispose() => _store.Dispose();
 
@@ -54,17 +56,39 @@ public sealed class RenameTests : IDisposable
         Assert.Equal(2, (await catalog.GetTemplateAsync(ProgramId.DefaultTenant, template)).OldestLevel);
     }
 
+    [Theory]
+    [InlineData("shop.refund('a', target='b')", "shop.repay('a', receiver='b')")]
+    [InlineData("await call(shop.refund, 'a', 'b')", "await call(shop.repay, 'a', 'b')")]
+    [InlineData("await call(shop.refund, 'a', target='b')", "await call(shop.repay, 'a', receiver='b')")]
+    public async Task A_call_by_a_former_name_is_the_same_step_unless_its_arguments_differ(string was, string now)
+    {
+        await BeginAsync(Workflow($"done = {was}", "done"));
+        await using TestNode node = await StartRenamedAsync();
+        ProgramHandle app = await UpgradeAsync(node, Workflow($"done = {now.Replace("'b'", "'c'")}", "done"));
+        Exception refusal = await Assert.ThrowsAnyAsync<IridiumException>(() =>
+            app.RetryAsync(new RetryOptions { Waiting = true })
+        );
+        Assert.Contains("other arguments", refusal.Message);
+
+        await UpgradeAsync(node, Workflow($"done = {now}", "done + '!'"));
+        await app.RetryAsync(new RetryOptions { Waiting = true });
+
+        await app.Call("release");
+        Assert.Equal("a to b!", await app.CallAsync<string>("run", [], Keyed));
+        Assert.Single(_refunds);
+    }
+
     [Fact]
-    public async Task A_plan_prints_awaited_calls_as_they_are_written()
+    public async Task A_plan_matches_a_renamed_function_and_prints_awaited_calls_as_they_are_written()
     {
         await BeginAsync(Workflow("await call(shop.refund, 'a', 'b')", "1"));
-        await using TestNode node = await StartFirstAsync();
-        string source = Workflow("await call(shop.refund, 'a', target='c')", "1");
+        await using TestNode node = await StartRenamedAsync();
+        string source = Workflow("await call(shop.repay, 'a', receiver='c')", "1");
 
         Deployment deployed = await node.Client.DeployAsync("app", TestNode.Source(source, "app.py"));
 
         Assert.Equal(
-            "calls refund('a', target='c'), was refund('a', 'b')",
+            "calls repay('a', receiver='c'), was refund('a', 'b')",
             Assert.Single(deployed.Plan!.Differences).Description
         );
     }
@@ -88,7 +112,14 @@ public sealed class RenameTests : IDisposable
         await TestNode.Until(() => app.QueryAsync<bool>("waits"));
     }
 
-    private static string Refund(string source, string target) => $"{source} to {target}";
+    private string Refund(string source, string target)
+    {
+        _refunds.Enqueue(source);
+        return $"{source} to {target}";
+    }
+
+    [FormerName("refund")]
+    private string Repay(string source, [FormerName("target")] string receiver) => Refund(source, receiver);
 
     private Task<TestNode> StartFirstAsync() =>
         TestNode.StartAsync(_store.Location, build: iridium =>
@@ -103,6 +134,7 @@ public sealed class RenameTests : IDisposable
                 host.Add("shop.get", (int id) => new Order(id, "new"))
                     .Add("shop.save", (Order order) => order.Subject)
                     .Add("shop.book", () => new Book("book", "ada"))
+                    .Add("shop.repay", Repay)
             )
         );
 
