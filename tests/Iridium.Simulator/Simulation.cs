@@ -189,7 +189,11 @@ internal sealed class Simulation : IDisposable
             );
         }
         await work;
+        bool wasSilent = cutOff?.StoreOutage == SimulatedStore.Outage.Silent;
         cutOff?.StoreOutage = SimulatedStore.Outage.None;
+        // The node can have its lease again while its other connections still hang, and the checks have deadlines.
+        if (wasSilent)
+            await Timeline.DelayAsync(SimulatedStore.MaxSilence);
         await UntilAsync("all nodes are back", () =>
             Nodes.TrueForAll(node => node.IsSettled)
             && Store.Read("SELECT COUNT(*) FROM iridium_node WHERE is_revoked = 0 AND unreachable <> ''") == 0

@@ -148,11 +148,7 @@ public sealed class DemoBrowserTests
         string output = "";
         while (!output.Contains("The demo shop", StringComparison.Ordinal))
             output += $"{await demo.StandardOutput.ReadLineAsync() ?? throw new EndOfStreamException(output)}\n";
-        Assert.True(
-            output.Contains("is open", StringComparison.Ordinal)
-                && output.Contains("node3 joined", StringComparison.Ordinal),
-            output
-        );
+        Assert.Matches(@"(?s)Waiting for 3 nodes.*Welcome to Iridium.*is open", output);
         _ = demo.StandardOutput.ReadToEndAsync();
         return Regex.Match(output, @"The dashboard is at (\S+)").Groups[1].Value;
     }

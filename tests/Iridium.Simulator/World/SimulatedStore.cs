@@ -10,6 +10,9 @@ namespace Iridium.Simulator.World;
 /// </summary>
 internal sealed class SimulatedStore : IDisposable
 {
+    /// <summary>How long an operation that meets a silent outage can hold its connection.</summary>
+    public static readonly TimeSpan MaxSilence = TimeSpan.FromSeconds(30);
+
     private readonly Timeline _timeline;
     private readonly Random _random;
     private readonly RunLog _log;
@@ -265,7 +268,7 @@ internal sealed class SimulatedStore : IDisposable
         if (outage == Outage.Refused || _random.Chance(FaultRate))
             Fail(Latency(), new IOException("the connection was refused"));
         else if (outage == Outage.Silent)
-            Fail(_random.Between(5, 30), new TimeoutException());
+            Fail(_random.Between(5, MaxSilence.TotalSeconds), new TimeoutException());
         else if (_random.Chance(FaultRate))
             RunLate();
         else
