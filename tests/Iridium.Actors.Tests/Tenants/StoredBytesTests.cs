@@ -9,7 +9,7 @@ public sealed class StoredBytesTests : IDisposable
 
     private const string Source = """
         import host
-        from iridium import call, me, watch
+        from iridium import call, me, on, watch
         kept = []
         def ping(): pass
         def gone(data): pass
@@ -17,6 +17,8 @@ public sealed class StoredBytesTests : IDisposable
         async def ask(size): await call(host.approved, "a" * size)
         def say(size): print("o" * size)
         def fail(size): raise ValueError("f" * size)
+        @on("order", per="subject", serial=True)
+        def hold(event): raise ValueError()
         def keep(text):
             kept.append(text)
             for _ in range(200_000): pass
@@ -91,6 +93,12 @@ public sealed class StoredBytesTests : IDisposable
                 var batch = new Batch(JobAction.Call, new ProgramQuery { Deployment = "app" }) { Function = "ping" };
                 await client.Jobs.WaitAsync((await client.Jobs.StartAsync(batch)).Id).WaitAsync(TestNode.Patience);
             },
+            async index =>
+            {
+                // The first event fails, and holds the others in the store.
+                await client.PublishAsync(new IridiumEvent("order", new string('e', 3000)) { Subject = "held" });
+                await TestNode.Until(() => _store.Count("iridium_delivery") == index);
+            },
             _ => node.Get<IIridiumTokens>().CreateAsync("token", IridiumRoles.Call, Tenant),
             index =>
                 client.Secrets.SetAsync(
@@ -128,7 +136,7 @@ public sealed class StoredBytesTests : IDisposable
         foreach (SecretDescription secret in await client.Secrets.ListAsync())
             await client.Secrets.DeleteAsync(secret.Name);
         Assert.Empty((await IridiumStore.VerifyAsync(_store.Location)).Findings);
-        string[] remaining = ["iridium_job", "iridium_token"];
+        string[] remaining = ["iridium_job", "iridium_token", "iridium_event"];
         Assert.All(billed.Except(remaining), table => Assert.True(_store.Count(table) == 0, $"{table} has rows."));
         Assert.InRange((await MeasureAsync()).Usage, 1, 1000 * remaining.Sum(_store.Count));
 
