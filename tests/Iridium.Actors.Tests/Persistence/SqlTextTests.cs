@@ -1,3 +1,4 @@
+using Iridium.Actors.Persistence;
 using Iridium.Actors.Persistence.Sql;
 
 namespace Iridium.Actors.Tests.Persistence;
@@ -18,6 +19,26 @@ public sealed class SqlTextTests : StoreTest
         Assert.Same(Select(1, "a").Template, Select(2, null).Template);
 
         static SqlText Select(long id, string? name) => $"SELECT {id} WHERE {(SqlText)$"name = {name}"}";
+    }
+
+    [Fact]
+    public async Task Statements_that_filters_build_are_not_kept()
+    {
+        List<WeakReference> templates = [];
+        for (int labels = 1; labels <= 16; labels++)
+            templates.Add(await ListAsync(labels));
+        GC.Collect();
+
+        // A connection's thread can still refer to its latest statement.
+        Assert.InRange(templates.Count(template => template.IsAlive), 0, templates.Count / 2);
+
+        async Task<WeakReference> ListAsync(int labels)
+        {
+            var query = new ProgramQuery { Labels = Enumerable.Range(0, labels).ToDictionary(i => $"{i}", _ => "x") };
+            SqlText sql = $"SELECT COUNT(*) {new CatalogFilter(query).OfTenant("acme").Rows("label")}";
+            Assert.Equal(0, await Store.Database.FindAsync<long>(sql));
+            return new WeakReference(sql.Template);
+        }
     }
 
     [Fact]

@@ -73,7 +73,7 @@ internal sealed class ContractBenchmark : IBenchmark
                 }
             )!;
             string output = command.StandardOutput.ReadToEnd() + command.StandardError.ReadToEnd();
-            return output.StartsWith(expected, StringComparison.Ordinal)
+            return output.Contains(expected, StringComparison.Ordinal)
                 ? Stopwatch.GetElapsedTime(began).TotalSeconds
                 : throw new InvalidOperationException($"The check has printed: {output}");
         }

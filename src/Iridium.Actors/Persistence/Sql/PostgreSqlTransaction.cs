@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.IO.Hashing;
 using System.Text;
 using Npgsql;
@@ -27,8 +26,6 @@ internal sealed class PostgreSqlTransaction : SqlTransaction
 
     /// <summary>How often a round trip without a reply asks whether the server works on it.</summary>
     private static readonly TimeSpan ProbeInterval = TimeSpan.FromSeconds(1.25);
-
-    private static readonly ConcurrentDictionary<(SqlTemplate Template, bool IsRequired), string> Translations = new();
 
     private readonly NpgsqlConnection _connection;
     private readonly PostgreSqlMonitor _monitor;
@@ -137,13 +134,13 @@ internal sealed class PostgreSqlTransaction : SqlTransaction
 
     protected override void Enqueue(SqlStatement statement) => _pending.Add(statement);
 
-    private static string Translate((SqlTemplate Template, bool IsRequired) statement)
+    private static string Translate(SqlTemplate template, bool isRequired)
     {
-        string sql = SqlDialect.PostgreSql.Translate(statement.Template.ToString());
-        if (!statement.IsRequired)
+        string sql = template.PostgreSql ??= SqlDialect.PostgreSql.Translate(template.ToString());
+        if (!isRequired)
             return sql;
         string returning = sql.StartsWith("SELECT", StringComparison.Ordinal) ? "" : " RETURNING 1";
-        return $"WITH required AS ({sql}{returning}) {RequireOneRow}";
+        return template.RequiredPostgreSql ??= $"WITH required AS ({sql}{returning}) {RequireOneRow}";
     }
 
     // A node that freezes within a transaction must not keep its locks. Every query has an index, and a plan that was
@@ -197,9 +194,7 @@ internal sealed class PostgreSqlTransaction : SqlTransaction
         _sentBytes = 0;
         foreach (SqlStatement statement in _pending)
         {
-            var command = new NpgsqlBatchCommand(
-                Translations.GetOrAdd((statement.Sql.Template, _required.Contains(statement)), Translate)
-            );
+            var command = new NpgsqlBatchCommand(Translate(statement.Sql.Template, _required.Contains(statement)));
             arguments.Clear();
             foreach (SqlValue argument in statement.Sql.CopyArgumentsTo(arguments))
             {

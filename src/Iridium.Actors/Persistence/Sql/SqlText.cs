@@ -39,10 +39,11 @@ internal sealed class SqlText
     /// <summary>Returns one of two parts. Unlike the operator <c>?:</c>, it does not turn them into strings.</summary>
     public static SqlText If(bool condition, SqlText part, SqlText otherwise) => condition ? part : otherwise;
 
+    /// <summary>Joins a list that can depend on a request. A statement that has one is prepared for each run.</summary>
     public static SqlText Join(string separator, IEnumerable<SqlText> parts)
     {
         SqlText[] all = [.. parts];
-        var joined = new SqlText(0, all.Length);
+        var joined = new SqlText(0, all.Length) { Template = SqlTemplate.Transient };
         foreach ((int index, SqlText part) in all.Index())
         {
             joined.AppendLiteral(index == 0 ? "" : separator);

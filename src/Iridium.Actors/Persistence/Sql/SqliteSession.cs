@@ -23,6 +23,7 @@ internal sealed class SqliteSession : SqlTransaction, IDisposable
     private readonly List<SqlValue> _arguments = [];
     private readonly TimeSpan _timeout;
     private readonly CancellationToken _closing;
+    private long _transientSteps;
 
     public SqliteSession(string path, bool canCreate, TimeSpan timeout, CancellationToken closing)
     {
@@ -58,10 +59,7 @@ internal sealed class SqliteSession : SqlTransaction, IDisposable
     /// <summary>
     /// The instructions that SQLite has run on this connection: a measure of work that does not depend on the machine.
     /// </summary>
-    public long Steps =>
-        _statements.Values.Sum(statement =>
-            (long)raw.sqlite3_stmt_status(statement.Handle, raw.SQLITE_STMTSTATUS_VM_STEP, 0)
-        );
+    public long Steps => _transientSteps + _statements.Values.Sum(statement => statement.Steps);
 
     public SqliteConnection Connection => _connection;
 
@@ -125,13 +123,16 @@ internal sealed class SqliteSession : SqlTransaction, IDisposable
 
     private bool TryRun(SqlStatement statement)
     {
-        if (!_statements.TryGetValue(statement.Sql.Template, out PreparedStatement? prepared))
+        SqlTemplate template = statement.Sql.Template;
+        if (!_statements.TryGetValue(template, out PreparedStatement? prepared))
         {
-            string sql = SqlDialect.Sqlite.Translate(statement.Sql.Template.ToString());
+            string sql = SqlDialect.Sqlite.Translate(template.ToString());
             int result = raw.sqlite3_prepare_v2(_handle, sql, out sqlite3_stmt handle);
             if (IsBusy(result))
                 return false;
-            _statements.Add(statement.Sql.Template, prepared = new PreparedStatement(handle));
+            prepared = new PreparedStatement(handle);
+            if (!template.IsTransient)
+                _statements.Add(template, prepared);
         }
         try
         {
@@ -155,6 +156,11 @@ internal sealed class SqliteSession : SqlTransaction, IDisposable
             _arguments.Clear();
             raw.sqlite3_reset(prepared.Handle);
             raw.sqlite3_clear_bindings(prepared.Handle);
+            if (template.IsTransient)
+            {
+                _transientSteps += prepared.Steps;
+                prepared.Handle.Dispose();
+            }
         }
     }
 
@@ -172,6 +178,8 @@ internal sealed class SqliteSession : SqlTransaction, IDisposable
 
         /// <summary>The last arguments can belong to a part that only PostgreSQL has.</summary>
         public int ParameterCount { get; } = raw.sqlite3_bind_parameter_count(handle);
+
+        public long Steps => raw.sqlite3_stmt_status(handle, raw.SQLITE_STMTSTATUS_VM_STEP, 0);
 
         protected override int ColumnCount => raw.sqlite3_column_count(handle);
 
