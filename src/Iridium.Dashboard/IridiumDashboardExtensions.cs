@@ -42,6 +42,8 @@ public static class IridiumDashboardExtensions
         options ??= new IridiumDashboardOptions();
         if (options.FindProblem() is { } problem)
             throw new ArgumentException(problem, nameof(options));
+        if (!SiteMap.SectionsOf(options).Any())
+            throw new ArgumentException("Pages has no page to start from. Add one, such as Runs.", nameof(options));
         // Nothing is created before the first visit, so that the host starts as fast as without a dashboard.
         var pipeline = new Lazy<Pipeline>(() => new Pipeline(services, options, ErrorPage.Render, LinkPage.Render));
         RouteGroupBuilder group = endpoints.MapGroup(prefix).ExcludeFromDescription();
@@ -97,7 +99,7 @@ public static class IridiumDashboardExtensions
         return group;
 
         void Page(string path, Func<Visit, Task<Html>> render, IridiumRoles roles = IridiumRoles.Read) =>
-            group.MapGet(path, context => pipeline.Value.RunAsync(context, new DashboardRoute(path, roles, render)));
+            Map(HttpMethods.Get, new DashboardRoute(path, roles, render));
 
         void Action(
             string path,
@@ -105,9 +107,12 @@ public static class IridiumDashboardExtensions
             Func<Visit, Task<Html>> run,
             bool isClusterWide = false,
             bool isAudited = true
-        ) =>
-            group.MapPost(path, context =>
-                pipeline.Value.RunAsync(context, new DashboardRoute(path, role, run, isClusterWide, isAudited))
-            );
+        ) => Map(HttpMethods.Post, new DashboardRoute(path, role, run, isClusterWide, isAudited));
+
+        void Map(string method, DashboardRoute route)
+        {
+            if (SiteMap.Has(options, route.Path))
+                group.MapMethods(route.Path, [method], context => pipeline.Value.RunAsync(context, route));
+        }
     }
 }

@@ -8,6 +8,11 @@ public sealed partial class IridiumDashboardOptions
     /// <summary>Stands for the application's own origin in <see cref="FrameOrigins"/>.</summary>
     public const string OwnOrigin = "'self'";
 
+    /// <summary>
+    /// The pages that exist; by default, all. The addresses of the others and of their actions reply 404.
+    /// </summary>
+    public DashboardPages Pages { get; init; } = DashboardPages.All;
+
     /// <summary>Whether nobody can call, deploy or manage programs through it, whatever their roles are.</summary>
     public bool IsReadOnly { get; init; }
 

@@ -3,18 +3,6 @@ namespace Iridium.Dashboard.Pages;
 /// <summary>The document around every page.</summary>
 internal static class Layout
 {
-    private static readonly (string Page, string Title)[] Sections =
-    [
-        ("", "Overview"),
-        ("failures", "Failures"),
-        ("programs", "Programs"),
-        ("deployments", "Deployments"),
-        ("pending", "Pending"),
-        ("jobs", "Jobs"),
-        ("notebooks", "Notebooks"),
-        ("tenant", "Usage"),
-    ];
-
     private static Html Scripts =>
         Each((string[])["python.js", "dashboard.js"], file => H($"""<script src="{Assets.Link(file)}"></script>"""));
 
@@ -95,7 +83,7 @@ internal static class Layout
 
     private static Html Navigation(Visit visit, string? section)
     {
-        Html links = Each(Sections, one =>
+        Html links = Each(SiteMap.SectionsOf(visit.Options), one =>
             H($"""<a href="{visit.Link(one.Page)}" aria-current="{one.Page == section}">{one.Title}</a>""")
         );
         Html signOut = When(

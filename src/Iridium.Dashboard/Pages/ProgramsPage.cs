@@ -170,7 +170,7 @@ internal sealed class ProgramsPage
         Html actions =
             programs.Count > 0 && deployment is not null ? BatchPage.RenderActions(_visit, _filter, deployment) : None;
         Html hint = When(
-            programs.Count > 0 && deployment is null && _visit.Can(IridiumRoles.Operate),
+            programs.Count > 0 && deployment is null && _visit.Can(IridiumRoles.Operate) && _visit.Has("batch"),
             $"""<p class="batch muted">Choose a deployment to act on many of its programs at once.</p>"""
         );
         Html rows = Rows(programs, empty, isSelectable: !actions.IsEmpty);

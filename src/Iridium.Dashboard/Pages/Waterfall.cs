@@ -103,7 +103,7 @@ internal sealed class Waterfall
               <span class="what"><span class="kind">{KindOf(entry)}</span>
                 <span class="grow">{name}{outcome}</span>{CopyButton(entry)}</span>
               <a class="bar" href="{debug}"
-                title="Began {entry.Time.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC. Open in the debugger"
+                title="Began {entry.Time.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC"
                 aria-label="Debug {text}">
                 <svg aria-hidden="true"><rect x="{left:0.##}%" width="{width:0.##}%" y="3" height="8"/></svg></a>
               <span class="muted num">{(duration is { } known ? Duration(known) : "")}</span></li>

@@ -56,6 +56,11 @@ internal sealed class Pipeline(
             context.Response.Redirect($"./{path[(path.LastIndexOf('/') + 1)..]}/{request.QueryString}");
             return;
         }
+        if (route.Path.Length == 0 && SiteMap.SectionsOf(options).First().Page is [_, ..] first)
+        {
+            context.Response.Redirect($"./{first}{request.QueryString}");
+            return;
+        }
         if (ForeignLink.NeedsConfirmation(request, options))
         {
             // A browser discards a prefetched error, and loads the page when the user asks for it.
@@ -136,7 +141,7 @@ internal sealed class Pipeline(
         try
         {
             // In one write, so that the whole page is charged while it waits.
-            await response.Body.WriteAsync(Encoding.UTF8.GetBytes(body.ToString()), writing.Token);
+            await response.Body.WriteAsync(Encoding.UTF8.GetBytes(SiteMap.Unlink(body.ToString())), writing.Token);
         }
         catch (OperationCanceledException)
         {

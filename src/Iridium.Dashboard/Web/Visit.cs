@@ -96,14 +96,20 @@ internal sealed class Visit(
         (context.Request.Form[name].FirstOrDefault() ?? "").Replace("\r\n", "\n", StringComparison.Ordinal);
 
     /// <param name="query">Parameters whose value is null are left out.</param>
-    public string Link(string page, params IEnumerable<(string Name, object? Value)> query) =>
-        (page.Length == 0 ? "./" : page)
-        + QueryString.Create(
-            query
-                .Append((Name: "tenant", Value: caller.Tenant == ProgramId.DefaultTenant ? null : caller.Tenant))
-                .Where(one => one.Value is not null)
-                .Select(one => KeyValuePair.Create(one.Name, Convert.ToString(one.Value, CultureInfo.InvariantCulture)))
-        );
+    /// <returns><see cref="SiteMap.Nowhere"/> if the host has hidden the page.</returns>
+    public string Link(string page, params IEnumerable<(string Name, object? Value)> query)
+    {
+        if (!Has(page))
+            return SiteMap.Nowhere;
+        IEnumerable<KeyValuePair<string, string?>> parameters = query
+            .Append((Name: "tenant", Value: caller.Tenant == ProgramId.DefaultTenant ? null : caller.Tenant))
+            .Where(one => one.Value is not null)
+            .Select(one => KeyValuePair.Create(one.Name, Convert.ToString(one.Value, CultureInfo.InvariantCulture)));
+        return (page.Length == 0 ? "./" : page) + QueryString.Create(parameters);
+    }
+
+    /// <summary>Returns whether the host shows a page.</summary>
+    public bool Has(string page) => SiteMap.Has(options, page);
 
     public string Link(string page, ProgramId program, params IEnumerable<(string Name, object? Value)> query) =>
         Link(page, [("name", program.Name), ("node", program.Node), .. query]);

@@ -35,7 +35,7 @@ internal sealed partial class Wording(bool isForOperator)
             or PendingCallNotFoundException
             or PendingCallClosedException => Of(failure.Message),
             IridiumTimeoutException => "The request did not complete in time. A change may still take effect.",
-            QuotaExceededException => "A limit of your account has been reached. The page Usage shows your limits.",
+            QuotaExceededException => "A limit of your account has been reached. Contact support.",
             PayloadTooLargeException => "The request is too large.",
             ProgramEndedException => "The program has ended.",
             ProgramRejectedException => "This is not possible in the program's present state. Nothing was changed.",

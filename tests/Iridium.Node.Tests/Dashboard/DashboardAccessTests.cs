@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text.RegularExpressions;
 using Iridium.Actors;
+using Iridium.Dashboard;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -68,6 +69,40 @@ public sealed class DashboardAccessTests(DashboardHost host)
         using HttpClient client = await LogInAsync(role);
 
         Assert.Equal(expected, (await client.PostAsync(action, Form("argument:value", "x"))).StatusCode);
+    }
+
+    [Fact]
+    public async Task A_page_that_the_host_has_hidden_is_unreachable_and_nothing_links_to_it()
+    {
+        using HttpClient client = await LogInAsync("admin");
+        string[] shown = [.. host.RoutesUnder("few").Select(route => route.Path["few/".Length..])];
+        (HttpMethod Method, string Path)[] hidden =
+        [
+            .. host.RoutesUnder("view")
+                .Select(route => (route.Method, Path: route.Path["view/".Length..]))
+                .Where(route => !shown.Contains(route.Path)),
+        ];
+        string[] expected = ["debug", "deploy", "editor", "deployment", "start-batch", "complete", "tenant"];
+
+        Assert.Empty(expected.Except(hidden.Select(route => route.Path)));
+        foreach ((HttpMethod method, string path) in hidden)
+        {
+            using var request = new HttpRequestMessage(method, $"few/{path}?name=notes") { Content = Form("", "") };
+            Assert.Equal(HttpStatusCode.NotFound, (await client.SendAsync(request)).StatusCode);
+        }
+        Assert.Equal("./failures?since=1h", $"{(await client.GetAsync("few/?since=1h")).Headers.Location}");
+        foreach (string page in (string[])["failures", "programs?deployment=notes", "program?name=notes/of-acme"])
+        {
+            MatchCollection links = Regex.Matches(
+                await client.GetStringAsync($"few/{page}"),
+                "(?:href|action)=\"(?!assets/|#main|\\./)([^?\"]*)"
+            );
+            Assert.NotEmpty(links);
+            Assert.Empty(links.Select(link => link.Groups[1].Value).Except(shown));
+        }
+        Assert.Throws<ArgumentException>(() =>
+            host.Endpoints.MapIridiumDashboard("/none", new() { Pages = DashboardPages.Debugger })
+        );
     }
 
     [Fact]

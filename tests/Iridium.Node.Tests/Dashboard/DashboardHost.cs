@@ -14,8 +14,8 @@ namespace Iridium.Node.Tests.Dashboard;
 
 /// <summary>
 /// An application behind a path base, with Blazor's services and endpoints and a login of its own. It mounts the
-/// dashboard four times: under its login, read-only, with Iridium's tokens, and as a part of a product. It is a
-/// fixture.
+/// dashboard five times: under its login, read-only, with Iridium's tokens, with few pages, and as a part of a product.
+/// It is a fixture.
 /// </summary>
 public sealed class DashboardHost : IAsyncLifetime
 {
@@ -116,6 +116,8 @@ public sealed class DashboardHost : IAsyncLifetime
             .MapIridiumDashboard("/view", new IridiumDashboardOptions { IsReadOnly = true })
             .RequireAuthorization();
         _application.MapIridiumDashboard("/tokens", new IridiumDashboardOptions { AllowsTokenSignIn = true });
+        const DashboardPages Few = DashboardPages.Failures | DashboardPages.Programs;
+        _application.MapIridiumDashboard("/few", new IridiumDashboardOptions { Pages = Few }).RequireAuthorization();
         MapProduct();
         await _application.StartAsync();
         Address = new Uri($"{_application.Urls.Single()}/base/");
