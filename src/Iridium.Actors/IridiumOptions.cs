@@ -80,6 +80,16 @@ public sealed class NodeOptions
     public string Role { get; set; } = "";
 
     /// <summary>
+    /// The URL at which the outside reaches the web server that has the HTTP API, such as
+    /// <c>https://iridium.example.com</c>. Links and webhooks begin with it, followed by the API's prefix. The default
+    /// is the address on which this process serves the API, unless that is every interface.
+    /// </summary>
+    [PublicUrl]
+    public string PublicUrl { get; set; } = "";
+
+    internal ApiAddress Api => LazyInitializer.EnsureInitialized(ref field, () => new(this));
+
+    /// <summary>
     /// Whether the node waits for a cluster that the application joins by its own means. Otherwise it runs named
     /// programs alone until then. Seed nodes, Cluster Bootstrap and <c>WithStoreMembership()</c> imply it.
     /// </summary>

@@ -3,7 +3,9 @@ using Iridium.AspNetCore.Access;
 using Iridium.AspNetCore.Http;
 using Iridium.AspNetCore.Responses;
 using Iridium.AspNetCore.Routes;
+using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Cors.Infrastructure;
 using Microsoft.AspNetCore.Routing;
 
 namespace Iridium.AspNetCore;
@@ -18,7 +20,7 @@ public static partial class IridiumWebExtensions
     /// Until access is configured, the API serves only loopback requests, which may do everything. Configure access
     /// with <c>RequireAuthorization()</c> on the result, with a policy of <see cref="IridiumAuthorization"/>, or with
     /// <see cref="IridiumWebExtensions.AddIridiumTokens"/>. <c>AllowAnonymous()</c> lifts the restriction to
-    /// loopback instead.
+    /// loopback instead. Links and webhooks carry their own proof, and no policy applies to them.
     /// </remarks>
     /// <param name="endpoints">The application.</param>
     /// <param name="prefix">The path under which the API is served.</param>
@@ -37,14 +39,19 @@ public static partial class IridiumWebExtensions
                 "MapIridiumApi() needs Iridium's services. Call builder.Services.AddIridium() first."
             );
         ServerPorts.CloseToPrograms(services);
+        ServerPorts.PublishAddress(services, prefix);
 
         var pipeline = new RequestPipeline(services);
         var table = new RouteTable(services);
         RouteGroupBuilder group = endpoints.MapGroup(prefix);
         foreach (ApiRoute route in table.Routes)
-            group
+        {
+            IEndpointConventionBuilder endpoint = group
                 .MapMethods(route.Pattern, [route.Method], context => pipeline.RunAsync(context, route))
                 .WithMetadata(route);
+            if (route.Identify is not null)
+                OpenToAnyone(endpoint, route);
+        }
         // At the root, a catch-all would take over the host's own 404 responses.
         if (prefix.Trim('/').Length > 0)
             group.Map(table.Unmatched.Pattern, context => pipeline.RunAsync(context, table.Unmatched));
@@ -87,5 +94,19 @@ public static partial class IridiumWebExtensions
             };
         });
         return builder;
+    }
+
+    /// <summary>Exempts a route without a token from the application's policies for authorization and CORS.</summary>
+    private static void OpenToAnyone(IEndpointConventionBuilder endpoint, ApiRoute route)
+    {
+        endpoint.AllowAnonymous();
+        // The middleware for CORS would answer a preflight request itself, by the application's default policy.
+        if (route.Method == HttpMethods.Options)
+            endpoint.ShortCircuit();
+        endpoint.Finally(built =>
+        {
+            foreach (object policy in built.Metadata.Where(one => one is IAuthorizeData or ICorsMetadata).ToArray())
+                built.Metadata.Remove(policy);
+        });
     }
 }

@@ -1,10 +1,11 @@
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Options;
 
 namespace Iridium.AspNetCore;
 
-/// <summary>Closes an application's web server to the HTTP requests of programs.</summary>
+/// <summary>Tells the node where an application's web server listens.</summary>
 internal static class ServerPorts
 {
     /// <summary>
@@ -17,16 +18,29 @@ internal static class ServerPorts
         ArgumentNullException.ThrowIfNull(services);
         if (services.GetService<NodePorts>() is not { } ports)
             return;
+        WhenStarted(services, addresses =>
+        {
+            foreach (BindingAddress address in addresses)
+                ports.Add(address.Port);
+        });
+    }
+
+    /// <summary>Makes the server's address the default of <see cref="NodeOptions.PublicUrl"/>.</summary>
+    public static void PublishAddress(IServiceProvider services, string prefix)
+    {
+        ApiAddress api = services.GetRequiredService<IOptions<IridiumOptions>>().Value.Node.Api;
+        api.Expect(prefix);
+        WhenStarted(services, addresses =>
+            api.Listen(addresses.FirstOrDefault(one => one.Host is not ("0.0.0.0" or "[::]" or "*" or "+"))?.ToString())
+        );
+    }
+
+    private static void WhenStarted(IServiceProvider services, Action<IEnumerable<BindingAddress>> use) =>
         services
             .GetService<IHostApplicationLifetime>()
             ?.ApplicationStarted.Register(() =>
             {
                 var server = services.GetService<IServer>()?.Features.Get<IServerAddressesFeature>();
-                foreach (BindingAddress address in server?.Addresses.Select(BindingAddress.Parse) ?? [])
-                {
-                    if (address.Port > 0)
-                        ports.Add(address.Port);
-                }
+                use(server?.Addresses.Select(BindingAddress.Parse).Where(address => address.Port > 0) ?? []);
             });
-    }
 }

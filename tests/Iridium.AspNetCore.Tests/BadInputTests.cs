@@ -88,7 +88,7 @@ public sealed class BadInputTests(TestApplication app) : IClassFixture<TestAppli
             """{"maxPrograms": -1}""",
             """{"maxCallsPerSecond": 1e40}""",
         ];
-        foreach (ApiRoute route in app.Routes)
+        foreach (ApiRoute route in app.AllRoutes)
         {
             string LineWith(string segment) => $"{route.Method} {Regex.Replace(route.Pattern, @"\{\w+\}", segment)}";
             List<Reply> replies = [];

@@ -159,7 +159,9 @@ public sealed class ChargingTests
                 var tokens = app.Application.Services.GetRequiredService<IIridiumTokens>();
                 IssuedToken token = await tokens.CreateAsync("reader", IridiumRoles.Read, tenant: "acme");
                 RequestBudget budget = NodeOf(app).Requests;
-                RequestTurns.Party party = tenant is null ? budget.Anonymous : NodeOf(app).RequestsOf(tenant).Party;
+                RequestTurns.Party party = tenant is null
+                    ? budget.Anonymous.Party
+                    : NodeOf(app).RequestsOf(tenant).Party;
 
                 (
                     await app.SendAsync(

@@ -157,7 +157,7 @@ public sealed class ManagementTests(TestApplication app) : IClassFixture<TestApp
     {
         OpenApiDocument api = Parse(await app.SendAsync("GET /openapi/v1.json"));
         Assert.Equal(
-            app.Routes.Select(route => route.Name).Order(),
+            app.AllRoutes.Select(route => route.Name).Order(),
             api.Paths.Values.SelectMany(path => path.Operations!.Values).Select(one => one.OperationId).Order()
         );
         Assert.Equal(app.Api, api.Servers![0].Url);

@@ -90,10 +90,13 @@ public class TestApplication : IAsyncLifetime, ILoggerProvider
 
     public string Api => $"{Application.Urls.Single()}/iridium";
 
+    /// <summary>The routes that need a token.</summary>
+    internal IEnumerable<ApiRoute> Routes => AllRoutes.Where(route => route.Identify is null);
+
     /// <summary>
     /// The routes that ASP.NET Core has mapped, so that a test covers every route that is ever added.
     /// </summary>
-    internal IEnumerable<ApiRoute> Routes =>
+    internal IEnumerable<ApiRoute> AllRoutes =>
         ((IEndpointRouteBuilder)Application)
             .DataSources.SelectMany(source => source.Endpoints)
             .OfType<RouteEndpoint>()

@@ -21,8 +21,8 @@ internal sealed class RequestBudget(TimeProvider time)
     /// <summary>The account of operators, who must be able to suspend a tenant whose own account is full.</summary>
     public RequestAccount Operators { get; } = new("");
 
-    /// <summary>All who have no identity.</summary>
-    public RequestTurns.Party Anonymous { get; } = new();
+    /// <summary>The account of all who have no identity, or whose tenant is not known yet.</summary>
+    public RequestAccount Anonymous { get; } = new("");
 
     /// <remarks>They share real CPU time, so they follow the real clock even where programs do not.</remarks>
     public RequestTurns Turns { get; } = new(TimeProvider.System, Environment.ProcessorCount);
@@ -32,7 +32,7 @@ internal sealed class RequestBudget(TimeProvider time)
     /// <summary>Takes a place for a request.</summary>
     public bool TryEnter(RequestAccount account, int maxOwn, int maxTotal)
     {
-        if (account != Operators)
+        if (account != Operators && account != Anonymous)
             Turns.NotePresence(account.Party);
         lock (_lock)
         {

@@ -69,7 +69,7 @@ internal sealed partial class AuditLog(ILoggerFactory loggers, TimeProvider? tim
     private static string AddressOf(HttpContext context) => context.Connection.RemoteIpAddress?.ToString() ?? "-";
 
     private static string PathOf(HttpContext context) =>
-        Clean($"{context.Request.PathBase}{context.Request.Path}{context.Request.QueryString}");
+        Clean(UrlSecret.Redact($"{context.Request.PathBase}{context.Request.Path}{context.Request.QueryString}"));
 
     /// <summary>Callers choose these values, and must not be able to forge entries with them.</summary>
     private static string Clean(string text) =>

@@ -68,6 +68,45 @@ internal sealed class Admission(IServiceProvider services)
         }
     }
 
+    /// <summary>
+    /// Finds the tenant of a request that has no token. Until then it has a place in the account of all who have no
+    /// identity, which also pays for its reads of the store.
+    /// </summary>
+    /// <remarks>
+    /// Only a rejection waits for a turn, and gives up its place first. Otherwise a flood of forged URLs would hold up
+    /// the genuine ones.
+    /// </remarks>
+    /// <exception cref="ApiProblem">The request is rejected.</exception>
+    public async Task<Guest> IdentifyAsync(HttpContext context, Func<HttpContext, Task<Guest>> identify)
+    {
+        RequestBudget budget = Node.Requests;
+        try
+        {
+            if (
+                !budget.TryEnter(
+                    budget.Anonymous,
+                    Options.MaxConcurrentRequestsPerTenant,
+                    Options.MaxConcurrentRequests
+                )
+            )
+                throw TooMany(budget.Anonymous);
+            using var ticket = new RequestTicket(budget, budget.Anonymous, Options.MaxBufferedBytes);
+            ticket.Measure();
+            return await identify(context).WaitAsync(Options.RequestTimeout, context.RequestAborted);
+        }
+        catch (Exception outage) when (outage is IridiumException or TimeoutException)
+        {
+            // The sender is unknown, and the message could name the store's host.
+            await ThrottleAsync(context, tenant: null);
+            throw ApiProblem.Unavailable("The URL cannot be checked at the moment. Retry later.");
+        }
+        catch (ApiProblem)
+        {
+            await ThrottleAsync(context, tenant: null);
+            throw;
+        }
+    }
+
     /// <summary>Counts a request that is over a limit, and throttles it, whether or not it had been admitted.</summary>
     public Task RejectAsync(HttpContext context, RequestAccount account, string limit)
     {
@@ -82,7 +121,7 @@ internal sealed class Admission(IServiceProvider services)
     /// <param name="tenant">Null if the sender has no identity.</param>
     public async Task ThrottleAsync(HttpContext context, string? tenant) =>
         await ThrottleAsync(
-            tenant is null ? Node.Requests.Anonymous : Node.RequestsOf(tenant).Party,
+            tenant is null ? Node.Requests.Anonymous.Party : Node.RequestsOf(tenant).Party,
             context.RequestAborted
         );
 

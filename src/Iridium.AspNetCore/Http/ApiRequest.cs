@@ -40,6 +40,9 @@ internal sealed class ApiRequest : IDisposable
 
     public Caller Caller { get; }
 
+    /// <summary>The result of <see cref="ApiRoute.Identify"/>; null if the route needs a token.</summary>
+    public Guest? Guest { get; init; }
+
     /// <summary>The client of the request's tenant.</summary>
     public IridiumClient Client { get; }
 
@@ -63,6 +66,11 @@ internal sealed class ApiRequest : IDisposable
     public string BasePath =>
         Context.Request.PathBase
         + string.Join('/', Context.Request.Path.ToUriComponent().TrimEnd('/').Split('/')[..^_route.Pattern.Count('/')]);
+
+    /// <summary>Returns the API's URL as the outside knows it, or else as this request's sender does.</summary>
+    public async Task<string> GetPublicUrlAsync() =>
+        await Client.Context.Options.Node.Api.FindAsync(Cancellation)
+        ?? $"{Context.Request.Scheme}://{Context.Request.Host}{BasePath}";
 
     public static string Shorten(string text, int length = 80) => Excerpt.Of(text, length, "...");
 

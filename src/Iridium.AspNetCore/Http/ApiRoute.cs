@@ -24,6 +24,13 @@ internal sealed record ApiRoute(
 
     private const string OptionalKey = "[/{key}]";
 
+    /// <summary>
+    /// Not null if the route needs no token, and is open to every origin and every query parameter. It checks the
+    /// <see cref="UrlSecret"/> in the path without reading the body, and throws an <c>ApiProblem</c> if that is wrong.
+    /// Anyone can have it run, so it must not cache what it does not find.
+    /// </summary>
+    public Func<HttpContext, Task<Guest>>? Identify { get; init; }
+
     /// <summary>Whether the route is closed to identities that are bound to a tenant.</summary>
     public bool IsClusterWide { get; init; }
 
@@ -55,6 +62,11 @@ internal sealed record ApiRoute(
             ]
             : [this];
 }
+
+/// <summary>The sender of a request without a token. A route derives from it to pass on what it has found.</summary>
+/// <param name="Tenant">The tenant that the URL belongs to, which is charged.</param>
+/// <param name="Name">What the audit log calls the sender.</param>
+internal record Guest(string Tenant, string Name);
 
 /// <param name="Type">Its type in JSON Schema.</param>
 internal sealed record ApiParameter(string Name, string Type, string Description, bool IsHeader = false);

@@ -1,6 +1,7 @@
 using Iridium.Actors.Node;
 using Iridium.AspNetCore.Access;
 using Iridium.AspNetCore.Responses;
+using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Logging;
 
 namespace Iridium.AspNetCore.Http;
@@ -21,12 +22,21 @@ internal sealed partial class RequestPipeline(IServiceProvider services)
     {
         Caller? caller = null;
         string tenant = "";
+        Guest? guest = null;
         ApiRequest? request = null;
         try
         {
             ApiJson.ProtectResponse(context.Response);
             string? named = context.Request.RouteValues["tenant"] as string;
-            (caller, tenant) = await _gate.AuthorizeAsync(context, route.Roles, route.IsClusterWide, named);
+            RedactTrace(context);
+            if (route.Identify is { } identify)
+            {
+                guest = await _admission.IdentifyAsync(context, identify);
+                tenant = guest.Tenant;
+                caller = new Caller(guest.Name, IridiumRoles.None, [tenant]);
+            }
+            else
+                (caller, tenant) = await _gate.AuthorizeAsync(context, route.Roles, route.IsClusterWide, named);
             // An operator must be able to inspect and suspend a tenant whose own requests fill its account.
             bool isOperating = route.IsClusterWide || (named is not null && !caller.IsBound);
             await _admission.RunAsync(context, isOperating ? null : tenant, route.IsCostly, ServeAsync);
@@ -54,7 +64,10 @@ internal sealed partial class RequestPipeline(IServiceProvider services)
             try
             {
                 CheckQuery(context.Request, route);
-                request = new ApiRequest(context, route, caller, Client.ForTenant(tenant), _admission.Options, ticket);
+                request = new ApiRequest(context, route, caller, Client.ForTenant(tenant), _admission.Options, ticket)
+                {
+                    Guest = guest,
+                };
                 context.Response.StatusCode = route.Handler.Status;
                 await route.Handler.RunAsync(request);
             }
@@ -70,9 +83,17 @@ internal sealed partial class RequestPipeline(IServiceProvider services)
             failure is IridiumException && route.Handler.IsBinary && context.Response.HasStarted;
     }
 
+    /// <summary>OpenTelemetry has put the path into the request's span.</summary>
+    private static void RedactTrace(HttpContext context)
+    {
+        const string Tag = "url.path";
+        if (context.Features.Get<IHttpActivityFeature>()?.Activity is { } span && span.GetTagItem(Tag) is string path)
+            span.SetTag(Tag, UrlSecret.Redact(path));
+    }
+
     private static void CheckQuery(HttpRequest request, ApiRoute route)
     {
-        if (!request.QueryString.HasValue || route.Pattern.Contains('*'))
+        if (!request.QueryString.HasValue || route.Pattern.Contains('*') || route.Identify is not null)
             return;
         string[] known =
         [

@@ -33,7 +33,9 @@ internal static class ApiDocument
             operation["summary"] = route.Summary;
             string roles = string.Join(" or ", RoleNames.Of(route.Roles));
             string binding = route.IsClusterWide ? ", not bound to a tenant" : "";
-            operation["description"] = $"Needs the role {roles}{binding}.";
+            operation["description"] = route.Identify is null ? $"Needs the role {roles}{binding}." : "Needs no token.";
+            if (route.Identify is not null)
+                operation["security"] = new JsonArray();
         }
         return builder.Build(
             request,

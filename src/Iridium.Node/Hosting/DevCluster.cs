@@ -98,6 +98,8 @@ internal sealed class DevCluster : IAsyncDisposable
             start.ArgumentList.Add(word);
         if (options.Insecure)
             start.ArgumentList.Add("--insecure");
+        if (options.PublicUrl is { } url)
+            start.ArgumentList.Add($"--public-url={url}");
         if (options.ConfigFile is { } file)
             start.ArgumentList.Add($"--config={file}");
         // Not an argument, because it can contain a password.

@@ -87,6 +87,7 @@ internal static class NodeApplication
         IIridiumBuilder runtime = builder.Services.AddIridium(iridium =>
         {
             iridium.ReadHocon(config);
+            iridium.Node.Api.Expect("/api");
             iridium.Node.DataFolder = resources.Folder;
             iridium.Store.Location = options.HasOwnStore
                 ? Path.Combine(resources.Folder, $"programs-{resources.Alias}.db")

@@ -51,6 +51,7 @@ internal static class NodeLog
             "ERROR" => LogEventLevel.Error,
             _ => LevelAlias.Off,
         };
+        LogEventLevel withoutPaths = minimum < LogEventLevel.Warning ? LogEventLevel.Warning : minimum;
         return new LoggerConfiguration()
             .Filter.ByExcluding(entry => !IsAudit(entry) && IsNoise(entry))
             .MinimumLevel.Is(minimum)
@@ -63,6 +64,9 @@ internal static class NodeLog
                 "Microsoft.AspNetCore",
                 minimum == LogEventLevel.Information ? LogEventLevel.Warning : minimum
             )
+            // These log the path of every request, which can have the secret of a link or a webhook.
+            .MinimumLevel.Override("Microsoft.AspNetCore.Hosting", withoutPaths)
+            .MinimumLevel.Override("Microsoft.AspNetCore.Routing", withoutPaths)
             .MinimumLevel.Override("Microsoft.Extensions.Diagnostics.HealthChecks", LevelAlias.Off)
             .WriteTo.Conditional(IsAudit, sink => WriteToFile(sink, auditFile, MaxAuditFiles))
             .WriteTo.Conditional(

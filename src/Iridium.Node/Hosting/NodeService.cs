@@ -12,6 +12,7 @@ using Iridium.Node.Terminal;
 using Iridium.Node.Text;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Options;
 
 namespace Iridium.Node.Hosting;
 
@@ -48,6 +49,8 @@ internal sealed class NodeService(
             return new Endpoint(address.Host!, address.Port!.Value);
         }
     }
+
+    private ApiAddress Api => services.GetRequiredService<IOptions<IridiumOptions>>().Value.Node.Api;
 
     private bool StartsCluster => options.StartCluster && options.Join is null;
 
@@ -101,6 +104,7 @@ internal sealed class NodeService(
         NoteClusterEndpoint();
         await security.CheckAuthenticationAsync(services, stopping);
         Socket http = Open(options.Http, "the HTTP endpoint");
+        Api.Listen(PublicAddress.IsNeeded(options.Http.Endpoint.Host) ? null : LocalUrlOf(http));
         using IDisposable? registration = RunningNodes.Register(resources.Alias, LocalUrlOf(http));
         if (security.IsOpenToNetwork)
             resources.Notes.Add(
@@ -155,9 +159,11 @@ internal sealed class NodeService(
     {
         ILocalScreen screen = OpenScreen();
         using IDisposable? terminal = screen as IDisposable;
+        // The other nodes have new ports after each start, which would break the links that they have made.
+        NodeSettings shared = options with { PublicUrl = await Api.FindServerAsync(stopping) };
         await using DevCluster? others =
             options.DevNodes > 1
-                ? DevCluster.Start(ClusterEndpoint, options, resources.Folder, text =>
+                ? DevCluster.Start(ClusterEndpoint, shared, resources.Folder, text =>
                     screen.Write(ScreenLine.Lines(text, TextStyle.Bad))
                 )
                 : null;

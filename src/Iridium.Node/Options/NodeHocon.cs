@@ -45,6 +45,7 @@ internal static class NodeHocon
             ["akka.remote.dot-netty.tcp.port"] = $"{port}",
             ["akka.cluster.roles"] = new JsonArray([.. roles.Select(role => JsonValue.Create(role))]),
             ["iridium.node.alias"] = alias,
+            ["iridium.node.public-url"] = options.PublicUrl ?? "",
             ["iridium.node.insecure"] = options.Insecure ? "on" : "off",
             ["iridium.isolation.default"] = options.DefaultIsolation,
             ["iridium.isolation.confinement"] = options.Confinement,

@@ -115,6 +115,10 @@ public sealed record NodeSettings
     [Description("Port of the HTTP endpoint; if the default is in use, a free port is chosen")]
     public int HttpPort { get; init; } = 9110;
 
+    [Setting("public-url", SettingKind.Url, "iridium.node.public-url")]
+    [Description("URL at which the outside reaches the HTTP endpoint; links and webhooks begin with it")]
+    public string? PublicUrl { get; init; }
+
     [Setting("http-certificate", SettingKind.Path, "iridium.http.certificate")]
     [Description("PEM file with the HTTP endpoint's certificate and its chain; turns on HTTPS")]
     public string? HttpCertificate { get; init; }

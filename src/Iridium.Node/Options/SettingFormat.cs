@@ -19,6 +19,7 @@ internal enum SettingKind
     Format,
     Isolation,
     Confinement,
+    Url,
 }
 
 /// <summary>
@@ -80,6 +81,11 @@ internal sealed record SettingFormat(
                 "is not an isolation",
                 "use dedicated, shared:NAME or in-process",
                 ["dedicated", "in-process", "shared:"]
+            ),
+            SettingKind.Url => new(
+                text => new PublicUrlAttribute().IsValid(text) ? text : null,
+                "is not a base URL",
+                $"specify {new PublicUrlAttribute().ErrorMessage}"
             ),
             SettingKind.Level => OneOf("is not a log level", "DEBUG", "INFO", "WARNING", "ERROR", "OFF"),
             SettingKind.Format => OneOf("is not an output format", "text", "json"),

@@ -110,6 +110,7 @@ internal static partial class References
                     .GetProperty("description")
                     .ToString()
                     .Replace("Needs the role ", "")
+                    .Replace("Needs no token", "no token")
                     .Replace(", not bound to a tenant", "\\*")
                     .TrimEnd('.'),
                 operation.GetProperty("summary") + InputsOf(operation, document),

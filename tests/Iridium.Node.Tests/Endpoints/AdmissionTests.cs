@@ -85,7 +85,9 @@ public sealed class AdmissionTests : IAsyncLifetime
             foreach (string method in endpoint.Metadata.GetMetadata<HttpMethodMetadata>()?.HttpMethods ?? ["GET"])
             {
                 string head = await AnnounceBodyAsync(method, Regex.Replace(pattern, @"\{[*\w]+\}", "nobody"));
-                if (!Regex.IsMatch(head, $@"(?s)\AHTTP/1.1 429.*Iridium-Limit: {Limit}"))
+                // A forged URL belongs to no tenant. The tests of links and webhooks try genuine ones.
+                bool isForged = endpoint.Metadata.GetMetadata<AspNetCore.Http.ApiRoute>()?.Identify is not null;
+                if (!Regex.IsMatch(head, isForged ? @"\AHTTP/1.1 404" : $@"(?s)\AHTTP/1.1 429.*Iridium-Limit: {Limit}"))
                     bypassing.Add($"{method} {pattern}");
             }
         }

@@ -72,6 +72,7 @@ public sealed class IridiumCommandTests
             [SettingKind.Format] = "json",
             [SettingKind.Isolation] = "shared:free",
             [SettingKind.Confinement] = "required",
+            [SettingKind.Url] = "https://iridium.example.com",
         };
         using var folder = new TemporaryFolder();
         samples[SettingKind.Path] = folder.File("empty.conf", "");

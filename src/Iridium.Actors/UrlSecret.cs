@@ -1,0 +1,18 @@
+using System.Text.RegularExpressions;
+
+namespace Iridium.Actors;
+
+/// <summary>The segment of a URL that stands in for a token, as in a link or a webhook.</summary>
+/// <remarks>
+/// Its prefix shows it in any text. So it stays out of logs even if its request has found no route, as one with the
+/// wrong method does.
+/// </remarks>
+internal static partial class UrlSecret
+{
+    public const string Prefix = "iru_";
+
+    public static string Redact(string text) => Pattern.Replace(text, $"{Prefix}...");
+
+    [GeneratedRegex($@"(?<=/){Prefix}[^\s/?]+")]
+    private static partial Regex Pattern { get; }
+}
