@@ -40,6 +40,9 @@ public enum DashboardPages
     /// <summary>The tenant's usage, limits, grants and secrets.</summary>
     Usage = 1024,
 
+    /// <summary>Webhooks, with their recent deliveries.</summary>
+    Webhooks = 2048,
+
     /// <summary>All pages, including those that later releases add.</summary>
     All = -1,
 }

@@ -64,6 +64,7 @@ public static class IridiumDashboardExtensions
         Page("deployment", DeploymentsPage.RenderAsync);
         Page("notebooks", TenantPage.OfKnownTenant(NotebookPages.RenderListAsync));
         Page("notebook", NotebookPages.RenderAsync);
+        Page("webhooks", TenantPage.OfKnownTenant(WebhooksPage.RenderAsync));
         Page("editor", EditorPage.RenderAsync);
         Page("pending", TenantPage.OfKnownTenant(PendingPage.RenderAsync), IridiumRoles.Read | IridiumRoles.Approve);
         Action("complete", IridiumRoles.Approve, PendingPage.CompleteAsync);

@@ -19,7 +19,7 @@ public sealed class RoleTests(SecuredApplication app) : IClassFixture<SecuredApp
         "deploy planDeployment planRollback rollback promote upgrade listVersions getRollout listDeployments "
             + "describeDeployment getDeploymentOpenApi getStubs getOpenApi listJobs describeJob setJobRate cancelJob "
             + "writeFile writeFileSingleton deleteFile deleteFileSingleton listSecrets setSecret deleteSecret "
-            + "checkHostContract"
+            + "listWebhooks describeWebhook setWebhook deleteWebhook checkHostContract"
     )]
     [InlineData(
         IridiumRoles.Approve,

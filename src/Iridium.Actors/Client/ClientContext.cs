@@ -41,6 +41,8 @@ internal sealed class ClientContext(NodeAccessor accessor, IridiumOptions option
 
     public Archives.LargeRecordGate LargeRecords { get; } = new();
 
+    public Webhooks Webhooks => LazyInitializer.EnsureInitialized(ref field, () => new Webhooks(this));
+
     public RequestBudget Requests { get; } = new(accessor.Environment.Time);
 
     /// <param name="tenant">Null for an operator's request about the cluster.</param>

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Iridium.Actors.Delivery;
 using Iridium.Actors.Diagnostics;
 using Iridium.Actors.Persistence;
@@ -31,6 +32,7 @@ internal sealed class StoreReconciler(
     /// <summary>Reads a tenant's settings and deployments again.</summary>
     public Task ReloadAsync(string tenant)
     {
+        tenants[tenant].AnnouncedAt = Stopwatch.GetTimestamp();
         tenants[tenant].Supplied.Invalidate();
         catalog.InvalidateDeployments();
         return tenants.ReloadAsync(tenants[tenant]);

@@ -136,7 +136,10 @@ internal sealed class Tenant
     /// <summary>The store's revision at which the limits were read; null if they never were.</summary>
     public long? Revision { get; set; }
 
-    /// <summary>When they were read, in milliseconds of the node's monotonic clock.</summary>
+    /// <summary>When a change was last announced, as a timestamp of the stopwatch. Its revision comes later.</summary>
+    public long AnnouncedAt { get; set; }
+
+    /// <summary>When the limits were read, in milliseconds of the node's monotonic clock.</summary>
     public long LoadedAt { get; set; }
 
     /// <summary>

@@ -53,6 +53,8 @@ internal sealed class ProgramStore(SqlDatabase database, StoreOptions options, I
 
     public SecretTable Secrets { get; } = new(database);
 
+    public WebhookTable Webhooks { get; } = new(database);
+
     public LeaseTable Leases { get; } = new(database);
 
     public JobTable Jobs { get; } = new(database);

@@ -5,7 +5,7 @@ namespace Iridium.Actors.Persistence;
 /// <summary>Tenants' encrypted secrets.</summary>
 /// <remarks>
 /// Setting a secret and changing the isolation both lock the tenant's row, so a tenant that is set to a shared worker
-/// never has a secret.
+/// never has a secret. It can have rows of the <see cref="WebhookTable"/>, which no worker can have the node use.
 /// </remarks>
 internal sealed class SecretTable(SqlDatabase database)
 {
@@ -20,8 +20,8 @@ internal sealed class SecretTable(SqlDatabase database)
     private static SqlText IsOfHost(string host) =>
         $"substr(lower(s.host) || ':', 1, length({host}) + 1) = {host + ":"}";
 
-    private static readonly SqlText Select = $"""
-        SELECT t.name AS tenant, s.name, s.host, s.header, s.updated_at, s.key_id, s.ciphertext
+    public static readonly SqlText Select = $"""
+        SELECT t.name AS tenant, s.name, s.host, s.header, s.updated_at, s.key_id, s.ciphertext, s.activity
         FROM iridium_secret s JOIN iridium_tenant t ON t.id = s.tenant
         """;
 
@@ -46,6 +46,17 @@ internal sealed class SecretTable(SqlDatabase database)
     public static void DeleteAll(SqlTransaction transaction, long tenant) =>
         transaction.Add($"DELETE FROM iridium_secret WHERE tenant = {tenant}");
 
+    public static void Put(SqlTransaction transaction, long tenant, StoredSecret secret) =>
+        transaction.Add(
+            $"""
+            INSERT INTO iridium_secret (tenant, name, host, header, updated_at, key_id, ciphertext)
+            VALUES ({tenant}, {secret.Name}, {secret.Host}, {secret.Use}, {secret.UpdatedAt}, {secret.KeyId},
+                {secret.Ciphertext})
+            ON CONFLICT (tenant, name) DO UPDATE SET host = excluded.host, header = excluded.header,
+                updated_at = excluded.updated_at, key_id = excluded.key_id, ciphertext = excluded.ciphertext
+            """
+        );
+
     public Task SetAsync(StoredSecret secret, long? maxStoredBytes) =>
         database.WriteAsync("secret", async transaction =>
         {
@@ -53,16 +64,10 @@ internal sealed class SecretTable(SqlDatabase database)
             SqlStatement shared = transaction.Add<long>(
                 $"SELECT id FROM iridium_tenant WHERE id = {tenant} AND isolation LIKE 'shared:%'"
             );
-            SqlStatement replaced = transaction.Add(
-                $"DELETE FROM iridium_secret WHERE tenant = {tenant} AND name = {secret.Name}"
+            SqlStatement replaced = transaction.Add<long>(
+                $"SELECT 1 FROM iridium_secret WHERE tenant = {tenant} AND name = {secret.Name}"
             );
-            transaction.Add(
-                $"""
-                INSERT INTO iridium_secret (tenant, name, host, header, updated_at, key_id, ciphertext)
-                VALUES ({tenant}, {secret.Name}, {secret.Host}, {secret.Use}, {secret.UpdatedAt}, {secret.KeyId},
-                    {secret.Ciphertext})
-                """
-            );
+            Put(transaction, tenant, secret);
             string host = secret.Host.Split(':')[0].ToLowerInvariant();
             SqlStatement ofHost = transaction.Add<long>(
                 $"""
@@ -89,7 +94,7 @@ internal sealed class SecretTable(SqlDatabase database)
                     Limit = nameof(MaxSecretsOfHost),
                 };
             // A credential that has leaked must be replaceable even when the tenant is over its limit.
-            if (replaced.Changes == 0)
+            if (replaced.Count == 0)
                 await TenantTable
                     .RequireRoomAsync(transaction, secret.Tenant, maxStoredBytes, "The secret")
                     .ConfigureAwait(false);
@@ -107,7 +112,7 @@ internal sealed class SecretTable(SqlDatabase database)
         database.QueryAsync(
             $"""
             SELECT name, host, header, updated_at FROM iridium_secret WHERE tenant = {TenantTable.IdOf(tenant)}
-            ORDER BY name
+                AND NOT {WebhookTable.IsWebhook} ORDER BY name
             """,
             row =>
                 new StoredSecret(
@@ -141,7 +146,7 @@ internal sealed class SecretTable(SqlDatabase database)
                 .QueryAsync(
                     $"""
                     {Select} WHERE s.key_id <> {keys.CurrentId} AND (t.name, s.name) > ({after.Tenant}, {after.Name})
-                    ORDER BY t.name, s.name LIMIT {PageSize}
+                        AND length(s.ciphertext) > 0 ORDER BY t.name, s.name LIMIT {PageSize}
                     """,
                     Read
                 )
@@ -175,9 +180,11 @@ internal sealed class SecretTable(SqlDatabase database)
         );
 
     private static ValueTask<long> CountAsync(SqlTransaction transaction, long tenant) =>
-        transaction.FindAsync<long>($"SELECT COUNT(*) FROM iridium_secret WHERE tenant = {tenant}");
+        transaction.FindAsync<long>(
+            $"SELECT COUNT(*) FROM iridium_secret WHERE tenant = {tenant} AND NOT {WebhookTable.IsWebhook}"
+        );
 
-    private static StoredSecret Read(SqlRow row) =>
+    public static StoredSecret Read(SqlRow row) =>
         new(row.Text("tenant"), row.Text("name"), row.Text("host"), row.Text("header"), row.Time("updated_at"))
         {
             KeyId = row.Long("key_id"),

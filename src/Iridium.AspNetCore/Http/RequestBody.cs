@@ -13,12 +13,14 @@ internal static class RequestBody
     private const int CostOfByte = 6;
 
     /// <param name="limit">The name of <paramref name="maxBytes"/>.</param>
+    /// <param name="trustsLength">False for a stranger, who could hold memory by only announcing a body.</param>
     public static async Task<ReadOnlyMemory<byte>> ReadAsync(
         HttpContext context,
         RequestTicket ticket,
         int maxBytes,
         string limit,
-        CancellationToken cancellationToken
+        CancellationToken cancellationToken,
+        bool trustsLength = true
     )
     {
         HttpRequest http = context.Request;
@@ -28,8 +30,9 @@ internal static class RequestBody
         if (context.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } server)
             server.MaxRequestBodySize = 2L * maxBytes + 1024;
         // Bodies that grew side by side would exhaust the budget before any was complete.
-        Reserve(ticket, CostOfByte * (http.ContentLength ?? 0));
-        var body = new ArrayBufferWriter<byte>(Math.Max(1, (int)(http.ContentLength ?? 0)));
+        long expected = trustsLength ? http.ContentLength ?? 0 : 0;
+        Reserve(ticket, CostOfByte * expected);
+        var body = new ArrayBufferWriter<byte>(Math.Max(1, (int)expected));
         // A read that ends with an exception leaves the server's reader in use, and the server logs an error when it
         // drains the body.
         using CancellationTokenRegistration deadline = cancellationToken.Register(http.BodyReader.CancelPendingRead);
@@ -47,7 +50,7 @@ internal static class RequestBody
                     cancellationToken.ThrowIfCancellationRequested();
                     if (body.WrittenCount + read.Buffer.Length > maxBytes)
                         throw TooLarge(maxBytes, limit);
-                    if (body.WrittenCount + read.Buffer.Length > (http.ContentLength ?? 0))
+                    if (body.WrittenCount + read.Buffer.Length > expected)
                         Reserve(ticket, CostOfByte * read.Buffer.Length);
                     foreach (ReadOnlyMemory<byte> segment in read.Buffer)
                         body.Write(segment.Span);

@@ -43,6 +43,9 @@ internal sealed partial class RequestPipeline(IServiceProvider services)
         }
         catch (Exception failure) when (!BreaksArchive(failure))
         {
+            // A forger waits among those without an identity, and leaves the tenant's places to genuine senders.
+            if (IsForged(failure))
+                await _admission.ThrottleAsync(context, tenant: null);
             await FailAsync(context, failure, caller, ticket: null);
         }
         finally
@@ -71,11 +74,13 @@ internal sealed partial class RequestPipeline(IServiceProvider services)
                 context.Response.StatusCode = route.Handler.Status;
                 await route.Handler.RunAsync(request);
             }
-            catch (Exception failure) when (!BreaksArchive(failure))
+            catch (Exception failure) when (!BreaksArchive(failure) && !IsForged(failure))
             {
                 await FailAsync(context, failure, caller, ticket);
             }
         }
+
+        bool IsForged(Exception failure) => guest is not null && failure is ApiProblem { Status: 401 };
 
         // An archive that fails midway ends with its reason. The server delivers that before it breaks the connection,
         // which aborting the request would not.

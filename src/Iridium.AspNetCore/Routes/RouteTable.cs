@@ -29,6 +29,7 @@ internal sealed class RouteTable
             .. BatchRoutes.All,
             .. new TenantRoutes(services).All,
             .. new SecretRoutes(services).All,
+            .. new WebhookRoutes(services).All,
             .. new StoreRoutes(services).All,
             .. new TokenRoutes(services).All,
             .. new ClusterRoutes(services).All,

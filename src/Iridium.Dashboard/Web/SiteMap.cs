@@ -19,6 +19,7 @@ internal static partial class SiteMap
         ("failures", "Failures"),
         ("programs", "Programs"),
         ("deployments", "Deployments"),
+        ("webhooks", "Webhooks"),
         ("pending", "Pending"),
         ("jobs", "Jobs"),
         ("notebooks", "Notebooks"),
@@ -57,6 +58,7 @@ internal static partial class SiteMap
             "pending" or "complete" or "fail" => Pending,
             "jobs" or "job" or "cancel-job" or "batch" or "try-batch" or "start-batch" => Jobs,
             "notebooks" or "notebook" => Notebooks,
+            "webhooks" => DashboardPages.Webhooks,
             "tenant" => Usage,
             _ => throw new InvalidOperationException($"The route '{path}' belongs to no page. Add it to SiteMap."),
         };

@@ -30,6 +30,7 @@ internal sealed class ClientCommand(
             HostCommands.Create(),
             TenantCommands.Create(),
             SecretCommands.Create(),
+            WebhookCommands.Create(),
             TokenCommands.Create(),
         ];
 

@@ -96,11 +96,11 @@ internal static class SecretCommands
         };
     }
 
-    private static Option<string> Text(string name, string helpName, string description) =>
+    public static Option<string> Text(string name, string helpName, string description) =>
         new(name) { Description = description, HelpName = helpName };
 
     /// <remarks>The value is never an argument, which other users and the shell's history would see.</remarks>
-    private static async Task<string> ReadValueAsync(string? file, ClientSession session)
+    public static async Task<string> ReadValueAsync(string? file, ClientSession session)
     {
         if (file is null && !Console.IsInputRedirected)
             return await Task.Run(() => Prompt(session.Errors)).WaitAsync(session.Interrupted);

@@ -94,6 +94,8 @@ internal sealed class ProgramCompiler
         compiler._reachable.AddReexportedModules();
         compiler._reachable.AddIfUsed(Imports.ImportModule, "load");
         compiler._reachable.AddIfUsed(Codecs.PythonModule, "convert");
+        if (tests is not null)
+            compiler._reachable.AddIfUsed(WebhookRequest.PythonModule, "deliver");
         compiler.AddEventLoopIfNeeded();
         foreach (string name in tests is null ? [] : new[] { "run", "sleep", "ensure_future" })
             compiler._reachable.AddIfUsed("asyncio", name);

@@ -122,7 +122,7 @@ internal abstract record HostCallRequest
                 "timers" => new ListTimers(),
                 "cancel" => new CancelTimer(Text(0), given.Items[1].Bits),
                 "watch" => new Watch(Text(0), given.Items[1].String, Text(2), Bytes(3)),
-                "publish" => new Publish(Text(0), Bytes(1), given.Items[2].String),
+                "publish" or "testing.deliver" => new Publish(Text(0), Bytes(1), given.Items[2].String),
                 "end" => new End(Text(0), given.Items[1].Bits != 0),
                 _ => throw new InvalidCastException(),
             };

@@ -460,6 +460,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options, bool followsSch
         {
             Library.Modules.Programs.HostObject item => item.Fields,
             Library.Modules.Programs.PendingTimer timer => timer.Fields,
+            Library.Modules.Programs.WebhookRequest request => request.Fields,
             _ => ContentOf(value),
         };
 

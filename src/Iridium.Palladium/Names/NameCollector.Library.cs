@@ -1,4 +1,6 @@
+using Iridium.Actors;
 using Iridium.Palladium.Library;
+using Iridium.Palladium.Library.Modules.Programs;
 using Iridium.Palladium.Syntax;
 using Iridium.Vm.Values;
 
@@ -44,6 +46,8 @@ internal sealed partial class NameCollector
         if (import is Statement.ImportFrom { Module: "types", Level: 0 } types)
             foreach (ImportedName name in types.Names)
                 _importedTypes[name.Alias ?? name.Name] = name.Name;
+        if (import is Statement.ImportFrom from && from.Names.Any(name => name.Name == nameof(WebhookRequest)))
+            Require(WebhookRequest.PythonModule, "parse");
         if (import is not Statement.Import modules)
             return;
         foreach (ImportedModule module in modules.Modules)
@@ -106,7 +110,7 @@ internal sealed partial class NameCollector
         Require(OptionalAttributes.Module, getter);
     }
 
-    /// <summary>Imports by name and rare encodings need library code that is not in every image.</summary>
+    /// <summary>Imports by name, webhooks and rare encodings need library code that is not in every image.</summary>
     private void NoteLookupByName(Expression.Call call)
     {
         switch (LastName(call.Function), call.Arguments)
@@ -119,6 +123,10 @@ internal sealed partial class NameCollector
             ):
                 table.ImportedByCall.Add(name);
                 break;
+            case ("on", [{ Value: Expression.Constant { Value: string pattern } }, ..])
+                when EventNames.Matches(pattern, EventNames.WebhookPrefix):
+                Require(WebhookRequest.PythonModule, "parse");
+                break;
             case ("encode" or "decode", [{ Value: not Expression.Constant }, ..])
                 when call.Function is Expression.Attribute:
                 Require(Codecs.PythonModule, "convert");
@@ -130,6 +138,8 @@ internal sealed partial class NameCollector
     {
         if (Codecs.IsInPython(text))
             Require(Codecs.PythonModule, "convert");
+        if (text.StartsWith(EventNames.WebhookPrefix, StringComparison.Ordinal))
+            Require(WebhookRequest.PythonModule, "parse");
     }
 
     /// <summary>Adds a definition of the library to the image, without importing it.</summary>

@@ -72,9 +72,14 @@ internal sealed class TestEnvironment : VirtualEnvironment
             "iridium.testing.schedule" => HostResultData.OfObject(
                 new object[] { _due.Schedule, $"{(Overlap)_due.Overlap}" }
             ),
+            "iridium.testing.deliver" when test.ReadHostCall(int.MaxValue) is HostCallRequest.Publish sent =>
+                _cluster.Wait(done => done(_cluster.Publish(EventOf(sent)))),
             _ => Perform(test.ReadHostCall(int.MaxValue)),
         };
     }
+
+    private StoredEvent EventOf(HostCallRequest.Publish sent) =>
+        WebhookEvent.Of(sent.Type, $"{Guid.NewGuid():N}", DataReader.ToHostValue(sent.Data), _cluster.Now);
 
     private void Complete(long number, HostResultData outcome)
     {

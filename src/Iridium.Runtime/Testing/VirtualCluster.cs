@@ -160,6 +160,11 @@ internal sealed class VirtualCluster(
         {
             return HostResultData.Error("ValueError", invalid.Message);
         }
+        return Publish(published);
+    }
+
+    public HostResultData Publish(StoredEvent published)
+    {
         foreach (
             string module in image.Values!.ModulesByName.Keys.Where(name => PythonListing.HasOwnModule(image, name))
         )

@@ -175,6 +175,46 @@ public sealed class VirtualTimeTests
             """
         );
 
+    [Theory]
+    [InlineData("webhook.shop")]
+    [InlineData("*")]
+    public void A_test_delivers_a_webhook_whose_handler_parses_it(string pattern) =>
+        AssertPass(
+            3,
+            """
+            import gzip, other, pytest
+            from iridium import instance
+            from iridium.testing import deliver
+            def read(part): return instance("other").read(part)
+            def test_json():
+                id = deliver("shop", json={"order": 7}, headers={"X-Kind": "a"}, query={"a": [1, 2], "b": "é"})
+                assert read("all") == [id, "webhook.shop", "POST", "a", {"a": ["1", "2"], "b": "é"}, b'{"order": 7}']
+                assert read("json") == {"order": 7}
+            def test_forms_and_compression():
+                deliver("shop", form={"payload": '{"a": "b & c"}', "empty": ""})
+                assert read("json") == {"a": "b & c"}
+                assert read("form") == {"payload": '{"a": "b & c"}', "empty": ""}
+                deliver("shop", gzip.compress(b"[1]"))
+                assert read("json") == [1]
+            def test_errors_are_the_handlers():
+                deliver("shop", "{", headers={"Content-Type": "multipart/form-data"})
+                for part in "json", "form":
+                    with pytest.raises(ValueError): read(part)
+            """,
+            other: $$"""
+            from iridium import on
+            @on("{{pattern}}", per="subject")
+            def handle(event):
+                global last
+                last = event
+            def read(part):
+                data = last.data
+                if part == "all":
+                    return [last.id, last.type, data.method, data.headers.get("X-KIND"), data.query, data.body]
+                return data.json() if part == "json" else data.form()
+            """
+        );
+
     private static void AssertPass(int count, string source, string other = "")
     {
         PythonTests tests = PythonTests.Compile(source, find: name =>

@@ -26,6 +26,7 @@ public sealed class DashboardAccessTests(DashboardHost host)
     [InlineData("tenant")]
     [InlineData("names?deployment=notes")]
     [InlineData("notebooks")]
+    [InlineData("webhooks")]
     public async Task A_page_needs_a_login_with_the_role_read_and_stays_in_its_tenant(string page)
     {
         using HttpClient anonymous = Client(),

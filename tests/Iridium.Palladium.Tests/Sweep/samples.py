@@ -309,6 +309,7 @@ SMALL = {
     "program": lambda: construct("ProgramObject", "a"),
     "timer": lambda: construct("TimerObject", "a", 1),
     "pending timer": lambda: construct("PendingTimer", construct("TimerObject", "a", 1), {"function": "f"}),
+    "webhook request": lambda: construct("WebhookRequest", {"method": "POST", "headers": {}, "query": "", "body": b"1"}),
     "growing string": lambda: construct("GrowingString", "a"),
     "program function": lambda: construct("ProgramFunction", "a", "a"),
     "host object": lambda: construct("HostObject", "a", " a ", {"a": 1}),
@@ -554,7 +555,9 @@ ALWAYS_RAISE = {
     "exit", "quit", "_reraise", "__import__", "_delete_name", "help", "breakpoint",
     "GenericAlias.__instancecheck__", "GenericAlias.__subclasscheck__", "memoryview.__delitem__",
     # Outside `iridium test`, where it only calls Python code.
-    "iridium.testing.advance",
+    "iridium.testing.advance", "iridium.testing.deliver",
+    # They only call Python code, which a program without webhooks lacks.
+    "WebhookRequest.headers", "WebhookRequest.query", "WebhookRequest.json", "WebhookRequest.form",
 }
 
 

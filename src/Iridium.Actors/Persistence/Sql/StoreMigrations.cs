@@ -10,7 +10,7 @@ namespace Iridium.Actors.Persistence.Sql;
 internal static class StoreMigrations
 {
     public static string[] All { get; } =
-    [Version1, Version2, Version3, Version4, Version5, Version6, Version7, Version8];
+    [Version1, Version2, Version3, Version4, Version5, Version6, Version7, Version8, Version9];
 
     // Large values are in the last column and outside the primary key's b-tree, so that SQLite finds a row without
     // reading them.
@@ -345,5 +345,11 @@ internal static class StoreMigrations
         CREATE INDEX iridium_delivery_timed ON iridium_delivery (tenant, target, number) WHERE due_at IS NOT NULL;
         CREATE INDEX iridium_delivery_due ON iridium_delivery (lane, due_at) WHERE due_at IS NOT NULL;
         CREATE INDEX iridium_delivery_suspension ON iridium_delivery (suspension) WHERE suspension IS NOT NULL;
+        """;
+
+    private const string Version9 = """
+        -- A webhook is a secret whose host is the end of its URL. Its activity is JSON of a bounded size.
+        ALTER TABLE iridium_secret ADD COLUMN activity TEXT;
+        CREATE INDEX iridium_secret_host ON iridium_secret (host);
         """;
 }

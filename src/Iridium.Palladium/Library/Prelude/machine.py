@@ -213,6 +213,14 @@ def in_loop(name, *arguments):
     return getattr(_iridium_steps, name)(*arguments)
 
 
+def in_webhooks(name, *arguments):
+    try:
+        import _webhooks
+    except ImportError:
+        raise RuntimeError("this program handles no webhook; to read a request, add `from iridium import WebhookRequest`") from None
+    return getattr(_webhooks, name)(*arguments)
+
+
 def run_in_query(coroutine):
     try:
         coroutine.send(None)

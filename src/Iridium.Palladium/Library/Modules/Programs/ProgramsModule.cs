@@ -165,6 +165,20 @@ internal static class ProgramsModule
             time: datetime
             data: _Data
 
+        class WebhookRequest:
+            """The `data` of a webhook's event. The keys of `headers` are in lower case, and match in any case.
+
+            In `query` and `form()`, a name that occurs several times has a list of its values.
+            """
+            method: str
+            headers: dict[str, str]
+            query: dict[str, Any]
+            body: bytes
+            def json(self, **options: Any) -> Any:
+                """Parses the body as JSON, or the field `payload` if the body is a form that starts with it."""
+            def form(self) -> dict[str, Any]:
+                """Parses the body as a URL-encoded form."""
+
         class Info:
             """The result of `info()`. The key of a singleton is empty."""
             tenant: str
@@ -248,6 +262,7 @@ internal static class ProgramsModule
                     Schedule
                 },
                 { "Event", Event },
+                { nameof(WebhookRequest), WebhookRequest.Type },
                 // Subscriptions are read from the source, so the decorator has nothing to do.
                 {
                     "on",
@@ -287,6 +302,7 @@ internal static class ProgramsModule
                 [ProgramFunction.Type] = ProgramFunction.Table,
                 [TimerObject.Type] = TimerObject.Table,
                 [PendingTimer.Type] = PendingTimer.Table,
+                [WebhookRequest.Type] = WebhookRequest.Table,
                 [HostObject.Type] = HostObject.Table,
                 [HostMethod.Type] = HostMethod.Table,
             },

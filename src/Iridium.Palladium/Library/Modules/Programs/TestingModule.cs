@@ -11,6 +11,7 @@ internal static class TestingModule
 
     public const string Stub = """"
         from datetime import timedelta
+        from typing import Any
 
         def advance(seconds: float | timedelta, /) -> None:
             """Moves a test's virtual clock forward, and runs the timers that become due.
@@ -18,11 +19,27 @@ internal static class TestingModule
             Call it from a plain `def` test.
             """
 
+        def deliver(webhook: str, /, body: bytes | str | None = None, *, json: Any = None, form: Any = None,
+                    headers: dict[str, str] | None = None, query: Any = None, method: str = "POST") -> str:
+            """Gives a test's handlers the event of a delivery that has been verified, and returns its id."""
+
         """";
 
     private const string Driver = "_testing";
 
-    public static NativeModule Module { get; } = new(Name, new MemberTable { { "advance", "seconds, /", Advance } });
+    public static NativeModule Module { get; } =
+        new(
+            Name,
+            new MemberTable
+            {
+                { "advance", "seconds, /", Advance },
+                {
+                    "deliver",
+                    "webhook, /, body=None, *, json=None, form=None, headers=None, query=None, method='POST'",
+                    Deliver
+                },
+            }
+        );
 
     /// <summary>
     /// Returns the name under which a test's timer finds a function of any of its modules; null outside tests.
@@ -37,6 +54,11 @@ internal static class TestingModule
     /// <summary>A program that a test starts has the same image, but has not run the test driver.</summary>
     private static ModuleObject? DriverOf(ValueMachine machine) =>
         machine.Modules.IsInternal(Driver) ? machine.Modules.Find(Driver) : null;
+
+    private static Value Deliver(ref NativeCall call) =>
+        DriverOf(call.Machine) is not null
+            ? call.Defer("in_webhooks", "deliver", call.String(0), call[1], call[2], call[3], call[4], call[5], call[6])
+            : call.Raise(ErrorKind.RuntimeError, "deliver() can be called only by a test that `iridium test` runs");
 
     private static Value Advance(ref NativeCall call) =>
         DriverOf(call.Machine) is { } driver

@@ -1,0 +1,230 @@
+using System.Text.Json.Serialization;
+using Iridium.Actors.Persistence;
+using Iridium.AspNetCore.Http;
+using Iridium.AspNetCore.Responses;
+using Iridium.Client.Http;
+
+namespace Iridium.AspNetCore.Routes;
+
+/// <summary>The body that sets a webhook. It is not a record, so that no <c>ToString</c> shows its keys.</summary>
+internal sealed class WebhookRequest
+{
+    public required string Verify { get; init; }
+
+    public IReadOnlyList<string>? Keys { get; init; }
+
+    public string? Header { get; init; }
+
+    public string? Prefix { get; init; }
+
+    public string? Encoding { get; init; }
+
+    public string? Algorithm { get; init; }
+
+    public string? TimestampPrefix { get; init; }
+}
+
+/// <param name="Url">Null if it is all that a sender needs, and the caller may not deploy.</param>
+internal sealed record WebhookSummary(
+    string Name,
+    string? Url,
+    string Verify,
+    string? Header,
+    string? Prefix,
+    string? Encoding,
+    string? Algorithm,
+    string? TimestampPrefix,
+    DateTimeOffset UpdatedAt,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] WebhookActivity? Activity = null
+);
+
+/// <summary>Manages a tenant's webhooks, and receives their deliveries. No route returns a key.</summary>
+internal sealed class WebhookRoutes(IServiceProvider services)
+{
+    private const string Named = "/webhooks/{name}";
+
+    private const string Inbox = "/hooks";
+
+    private const int MaxBodyBytes = 64 << 10;
+
+    private const IridiumRoles Readers = IridiumRoles.Read | IridiumRoles.Deploy;
+
+    private sealed record Sender(Webhook Webhook) : Guest(Webhook.Tenant, $"webhook {Webhook.Name}");
+
+    public ApiRoute[] All =>
+        [
+            new("listWebhooks", "GET", "/webhooks", Readers, "Lists the tenant's webhooks.", ApiHandler.Json(ListAsync))
+            {
+                Parameters = [Page.After, Page.Limit],
+            },
+            new(
+                "describeWebhook",
+                "GET",
+                Named,
+                Readers,
+                "Describes a webhook, with its recent deliveries and the number of rejected ones.",
+                ApiHandler.Json(DescribeAsync)
+            ),
+            new(
+                "setWebhook",
+                "PUT",
+                Named,
+                IridiumRoles.Deploy,
+                "Creates a webhook, or replaces its scheme and keys without changing its URL.",
+                ApiHandler.Json(SetAsync) with
+                {
+                    Body = typeof(WebhookRequest),
+                }
+            ),
+            new(
+                "deleteWebhook",
+                "DELETE",
+                Named,
+                IridiumRoles.Deploy,
+                "Deletes a webhook.",
+                ApiHandler.NoContent(DeleteAsync)
+            ),
+            .. ((string[])["Post", "Put", "Patch"]).Select(method => new ApiRoute(
+                $"deliverBy{method}",
+                method.ToUpperInvariant(),
+                $"{Inbox}/{{secret}}",
+                IridiumRoles.None,
+                "Verifies a webhook's delivery, and returns the id of its event once that is committed.",
+                ApiHandler.Json(DeliverAsync) with
+                {
+                    Body = typeof(Stream),
+                    Status = 202,
+                }
+            )
+            {
+                Identify = IdentifyAsync,
+                IsTraffic = true,
+            }),
+        ];
+
+    private Webhooks Webhooks => field ??= services.GetRequiredService<IridiumClient>().Context.Webhooks;
+
+    private static WebhookSummary Summarize(ApiRequest request, string api, Webhook webhook)
+    {
+        (string verify, string? header, string? prefix, string? encoding, string? hash, string? time) = webhook.Scheme;
+        string? url =
+            verify != "none" || request.Caller.HasAny(IridiumRoles.Deploy) ? api + Inbox + webhook.Path : null;
+        return new(webhook.Name, url, verify, header, prefix, encoding, hash, time, webhook.UpdatedAt);
+    }
+
+    private static ApiProblem Missing(ApiRequest request) =>
+        ApiProblem.NotFound($"There is no webhook '{ApiRequest.Shorten(request.Segment("name"))}'.");
+
+    /// <summary>
+    /// Reads a body that nobody has vouched for yet. A stranger who knows the URL could hold all of the tenant's places
+    /// or memory with bodies that never end. So the oldest ones give way, and one that arrives promptly gets through.
+    /// </summary>
+    private static async Task<ReadOnlyMemory<byte>> ReadBodyAsync(ApiRequest request, Webhook webhook)
+    {
+        IridiumApiOptions limits = request.Options;
+        var arriving = webhook.Arriving;
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(request.Cancellation);
+        lock (arriving)
+        {
+            while (
+                arriving.Count > limits.MaxConcurrentRequestsPerTenant / 2
+                || arriving.Sum(one => one.Ticket.Bytes) > limits.MaxBufferedBytes / 4
+            )
+            {
+                CancellationTokenSource oldest = arriving[0].Stop;
+                arriving.RemoveAt(0);
+                oldest.Cancel();
+            }
+            arriving.Add((request.Ticket, stop));
+        }
+        try
+        {
+            const string Limit = nameof(limits.MaxBodyBytes);
+            return await RequestBody.ReadAsync(
+                request.Context,
+                request.Ticket,
+                limits.MaxBodyBytes,
+                Limit,
+                stop.Token,
+                trustsLength: false
+            );
+        }
+        finally
+        {
+            lock (arriving)
+                arriving.Remove((request.Ticket, stop));
+        }
+    }
+
+    private async Task<IEnumerable<WebhookSummary>> ReadAllAsync(ApiRequest request)
+    {
+        string api = await request.GetPublicUrlAsync();
+        var all = await Webhooks.ListAsync(request.Client.Tenant, request.Cancellation);
+        return all.Select(one => Summarize(request, api, one.Webhook) with { Activity = one.Activity });
+    }
+
+    private async Task<Page<WebhookSummary>> ListAsync(ApiRequest request) =>
+        await Page.SkipAndTakeAsync(request, (await ReadAllAsync(request)).ToAsyncEnumerable(), one => one.Name);
+
+    private async Task<WebhookSummary> DescribeAsync(ApiRequest request) =>
+        (await ReadAllAsync(request)).FirstOrDefault(one => one.Name == request.Segment("name"))
+        ?? throw Missing(request);
+
+    private async Task<WebhookSummary> SetAsync(ApiRequest request)
+    {
+        WebhookRequest body = await request.ReadAsync<WebhookRequest>(MaxBodyBytes, "MaxWebhookBodyBytes");
+        WebhookScheme scheme = new(
+            body.Verify,
+            body.Header,
+            body.Prefix,
+            body.Encoding,
+            body.Algorithm,
+            body.TimestampPrefix
+        );
+        string name = request.Segment("name");
+        Webhook webhook = await Webhooks.SetAsync(
+            request.Client.Tenant,
+            name,
+            scheme,
+            body.Keys ?? [],
+            request.Cancellation
+        );
+        request.AuditDetail = $"verified by {body.Verify}";
+        return Summarize(request, await request.GetPublicUrlAsync(), webhook);
+    }
+
+    private async Task DeleteAsync(ApiRequest request)
+    {
+        if (!await Webhooks.DeleteAsync(request.Client.Tenant, request.Segment("name"), request.Cancellation))
+            throw Missing(request);
+    }
+
+    private async Task<Guest> IdentifyAsync(HttpContext context) =>
+        new Sender(
+            await Webhooks.FindAsync($"/{context.Request.RouteValues["secret"]}", context.RequestAborted)
+                ?? throw ApiProblem.NotFound("There is no webhook at this URL.")
+        );
+
+    private async Task<Published> DeliverAsync(ApiRequest request)
+    {
+        Webhook webhook = ((Sender)request.Guest!).Webhook;
+        HttpRequest http = request.Context.Request;
+        string? id;
+        try
+        {
+            ReadOnlyMemory<byte> body = await ReadBodyAsync(request, webhook);
+            var headers = http.Headers.ToDictionary(one => one.Key.ToLowerInvariant(), one => $"{one.Value}");
+            string query = http.QueryString.Value is ['?', .. var rest] ? rest : "";
+            id = await Webhooks.DeliverAsync(webhook, (http.Method, query, headers, body), request.Cancellation);
+        }
+        catch (Exception failure) when (ApiProblem.From(failure) is { } problem)
+        {
+            Webhooks.NoteRejection(webhook, problem.Message);
+            // The node's own errors name the tenant, its usage or the store.
+            const string Detail = "The delivery was not accepted. The webhook's owner can see why.";
+            throw failure is IridiumException ? new ApiProblem(problem.ToBody() with { Detail = Detail }) : problem;
+        }
+        const string Forged = "The signature is missing or wrong, or its timestamp is five minutes off.";
+        return new Published(id ?? throw new ApiProblem(401, "unauthenticated", Forged));
+    }
+}

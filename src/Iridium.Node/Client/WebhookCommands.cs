@@ -1,0 +1,77 @@
+using System.CommandLine;
+using Iridium.Actors.Client;
+using Iridium.AspNetCore.Routes;
+
+namespace Iridium.Node.Client;
+
+/// <summary><c>webhooks create</c>, <c>list</c> and <c>delete</c>.</summary>
+internal static class WebhookCommands
+{
+    public static Command Create()
+    {
+        var name = new Argument<string>("name") { Description = "Its events have the type webhook.NAME" };
+        Option<string> verify = SecretCommands.Text("--verify", "scheme", "How the sender signs");
+        verify.AcceptOnlyFromAmong(WebhookScheme.All).Required = true;
+        Option<string> header = SecretCommands.Text("--header", "header", "For hmac: the header with the signature");
+        Option<string> prefix = SecretCommands.Text("--prefix", "text", "For hmac: what precedes it, such as sha256=");
+        Option<string> encoding = SecretCommands.Text("--encoding", "encoding", "For hmac: hex (default) or base64");
+        encoding.AcceptOnlyFromAmong(WebhookScheme.Encodings);
+        Option<string> algorithm = SecretCommands.Text(
+            "--algorithm",
+            "hash",
+            "For hmac: sha256 (default), sha1 or sha512"
+        );
+        algorithm.AcceptOnlyFromAmong(WebhookScheme.Algorithms);
+        Option<string> time = SecretCommands.Text(
+            "--timestamp-prefix",
+            "text",
+            "For hmac: what precedes a signed time"
+        );
+        Option<string> file = SecretCommands.Text("--from-file", "file", "Read the keys from this file");
+
+        string PathOf(ParseResult words) => $"/webhooks/{ApiPath.Segment(words.GetRequiredValue(name))}";
+        return new Command("webhooks", "Manage the URLs at which other services deliver events")
+        {
+            new ClientCommand(
+                "create",
+                "Create or change a webhook, and print its URL; standard input has its keys, one on each line",
+                [name, verify, header, prefix, encoding, algorithm, time, file],
+                async (words, session) =>
+                {
+                    bool hasKeys = words.GetValue(verify) != "none" || words.GetValue(file) is not null;
+                    string keys = hasKeys ? await SecretCommands.ReadValueAsync(words.GetValue(file), session) : "";
+                    var body = new WebhookRequest
+                    {
+                        Verify = words.GetRequiredValue(verify),
+                        Keys = keys.Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries),
+                        Header = words.GetValue(header),
+                        Prefix = words.GetValue(prefix),
+                        Encoding = words.GetValue(encoding),
+                        Algorithm = words.GetValue(algorithm),
+                        TimestampPrefix = words.GetValue(time),
+                    };
+                    var created = await session.Api.SendAsync<WebhookSummary>(HttpMethod.Put, PathOf(words), body);
+                    session.Print(created, webhook => webhook.Url!);
+                }
+            ),
+            new ClientCommand("list", "List webhooks, with what has arrived", [], (_, session) => ListAsync(session)),
+            new ClientCommand("delete", "Delete a webhook, and so its URL", [name], async (words, session) =>
+            {
+                await session.Api.SendAsync(HttpMethod.Delete, PathOf(words));
+                session.Report($"Deleted the webhook {words.GetValue(name)}.");
+            }),
+        };
+    }
+
+    private static Task ListAsync(ClientSession session) =>
+        session.PrintTableAsync(
+            session.ListAsync<WebhookSummary>("/webhooks"),
+            "There are no webhooks. `iridium webhooks create NAME --verify SCHEME` creates one.",
+            ("NAME", row => row.Name),
+            ("VERIFY", row => row.Verify),
+            ("URL", row => row.Url),
+            ("ACCEPTED", row => row.Activity?.Accepted),
+            ("REJECTED", row => row.Activity?.Rejected),
+            ("LAST REJECTION", row => row.Activity?.LastRejection)
+        );
+}
