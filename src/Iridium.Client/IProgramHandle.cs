@@ -85,4 +85,28 @@ public interface IProgramHandle
     /// The program does not exist. A query never creates an instance.
     /// </exception>
     Task<T> QueryAsync<T>(string expression, CancellationToken cancellationToken = default);
+
+    /// <summary>
+    /// Returns the value of a query at once, and again whenever it has changed, until the instance is deleted. It
+    /// always reaches the latest committed value, and can skip those in between. It continues through passivation,
+    /// moves, upgrades and the failure of a node.
+    /// </summary>
+    /// <typeparam name="T">The type to convert each value to.</typeparam>
+    /// <param name="expression">As for <see cref="QueryAsync{T}"/>. Over HTTP, it must fit into a URL.</param>
+    /// <param name="onError">
+    /// Receives what <see cref="QueryAsync{T}"/> would throw when the expression fails, and the enumeration continues.
+    /// If it is null, that exception is thrown, and ends the enumeration.
+    /// </param>
+    /// <param name="cancellationToken">Cancels the enumeration.</param>
+    /// <exception cref="ProgramNotFoundException">The program does not exist when the enumeration begins.</exception>
+    /// <exception cref="InvalidResultException">A value cannot be converted to <typeparamref name="T"/>.</exception>
+    IAsyncEnumerable<T> FollowAsync<T>(
+        string expression,
+        Action<Exception>? onError = null,
+        CancellationToken cancellationToken = default
+    );
+
+    /// <inheritdoc cref="FollowAsync{T}(string, Action{Exception}, CancellationToken)"/>
+    IAsyncEnumerable<T> FollowAsync<T>(string expression, CancellationToken cancellationToken) =>
+        FollowAsync<T>(expression, onError: null, cancellationToken);
 }

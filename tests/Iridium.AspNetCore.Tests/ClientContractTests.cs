@@ -85,6 +85,74 @@ public abstract class ClientContractTests(TestApplication node)
     }
 
     [Fact]
+    public async Task A_live_query_has_each_new_value_until_its_instance_is_deleted()
+    {
+        using var patience = new CancellationTokenSource(TestApplication.Patience);
+        IProgramHandle shop = await DeployAsync("a/b %2F?#é");
+        await shop.CallAsync<int>("add", [1]);
+        List<Exception> errors = [];
+        await using IAsyncEnumerator<int> values = shop.FollowAsync<int>(
+                "12 // (total // 2 + 1)",
+                errors.Add,
+                patience.Token
+            )
+            .GetAsyncEnumerator();
+        await using IAsyncEnumerator<int> strict = shop.FollowAsync<int>("1 // (total + 1)", patience.Token)
+            .GetAsyncEnumerator();
+        Assert.Equal((12, 0), (await NextAsync(values), await NextAsync(strict)));
+
+        await shop.CallAsync<int>("add", [-1]);
+        await shop.CallAsync<int>("add", [2]);
+        Assert.Equal(6, await NextAsync(values));
+
+        await shop.CallAsync<int>("add", [-3]);
+        var raised = await Assert.ThrowsAsync<UncaughtException>(async () =>
+        {
+            while (await strict.MoveNextAsync()) { }
+        });
+        Assert.Equal("ZeroDivisionError", raised.Type);
+        await using IAsyncEnumerator<int> lenient = shop.FollowAsync<int>("1 // (total + 1)", Repair, patience.Token)
+            .GetAsyncEnumerator();
+        Assert.Equal(1, await NextAsync(lenient));
+
+        await node.Client.ForTenant(Client.Tenant).GetProgram(shop.Id).DeleteAsync();
+        await shop.CallAsync<int>("add", [-2]);
+        Assert.False(await lenient.MoveNextAsync());
+
+        void Repair(Exception error) => _ = shop.CallAsync<int>("add", [error is UncaughtException ? 1 : 0]);
+
+        static async Task<int> NextAsync(IAsyncEnumerator<int> values)
+        {
+            Assert.True(await values.MoveNextAsync());
+            return values.Current;
+        }
+    }
+
+    [Fact]
+    public async Task A_live_query_fails_as_a_query_does_and_can_be_cancelled()
+    {
+        IProgramHandle shop = await DeployAsync();
+        await Assert.ThrowsAsync<ProgramNotFoundException>(() => FirstAsync<int>("total"));
+        await shop.CallAsync<int>("add", [1]);
+
+        await Assert.ThrowsAsync<ArgumentException>(() => FirstAsync<int>(" "));
+        await Assert.ThrowsAsync<PayloadTooLargeException>(() => FirstAsync<int>(new string('1', 10_001)));
+        await Assert.ThrowsAsync<InvalidResultException>(() => FirstAsync<int>("'text'"));
+        Assert.Equal("SyntaxError", (await Assert.ThrowsAsync<UncaughtException>(() => FirstAsync<int>("1 +"))).Type);
+        Assert.Equal("a\r\n\ndata: é\u2028", await FirstAsync<string>(@"'a\r\n\ndata: é\u2028'"));
+        Assert.Null(await FirstAsync<string?>("None"));
+        using var cancellation = new CancellationTokenSource();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(async () =>
+        {
+            await foreach (int _ in shop.FollowAsync<int>("total", cancellation.Token))
+                await cancellation.CancelAsync();
+        });
+
+        Task<T> FirstAsync<T>(string expression) =>
+            shop.FollowAsync<T>(expression).FirstAsync().AsTask().WaitAsync(TestApplication.Patience);
+    }
+
+    [Fact]
     public async Task An_event_arrives_once_with_its_attributes_and_its_depth()
     {
         const string Rules = """

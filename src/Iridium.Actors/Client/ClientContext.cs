@@ -45,6 +45,8 @@ internal sealed class ClientContext(NodeAccessor accessor, IridiumOptions option
 
     public RequestBudget Requests { get; } = new(accessor.Environment.Time);
 
+    public LiveQueries LiveQueries => LazyInitializer.EnsureInitialized(ref field, () => new LiveQueries(this));
+
     /// <param name="tenant">Null for an operator's request about the cluster.</param>
     public RequestAccount RequestsOf(string? tenant)
     {

@@ -62,7 +62,7 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
             cancellationToken
         );
 
-    public async Task<T> QueryAsync<T>(string expression, CancellationToken cancellationToken = default)
+    public static void CheckExpression(string expression)
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(expression);
         if (expression.Length > QueryCompiler.MaxCharacters)
@@ -73,10 +73,44 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
             {
                 Limit = "MaxQueryCharacters",
             };
-        var request = new PendingRequest(id, new Query(expression));
-        IResponse response = await DeliverAsync(request, expression.Length, TimeoutOf(null), cancellationToken)
-            .ConfigureAwait(false);
+    }
+
+    public async Task<T> QueryAsync<T>(string expression, CancellationToken cancellationToken = default)
+    {
+        CheckExpression(expression);
+        IResponse response = await EvaluateAsync(new Query(expression), 0, cancellationToken).ConfigureAwait(false);
         return await context.ReadResultAsync<T>(id.Tenant, response, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <param name="instance">The only instance that may answer; 0 for any.</param>
+    public Task<IResponse> EvaluateAsync(Query query, long instance, CancellationToken cancellationToken) =>
+        DeliverAsync(
+            new(id, query) { Instance = instance },
+            query.Expression.Length,
+            TimeoutOf(null),
+            cancellationToken
+        );
+
+    public async IAsyncEnumerable<T> FollowAsync<T>(
+        string expression,
+        Action<Exception>? onError = null,
+        [EnumeratorCancellation] CancellationToken cancellationToken = default
+    )
+    {
+        CheckExpression(expression);
+        LiveQueries queries = context.LiveQueries;
+        LiveTarget target = await queries.FindAsync(id, cancellationToken).ConfigureAwait(false) ?? throw NotFound();
+        await foreach (
+            LiveValue value in queries.FollowAsync(target, expression, cancellationToken).ConfigureAwait(false)
+        )
+        {
+            if (value.Result is { } result)
+                yield return await context
+                    .ReadResultAsync<T>(id.Tenant, result, cancellationToken)
+                    .ConfigureAwait(false);
+            else
+                (onError ?? throw value.Error!)(value.Error!);
+        }
     }
 
     public Task WriteLineAsync(string line, CancellationToken cancellationToken = default)

@@ -89,6 +89,7 @@ internal sealed class GuardianActor : ReceiveActor
             new StoreReconciler(node.Session, node.Catalog, node.Tenants, node.Upgrades, node.Transmitter, node.Logger),
             new NodeResources(node.Membership, node.Tenants, node.Memory, node.Workers, node.Clock),
             node.CellRequests,
+            node.Changes,
             node.Environment,
             VmPropsOf(node)
         );
@@ -112,7 +113,8 @@ internal sealed class GuardianActor : ReceiveActor
             node.ProgramLogger,
             node.Transmitter,
             node.Watches,
-            node.Events
+            node.Events,
+            node.Changes
         );
         var functions = new HostFunctionCaller(node.Hosts, node.Ledger, node.Options.Limits, node.Environment.Time);
         var modules = new ModuleTemplates(node.Catalog, node.Session, node.Environment);

@@ -138,6 +138,7 @@ internal sealed class NodeFactory(
             Watches = new WatchDelivery(session, transmitter, options.Limits.CallTimeout, environment.Time),
             Events = events,
             Publisher = new EventPublisher(session, tenants, transmitter.LatestDeletion, events, clock),
+            Changes = new ChangeNotices(membership, transmitter, environment),
             CellRequests = new CellRequests(environment.Time),
             Upgrades = new UpgradeSource(session, catalog, hosts),
             Memory = new MemoryBudget(budget, options.Node.MaxActivePrograms, () => environment.Milliseconds),

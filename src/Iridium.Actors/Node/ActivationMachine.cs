@@ -108,6 +108,7 @@ internal sealed class ActivationMachine
     private readonly ReplyRouter _callers;
     private readonly StepInputs _inputs;
     private readonly ActivationTimers _timers;
+    private readonly ChangeTracker _changes;
     private readonly CommitGate _gate = new();
     private readonly Action<ProgramEffect> _perform;
     private readonly Func<ProgramEffect, bool> _needsOwnership;
@@ -149,6 +150,7 @@ internal sealed class ActivationMachine
         _callers = new ReplyRouter(activation, host);
         _inputs = new StepInputs(activation);
         _timers = new ActivationTimers(host);
+        _changes = new ChangeTracker(record.Instance);
         _perform = Perform;
         _needsOwnership = _callers.NeedsOwnership;
     }
@@ -270,7 +272,7 @@ internal sealed class ActivationMachine
             return;
         }
         _callers.Add(requester.Address);
-        if (request.Body is not ReadUpdates)
+        if (request.Body is not (ReadUpdates or Query { Live: not null }))
             _usedAt = _host.Milliseconds;
         bool isFromDurableProgram = request.Generation is not null;
         if (_phase == Phase.Starting && isFromDurableProgram)
@@ -454,6 +456,8 @@ internal sealed class ActivationMachine
         // A caller that gets its reply may describe the program at once.
         Describe();
         ReleaseHeldEffects();
+        if (_changes.OfCommit is { } change)
+            _host.Announce(change);
         if (_keepsRoom)
             _host.ReleaseRoom();
         _keepsRoom = false;
@@ -639,6 +643,12 @@ internal sealed class ActivationMachine
                 return new Busy("it is being activated");
             Coverage.Reach(RareBranch.RequestForDeletedInstance);
             return Failed.Deleted(_activation.Id);
+        }
+        // A follower asks only once for each change, so it must not get the state from before a restore or a move.
+        if (request.Body is Query { Live: { } live } && _row.IsClaimed && live.Sequence > _check?.SequenceNr)
+        {
+            CheckRow();
+            return new Busy("it has been activated elsewhere");
         }
         // Only a duplicate is turned away. Otherwise the program could be admitted, and passivated again, between any
         // two attempts.
@@ -945,6 +955,8 @@ internal sealed class ActivationMachine
             : result.Effects;
         if (_gate.NeedsCommit)
             _row.RequireWrite();
+        if (_changes.NoteStep(result, isLast) is { } change)
+            _host.Announce(change);
         if (result.Commit is { } commit)
             Commit(commit, isLast);
         _gate.Hold(effects);

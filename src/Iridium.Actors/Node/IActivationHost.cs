@@ -93,6 +93,9 @@ internal interface IActivationHost
     /// <summary>Delivers the program's events, which a commit has woken.</summary>
     void DeliverEvents();
 
+    /// <summary>Tells the nodes that have live queries of the program.</summary>
+    void Announce(ProgramChange change);
+
     /// <summary>Asks for the result of a call to another program, if that is in flight.</summary>
     void AskAgain(long message);
 

@@ -53,6 +53,8 @@ internal sealed class NodeServices
 
     public required EventPublisher Publisher { get; init; }
 
+    public required ChangeNotices Changes { get; init; }
+
     public required UpgradeSource Upgrades { get; init; }
 
     public required CellRequests CellRequests { get; init; }

@@ -11,7 +11,8 @@ internal sealed record ProgramOutlets(
     ILogger Logger,
     Transmitter Transmitter,
     WatchDelivery Watches,
-    EventDelivery Events
+    EventDelivery Events,
+    ChangeNotices Changes
 );
 
 /// <summary>
@@ -33,6 +34,8 @@ internal sealed class ProgramEffects(
     private TokenBucket? _outputRate;
 
     public HostCallRunner HostCalls => _hostCalls ??= createHostCalls();
+
+    public ChangeNotices Changes => outlets.Changes;
 
     /// <summary>The bytes of the host calls and sends that are in flight.</summary>
     public long Bytes => _hostCalls?.Bytes ?? 0;

@@ -38,8 +38,11 @@ internal sealed class RequestAccount(string tenant)
             new(new ConcurrencyLimiterOptions { PermitLimit = MaxCostly, QueueLimit = MaxCostlyQueued })
         );
 
-    /// <summary>Its requests in flight. Only the <see cref="RequestBudget"/> changes this and the next two.</summary>
+    /// <summary>Its requests in flight. Only the <see cref="RequestBudget"/> changes this and the next three.</summary>
     public int InFlight { get; set; }
+
+    /// <summary>Its open streams of live queries, which do not count as in flight.</summary>
+    public int Followers { get; set; }
 
     /// <summary>The memory of its large bodies, and of the responses that wait for their clients.</summary>
     public long Bytes { get; set; }

@@ -17,6 +17,7 @@ internal sealed class RequestTicket(RequestBudget budget, RequestAccount account
 
     private readonly Lock _lock = new();
     private long _cpuTicks;
+    private bool _isFollower;
 
     public RequestAccount Account => account;
 
@@ -44,6 +45,10 @@ internal sealed class RequestTicket(RequestBudget budget, RequestAccount account
             return true;
         }
     }
+
+    /// <inheritdoc cref="RequestBudget.TryFollow"/>
+    public bool TryBecomeFollower(int maxOwn, int maxTotal) =>
+        _isFollower = budget.TryFollow(account, maxOwn, maxTotal);
 
     /// <inheritdoc cref="RequestAccount.IsFull"/>
     public void NoteFull() => budget.NoteFull(account);
@@ -75,7 +80,10 @@ internal sealed class RequestTicket(RequestBudget budget, RequestAccount account
         End();
         EndTurn();
         TryResize(0);
-        budget.Leave(account);
+        if (_isFollower)
+            budget.Unfollow(account);
+        else
+            budget.Leave(account);
         Telemetry.RecordRequest(account.Tenant, TimeSpan.FromTicks(_cpuTicks));
     }
 

@@ -283,6 +283,8 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
 
     void IActivationHost.DeliverEvents() => _parts.Effects.DeliverEvents();
 
+    void IActivationHost.Announce(ProgramChange change) => _parts.Effects.Changes.Announce(change);
+
     void IActivationHost.AskAgain(long message) => _parts.Effects.AskAgain(message);
 
     void IActivationHost.Record(StepNotice notice) => _parts.Effects.Record(notice);

@@ -12,7 +12,12 @@ internal static class MessageTypes
     /// The <see cref="Compatibility.Level"/> that has added each later request. A new response needs no entry, because
     /// it may only answer a new request.
     /// </summary>
-    private static readonly Dictionary<Type, int> Levels = new() { [typeof(FailuresClosed)] = Compatibility.Events };
+    private static readonly Dictionary<Type, int> Levels = new()
+    {
+        [typeof(FailuresClosed)] = Compatibility.Events,
+        [typeof(FollowPrograms)] = Compatibility.LiveQueries,
+        [typeof(ProgramsChanged)] = Compatibility.LiveQueries,
+    };
 
     public static IReadOnlyDictionary<Type, string> Names { get; } =
         new Dictionary<Type, string>
@@ -37,6 +42,7 @@ internal static class MessageTypes
             [typeof(Failed)] = "failed",
             [typeof(FailuresClosed)] = "failures-closed",
             [typeof(FetchPiece)] = "fetch-piece",
+            [typeof(FollowPrograms)] = "follow-programs",
             [typeof(GetActivity)] = "get-activity",
             [typeof(GetResult)] = "get-result",
             [typeof(GetUsage)] = "get-usage",
@@ -51,6 +57,7 @@ internal static class MessageTypes
             [typeof(MoveTo)] = "move-to",
             [typeof(Outdated)] = "outdated",
             [typeof(Piece)] = "piece",
+            [typeof(ProgramsChanged)] = "programs-changed",
             [typeof(Query)] = "query",
             [typeof(ReadCells)] = "read-cells",
             [typeof(ReadUpdates)] = "read-updates",

@@ -15,7 +15,10 @@ namespace Iridium.AspNetCore.Http;
 /// </remarks>
 internal sealed class ConnectionTable
 {
-    private const int MaxConnections = 10_000;
+    /// <summary>The default limits of requests and of followers, and the anonymous connections.</summary>
+    private const int MaxConnections = 30_000;
+
+    private const int MaxReservedFiles = 5000;
 
     /// <summary>A client that opens as many connections as a tenant may have requests loses none.</summary>
     private const int MaxAnonymous = 2000;
@@ -31,12 +34,12 @@ internal sealed class ConnectionTable
     private readonly Share _identified;
 
     /// <param name="openFiles">
-    /// The process's limit. Half of it is left for assemblies, the store, workers and other nodes, because .NET ends
-    /// the process when it cannot open a file that it needs.
+    /// The process's limit. Up to half of it is left for assemblies, the store, workers and other nodes, because .NET
+    /// ends the process when it cannot open a file that it needs.
     /// </param>
     public ConnectionTable(long openFiles, TimeProvider time)
     {
-        int capacity = (int)Math.Min(MaxConnections, openFiles / 2);
+        int capacity = (int)Math.Min(MaxConnections, openFiles - Math.Min(MaxReservedFiles, openFiles / 2));
         _time = time;
         _anonymous = new Share(Math.Min(MaxAnonymous, capacity / 2));
         _identified = new Share(capacity - _anonymous.Capacity);

@@ -17,15 +17,38 @@ namespace Iridium.AspNetCore.Http;
 /// </remarks>
 internal static class EventStream
 {
-    private static readonly TimeSpan Heartbeat = TimeSpan.FromSeconds(10);
+    private const int HeartbeatMilliseconds = 10_000;
+
+    /// <summary>
+    /// Heartbeats are most of what idle followers cost (benchmark <c>live</c>). A tenant with more than this many gets
+    /// every third, which is still twice as often as proxies need by default.
+    /// </summary>
+    private const int ManyFollowers = 1000;
 
     /// <param name="name">The type of the events.</param>
     /// <param name="idOf">Gives what a client sends as <c>Last-Event-ID</c> to continue after an item.</param>
-    public static async Task WriteAsync<T>(
+    public static Task WriteAsync<T>(
         ApiRequest request,
         string name,
         Func<CancellationToken, IAsyncEnumerable<T>> open,
         Func<T, long>? idOf = null
+    ) => WriteMessagesAsync(request, open, item => Message(name, item, idOf?.Invoke(item)));
+
+    public static byte[] Message<T>(string name, T value, long? id = null) =>
+        [
+            .. Encoding.UTF8.GetBytes($"event: {name}\n{(id is null ? "" : $"id: {id}\n")}data: "),
+            .. JsonSerializer.SerializeToUtf8Bytes(value, ApiJson.Options),
+            .. "\n\n"u8,
+        ];
+
+    /// <param name="opening">What is sent at once, so that the client gets the headers.</param>
+    /// <param name="closing">What precedes the event <c>end</c>.</param>
+    public static async Task WriteMessagesAsync<T>(
+        ApiRequest request,
+        Func<CancellationToken, IAsyncEnumerable<T>> open,
+        Func<T, byte[]> format,
+        string opening = ":\n\n",
+        string closing = ""
     )
     {
         // Once the stream has begun, it can no longer be a 429.
@@ -38,21 +61,21 @@ internal static class EventStream
         using var reading = CancellationTokenSource.CreateLinkedTokenSource(request.Cancellation, stopping);
         context.Response.ContentType = "text/event-stream";
         context.Response.Headers["X-Accel-Buffering"] = "no";
+        // A proxy that compresses the stream holds events back until it has a block.
+        context.Response.Headers.CacheControl = "no-store, no-transform";
         context.Features.Get<IHttpResponseBodyFeature>()?.DisableBuffering();
         await using IAsyncEnumerator<T> items = open(reading.Token).GetAsyncEnumerator(reading.Token);
         Task<bool> next = items.MoveNextAsync().AsTask();
         try
         {
-            await SendAsync(request, ":");
+            await SendAsync(request, Encoding.UTF8.GetBytes(opening));
             for (; await WaitAsync(request, next); next = items.MoveNextAsync().AsTask())
             {
                 // One line of output can wake a thousand streams.
                 await request.Ticket.TakeTurnAsync().WaitAsync(request.Cancellation);
-                string id = idOf is null ? "" : $"id: {idOf(items.Current)}\n";
-                await SendAsync(request, $"event: {name}\n{id}data: ", ToJson(items.Current));
-                request.Ticket.EndTurn();
+                await SendAsync(request, format(items.Current));
             }
-            await SendAsync(request, "event: end\ndata: {}");
+            await SendAsync(request, Encoding.UTF8.GetBytes($"{closing}event: end\ndata: {{}}\n\n"));
         }
         catch (Exception failure)
             when (!request.Cancellation.IsCancellationRequested
@@ -64,7 +87,7 @@ internal static class EventStream
                     is { } problem
             )
         {
-            await SendAsync(request, "event: problem\ndata: ", ToJson(problem.ToBody()));
+            await SendAsync(request, Message("problem", problem.ToBody()));
         }
         finally
         {
@@ -76,16 +99,29 @@ internal static class EventStream
 
     private static async Task<bool> WaitAsync(ApiRequest request, Task<bool> next)
     {
-        while (true)
+        request.Ticket.EndTurn();
+        for (int beats = 1; ; beats++)
         {
-            request.RenewDeadline(Heartbeat);
-            await ((Task)next).WaitAsync(Heartbeat).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            request.RemoveDeadline();
+            await WaitForHeartbeatAsync(next);
+            request.RenewDeadline();
             if (await HasLostAccessAsync(request.Context))
                 throw ApiProblem.InvalidToken();
             if (next.IsCompleted)
                 return await next;
-            await SendAsync(request, ":");
+            if (request.Ticket.Account.Followers <= ManyFollowers || beats % 3 == 0)
+                await SendAsync(request, ":\n\n"u8.ToArray());
         }
+    }
+
+    /// <summary>
+    /// Waits for a task or the next heartbeat. Those fall on whole seconds, so that many streams wake a thread once.
+    /// <c>WaitAsync</c> with a timeout would capture a stack trace for each.
+    /// </summary>
+    private static async Task WaitForHeartbeatAsync(Task next)
+    {
+        using var due = new CancellationTokenSource(HeartbeatMilliseconds - (int)(Environment.TickCount64 % 1000));
+        await next.WaitAsync(due.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <summary>A stream must not outlive its token, whether that is one of Iridium's or a JWT.</summary>
@@ -100,15 +136,12 @@ internal static class EventStream
                         .GetUtcNow()
                         .ToUnixTimeSeconds();
 
-    private static byte[] ToJson<T>(T value) => JsonSerializer.SerializeToUtf8Bytes(value, ApiJson.Options);
-
     /// <summary>
     /// Writes a message at once, so that one for which there is no room leaves no part in the stream.
     /// </summary>
-    private static ValueTask SendAsync(ApiRequest request, string start, ReadOnlySpan<byte> json = default)
+    private static ValueTask SendAsync(ApiRequest request, byte[] message)
     {
         request.RenewDeadline();
-        byte[] message = [.. Encoding.UTF8.GetBytes(start), .. json, .. "\n\n"u8];
         return request.Context.Response.Body.WriteAsync(message, request.Cancellation);
     }
 }

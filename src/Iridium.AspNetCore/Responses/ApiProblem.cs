@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 using System.Text.Json;
 using Iridium.Client.Http;
 using Iridium.Palladium;
@@ -29,6 +30,9 @@ internal sealed class ApiProblem(Problem body) : Exception(body.Detail)
             503 => Soon,
             _ => null,
         };
+
+    /// <summary>How long a browser waits before it connects again. It varies, so that not all return at once.</summary>
+    public static int ReconnectMilliseconds => Random.Shared.Next(500, 3000);
 
     private static TimeSpan Soon => TimeSpan.FromSeconds(1);
 
@@ -126,7 +130,19 @@ internal sealed class ApiProblem(Problem body) : Exception(body.Detail)
         byte[] json = JsonSerializer.SerializeToUtf8Bytes(body, ApiJson.Options);
         WriteHeaders(response);
         response.ContentType = "application/problem+json";
+        // EventSource gives up for good after any status but 200, and tries again after a stream has ended.
+        if (Status is 429 or 503 or 504 && IsFromEventSource(response.HttpContext.Request))
+        {
+            response.StatusCode = StatusCodes.Status200OK;
+            response.ContentType = "text/event-stream";
+            byte[] start = Encoding.UTF8.GetBytes($"retry: {ReconnectMilliseconds}\nevent: problem\ndata: ");
+            json = [.. start, .. json, .. "\n\n"u8];
+        }
         response.ContentLength = json.Length;
         await response.Body.WriteAsync(json);
     }
+
+    /// <summary>The standard has it send both headers. Other clients read a status, and get it.</summary>
+    private static bool IsFromEventSource(HttpRequest request) =>
+        request.Headers.Accept == "text/event-stream" && request.Headers.CacheControl == "no-cache";
 }

@@ -16,6 +16,7 @@ internal sealed class RouteTable
         ApiRoute[] rows =
         [
             .. new CallRoutes(services).All,
+            LiveRoutes.Follow,
             .. ListRoutes.All,
             .. new ProgramRoutes().All,
             .. FailureRoutes.All,

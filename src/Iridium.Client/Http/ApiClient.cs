@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.ServerSentEvents;
 using System.Text;
 using System.Text.Json;
 
@@ -35,6 +34,12 @@ internal sealed class ApiException(Received<Problem> problem)
     public string? Advice { get; set; }
 }
 
+/// <param name="Id">The latest id in its stream; null if there was none.</param>
+internal sealed record ServerEvent(string Type, string Data, string? Id)
+{
+    public JsonElement Json => JsonElement.Parse(Data, new JsonDocumentOptions { MaxDepth = 256 });
+}
+
 /// <summary>
 /// Sends single requests to the HTTP API of one node, for <see cref="ApiConnection"/> and the command line.
 /// </summary>
@@ -46,6 +51,12 @@ internal sealed class ApiException(Received<Problem> problem)
 internal sealed record ApiClient(HttpClient Http, string Address, CancellationToken Cancellation)
 {
     private const string EventStream = "text/event-stream";
+
+    /// <summary>A node sends a heartbeat at least every 30 s. A machine that has vanished closes nothing.</summary>
+    private static readonly TimeSpan MaxSilence = TimeSpan.FromSeconds(45);
+
+    /// <summary>The id of the stream to continue; otherwise null.</summary>
+    public string? LastEventId { get; init; }
 
     /// <summary>Null for the token's own tenant, or the default one.</summary>
     public string? Tenant { get; init; }
@@ -101,26 +112,50 @@ internal sealed record ApiClient(HttpClient Http, string Address, CancellationTo
     /// <summary>
     /// Reads server-sent events until the server ends the stream. With a body, the request is a POST.
     /// </summary>
-    public async IAsyncEnumerable<Received<T>> ReadEventsAsync<T>(
+    public IAsyncEnumerable<Received<T>> ReadEventsAsync<T>(
+        string path,
+        object? body = null,
+        string? idempotencyKey = null
+    ) => ReadStreamAsync(path, body, idempotencyKey).Select(next => new Received<T>(next.Json));
+
+    /// <inheritdoc cref="ReadEventsAsync"/>
+    /// <remarks><c>SseParser</c> hides the heartbeats, and so cannot tell a quiet stream from a dead one.</remarks>
+    public async IAsyncEnumerable<ServerEvent> ReadStreamAsync(
         string path,
         object? body = null,
         string? idempotencyKey = null
     )
     {
-        HttpMethod method = body is null ? HttpMethod.Get : HttpMethod.Post;
-        using HttpResponseMessage response = await OpenAsync(method, path, body, idempotencyKey, EventStream)
-            .ConfigureAwait(false);
+        // A body can take any time to upload.
+        using HttpResponseMessage response = await (
+            body is null
+                ? UnlessSilentAsync(late =>
+                    (this with { Cancellation = late }).OpenAsync(HttpMethod.Get, path, accept: EventStream)
+                )
+                : OpenAsync(HttpMethod.Post, path, body, idempotencyKey, EventStream)
+        ).ConfigureAwait(false);
         if (response.Content.Headers.ContentType?.MediaType != EventStream)
             throw NotAnApi(response.StatusCode);
-        Stream events = await response.Content.ReadAsStreamAsync(Cancellation).ConfigureAwait(false);
-        await foreach (
-            SseItem<string> next in SseParser.Create(events).EnumerateAsync(Cancellation).ConfigureAwait(false)
-        )
+        using var reader = new StreamReader(
+            await response.Content.ReadAsStreamAsync(Cancellation).ConfigureAwait(false)
+        );
+        var next = new ServerEvent("", "", null);
+        while (await UnlessSilentAsync(late => reader.ReadLineAsync(late).AsTask()).ConfigureAwait(false) is { } line)
         {
-            if (next.EventType == "end")
-                yield break;
-            JsonElement data = JsonElement.Parse(next.Data);
-            yield return next.EventType == "problem" ? throw new ApiException(new(data)) : new(data);
+            next = line.Split(": ", 2) switch
+            {
+                ["event", var type] => next with { Type = type },
+                ["data", var data] => next with { Data = data },
+                ["id", var id] => next with { Id = id },
+                _ => next,
+            };
+            if (line.Length == 0 && next.Data.Length > 0)
+            {
+                if (next.Type == "end")
+                    yield break;
+                yield return next.Type == "problem" ? throw new ApiException(new(next.Json)) : next;
+                next = next with { Type = "", Data = "" };
+            }
         }
         throw new HttpRequestException("the connection was closed");
     }
@@ -140,6 +175,8 @@ internal sealed record ApiClient(HttpClient Http, string Address, CancellationTo
         request.Headers.ExpectContinue = body is HttpContent || request.Content?.Headers.ContentLength > 1 << 16;
         if (idempotencyKey is not null)
             request.Headers.Add("Idempotency-Key", idempotencyKey);
+        if (LastEventId is not null)
+            request.Headers.Add("Last-Event-ID", LastEventId);
         if (Tenant is not null)
             request.Headers.Add("Iridium-Tenant", Tenant);
         if (Token is { Length: > 0 })
@@ -183,6 +220,20 @@ internal sealed record ApiClient(HttpClient Http, string Address, CancellationTo
                 "application/json"
             );
 
+    private async Task<T> UnlessSilentAsync<T>(Func<CancellationToken, Task<T>> read)
+    {
+        using var late = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
+        late.CancelAfter(MaxSilence);
+        try
+        {
+            return await read(late.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (late.IsCancellationRequested && !Cancellation.IsCancellationRequested)
+        {
+            throw new HttpRequestException($"nothing has arrived for {MaxSilence.TotalSeconds} s");
+        }
+    }
+
     private async Task<Exception> FailureOfAsync(HttpResponseMessage response)
     {
         if (response.Content.Headers.ContentType?.MediaType == "application/problem+json")
@@ -196,11 +247,15 @@ internal sealed record ApiClient(HttpClient Http, string Address, CancellationTo
                 return new ApiException(problem) { RetryAfter = response.Headers.RetryAfter?.Delta };
         }
 
-        // An application's own authorization responds before the API does.
-        int status = (int)response.StatusCode;
-        string rejected = $$"""{"status":{{status}},"detail":"The application rejected the request's credentials."}""";
-        return status is 401 or 403
-            ? new ApiException(new(JsonElement.Parse(rejected)))
-            : NotAnApi(response.StatusCode);
+        // The web server and an application's own authorization respond before the API does.
+        return (int)response.StatusCode switch
+        {
+            (401 or 403) and var status => Rejection(status, "The application rejected the request's credentials."),
+            414 => Rejection(413, "The URL is too long for the server. Use a shorter expression."),
+            _ => NotAnApi(response.StatusCode),
+        };
+
+        static ApiException Rejection(int status, string detail) =>
+            new(new(JsonElement.Parse($$"""{"status":{{status}},"detail":"{{detail}}"}""")));
     }
 }

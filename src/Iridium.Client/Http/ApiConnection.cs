@@ -1,4 +1,5 @@
 using System.Net;
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 using Microsoft.Extensions.Options;
 
@@ -59,21 +60,51 @@ internal sealed class ApiConnection(
                 bool wasInDoubt = mayHaveRun;
                 mayHaveRun |= !HadNoEffect(failure);
                 if (rejection is not null && !IsTransient(rejection))
-                    throw GiveUp(operation, failure, wasInDoubt);
-                if (rejection is null or { Status: 503 })
-                    _node = (node + 1) % options.Value.Addresses.Count;
-                // The pauses double up to 1.6 s, and are spread, so that clients do not return to a node all at once.
-                TimeSpan pause =
-                    (rejection?.RetryAfter ?? TimeSpan.Zero)
-                    + TimeSpan.FromMilliseconds(Random.Shared.Next(50 << Math.Min(attempt, 5)));
+                    throw GiveUp(operation.Call, failure, wasInDoubt);
+                TimeSpan pause = BackOff(node, rejection, attempt);
                 if (pause >= Left() || (mayHaveRun && operation.IsDeploy))
-                    throw GiveUp(operation, failure, wasInDoubt);
+                    throw GiveUp(operation.Call, failure, wasInDoubt);
                 await Task.Delay(pause, _time, cancellationToken).ConfigureAwait(false);
             }
         }
 
         TimeSpan Left() =>
             timeout == Timeout.InfiniteTimeSpan ? TimeSpan.MaxValue : timeout - _time.GetElapsedTime(began);
+    }
+
+    /// <summary>Reads a live query. Once it has begun, it waits for a node however long that takes.</summary>
+    public async IAsyncEnumerable<ServerEvent> FollowAsync(
+        string tenant,
+        string program,
+        string expression,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
+    {
+        using HttpClient http = clients.CreateClient(ClientName);
+        long began = _time.GetTimestamp();
+        int node = 0;
+        await foreach (
+            ServerEvent next in LiveQueryStream
+                .ReadAsync(Connect, program, expression, RecoverAsync)
+                .ConfigureAwait(false)
+        )
+            yield return next;
+
+        ApiClient Connect() => ClientOf(http, node = _node, tenant, cancellationToken);
+
+        async Task<bool> RecoverAsync(Exception failure, int failures, bool hasBegun)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            var rejection = failure as ApiException;
+            if (rejection is null && !IsLost(failure))
+                return false;
+            TimeSpan pause = BackOff(node, rejection, failures);
+            bool isLate = !hasBegun && _time.GetElapsedTime(began) + pause >= options.Value.Timeout;
+            if (isLate || (rejection is not null && !IsTransient(rejection)))
+                throw GiveUp(call: null, failure, wasInDoubt: false);
+            await Task.Delay(pause, _time, cancellationToken).ConfigureAwait(false);
+            return true;
+        }
     }
 
     /// <summary>Whether no node has replied. A proxy reports that with a status of its own.</summary>
@@ -99,7 +130,7 @@ internal sealed class ApiConnection(
                 };
 
     /// <summary>A newer node can send what this release cannot read, and a proxy anything.</summary>
-    private static Exception ExceptionOf(ApiException rejection)
+    public static Exception ExceptionOf(ApiException rejection)
     {
         try
         {
@@ -115,19 +146,36 @@ internal sealed class ApiConnection(
     /// Whether an earlier attempt may have run. That the last one was turned away then says nothing about the call, and
     /// an application that took it for a rejection would make the call again, with a new key.
     /// </param>
-    private static Exception GiveUp(ApiOperation operation, Exception failure, bool wasInDoubt)
+    private static Exception GiveUp((ProgramId, string)? call, Exception failure, bool wasInDoubt)
     {
         bool isTurnedAway = failure is ApiException { Status: 401 or 403 or 429 or 503 };
-        if (failure is ApiException rejection && !(wasInDoubt && isTurnedAway && operation.Call is not null))
+        if (failure is ApiException rejection && !(wasInDoubt && isTurnedAway && call is not null))
             return ExceptionOf(rejection);
         string cause = $"The last attempt has failed: {failure.Message.TrimEnd('.')}.";
         if (!wasInDoubt && HadNoEffect(failure))
             return new NodeUnavailableException($"{cause} Nothing was changed. Check the addresses, and try again.");
-        if (operation.Call is not var (program, key))
+        if (call is not var (program, key))
             return new IridiumTimeoutException($"{cause} The outcome is unknown.");
         var id = CallId.Of(program, key);
         return new CallTimeoutException($"{cause} The call may have run, or may still run. Its id is {id}.", id);
     }
+
+    /// <summary>Turns to the next node if this one has failed, and returns the pause before the next attempt.</summary>
+    private TimeSpan BackOff(int node, ApiException? rejection, int attempt)
+    {
+        if (rejection is null or { Status: 503 })
+            _node = (node + 1) % options.Value.Addresses.Count;
+        // The pauses double up to 1.6 s, and are spread, so that clients do not return to a node all at once.
+        return (rejection?.RetryAfter ?? TimeSpan.Zero)
+            + TimeSpan.FromMilliseconds(Random.Shared.Next(50 << Math.Min(attempt, 5)));
+    }
+
+    private ApiClient ClientOf(HttpClient http, int node, string tenant, CancellationToken cancellationToken) =>
+        new(http, ApiClient.AddressOf(options.Value.Addresses[node])!, cancellationToken)
+        {
+            Tenant = tenant,
+            Token = options.Value.Token,
+        };
 
     private async Task<Received<T>> SendOnceAsync<T>(
         ApiOperation operation,
@@ -141,11 +189,7 @@ internal sealed class ApiConnection(
         if (!operation.IsDeploy)
             patience.CancelAfter((operation.IsPrompt ? wait : options.Value.Timeout) + Grace);
         using HttpClient http = clients.CreateClient(ClientName);
-        var api = new ApiClient(http, ApiClient.AddressOf(options.Value.Addresses[node])!, patience.Token)
-        {
-            Tenant = operation.Tenant,
-            Token = options.Value.Token,
-        };
+        ApiClient api = ClientOf(http, node, operation.Tenant, patience.Token);
         using HttpResponseMessage response = await api.OpenAsync(
                 operation.Method,
                 operation.Path(wait),

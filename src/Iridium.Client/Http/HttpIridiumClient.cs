@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net;
+using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json;
 using Iridium.Palladium;
@@ -181,6 +182,28 @@ internal sealed class HttpIridiumClient : IIridiumClient
             var body = new QueryBody { Expression = expression };
             var query = new ApiOperation(id.Tenant, HttpMethod.Post, _ => $"/query/{Path}", body) { IsPrompt = false };
             return Read<T>(await api.SendAsync<JsonElement>(query, cancellationToken).ConfigureAwait(false));
+        }
+
+        public async IAsyncEnumerable<T> FollowAsync<T>(
+            string expression,
+            Action<Exception>? onError = null,
+            [EnumeratorCancellation] CancellationToken cancellationToken = default
+        )
+        {
+            ArgumentException.ThrowIfNullOrWhiteSpace(expression);
+            await foreach (
+                ServerEvent next in api.FollowAsync(id.Tenant, Path, expression, cancellationToken)
+                    .ConfigureAwait(false)
+            )
+            {
+                Exception? error = next.Type == "error" ? ApiConnection.ExceptionOf(new(new(next.Json))) : null;
+                if (error is null)
+                    yield return Read<T>(new(next.Json));
+                else if (onError is null || error is InvalidResultException)
+                    throw error;
+                else
+                    onError(error);
+            }
         }
 
         public override string ToString() => id.ToString();

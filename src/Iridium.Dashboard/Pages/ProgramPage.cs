@@ -61,7 +61,7 @@ internal static class ProgramPage
             <div class="title"><h1><span class="muted wide"><a class="muted"
               href="{visit.Link("programs")}">Programs</a> / </span>{program.Id.Name}</h1>{Status(program.Status)}
               <div class="row end grow">{NotebookPages.LinkFrom(visit, program.Id)}{buttons}</div></div>
-            <div id="result" data-keep aria-live="polite"></div>
+            <div id="result" data-keep data-follow="{program.IsDurable}" aria-live="polite"></div>
             {Facts(visit, program)}
             <div>{problem}{lastFailure}
               {RejectionNotice(visit, program)}</div>

@@ -1,5 +1,7 @@
 using System.Text;
 using Iridium.AspNetCore;
+using Iridium.AspNetCore.Http;
+using Iridium.AspNetCore.Routes;
 using Iridium.Palladium;
 using Microsoft.Extensions.Options;
 
@@ -41,6 +43,7 @@ internal sealed class Pipeline(
 {
     private readonly IridiumAccess _access = new(services);
     private readonly IridiumApiOptions _limits = services.GetRequiredService<IOptions<IridiumApiOptions>>().Value;
+    private readonly RequestPipeline _streams = new(services);
     private readonly HistoryCache _histories = new();
     private readonly BackgroundReads _reads = new();
     private readonly ActivityCache _activity = new();
@@ -72,6 +75,11 @@ internal sealed class Pipeline(
         try
         {
             IridiumCaller caller = await AuthorizeAsync(context, route);
+            if (route.Path == "program" && request.Headers.Accept == "text/event-stream")
+            {
+                await FollowAsync(context, caller);
+                return;
+            }
             await _access.AdmitAsync(
                 context,
                 route.IsClusterWide ? null : caller.Tenant,
@@ -92,6 +100,18 @@ internal sealed class Pipeline(
     {
         await _access.ThrottleAnonymousAsync(context);
         await serve(context, options);
+    }
+
+    /// <summary>Tells a program's page when to load again. It evaluates nothing, and so activates nothing.</summary>
+    private Task FollowAsync(HttpContext context, IridiumCaller caller)
+    {
+        ProgramId program = ProgramId.Parse(caller.Tenant, $"{context.Request.Query["name"]}");
+        ApiRoute changes = LiveRoutes.Follow with
+        {
+            Identify = _ => Task.FromResult(new Guest(caller.Tenant, caller.Name)),
+            Handler = ApiHandler.Stream<long>(request => LiveRoutes.WriteAsync(request, program, expression: null)),
+        };
+        return _streams.RunAsync(context, changes);
     }
 
     private async Task<IridiumCaller> AuthorizeAsync(HttpContext context, DashboardRoute route)

@@ -26,6 +26,10 @@ internal static class CallCommands
         {
             Description = "A Python expression over the program's variables",
         };
+        var follow = new Option<bool>("--follow", "-f")
+        {
+            Description = "Print the value again whenever it changes, until the program is deleted",
+        };
         var key = new Option<string>("--idempotency-key")
         {
             Description = "Calls with the same key run once, and get the same result",
@@ -129,12 +133,15 @@ internal static class CallCommands
             new ClientCommand(
                 "query",
                 "Print the value of an expression, and change nothing: iridium query order/7 status",
-                [program, expression],
+                [program, expression, follow],
                 async (words, session) =>
                 {
-                    string path = $"/query/{ApiPath.Of(words.GetRequiredValue(program))}";
+                    string path = ApiPath.Of(words.GetRequiredValue(program));
                     var body = new QueryBody { Expression = words.GetRequiredValue(expression) };
-                    session.PrintJson((await session.Api.PostAsync<JsonElement>(path, body)).Json);
+                    if (words.GetValue(follow))
+                        await FollowAsync(session, path, body.Expression);
+                    else
+                        session.PrintJson((await session.Api.PostAsync<JsonElement>($"/query/{path}", body)).Json);
                 }
             ),
         ];
@@ -159,6 +166,23 @@ internal static class CallCommands
         {
             return await WaitAsync(session, id, null);
         }
+    }
+
+    private static async Task FollowAsync(ClientSession session, string program, string expression)
+    {
+        await foreach (
+            ServerEvent next in LiveQueryStream.ReadAsync(() => session.Api, program, expression, RecoverAsync)
+        )
+        {
+            if (next.Type == "error")
+                session.PrintError(new ApiException(new(next.Json)));
+            else
+                session.PrintJson(next.Json);
+            session.Output.Flush();
+        }
+
+        async Task<bool> RecoverAsync(Exception failure, int failures, bool hasBegun) =>
+            hasBegun && ClientSession.IsOutage(failure) && await session.WaitToReconnectAsync(failures);
     }
 
     /// <summary>A mistyped id is still an id, and the server says what is wrong with it.</summary>

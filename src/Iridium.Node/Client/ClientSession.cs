@@ -81,7 +81,7 @@ internal sealed record ClientSession(ApiClient Api, bool Json, TextWriter Output
         }
         catch (ApiException rejected)
         {
-            Errors.Write(Json ? $"{TextSanitizer.Of(rejected.Json.GetRawText())}\n" : Describe(rejected));
+            PrintError(rejected);
             return ExitCode.Stopped;
         }
         catch (CommandFailedException)
@@ -149,6 +149,9 @@ internal sealed record ClientSession(ApiClient Api, bool Json, TextWriter Output
         if (!Json)
             Output.WriteLine(Sanitize(text));
     }
+
+    public void PrintError(ApiException rejected) =>
+        Errors.Write(Json ? $"{TextSanitizer.Of(rejected.Json.GetRawText())}\n" : Describe(rejected));
 
     public void Warn(string text) => Errors.WriteLine(Sanitize(text));
 

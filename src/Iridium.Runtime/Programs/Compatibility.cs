@@ -18,5 +18,8 @@ internal static class Compatibility
     /// <summary>The level that has added events, and the expiry of instances.</summary>
     public const int Events = 2;
 
+    /// <summary>The level that has added the notices of changes. Live queries also work without them.</summary>
+    public const int LiveQueries = 2;
+
     public static string Describe(int needed) => $"a newer release of Iridium, with compatibility level {needed}";
 }

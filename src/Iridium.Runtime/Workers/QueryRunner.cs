@@ -68,10 +68,7 @@ internal sealed class QueryRunner(ProgramRuntime runtime, ProgramContext context
         while (CanRun && !runtime.IsFull && used < context.Options.SliceFuel)
         {
             long before = _evaluation?.Fuel ?? 0;
-            IResponse? response = TryEvaluate(
-                ((Query)_queue.Peek().Delivery.Request.Body).Expression,
-                out bool hasCompiled
-            );
+            IResponse? response = TryEvaluate((Query)_queue.Peek().Delivery.Request.Body, out bool hasCompiled);
             used += (_evaluation?.Fuel ?? 0) - before;
             if (response is null)
                 break;
@@ -86,9 +83,11 @@ internal sealed class QueryRunner(ProgramRuntime runtime, ProgramContext context
         return used;
     }
 
-    private IResponse? TryEvaluate(string expression, out bool hasCompiled)
+    private IResponse? TryEvaluate(Query request, out bool hasCompiled)
     {
         hasCompiled = false;
+        if (request.Live is { Run: > 0 and var run } && (runtime.Execution.Run > run || runtime.Execution.IsNameFree))
+            return new Failed(FailureKind.NotFound, $"The program '{context.Id}' was deleted.");
         try
         {
             if (_evaluation is null)
@@ -97,7 +96,7 @@ internal sealed class QueryRunner(ProgramRuntime runtime, ProgramContext context
                 CompiledQuery query = images.Compile(
                     current.Machine.Image,
                     current.Module,
-                    expression,
+                    request.Expression,
                     out hasCompiled
                 );
                 _evaluation = Begin(query, runtime, () => _now, runtime.Limits.CallFuel);

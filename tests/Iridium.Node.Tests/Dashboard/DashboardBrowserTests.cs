@@ -33,6 +33,27 @@ public sealed class DashboardBrowserTests(DashboardHost host) : IClassFixture<Da
     }
 
     [Fact]
+    public async Task The_page_of_a_program_shows_a_change_without_polling()
+    {
+        ProgramHandle program = host.Acme.GetProgram("notes", "followed");
+        await program.CallAsync<object>("write", ["first"]);
+        await using DashboardTab tab = await DashboardTab.OpenAsync();
+        await tab.Page.GoToAsync($"{host.Address}login?role=admin");
+        // The timers by which other pages are refreshed never fire.
+        await tab.Page.EvaluateExpressionOnNewDocumentAsync(
+            "const set = setTimeout; setTimeout = (action, delay, ...values) => set(action, [2000, 15000].includes(delay) ? 1e9 : delay, ...values);"
+        );
+        await tab.Page.GoToAsync($"{host.Address}ops/ui/program?name=notes/followed");
+
+        foreach (string text in (string[])["second", "third"])
+        {
+            await program.CallAsync<object>("write", [text]);
+            await tab.ShowsAsync("[data-path=text]", text);
+        }
+        tab.AssertNoProblems();
+    }
+
+    [Fact]
     public async Task A_user_of_one_tenant_sees_hostile_and_large_values_as_text_and_in_pages()
     {
         const string Hostile = DashboardHost.Hostile;

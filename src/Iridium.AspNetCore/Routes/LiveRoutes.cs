@@ -1,0 +1,89 @@
+using System.Text.Json;
+using Iridium.AspNetCore.Http;
+using Iridium.AspNetCore.Responses;
+
+namespace Iridium.AspNetCore.Routes;
+
+/// <summary>Live queries, as server-sent events.</summary>
+/// <remarks>
+/// A browser connects again whenever a stream ends, and sends the last id. That names the instance, so that a later
+/// one is not followed. After the event <c>end</c>, the id gets the 204 by which the browser stops.
+/// </remarks>
+internal static class LiveRoutes
+{
+    private const string EndedId = "end";
+
+    private static readonly ApiParameter Expression = new("expression", "string", "The Python expression to follow.");
+
+    private static readonly ApiParameter LastEventId = new(
+        "Last-Event-ID",
+        "string",
+        "The id of an earlier stream. If its instance has been deleted, the stream ends.",
+        IsHeader: true
+    );
+
+    public static ApiRoute Follow { get; } =
+        new(
+            "follow",
+            "GET",
+            "/live/{deployment}[/{key}]",
+            IridiumRoles.Read,
+            "Streams the value of a Python expression, at once and after each change, as 'value' and 'error' events.",
+            ApiHandler.Stream<JsonElement>(FollowAsync)
+        )
+        {
+            Parameters = [Expression, LastEventId],
+        };
+
+    /// <param name="expression">Null to send a different number after each change.</param>
+    public static async Task WriteAsync(ApiRequest request, ProgramId program, string? expression)
+    {
+        string? resumed = request.Text(LastEventId);
+        if (resumed == EndedId)
+        {
+            request.Context.Response.StatusCode = StatusCodes.Status204NoContent;
+            return;
+        }
+        LiveQueries queries = request.Client.Context.LiveQueries;
+        LiveTarget? target = await queries.FindAsync(program, request.Cancellation);
+        if (target is null && resumed is null)
+            throw new ProgramNotFoundException($"There is no program '{program}'.");
+        string id = resumed ?? IdOf(target!);
+        bool isDeleted = target is null || IdOf(target) != id;
+        TakePlace(request);
+        await EventStream.WriteMessagesAsync(
+            request,
+            stop => isDeleted ? AsyncEnumerable.Empty<LiveValue>() : queries.FollowAsync(target!, expression, stop),
+            value =>
+                value.Error is { } error
+                    ? EventStream.Message("error", ApiProblem.From(error, showsState: true)!.ToBody())
+                    : EventStream.Message("value", value.Json),
+            opening: $":\nretry: {ApiProblem.ReconnectMilliseconds}{(isDeleted ? "" : $"\nid: {id}")}\n\n",
+            closing: $":\nid: {EndedId}\n\n"
+        );
+    }
+
+    private static string IdOf(LiveTarget target) => $"{target.Instance:x}.{target.Run}";
+
+    private static async Task FollowAsync(ApiRequest request)
+    {
+        if (request.Text(Expression) is not { } expression || string.IsNullOrWhiteSpace(expression))
+            throw ApiProblem.BadRequest("The parameter 'expression' is missing. Add one, such as ?expression=status.");
+        ProgramHandle.CheckExpression(expression);
+        await WriteAsync(request, (await ProgramRoutes.FindAsync(request)).Id, expression);
+    }
+
+    /// <summary>Followers have places of their own, so that a tenant's open pages cannot keep its calls out.</summary>
+    private static void TakePlace(ApiRequest request)
+    {
+        IridiumApiOptions limits = request.Options;
+        if (request.Ticket.TryBecomeFollower(limits.MaxFollowersPerTenant, limits.MaxFollowers))
+            return;
+        throw ApiProblem.Overloaded(
+            request.Ticket.Account.Followers >= limits.MaxFollowersPerTenant
+                ? nameof(limits.MaxFollowersPerTenant)
+                : nameof(limits.MaxFollowers),
+            "Too many live queries are open on this node. Close some, or retry later."
+        );
+    }
+}

@@ -1,0 +1,168 @@
+using System.Net.ServerSentEvents;
+
+namespace Iridium.AspNetCore.Tests;
+
+/// <summary>A stream of server-sent events, which a test reads one by one.</summary>
+internal sealed class OpenStream(HttpResponseMessage response, SseParser<string> parser) : IDisposable
+{
+    private readonly IAsyncEnumerator<SseItem<string>> _events = parser.EnumerateAsync().GetAsyncEnumerator();
+
+    public HttpResponseMessage Response => response;
+
+    public string Id => parser.LastEventId;
+
+    public static async Task<OpenStream> OpenAsync(TestApplication app, string path, params string[] headers)
+    {
+        using HttpRequestMessage request = app.Request($"GET {path}", null, headers);
+        HttpResponseMessage response = await app.Http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
+        Assert.Equal(
+            (200, "text/event-stream"),
+            ((int)response.StatusCode, response.Content.Headers.ContentType?.MediaType)
+        );
+        return new OpenStream(response, SseParser.Create(await response.Content.ReadAsStreamAsync()));
+    }
+
+    /// <returns>The type and the data; null after the last event.</returns>
+    public async Task<string?> NextAsync() =>
+        await _events.MoveNextAsync().AsTask().WaitAsync(TestApplication.Patience)
+            ? $"{_events.Current.EventType} {_events.Current.Data}"
+            : null;
+
+    public void Dispose() => response.Dispose();
+}
+
+public sealed class LiveRouteTests(SecuredApplication app) : IClassFixture<SecuredApplication>
+{
+    private const string Dial = """
+        import random
+        from iridium import end, me
+        STEP = 1
+        turns = 0
+        def turn():
+            global turns
+            turns += STEP
+        def leave(): end(me(), delete=True)
+        """;
+
+    [Fact]
+    public async Task A_stream_has_values_and_errors_and_a_browser_that_returns_after_its_end_is_sent_away()
+    {
+        const string Path = "/live/cart/story?expression=items['tea']";
+        ProgramHandle cart = app.Client.GetProgram("cart", "story");
+        (await app.SendAsync($"GET {Path}", null, app.Admin)).Is(404);
+        await cart.CallAsync<int>("add", ["tea"]);
+        (await app.SendAsync("GET /live/cart/story", null, app.Admin)).Is(400);
+
+        using OpenStream stream = await OpenStream.OpenAsync(app, Path, app.Admin);
+        Assert.Equal(["no"], stream.Response.Headers.GetValues("X-Accel-Buffering"));
+        Assert.True(stream.Response.Headers.CacheControl is { NoStore: true, NoTransform: true });
+        Assert.Equal("value 1", await stream.NextAsync());
+        string resumption = $"Last-Event-ID: {stream.Id}";
+        await cart.CallAsync<int>("add", ["milk"]);
+        await cart.CallAsync<object>("remove", ["tea"]);
+        Assert.Matches("^error .*KeyError", await stream.NextAsync());
+        await cart.CallAsync<int>("add", ["tea"]);
+        Assert.Equal("value 1", await stream.NextAsync());
+        using (OpenStream again = await OpenStream.OpenAsync(app, Path, app.Admin, resumption))
+            Assert.Equal("value 1", await again.NextAsync());
+
+        await cart.DeleteAsync();
+        await cart.CallAsync<int>("add", ["tea", 5]);
+        Assert.Equal(("end {}", null), (await stream.NextAsync(), await stream.NextAsync()));
+        (await app.SendAsync($"GET {Path}", null, app.Admin, $"Last-Event-ID: {stream.Id}")).Is(204);
+        using OpenStream late = await OpenStream.OpenAsync(app, Path, app.Admin, resumption);
+        Assert.Equal("end {}", await late.NextAsync());
+    }
+
+    [Fact]
+    public async Task Followers_share_each_evaluation()
+    {
+        ProgramHandle dial = await StartDialAsync("shared");
+        const string Path = "/live/shared?expression=turns,random.SystemRandom().random()";
+        using OpenStream first = await OpenStream.OpenAsync(app, Path, app.Admin);
+        using OpenStream second = await OpenStream.OpenAsync(app, Path, app.Admin);
+        await Task.WhenAll(first.NextAsync(), second.NextAsync());
+
+        await dial.CallAsync<object>("turn", []);
+
+        Assert.Equal(await SkipToAsync(first, "value [2,"), await SkipToAsync(second, "value [2,"));
+    }
+
+    [Fact]
+    public async Task It_follows_an_upgrade_and_a_restore_and_ends_when_the_instance_frees_its_name()
+    {
+        ProgramHandle dial = await StartDialAsync("changing");
+        using OpenStream stream = await OpenStream.OpenAsync(app, "/live/changing?expression=turns*STEP", app.Admin);
+        Assert.Equal("value 1", await stream.NextAsync());
+
+        await app.Client.DeployAsync("changing", new ProgramSource(Dial.Replace("STEP = 1", "STEP = 5"), "dial.py"));
+        Assert.Equal("value 5", await stream.NextAsync());
+        await dial.RestoreAsync(RestorePoint.Parse("before-upgrade"));
+        Assert.Equal("value 1", await stream.NextAsync());
+
+        await dial.CallAsync<object>("leave", []);
+        Assert.Equal("end {}", await stream.NextAsync());
+        (await app.SendAsync("GET /live/changing?expression=turns", null, app.Admin)).Is(404);
+    }
+
+    [Fact]
+    public async Task A_revoked_token_gets_no_further_value()
+    {
+        ProgramHandle dial = await StartDialAsync("guarded");
+        Reply token = await app.SendAsync("POST /tokens", """{"name": "page", "roles": ["read"]}""", app.Admin);
+        string reader = $"Authorization: Bearer {token["secret"]}";
+        using OpenStream stream = await OpenStream.OpenAsync(app, "/live/guarded?expression=turns", reader);
+        Assert.Equal("value 1", await stream.NextAsync());
+
+        (
+            await app.SendAsync($"DELETE /tokens/{token.Json.GetProperty("token").GetProperty("id")}", null, app.Admin)
+        ).Is(204);
+        await dial.CallAsync<object>("turn", []);
+
+        Assert.Matches("^problem .*401", await stream.NextAsync());
+        Assert.Null(await stream.NextAsync());
+    }
+
+    [Fact]
+    public Task Followers_have_their_own_limit_and_a_browser_over_it_is_told_to_return() =>
+        new TestApplication
+        {
+            Services = services =>
+                services
+                    .Configure<IridiumApiOptions>(options => options.MaxFollowersPerTenant = 3)
+                    .Configure<IridiumApiOptions>(options => options.MaxConcurrentRequestsPerTenant = 3),
+        }.RunAsync(async small =>
+        {
+            const string Path = "/live/cart?expression=len(items)";
+            await small.Client.GetProgram("cart").CallAsync<int>("add", ["tea"]);
+            using OpenStream first = await OpenStream.OpenAsync(small, Path),
+                second = await OpenStream.OpenAsync(small, Path),
+                third = await OpenStream.OpenAsync(small, Path);
+
+            Assert.Equal("MaxFollowersPerTenant", (await small.SendAsync($"GET {Path}")).Is(429)["limit"]);
+            (await small.SendAsync("POST /call/cart/add", """["milk"]""")).Is(200);
+            Reply browser = await small.SendAsync(
+                $"GET {Path}",
+                null,
+                "Accept: text/event-stream",
+                "Cache-Control: no-cache"
+            );
+            Assert.Matches("^retry: \\d+\nevent: problem\ndata: .*MaxFollowersPerTenant.*\n\n$", browser.Is(200).Text);
+        });
+
+    private static async Task<string> SkipToAsync(OpenStream stream, string start)
+    {
+        string? next;
+        do Assert.StartsWith("value", next = await stream.NextAsync());
+        while (!next!.StartsWith(start, StringComparison.Ordinal));
+        return next;
+    }
+
+    private async Task<ProgramHandle> StartDialAsync(string name)
+    {
+        await app.Client.DeployAsync(name, new ProgramSource(Dial, "dial.py"));
+        ProgramHandle dial = app.Client.GetProgram(name);
+        await dial.CallAsync<object>("turn", []);
+        return dial;
+    }
+}
