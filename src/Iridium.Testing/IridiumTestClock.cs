@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Iridium.Actors;
 using Iridium.Actors.Client;
 using Iridium.Actors.Delivery;
 using Iridium.Actors.Node;
@@ -11,7 +12,8 @@ namespace Iridium.Testing;
 /// <summary>The clock of a node under test. It stands still, except in <see cref="AdvanceAsync"/>.</summary>
 /// <remarks>
 /// The node is <i>at rest</i> when no program can run, no host function is running, no request is on its way to a
-/// program, and nothing in the store is due. Only a later time, or the test, can then make a program continue.
+/// program, nothing in the store is due, and no outbox has an event that can be published. Only a later time, or the
+/// test, can then make a program continue.
 /// </remarks>
 public sealed class IridiumTestClock
 {
@@ -19,14 +21,16 @@ public sealed class IridiumTestClock
 
     private readonly FakeTimeProvider _time;
     private readonly ClientContext _clients;
+    private readonly IEnumerable<IEventRelay> _relays;
 
     /// <summary>A probe compares with the previous one, so there must be one at a time.</summary>
     private readonly SemaphoreSlim _turn = new(1);
 
-    internal IridiumTestClock(FakeTimeProvider time, ClientContext clients)
+    internal IridiumTestClock(FakeTimeProvider time, ClientContext clients, IEnumerable<IEventRelay> relays)
     {
         _time = time;
         _clients = clients;
+        _relays = relays;
     }
 
     /// <summary>The time that programs, and the application's <see cref="TimeProvider"/>, see.</summary>
@@ -91,6 +95,9 @@ public sealed class IridiumTestClock
             await ProbeAsync().ConfigureAwait(false);
             while (true)
             {
+                cause = "An outbox has not published its events.";
+                foreach (IEventRelay relay in _relays)
+                    await relay.FlushAsync(patience.Token).ConfigureAwait(false);
                 (DateTimeOffset stored, string? due) = await StartDueAsync(node, store, patience.Token)
                     .ConfigureAwait(false);
                 cause = due ?? "Programs keep calling each other or the host, and never wait for a later time.";

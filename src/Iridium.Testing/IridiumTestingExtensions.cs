@@ -34,6 +34,10 @@ public static class IridiumTestingExtensions
         var time = new FakeTimeProvider(startTime?.ToUniversalTime() ?? now);
         return services
             .AddSingleton<TimeProvider>(time)
-            .AddSingleton(provider => new IridiumTestClock(time, provider.GetRequiredService<ClientContext>()));
+            .AddSingleton(provider => new IridiumTestClock(
+                time,
+                provider.GetRequiredService<ClientContext>(),
+                provider.GetServices<IEventRelay>()
+            ));
     }
 }

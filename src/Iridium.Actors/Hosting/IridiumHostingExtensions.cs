@@ -15,13 +15,6 @@ using Microsoft.Extensions.Options;
 
 namespace Iridium.Actors;
 
-/// <summary>Configures Iridium's services.</summary>
-public interface IIridiumBuilder
-{
-    /// <summary>The application's services.</summary>
-    IServiceCollection Services { get; }
-}
-
 /// <summary>
 /// Adds Iridium to an application: <c>AddIridium</c> for its services, and <c>WithIridium</c> for its actors.
 /// </summary>
@@ -49,6 +42,11 @@ public static partial class IridiumHostingExtensions
         services.TryAddEnumerable(
             ServiceDescriptor.Singleton<IValidateOptions<IridiumOptions>, IridiumOptionsValidator>()
         );
+        services
+            .AddOptions<EventDeclarations>()
+            .Configure<IOptions<IridiumOptions>>((events, node) =>
+                events.MaxDataBytes = node.Value.Limits.MaxPayloadBytes
+            );
         services.TryAddSingleton(provider => new NodeAccessor(OptionsOf(provider), NodeEnvironment.Default));
         services.TryAddSingleton(_ => new NodePorts());
         services.TryAddSingleton(provider => new HttpModule(
@@ -175,6 +173,7 @@ public static partial class IridiumHostingExtensions
     public static IIridiumBuilder AddEvent<T>(this IIridiumBuilder builder, string type)
     {
         EventNames.ValidateType(type);
+        builder.Services.Configure<EventDeclarations>(events => events.Types.Add((type, typeof(T))));
         return builder.AddHostFunctions(host => host.AddEvent(type, typeof(T)));
     }
 

@@ -1,0 +1,213 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Text.Json;
+using Iridium.Client.Http;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace Iridium.EntityFrameworkCore;
+
+/// <summary>Publishes each tenant's rows in the order of their numbers, and then deletes them.</summary>
+/// <remarks>
+/// Relays need no lock. Each publishes a row only when the one before it is acknowledged, and Iridium ignores an id
+/// that it knows. So two replicas, or a relay and its successor after a crash, can neither repeat nor reorder events.
+/// There is no cursor, which would skip a transaction that has a low number and commits late.
+/// </remarks>
+internal sealed partial class OutboxRelay(
+    IServiceProvider services,
+    Type contextType,
+    OutboxOptions options,
+    ILogger<OutboxRelay> logger
+) : BackgroundService, IEventRelay, IHealthCheck
+{
+    private const int PageRows = 100;
+
+    /// <summary>A tenant's turn ends after this time. One that is over its rate pauses as long.</summary>
+    private static readonly TimeSpan Slice = TimeSpan.FromMilliseconds(200);
+
+    /// <summary>Bounds the pages in memory, and the relay's share of the application's connections.</summary>
+    private readonly SemaphoreSlim _turns = new(16);
+
+    /// <summary>The latest pass of each tenant that has one. A pass that has yet to start serves all wakes.</summary>
+    private readonly Dictionary<string, (Task Pass, bool HasStarted)> _passes = [];
+
+    /// <summary>Why each tenant's rows wait. The empty name stands for the poll.</summary>
+    private readonly ConcurrentDictionary<string, (string What, string Why)> _problems = [];
+
+    private readonly CancellationTokenSource _stopping = new();
+
+    public CommitWatcher Watcher => field ??= new(this);
+
+    /// <returns>Completes when the rows that these tenants have committed by now are published, or rejected.</returns>
+    public Task WakeAsync(IEnumerable<string> tenants) => Task.WhenAll(tenants.Select(WakeAsync));
+
+    public Task FlushAsync(CancellationToken cancellationToken) =>
+        Task.Run(async () => await WakeAsync(await WithContextAsync(PollAsync))).WaitAsync(cancellationToken);
+
+    public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken)
+    {
+        string problems = string.Join(' ', _problems.Take(5).Select(one => $"{one.Value.What} {one.Value.Why}"));
+        return Task.FromResult(problems is "" ? HealthCheckResult.Healthy() : HealthCheckResult.Degraded(problems));
+    }
+
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        using CancellationTokenRegistration stop = stoppingToken.Register(_stopping.Cancel);
+        using var polls = new PeriodicTimer(options.PollInterval);
+        do
+        {
+            try
+            {
+                _ = WakeAsync(await WithContextAsync(PollAsync));
+                _problems.TryRemove("", out _);
+            }
+            catch (Exception failure)
+            {
+                Report("", "The outbox cannot be polled.", failure);
+            }
+        } while (await polls.WaitForNextTickAsync(stoppingToken));
+    }
+
+    /// <summary>Forgets old keys, and returns the tenants that have rows or have had a problem.</summary>
+    private async Task<List<string>> PollAsync(DbContext db)
+    {
+        DateTime oldest = db.Now().UtcDateTime - options.KeyRetention;
+        IQueryable<SavedHostCall> old = db.Rows<SavedHostCall>().Where(call => call.SavedAt < oldest);
+        // On SQLite, even a deletion of nothing would contend with the application's writes.
+        if (await old.AnyAsync(_stopping.Token))
+            await DeleteAsync(db, old);
+        IQueryable<string> tenants = db.Rows<OutboxEvent>().Select(row => row.Tenant).Distinct();
+        return [.. (await tenants.ToListAsync(_stopping.Token)).Union(_problems.Keys.Except([""]))];
+    }
+
+    private Task WakeAsync(string tenant)
+    {
+        lock (_passes)
+        {
+            if (_passes.TryGetValue(tenant, out var latest) && !latest.HasStarted)
+                return latest.Pass;
+            // The pass must not inherit the transaction or the request of the code that has committed.
+            using (ExecutionContext.SuppressFlow())
+                _passes[tenant] = (Task.Run(() => RunPassAsync(tenant, latest.Pass ?? Task.CompletedTask)), false);
+            return _passes[tenant].Pass;
+        }
+    }
+
+    private async Task RunPassAsync(string tenant, Task previous)
+    {
+        await previous;
+        lock (_passes)
+            _passes[tenant] = (_passes[tenant].Pass, HasStarted: true);
+        try
+        {
+            List<string> held = [];
+            while (await WithContextAsync(db => RelayPageAsync(db, tenant, held)) is { } pause)
+                await Task.Delay(pause, _stopping.Token);
+            if (held is [])
+                _problems.TryRemove(tenant, out _);
+        }
+        catch (Exception failure)
+        {
+            Report(tenant, $"The events of tenant {tenant} wait in the outbox.", failure);
+        }
+        lock (_passes)
+        {
+            if (_passes[tenant].HasStarted)
+                _passes.Remove(tenant);
+        }
+    }
+
+    /// <param name="held">The subjects of the rows that this pass could not publish.</param>
+    /// <returns>The pause before the next page; null if there is none.</returns>
+    private async Task<TimeSpan?> RelayPageAsync(DbContext db, string tenant, List<string> held)
+    {
+        IQueryable<OutboxEvent> rows = db.Rows<OutboxEvent>().Where(row => row.Tenant == tenant);
+        IQueryable<OutboxEvent> next = rows.Where(row => !held.Contains(row.Subject)).OrderBy(row => row.Number);
+        List<OutboxEvent> page = await next.Take(PageRows).ToListAsync(_stopping.Token);
+        (List<long> numbers, List<string> ids) = ([], []);
+        long began = Stopwatch.GetTimestamp();
+        try
+        {
+            foreach (OutboxEvent row in page.Where(row => !held.Contains(row.Subject)))
+            {
+                if (await TryPublishAsync(row, tenant, held))
+                {
+                    numbers.Add(row.Number);
+                    ids.Add(row.EventId);
+                }
+                if (Stopwatch.GetElapsedTime(began) > Slice)
+                    return TimeSpan.Zero;
+            }
+            return page.Count == PageRows ? TimeSpan.Zero : null;
+        }
+        catch (QuotaExceededException tooFast) when (tooFast.RetryAfter is not null)
+        {
+            return Slice;
+        }
+        finally
+        {
+            // Another replica may have deleted these rows, and some databases then give their numbers to new ones.
+            if (numbers.Count > 0)
+                await DeleteAsync(db, rows.Where(row => numbers.Contains(row.Number) && ids.Contains(row.EventId)));
+        }
+    }
+
+    /// <summary>Publishes a row, or holds its subject if the fault lies with this event alone.</summary>
+    private async Task<bool> TryPublishAsync(OutboxEvent row, string tenant, List<string> held)
+    {
+        IIridiumClient iridium = services.GetRequiredService<IIridiumClient>();
+        try
+        {
+            IridiumEvent stored = JsonSerializer.Deserialize<EventBody>(row.CloudEvent, ClientJson.Options)!.ToEvent();
+            // If the database ignores case, the pass also finds the rows of another tenant.
+            await iridium.ForTenant(row.Tenant).PublishAsync(stored, _stopping.Token);
+            return true;
+        }
+        catch (Exception failure) when (failure is PayloadTooLargeException || !AffectsAllEvents(failure))
+        {
+            if (held is [])
+                Report(tenant, $"Outbox row {row.Number} holds the events of '{row.Subject}' in {tenant}.", failure);
+            held.Add(row.Subject);
+            return false;
+        }
+
+        static bool AffectsAllEvents(Exception failure) =>
+            failure is IridiumException or UnauthorizedAccessException or OperationCanceledException;
+    }
+
+    private async Task<T> WithContextAsync<T>(Func<DbContext, Task<T>> work)
+    {
+        await _turns.WaitAsync(_stopping.Token);
+        try
+        {
+            await using AsyncServiceScope scope = services.CreateAsyncScope();
+            return await work((DbContext)scope.ServiceProvider.GetRequiredService(contextType));
+        }
+        finally
+        {
+            _turns.Release();
+        }
+    }
+
+    private Task<int> DeleteAsync<T>(DbContext db, IQueryable<T> rows)
+        where T : class
+    {
+        if (db.Database.IsRelational())
+            return rows.ExecuteDeleteAsync(_stopping.Token);
+        db.RemoveRange(rows);
+        return db.SaveChangesAsync(_stopping.Token);
+    }
+
+    /// <summary>Shows a problem in the health check, and logs it unless it only continues.</summary>
+    private void Report(string tenant, string what, Exception failure)
+    {
+        if (_problems.GetValueOrDefault(tenant).What != what && !_stopping.IsCancellationRequested)
+            LogProblem(failure, what);
+        _problems[tenant] = (what, failure.Message);
+    }
+
+    [LoggerMessage(1, LogLevel.Warning, "{Problem} The relay keeps trying.")]
+    private partial void LogProblem(Exception failure, string problem);
+}
