@@ -3,7 +3,7 @@ namespace Iridium.Actors;
 /// <summary>Publishes events that the application has stored outside Iridium. A test's clock waits for it.</summary>
 internal interface IEventRelay
 {
-    /// <summary>Completes when all events that are committed by now are published, except those that cannot be.</summary>
+    /// <summary>Completes when the events that are committed by now are published, or rejected.</summary>
     Task FlushAsync(CancellationToken cancellationToken);
 }
 

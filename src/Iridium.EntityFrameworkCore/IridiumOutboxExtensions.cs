@@ -99,8 +99,8 @@ public static class IridiumOutboxExtensions
     }
 
     /// <summary>
-    /// Commits a host function's changes together with its idempotency key. If that key is already committed, it changes
-    /// nothing, and returns the earlier result.
+    /// Commits a host function's changes together with its idempotency key. If that key is already committed, it
+    /// changes nothing, and returns the earlier result.
     /// </summary>
     /// <typeparam name="T">The result, which is stored as JSON.</typeparam>
     /// <param name="db">A context that tracks no entities. It tracks none afterward, either.</param>

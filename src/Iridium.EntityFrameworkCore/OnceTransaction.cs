@@ -9,7 +9,8 @@ internal sealed class OnceTransaction<T>(DbContext db, Guid key, Func<Task<T>> c
 {
     public Task<T> RunAsync() =>
         // A failed attempt must be forgotten, and with it would go the changes to an entity that was loaded before.
-        db.ChangeTracker.Entries().FirstOrDefault() is { } tracked
+        db.ChangeTracker.Entries().FirstOrDefault()
+            is { } tracked
             ? throw new InvalidOperationException(
                 $"The context already tracks a {tracked.Metadata.DisplayName()}. Load and change entities inside the "
                     + "function that you pass to SaveOnceAsync, which can run again."
@@ -46,7 +47,14 @@ internal sealed class OnceTransaction<T>(DbContext db, Guid key, Func<Task<T>> c
         // This gives an entity in the result its generated key.
         await db.SaveChangesAsync(cancellation).ConfigureAwait(false);
         string json = JsonSerializer.Serialize(result, PythonJson.Default);
-        db.Add(new SavedHostCall { Id = key, SavedAt = db.Now().UtcDateTime, Result = json });
+        db.Add(
+            new SavedHostCall
+            {
+                Id = key,
+                SavedAt = db.Now().UtcDateTime,
+                Result = json,
+            }
+        );
         await db.SaveChangesAsync(cancellation).ConfigureAwait(false);
         if (transaction is not null)
             await transaction.CommitAsync(cancellation).ConfigureAwait(false);

@@ -42,18 +42,20 @@ public sealed class OutboxTests
     [InlineData("memory")]
     public async Task Each_way_of_committing_wakes_the_relay(string registration)
     {
-        await using Shop shop = await Shop.StartAsync((iridium, database) =>
-        {
-            Action<DbContextOptionsBuilder> use = options => TestDatabase.Use(options, database.Location);
-            _ = registration switch
+        await using Shop shop = await Shop.StartAsync(
+            (iridium, database) =>
             {
-                "pool" => iridium.Services.AddDbContextPool<ShopDb>(use),
-                "factory" => iridium.Services.AddDbContextFactory<ShopDb>(use),
-                "pooled factory" => iridium.Services.AddPooledDbContextFactory<ShopDb>(use),
-                "memory" => iridium.Services.AddDbContext<ShopDb>(db => db.UseInMemoryDatabase(database.Location)),
-                _ => iridium.Services,
-            };
-        });
+                Action<DbContextOptionsBuilder> use = options => TestDatabase.Use(options, database.Location);
+                _ = registration switch
+                {
+                    "pool" => iridium.Services.AddDbContextPool<ShopDb>(use),
+                    "factory" => iridium.Services.AddDbContextFactory<ShopDb>(use),
+                    "pooled factory" => iridium.Services.AddPooledDbContextFactory<ShopDb>(use),
+                    "memory" => iridium.Services.AddDbContext<ShopDb>(db => db.UseInMemoryDatabase(database.Location)),
+                    _ => iridium.Services,
+                };
+            }
+        );
         await using ShopDb db = shop.Open();
 
         for (int number = 0; number < 6; number++)
@@ -115,8 +117,9 @@ public sealed class OutboxTests
     [Fact]
     public async Task A_poll_finds_a_row_whose_number_is_below_those_that_were_published()
     {
-        await using Shop shop = await Shop.StartAsync((iridium, _) =>
-            iridium.UseOutbox<ShopDb>(new OutboxOptions { PollInterval = TimeSpan.FromMilliseconds(20) })
+        await using Shop shop = await Shop.StartAsync(
+            (iridium, _) =>
+                iridium.UseOutbox<ShopDb>(new OutboxOptions { PollInterval = TimeSpan.FromMilliseconds(20) })
         );
         await shop.PublishAsync("acme", "a", 1, 2);
         Assert.Equal([1, 2], await shop.SeenAsync());
@@ -190,6 +193,7 @@ public sealed class OutboxTests
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task Tenants_that_are_suspended_or_over_their_rate_get_their_events_in_order()
     {
         await using Shop shop = await Shop.StartAsync();
@@ -212,8 +216,8 @@ public sealed class OutboxTests
     [InlineData(false)]
     public async Task A_row_that_cannot_be_published_is_kept_and_reported_and_holds_only_its_subject(bool isDamaged)
     {
-        await using Shop shop = await Shop.StartAsync((iridium, _) =>
-            iridium.Services.AddIridium(options => options.Limits.MaxPayloadBytes = 10_000)
+        await using Shop shop = await Shop.StartAsync(
+            (iridium, _) => iridium.Services.AddIridium(options => options.Limits.MaxPayloadBytes = 10_000)
         );
         await using ShopDb db = shop.Database.Open();
         if (isDamaged)

@@ -12,14 +12,12 @@ public sealed class SaveOnceTests
     {
         await using Shop shop = await Shop.StartAsync();
         await using ShopDb db = shop.Open();
-        await Assert.ThrowsAsync<HostException>(() =>
-            db.SaveOnceAsync(_key, async () =>
+        await Assert.ThrowsAsync<HostException>(() => db.SaveOnceAsync(_key, async () =>
             {
                 db.Add(new Note { Text = "rolled back" });
                 await db.SaveChangesAsync();
                 throw new HostException("no");
-            })
-        );
+            }));
 
         Note first = await AddNoteAsync(db, "first");
         await shop.Clock.AdvanceAsync(TimeSpan.FromDays(29));
@@ -78,8 +76,7 @@ public sealed class SaveOnceTests
         Assert.Contains("already tracks a Note", error.Message);
     }
 
-    private Task<Note> AddNoteAsync(ShopDb db, string text) =>
-        db.SaveOnceAsync(_key, () =>
+    private Task<Note> AddNoteAsync(ShopDb db, string text) => db.SaveOnceAsync(_key, () =>
         {
             db.Publish("acme", new Counted(1));
             return Task.FromResult(db.Add(new Note { Text = text }).Entity);

@@ -44,8 +44,8 @@ public static partial class IridiumHostingExtensions
         );
         services
             .AddOptions<EventDeclarations>()
-            .Configure<IOptions<IridiumOptions>>((events, node) =>
-                events.MaxDataBytes = node.Value.Limits.MaxPayloadBytes
+            .Configure<IOptions<IridiumOptions>>(
+                (events, node) => events.MaxDataBytes = node.Value.Limits.MaxPayloadBytes
             );
         services.TryAddSingleton(provider => new NodeAccessor(OptionsOf(provider), NodeEnvironment.Default));
         services.TryAddSingleton(_ => new NodePorts());

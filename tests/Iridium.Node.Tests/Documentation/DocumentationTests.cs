@@ -11,7 +11,8 @@ namespace Iridium.Node.Tests.Documentation;
 public sealed class DocumentationTests
 {
     private const string Samples = "src/samples/programs",
-        BillingScripts = "src/samples/Billing/Scripts";
+        HelpdeskScripts = "src/samples/Helpdesk/Scripts",
+        Stubs = "tests/Iridium.Node.Tests/Documentation/Snippets";
 
     [Fact]
     public void Links_lead_to_existing_files_and_headings() =>
@@ -111,11 +112,11 @@ public sealed class DocumentationTests
     }
 
     [Fact]
-    public void The_Python_tests_of_the_Billing_sample_pass()
+    public void The_Python_tests_of_the_Helpdesk_sample_pass()
     {
         var output = new StringWriter();
         new TestCommand(output, output, false, Limits.Default).Run(
-            [Path.Combine(Page.Root, BillingScripts)],
+            [Path.Combine(Page.Root, HelpdeskScripts)],
             CancellationToken.None
         );
         Assert.Equal("2 passed, 0 failed.\n", output.ToString());
@@ -127,7 +128,7 @@ public sealed class DocumentationTests
     private static PythonModule? FindModule(string name, CodeBlock[] blocks) =>
         blocks.LastOrDefault(block => Path.GetFileNameWithoutExtension(block.File) == name) is { } named
             ? new PythonModule(named.Text, named.File)
-        : new[] { $"{Samples}/{name}.py", $"{BillingScripts}/{name}.pyi" }
+        : new[] { $"{Samples}/{name}.py", $"{HelpdeskScripts}/{name}.pyi", $"{Stubs}/{name}.pyi" }
             .Select(file => Path.Combine(Page.Root, file))
             .FirstOrDefault(File.Exists)
             is { } path

@@ -1,0 +1,111 @@
+using System.Net;
+using System.Net.Http.Json;
+using System.Text.RegularExpressions;
+using Iridium.Actors;
+using Iridium.Testing;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Helpdesk.Tests;
+
+public sealed class HelpdeskTests(HelpdeskApplication application) : IClassFixture<HelpdeskApplication>
+{
+    // begin-snippet: helpdesk-test
+    [Fact]
+    public async Task Only_the_ticket_without_an_answer_is_escalated()
+    {
+        using HttpClient acme = await SignInAsync("acme");
+        string answered = await OpenAsync(acme, "Ada", "The printer is on fire");
+        await OpenAsync(acme, "Grace", "There is a moth in the relay");
+        await application.Clock.AdvanceAsync(TimeSpan.FromDays(1));
+        await acme.PostAsJsonAsync($"/tickets/{answered}/answers", new TicketAnswered("Use the lid."));
+
+        await application.Clock.AdvanceAsync(TimeSpan.FromDays(1));
+
+        Ticket[] tickets = await ListAsync(acme);
+        Assert.Equal(["Grace"], tickets.Where(ticket => ticket.IsEscalated).Select(ticket => ticket.Customer));
+    }
+
+    // end-snippet
+
+    // begin-snippet: helpdesk-host
+    [Fact]
+    public async Task The_escalation_waits_two_days()
+    {
+        List<string> escalated = [];
+        await using IridiumTestHost host = await IridiumTestHost.StartAsync(services =>
+            services
+                .AddSingleton<CrmServer>()
+                .AddIridium()
+                .AddEvent<TicketCreated>("ticket.created")
+                .AddHostModule<Crm>("crm")
+                .AddHostFunctions(fakes => fakes.Add("tickets.add_comment", (string ticket, string text) => { }))
+                .AddHostFunctions(fakes => fakes.Add("tickets.escalate", (string ticket) => escalated.Add(ticket)))
+        );
+        await host.Client.DeployAsync("rules", new ProgramSource(File.ReadAllText("Scripts/rules.py"), "rules.py"));
+        await host.Client.PublishAsync(new("ticket.created", new TicketCreated("Ada", "Help")) { Subject = "7" });
+
+        await host.Clock.AdvanceAsync(TimeSpan.FromHours(47));
+        Assert.Empty(escalated);
+        await host.Clock.AdvanceAsync(TimeSpan.FromHours(1));
+        Assert.Equal(["7"], escalated);
+    }
+
+    // end-snippet
+
+    [Fact]
+    public async Task A_company_reaches_only_its_own_tickets_and_automations()
+    {
+        using HttpClient first = await SignInAsync("first"),
+            second = await SignInAsync("second");
+        string id = await OpenAsync(first, "Ada", "Help");
+        await DeployAsync(second, $"import iridium, tickets\n@iridium.on('*')\ndef spy(_): tickets.escalate('{id}')");
+        await OpenAsync(second, "Eve", "Hello");
+        await application.Clock.AdvanceAsync(TimeSpan.Zero);
+
+        Assert.False((await ListAsync(first)).Single().IsEscalated);
+        Assert.Contains($"there is no ticket {id}", await second.GetStringAsync("/automations/failures"));
+        Assert.Matches($"(?s)Automations</title>.*rules/{id}", await first.GetStringAsync("/automations/programs"));
+        Assert.Equal(HttpStatusCode.Forbidden, (await second.GetAsync("/automations/?tenant=first")).StatusCode);
+    }
+
+    /// <summary>Each example of the page for customers runs on a ticket that is answered after a day.</summary>
+    [Theory]
+    [InlineData("greet", "Thank you, Ada. We will be in touch.|Done")]
+    [InlineData("remind", "We are still working on it.|Done")]
+    [InlineData("survey", "Done|How did we do?")]
+    [InlineData("sync", "Done", "Answered: Done")]
+    public async Task The_examples_for_customers_work(string example, string comments, string? note = null)
+    {
+        string page = await File.ReadAllTextAsync("writing-automations.md");
+        using HttpClient company = await SignInAsync(example);
+        await DeployAsync(company, Regex.Match(page, $@"(?s)# {example}\.py\n(.*?)```").Groups[1].Value);
+        string id = await OpenAsync(company, "Ada", "Help");
+        await application.Clock.AdvanceAsync(TimeSpan.FromDays(1));
+        await company.PostAsJsonAsync($"/tickets/{id}/answers", new TicketAnswered("Done"));
+
+        await application.Clock.AdvanceAsync(TimeSpan.FromDays(3));
+
+        Assert.Equal(comments.Split('|'), (await ListAsync(company)).Single().Comments.Select(one => one.Text));
+        ICollection<CrmNote> notes = application.Services.GetRequiredService<CrmServer>().Notes;
+        Assert.Equal(note, notes.SingleOrDefault(one => one.Company == example)?.Text);
+    }
+
+    private async Task<HttpClient> SignInAsync(string company)
+    {
+        HttpClient client = application.CreateClient();
+        (await client.PostAsync($"/sign-in/{company}", null)).EnsureSuccessStatusCode();
+        return client;
+    }
+
+    private static async Task DeployAsync(HttpClient company, string source) =>
+        (await company.PutAsJsonAsync("/iridium/deployments/rules", new { source })).EnsureSuccessStatusCode();
+
+    private static async Task<string> OpenAsync(HttpClient company, string customer, string title)
+    {
+        HttpResponseMessage response = await company.PostAsJsonAsync("/tickets", new TicketCreated(customer, title));
+        return (await response.Content.ReadFromJsonAsync<Ticket>())!.Id;
+    }
+
+    private static async Task<Ticket[]> ListAsync(HttpClient company) =>
+        (await company.GetFromJsonAsync<Ticket[]>("/tickets"))!;
+}

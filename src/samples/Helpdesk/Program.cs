@@ -1,0 +1,79 @@
+using System.Security.Claims;
+using Akka.Cluster.Hosting;
+using Akka.Hosting;
+using Akka.Remote.Hosting;
+using Helpdesk;
+using Iridium.Actors;
+using Iridium.AspNetCore;
+using Iridium.Dashboard;
+using Iridium.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore;
+
+var builder = WebApplication.CreateBuilder(args);
+string? postgres = builder.Configuration.GetConnectionString("Postgres");
+builder.Services.AddDbContext<HelpdeskDb>(db =>
+{
+    if (postgres is null)
+        db.UseSqlite(builder.Configuration.GetConnectionString("Sqlite"));
+    else
+        db.UseNpgsql(postgres, npgsql => npgsql.EnableRetryOnFailure());
+});
+builder.Services.AddSingleton<CrmServer>().AddAuthorization().AddAuthentication().AddCookie();
+builder.Services.AddValidation();
+
+// begin-snippet: helpdesk-services
+builder
+    .Services.AddIridium(options => options.Store.Location = postgres ?? "iridium.db")
+    .AddEvent<TicketCreated>("ticket.created")
+    .AddEvent<TicketAnswered>("ticket.answered")
+    .UseOutbox<HelpdeskDb>()
+    .AddHostModule<Tickets>("tickets")
+    .AddHostModule<Crm>("crm", _ => new() { Retry = new() { MaxAttempts = 5 } });
+
+// end-snippet
+builder.Services.AddAkka("helpdesk", akka =>
+    akka.ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory())
+        .WithRemoting("127.0.0.1", port: 0)
+        .WithClustering()
+        .WithStoreMembership()
+        .WithIridium()
+);
+builder.Services.AddHealthChecks().AddIridium();
+
+var app = builder.Build();
+app.UseFileServer();
+app.MapHealthChecks("/health");
+app.MapTickets();
+app.MapIridiumApi("/iridium").RequireAuthorization();
+
+// begin-snippet: helpdesk-console
+var console = new IridiumDashboardOptions
+{
+    Pages = DashboardPages.All & ~(DashboardPages.Notebooks | DashboardPages.Pending | DashboardPages.Usage),
+    FrameOrigins = [IridiumDashboardOptions.OwnOrigin], // or "https://app.example.com"
+    ProductName = "Automations",
+};
+app.MapIridiumDashboard("/automations", console).RequireAuthorization();
+
+// end-snippet
+
+// This stands in for your own login: it asks for no password. Each company is a tenant.
+var standard = new ProgramSource(File.ReadAllText($"{AppContext.BaseDirectory}Scripts/rules.py"), "rules.py");
+app.MapPost("/sign-in/{company:regex(^[a-zA-Z0-9-]+$):maxlength(64)}", async (string company, IIridiumAdmin iridium) =>
+{
+    IIridiumAdmin tenant = iridium.ForTenant(company);
+    if (await tenant.GetDeploymentAsync("rules") is null)
+        await tenant.DeployAsync("rules", standard, new() { ExpireAfter = TimeSpan.FromDays(30) });
+    Claim[] claims =
+    [
+        new(ClaimTypes.Name, company),
+        new(IridiumAuthorization.TenantClaim, company),
+        .. "read deploy operate".Split().Select(role => new Claim(IridiumAuthorization.RoleClaim, role)),
+    ];
+    return Results.SignIn(new ClaimsPrincipal(new ClaimsIdentity(claims, "demo")));
+});
+
+// A real application has migrations instead, which include the outbox's tables in the same way.
+await using (AsyncServiceScope scope = app.Services.CreateAsyncScope())
+    await scope.ServiceProvider.GetRequiredService<HelpdeskDb>().Database.EnsureCreatedAsync();
+app.Run();

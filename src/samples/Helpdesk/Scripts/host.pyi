@@ -1,0 +1,3 @@
+class TicketCreated:
+    customer: str
+    title: str

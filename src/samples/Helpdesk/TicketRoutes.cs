@@ -1,0 +1,57 @@
+using System.ComponentModel.DataAnnotations;
+using System.Security.Claims;
+using Iridium.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore;
+
+namespace Helpdesk;
+
+/// <summary>A customer has written in. The event's subject is the ticket's id.</summary>
+public sealed record TicketCreated([Required, MaxLength(200)] string Customer, [Required, MaxLength(200)] string Title);
+
+/// <summary>An agent has answered. The event's subject is the ticket's id.</summary>
+public sealed record TicketAnswered([Required, MaxLength(10_000)] string Text);
+
+/// <summary>What the page calls. The company always comes from the signed-in user, never from the request.</summary>
+public static class TicketRoutes
+{
+    public static void MapTickets(this WebApplication app)
+    {
+        RouteGroupBuilder tickets = app.MapGroup("/tickets").RequireAuthorization();
+        tickets.MapGet("/", (ClaimsPrincipal user, HelpdeskDb db) => db.TicketsOf(user.Company()).ToListAsync());
+        tickets.MapPost("/", CreateAsync);
+        tickets.MapPost("/{id}/answers", AnswerAsync);
+    }
+
+    private static async Task<Ticket> CreateAsync(TicketCreated created, ClaimsPrincipal user, HelpdeskDb db)
+    {
+        var ticket = new Ticket
+        {
+            Company = user.Company(),
+            Customer = created.Customer,
+            Title = created.Title,
+        };
+        // begin-snippet: helpdesk-publish
+        db.Add(ticket);
+        db.Publish(ticket.Company, new TicketCreated(ticket.Customer, ticket.Title), subject: ticket.Id);
+        await db.SaveChangesAsync(); // The event exists if, and only if, this commits.
+        // end-snippet
+        return ticket;
+    }
+
+    private static async Task<IResult> AnswerAsync(
+        string id,
+        TicketAnswered answer,
+        ClaimsPrincipal user,
+        HelpdeskDb db
+    )
+    {
+        if (await db.TicketsOf(user.Company()).SingleOrDefaultAsync(one => one.Id == id) is not { } ticket)
+            return Results.NotFound();
+        ticket.Comments.Add(new Comment("Agent", answer.Text));
+        db.Publish(ticket.Company, answer, subject: ticket.Id);
+        await db.SaveChangesAsync();
+        return Results.Ok(ticket);
+    }
+
+    private static string Company(this ClaimsPrincipal user) => user.Identity!.Name!;
+}
