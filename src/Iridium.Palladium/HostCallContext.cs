@@ -52,6 +52,9 @@ public sealed record HostCallContext
     /// <summary>Null for a program that does not run on a node.</summary>
     internal IHostCallLedger? Ledger { get; init; }
 
+    /// <summary>Null for a program that does not run on a node.</summary>
+    internal IRateLimitPermit? Permit { get; init; }
+
     /// <summary>Returns the call's arguments by name. It is set together with <see cref="Ledger"/>.</summary>
     internal Func<JsonElement>? ReadArguments { get; init; }
 
@@ -90,6 +93,13 @@ public sealed record HostCallContext
     /// </remarks>
     /// <exception cref="HostException">The call has started before. Do not catch it.</exception>
     public Task StartAtMostOnceAsync() => Ledger?.StartAtMostOnceAsync(Function) ?? Task.CompletedTask;
+
+    /// <summary>
+    /// Lets no further call of the function's <see cref="HostFunctionOptions.RateLimit"/> start for a time, on any
+    /// node. This call continues. Without a rate limit, the method does nothing.
+    /// </summary>
+    /// <param name="duration">How long the service behind the function wants no calls. An hour is the most.</param>
+    public Task PauseRateLimitAsync(TimeSpan duration) => Permit?.PauseAsync(duration) ?? Task.CompletedTask;
 
     /// <summary>Does work that the program causes, and reports its time to <see cref="Meter"/>.</summary>
     internal T Charge<T>(Func<T> work)

@@ -23,4 +23,10 @@ public sealed record HostFunctionOptions
     /// <see cref="HostCallContext.StartAtMostOnceAsync"/>.
     /// </summary>
     public bool IsAtMostOnce { get; init; }
+
+    /// <summary>
+    /// The name of the cluster's rate limit for which each call waits; <see langword="null"/>, the default, for none.
+    /// Only a node applies it.
+    /// </summary>
+    public string? RateLimit { get; init; }
 }

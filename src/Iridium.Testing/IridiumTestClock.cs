@@ -121,7 +121,7 @@ public sealed class IridiumTestClock
         {
             patience.Token.ThrowIfCancellationRequested();
             probe = new RestProbe();
-            probe.Visit([.. node.Transmitter.Actors, node.Routes.LocalNode]);
+            probe.Visit([.. node.Transmitter.Actors, node.Routes.LocalNode, node.Routes.LocalRateLimits]);
             return probe.Answered.WaitAsync(patience.Token);
         }
     }

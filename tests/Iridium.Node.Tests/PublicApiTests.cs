@@ -26,7 +26,7 @@ public sealed class PublicApiTests
     ];
 
     [Fact]
-    public void There_are_few_public_types() => Assert.InRange(Types.Length, 100, 200);
+    public void There_are_few_public_types() => Assert.InRange(Types.Length, 100, 240);
 
     /// <summary>A new parameter would break every caller of its constructor and of its deconstruction.</summary>
     [Fact]

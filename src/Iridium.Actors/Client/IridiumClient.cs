@@ -29,6 +29,9 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
 
     public IIridiumSecrets Secrets => new IridiumSecrets(tenant, context);
 
+    /// <summary>The limits of the whole cluster, whatever this client's tenant is.</summary>
+    public IridiumRateLimits RateLimits => new(context);
+
     public IIridiumFailures Failures => new IridiumFailures(tenant, context);
 
     public IIridiumPendingCalls PendingCalls => new IridiumPendingCalls(this, context);

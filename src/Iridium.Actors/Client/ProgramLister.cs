@@ -128,12 +128,34 @@ internal sealed class ProgramLister(string tenant, ClientContext context, bool r
                 throw new NodeUnavailableException($"The node of '{record.Id}' does not answer, or cannot run it.");
             descriptions[index] = StoredStatus.WithFailures(current, record) with { LabelText = record.State.Labels };
         }
+        if (node.Permits.Catalog.Current.Names.Length > 0)
+            await NoteRateLimitsAsync(records, descriptions, node.Session, cancellationToken).ConfigureAwait(false);
         return descriptions;
     }
 
     /// <summary>Whether a query asks what programs are doing. The row of an active program does not say.</summary>
     public static bool NeedsNodes(ProgramQuery query) =>
         query.Status is { CanRun: true } or ProgramStatus.Failed || query is { Status: null, WaitingAt: not null };
+
+    /// <summary>Adds the rate limits for which programs wait to their details.</summary>
+    private static async Task NoteRateLimitsAsync(
+        IReadOnlyList<ProgramRecord> records,
+        ProgramDescription[] descriptions,
+        StoreSession session,
+        CancellationToken cancellationToken
+    )
+    {
+        long[] instances = [.. records.Select(record => record.Instance)];
+        IReadOnlyList<(long Instance, string Limit)> awaited = await session
+            .ReadAsync(store => store.RateLimits.ListAwaitedAsync(instances), cancellationToken)
+            .ConfigureAwait(false);
+        foreach ((long instance, string limit) in awaited)
+        {
+            int index = Array.IndexOf(instances, instance);
+            string before = descriptions[index].Detail is { } detail ? $"{detail}, " : "";
+            descriptions[index] = descriptions[index] with { Detail = $"{before}waiting for the rate limit {limit}" };
+        }
+    }
 
     /// <summary>Describes a program that no node has reported.</summary>
     private static ProgramDescription WithOwner(ProgramDescription stored, Peer? owner) =>

@@ -421,7 +421,7 @@ internal sealed class Retrier(ClientContext context, NodeServices node, ProgramS
     }
 
     /// <remarks>
-    /// The journal does not record that an approved function has started, so only its approval shows that.
+    /// The journal does not record that a function has started after its approval or its wait for a rate limit.
     /// </remarks>
     private async Task<bool> InterruptsHostCallAsync(Plan plan)
     {
@@ -429,6 +429,8 @@ internal sealed class Retrier(ClientContext context, NodeServices node, ProgramS
         {
             long instance = change.Before.Instance;
             if (change.IsCallingHost || await store.PendingCalls.HasApprovedCallAsync(instance).ConfigureAwait(false))
+                return true;
+            if (await store.RateLimits.HasSummonedCallAsync(instance).ConfigureAwait(false))
                 return true;
         }
         return false;

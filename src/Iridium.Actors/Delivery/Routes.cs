@@ -13,6 +13,8 @@ internal sealed class Routes(Membership membership, IClusterNetwork network)
     /// <summary>This node's JobActor, if it has a store.</summary>
     public IActorRef LocalJobs { get; set; } = ActorRefs.Nobody;
 
+    public IActorRef LocalRateLimits { get; set; } = ActorRefs.Nobody;
+
     public ICanTell NodeOf(Peer peer) =>
         peer.Profile.Id == membership.View.Self.Profile.Id ? LocalNode : network.NodeOf(peer);
 }

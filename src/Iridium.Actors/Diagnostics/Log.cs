@@ -159,6 +159,14 @@ internal static partial class Log
     )]
     public static partial void StoreWentBack(this ILogger logger, string store);
 
+    [LoggerMessage(
+        95,
+        LogLevel.Warning,
+        "{Function}() names the rate limit {Limit}, which does not exist, so its calls are not limited. "
+            + "Declare it with AddRateLimit, or run `iridium rate-limits set`"
+    )]
+    public static partial void RateLimitUndefined(this ILogger logger, string function, string limit);
+
     [LoggerMessage(10, LogLevel.Information, "Recovering {Count} programs of node {Node}, which has failed")]
     public static partial void Recovering(this ILogger logger, int count, string node);
 

@@ -98,6 +98,18 @@ internal static class Telemetry
         "A tenant's requests that were over a limit, by the limit's name."
     );
 
+    private static readonly Counter<long> LimitedCalls = Meter.CreateCounter<long>(
+        "iridium.rate_limit.calls",
+        "{call}",
+        "Calls that were granted a permit of a rate limit, were queued in the store, or have paused the limit."
+    );
+
+    private static readonly UpDownCounter<long> WaitingCalls = Meter.CreateUpDownCounter<long>(
+        "iridium.rate_limit.waiting",
+        "{call}",
+        "The calls that wait for a rate limit in the store. The node that keeps the limits counts them."
+    );
+
     private static readonly BoundedTag Tenants = new("iridium.tenant", 100);
 
     private static readonly BoundedTag Deployments = new("iridium.deployment", 200);
@@ -286,6 +298,12 @@ internal static class Telemetry
 
     public static void RecordRejection(string tenant, string limit) =>
         Rejections.Add(1, Tenants.Of(tenant), new("iridium.limit", limit));
+
+    public static void RecordRateLimit(string limit, string tenant, string outcome) =>
+        LimitedCalls.Add(1, Tenants.Of(tenant), new("iridium.limit", limit), new("iridium.limit.outcome", outcome));
+
+    public static void RecordWaitingCalls(string limit, string tenant, long change) =>
+        WaitingCalls.Add(change, Tenants.Of(tenant), new("iridium.limit", limit));
 
     /// <param name="function">The program's function, which the span is then named after.</param>
     private static Activity? Describe(Activity? span, ProgramId program, string? function = null)

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Http.Headers;
 using Iridium.Actors.Node;
 using Iridium.Palladium;
 using Iridium.Palladium.Library.Modules.Programs;
@@ -65,6 +66,7 @@ internal sealed class HttpModule(HttpOptions options, NodeAccessor accessor, Htt
     )
     {
         private readonly GrantCheck _grants = (GrantCheck)context.Caller!;
+        private readonly CallPermits _permits = (CallPermits)context.Permit!;
         private readonly SecretSource _secrets = new(node, context, cancellationToken);
 
         public async Task<HttpReply> FollowAsync(OutgoingRequest request, string? name, bool followsRedirects)
@@ -74,7 +76,9 @@ internal sealed class HttpModule(HttpOptions options, NodeAccessor accessor, Htt
                 throw HostException.Denied(denial);
             for (int redirects = 0; redirects <= MaxRedirects; redirects++)
             {
+                await _permits.AdmitAsync(request.Url, cancellationToken).ConfigureAwait(false);
                 HttpReply response = await SendAndSearchAsync(request, secret).ConfigureAwait(false);
+                await PauseIfAskedAsync(response).ConfigureAwait(false);
                 if (!followsRedirects || request.Follow(response) is not { } next)
                     return response with { Url = request.Url.AbsoluteUri };
                 request = next;
@@ -84,6 +88,12 @@ internal sealed class HttpModule(HttpOptions options, NodeAccessor accessor, Htt
             }
             throw new HostException($"the request was redirected more than {MaxRedirects} times");
         }
+
+        private Task PauseIfAskedAsync(HttpReply response) =>
+            response.Status == (int)HttpStatusCode.TooManyRequests
+            && RetryConditionHeaderValue.TryParse(response.Header("Retry-After"), out RetryConditionHeaderValue? after)
+                ? _permits.PauseAsync(after.Delta ?? after.Date!.Value - node.Clock.Now)
+                : Task.CompletedTask;
 
         /// <summary>Returns a response only if it quotes none of its host's secrets.</summary>
         private async Task<HttpReply> SendAndSearchAsync(OutgoingRequest request, OpenSecret? secret)

@@ -47,6 +47,7 @@ internal sealed class GuardianActor : ReceiveActor
         node.Transmitter.Start(Context, routes, node.Membership);
         routes.LocalNode = Context.ActorOf(NodeProps(node), Routes.NodeActorName);
         node.Session.Start(Context, _network, routes.LocalNode, node.Clock);
+        routes.LocalRateLimits = Context.ActorOf(RateLimitProps(node), "rate-limits");
         if (node.Membership.HasClustering)
             Context.ActorOf(Props.Create(() => new LargeBodyActor()), LargeBodies.ActorName);
         if (node.Session.IsConfigured)
@@ -116,7 +117,13 @@ internal sealed class GuardianActor : ReceiveActor
             node.Events,
             node.Changes
         );
-        var functions = new HostFunctionCaller(node.Hosts, node.Ledger, node.Options.Limits, node.Environment.Time);
+        var functions = new HostFunctionCaller(
+            node.Hosts,
+            node.Ledger,
+            node.Permits,
+            node.Options.Limits,
+            node.Environment.Time
+        );
         var modules = new ModuleTemplates(node.Catalog, node.Session, node.Environment);
         VmActor.PartsFactory createParts = (activation, actor) =>
             new VmActor.Parts(
@@ -159,6 +166,9 @@ internal sealed class GuardianActor : ReceiveActor
                 node.Logger
             )
         );
+
+    private static Props RateLimitProps(NodeServices node) =>
+        Props.Create(() => new RateLimitActor(node.Permits, node.Membership, node.Session, node.Watches, node.Clock));
 
     private static Props JobProps(NodeServices node, ClientContext clients)
     {

@@ -177,6 +177,24 @@ public static partial class IridiumHostingExtensions
         return builder.AddHostFunctions(host => host.AddEvent(type, typeof(T)));
     }
 
+    /// <summary>
+    /// Declares a rate limit for the whole cluster. Host functions name it in
+    /// <see cref="HostFunctionOptions.RateLimit"/>. What an operator sets for the same name replaces it.
+    /// </summary>
+    /// <param name="builder">The builder.</param>
+    /// <param name="name">1 to 64 of <c>A-Z a-z 0-9 . _ -</c>. A later limit of that name replaces it.</param>
+    /// <param name="limit">Its values.</param>
+    /// <returns>The builder.</returns>
+    /// <exception cref="ArgumentException">The name or a value is invalid.</exception>
+    public static IIridiumBuilder AddRateLimit(this IIridiumBuilder builder, string name, RateLimit limit)
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        ArgumentNullException.ThrowIfNull(limit);
+        limit.Validate(name);
+        builder.Services.AddSingleton(new StoredRateLimit(name, Tenant: null, limit));
+        return builder;
+    }
+
     /// <summary>Offers delegates to programs as host functions.</summary>
     /// <param name="builder">The builder.</param>
     /// <param name="configure">Adds the functions.</param>

@@ -122,6 +122,7 @@ internal sealed class NodeFactory(
             logger
         );
         var events = new EventDelivery(session, transmitter, environment.Time, logger);
+        var rateLimits = new RateLimitCatalog([.. services.GetServices<StoredRateLimit>()], session, logger);
         var node = new NodeServices
         {
             Options = options,
@@ -133,6 +134,7 @@ internal sealed class NodeFactory(
             Hosts = hosts,
             Catalog = catalog,
             Tenants = tenants,
+            Permits = new NodePermits(rateLimits, membership, session, transmitter),
             Routes = new Routes(membership, cluster.Network),
             Transmitter = transmitter,
             Watches = new WatchDelivery(session, transmitter, options.Limits.CallTimeout, environment.Time),

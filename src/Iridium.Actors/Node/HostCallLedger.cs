@@ -42,7 +42,6 @@ internal sealed class HostCallLedger(
     private Task _writes = Task.CompletedTask;
     private bool _isFinished;
     private bool _hasRows;
-    private bool _isApproved;
     private bool _isStarted;
     private StoredPendingCall? _callback;
 
@@ -52,6 +51,8 @@ internal sealed class HostCallLedger(
     /// <summary>An error that replaces the function's outcome.</summary>
     private HostResultData? _error;
     private ExceptionDispatchInfo? _outage;
+
+    public bool IsApproved { get; private set; }
 
     private long Instance => activation.Record.Instance;
 
@@ -65,7 +66,8 @@ internal sealed class HostCallLedger(
     {
         try
         {
-            if (effect.IsDeferred)
+            // An unnamed script has no rows, and can only wait for a rate limit.
+            if (effect.IsDeferred && activation.Id.Node is null)
                 await RecallAsync().ConfigureAwait(false);
             bool isKnownToProgram = _awaited is not null;
             HostResultData result = isKnownToProgram
@@ -92,7 +94,7 @@ internal sealed class HostCallLedger(
     public Task RequireApprovalAsync(PendingCallDraft draft) =>
         WriteAsync(async () =>
         {
-            if (_isApproved)
+            if (IsApproved)
                 return;
             // The function would be called again after the approval, and would then find that it has started before.
             if (_isStarted)
@@ -102,8 +104,8 @@ internal sealed class HostCallLedger(
                         + "application must require the approval in the function's options instead"
                 );
             StoredPendingCall approval = await OpenAsync(PendingCallKind.Approval, draft).ConfigureAwait(false);
-            _isApproved = IsGranted(approval);
-            if (_isApproved)
+            IsApproved = IsGranted(approval);
+            if (IsApproved)
                 return;
             _awaited = approval;
             throw new HostException($"{draft.Function}() waits for an approval");
@@ -183,8 +185,8 @@ internal sealed class HostCallLedger(
             return;
         _hasRows = true;
         latest = await ConfirmExpiryAsync(latest, table).ConfigureAwait(false);
-        _isApproved = IsGranted(latest);
-        _awaited = _isApproved ? null : latest;
+        IsApproved = IsGranted(latest);
+        _awaited = IsApproved ? null : latest;
     }
 
     /// <summary>A decision can race with the end of the call's time, and only one of them wins.</summary>

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Security.Cryptography;
 using System.Text;
-using System.Threading.RateLimiting;
 using Iridium.Actors.Diagnostics;
 using Iridium.Palladium;
 using Iridium.Palladium.Exchange;
@@ -14,6 +13,7 @@ namespace Iridium.Actors.Node;
 internal sealed class HostFunctionCaller(
     TenantHosts hosts,
     LedgerServices ledgers,
+    NodePermits rateLimits,
     LimitOptions limits,
     TimeProvider time
 )
@@ -29,9 +29,11 @@ internal sealed class HostFunctionCaller(
         int heapBytes = activation.Tenant.ProgramLimits.HeapBytes;
         Task running = Task.CompletedTask;
         var ledger = new HostCallLedger(activation, effect, function, ledgers, cancelled);
+        var permits = new CallPermits(activation, effect, rateLimits, cancelled);
         var context = new HostCallContext(KeyOf(effect.Cause, program.Tenant))
         {
             Ledger = ledger,
+            Permit = permits,
             Program = program.Name,
             CallNumber = effect.Number,
             ProgramKey = effect.Cause,
@@ -45,15 +47,12 @@ internal sealed class HostFunctionCaller(
         long began = Stopwatch.GetTimestamp();
         using Activity? span = Telemetry.StartHostCall(program, function.Name, effect.TraceParent);
         HostResultData result;
-        RateLimitLease? permit = null;
         try
         {
-            permit = await activation.Tenant.HostCalls.AcquireAsync(1, cancelled).ConfigureAwait(false);
+            await permits.TakeSlotAsync().ConfigureAwait(false);
             HostFunctions host = await hosts.GetAsync(activation.Tenant).ConfigureAwait(false);
             await RequireServedAsync(activation, host).ConfigureAwait(false);
-            result = await ledger
-                .RunAsync(host, heapBytes, () => HostCalls.CallAsync(host, function, context, heapBytes, cancelled))
-                .ConfigureAwait(false);
+            result = await ledger.RunAsync(host, heapBytes, () => RunAsync(host)).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (cancelled.IsCancellationRequested)
         {
@@ -62,10 +61,17 @@ internal sealed class HostFunctionCaller(
         }
         finally
         {
-            _ = ReleaseAfterAsync(running, permit);
+            _ = ReleaseAfterAsync(running, permits);
         }
         Telemetry.EndHostCall(span, program.Tenant, function.Name, began, result.Type);
         return result;
+
+        async Task<HostResultData> RunAsync(HostFunctions host)
+        {
+            HostFunctionOptions? options = function.Target is null ? host.Function(function.Name)?.Options : null;
+            return await permits.AdmitAsync(function, options, context, ledger.IsApproved).ConfigureAwait(false)
+                ?? await HostCalls.CallAsync(host, function, context, heapBytes, cancelled).ConfigureAwait(false);
+        }
     }
 
     /// <summary>
@@ -88,15 +94,15 @@ internal sealed class HostFunctionCaller(
     }
 
     /// <summary>
-    /// Keeps a permit while its function runs on after a cancellation. Otherwise a program could start any number of
-    /// threads by abandoning its calls. A function that hangs does not keep the permit for good.
+    /// Keeps permits while their function runs on after a cancellation. Otherwise a program could start any number of
+    /// threads by abandoning its calls. A function that hangs does not keep them for good.
     /// </summary>
-    private async Task ReleaseAfterAsync(Task running, RateLimitLease? permit)
+    private async Task ReleaseAfterAsync(Task running, CallPermits permits)
     {
         await running
             .WaitAsync(limits.EffectiveHostCallTimeout, time)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        permit?.Dispose();
+        permits.Dispose();
     }
 
     /// <summary>Derives a host call's idempotency key.</summary>

@@ -243,6 +243,9 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers, IPlacementHost
             case CancelCellRequest cancel:
                 Respond(request, _parts.CellRequests.Cancel(tenant, cancel.Id) ?? (IResponse)new Done());
                 break;
+            case IRateLimitRequest:
+                _parts.Routes.LocalRateLimits.Forward(request);
+                break;
             case GetUsage:
                 Respond(request, _parts.Resources.UsageOf(tenant));
                 break;

@@ -43,6 +43,8 @@ internal sealed class NodeServices
 
     public required LedgerServices Ledger { get; init; }
 
+    public required NodePermits Permits { get; init; }
+
     public required Routes Routes { get; init; }
 
     public required Transmitter Transmitter { get; init; }

@@ -209,9 +209,15 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
         if (commit.ClosesFailure)
             CatalogTable.CloseFailure(transaction, pending.Instance);
         if (commit.SettledHostCalls.Count > 0)
+        {
             PendingCallTable.Settle(transaction, commit, options);
+            RateLimitTable.Settle(transaction, pending.Instance, [.. commit.SettledHostCalls]);
+        }
         if (commit.DeletesPendingCalls)
+        {
             PendingCallTable.DeleteAll(transaction, pending.Instance);
+            RateLimitTable.DeleteAll(transaction, pending.Instance);
+        }
         if (commit.AcceptedEvents.Count > 0)
             EventTable.Accept(transaction, commit.Program.Id, commit.AcceptedEvents);
         // An event that a failure has held goes to the successor.

@@ -178,7 +178,10 @@ internal sealed class ProgramScanner(SqlDatabase database)
         Collect($"SELECT instance, number, id {pending} AND kind = {PendingCallTable.Started:literal}", (rows, row) =>
             rows.StartedHostCalls.Add(new HostCallRow(rows.Program.Instance, row.Long("number"), row.Text("id")))
         );
-        Collect($"SELECT DISTINCT instance {pending} AND is_settled = 0", (rows, _) => rows.HasPendingCalls = true);
+        SqlText limited = $"SELECT instance FROM iridium_waiting WHERE instance IN {found}";
+        Collect($"SELECT instance {pending} AND is_settled = 0 UNION {limited}", (rows, _) =>
+            rows.HasPendingCalls = true
+        );
         if (readsResults)
         {
             foreach (ProgramRows rows in programs.Values)

@@ -43,6 +43,8 @@ internal sealed class ProgramStore(SqlDatabase database, StoreOptions options, I
 
     public PendingCallTable PendingCalls { get; } = new(database);
 
+    public RateLimitTable RateLimits { get; } = new(database);
+
     public BlobTable Blobs { get; } = new(database);
 
     public DeploymentTable Deployments { get; } = new(database, options);

@@ -402,11 +402,15 @@ internal sealed record WatchRecord(string Key, ProgramId Watched, string Target,
     }
 
     /// <summary>Returns the watch that tells a program about the decision of one of its pending calls.</summary>
-    public static WatchRecord OfDecision(ProgramId program, HostCallRow row)
+    public static WatchRecord OfDecision(ProgramId program, HostCallRow row) =>
+        OfHostCall(program, row.Number, $"{row.Id}-{row.Instance:x}");
+
+    /// <summary>Returns a watch that has a program try one of its pending calls again.</summary>
+    public static WatchRecord OfHostCall(ProgramId program, long number, string idempotencyKey)
     {
-        byte[] number = new byte[sizeof(long)];
-        BinaryPrimitives.WriteInt64LittleEndian(number, row.Number);
-        return new WatchRecord(KeyOf(program.Tenant, $"{row.Id}-{row.Instance:x}"), program, program.Name, "", number);
+        byte[] arguments = new byte[sizeof(long)];
+        BinaryPrimitives.WriteInt64LittleEndian(arguments, number);
+        return new WatchRecord(KeyOf(program.Tenant, idempotencyKey), program, program.Name, "", arguments);
     }
 
     /// <summary>Returns the watch that tells a program of closed failures. No host call has its number.</summary>

@@ -23,6 +23,7 @@ internal static class MessageTypes
         new Dictionary<Type, string>
         {
             [typeof(Accepted)] = "accepted",
+            [typeof(AskPermit)] = "ask-permit",
             [typeof(BatchReceipt)] = "batch-receipt",
             [typeof(BatchRequest)] = "batch-request",
             [typeof(Busy)] = "busy",
@@ -53,9 +54,15 @@ internal static class MessageTypes
             [typeof(Inspected)] = "inspected",
             [typeof(Invoke)] = "invoke",
             [typeof(LargeBody)] = "large-body",
+            [typeof(LimitStates)] = "limit-states",
+            [typeof(ListPermits)] = "list-permits",
             [typeof(ListScripts)] = "list-scripts",
             [typeof(MoveTo)] = "move-to",
+            [typeof(NoteWaiting)] = "note-waiting",
             [typeof(Outdated)] = "outdated",
+            [typeof(PauseLimit)] = "pause-limit",
+            [typeof(PermitDecided)] = "permit-decided",
+            [typeof(PermitList)] = "permit-list",
             [typeof(Piece)] = "piece",
             [typeof(ProgramsChanged)] = "programs-changed",
             [typeof(Query)] = "query",
@@ -64,11 +71,13 @@ internal static class MessageTypes
             [typeof(ReadVariables)] = "read-variables",
             [typeof(RecentActivity)] = "recent-activity",
             [typeof(RefreshDeployment)] = "refresh-deployment",
+            [typeof(RefreshLimits)] = "refresh-limits",
             [typeof(RefreshTenant)] = "refresh-tenant",
             [typeof(Release)] = "release",
             [typeof(Reply)] = "reply",
             [typeof(Request)] = "request",
             [typeof(Resend)] = "resend",
+            [typeof(ReturnPermit)] = "return-permit",
             [typeof(Returned)] = "returned",
             [typeof(Spawn)] = "spawn",
             [typeof(Spawned)] = "spawned",
@@ -90,5 +99,7 @@ internal static class MessageTypes
 
     /// <summary>Returns the oldest compatibility level that knows a request.</summary>
     public static int LevelOf(IRequest request) =>
-        request is Invoke { Event: not null } ? Compatibility.Events : Levels.GetValueOrDefault(request.GetType(), 1);
+        request is Invoke { Event: not null } ? Compatibility.Events
+        : request is IRateLimitRequest ? Compatibility.RateLimits
+        : Levels.GetValueOrDefault(request.GetType(), 1);
 }

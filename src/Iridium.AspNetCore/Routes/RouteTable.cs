@@ -31,6 +31,7 @@ internal sealed class RouteTable
             .. new TenantRoutes(services).All,
             .. new SecretRoutes(services).All,
             .. new WebhookRoutes(services).All,
+            .. RateLimitRoutes.All,
             .. new StoreRoutes(services).All,
             .. new TokenRoutes(services).All,
             .. new ClusterRoutes(services).All,

@@ -31,6 +31,7 @@ internal sealed class ClientCommand(
             TenantCommands.Create(),
             SecretCommands.Create(),
             WebhookCommands.Create(),
+            new RateLimitCommands().Create(),
             TokenCommands.Create(),
         ];
 

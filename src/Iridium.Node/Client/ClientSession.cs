@@ -285,6 +285,7 @@ internal sealed record ClientSession(ApiClient Api, bool Json, TextWriter Output
                 "`iridium pending` lists the calls that can be decided",
             { Status: 404 } when problem.Detail.Contains("no group of failures '") =>
                 "check the id and --tenant; `iridium failures` lists the groups",
+            { Status: 404 } when problem.Detail.Contains("no rate limit '") => "`iridium rate-limits` lists the limits",
             { Status: 404 } when problem.Detail.Contains("no job '") =>
                 "check the id and --tenant; `iridium jobs` lists the jobs",
             { Status: 404 } => "check the name and --tenant; `iridium deployments` and `iridium ps` list what exists",

@@ -21,5 +21,8 @@ internal static class Compatibility
     /// <summary>The level that has added the notices of changes. Live queries also work without them.</summary>
     public const int LiveQueries = 2;
 
+    /// <summary>The level that has added rate limits.</summary>
+    public const int RateLimits = 2;
+
     public static string Describe(int needed) => $"a newer release of Iridium, with compatibility level {needed}";
 }

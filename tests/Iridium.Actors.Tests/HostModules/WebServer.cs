@@ -193,6 +193,10 @@ internal sealed class WebServer : IAsyncDisposable
             case "protected":
                 response.StatusCode = Tokens.GetValueOrDefault(credential.Replace("Bearer ", "")) ? 200 : 401;
                 break;
+            case "busy":
+                response.StatusCode = 429;
+                response.Headers.RetryAfter = "30";
+                break;
             case "missing":
                 response.StatusCode = 404;
                 await response.WriteAsync("no such order");

@@ -20,6 +20,8 @@ public sealed class StateMachineTests
     [InlineData(typeof(StoreJoinMachine))]
     [InlineData(typeof(SchedulerMachine))]
     [InlineData(typeof(JobMachine))]
+    [InlineData(typeof(RateLimitMachine))]
+    [InlineData(typeof(RateLimitLine))]
     public void A_state_machine_and_its_host_interface_have_no_actors_clocks_tasks_or_locks(Type machine)
     {
         Type host = machine

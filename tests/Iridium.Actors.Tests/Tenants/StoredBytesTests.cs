@@ -15,6 +15,7 @@ public sealed class StoredBytesTests : IDisposable
         def gone(data): pass
         def arm(size): watch(me(), gone, "w" * size)
         async def ask(size): await call(host.approved, "a" * size)
+        async def wait(): await call(host.limited)
         def say(size): print("o" * size)
         def fail(size): raise ValueError("f" * size)
         @on("order", per="subject", serial=True)
@@ -37,6 +38,8 @@ public sealed class StoredBytesTests : IDisposable
         "iridium_tenant",
         "iridium_import",
         "iridium_usage",
+        // Only operators add rows.
+        "iridium_rate_limit",
         // A tenant has at most one row for each minute of a day and each hour of three months.
         "iridium_usage_sample",
         // A row takes the place of a billed one until the program's data is purged.
@@ -84,6 +87,11 @@ public sealed class StoredBytesTests : IDisposable
             {
                 await client.GetProgram("app", $"asks{index}").SendAsync("ask", [3000]);
                 await client.PendingCalls.WaitAsync($"app/asks{index}").WaitAsync(TestNode.Patience);
+            },
+            async index =>
+            {
+                await client.GetProgram("app", $"waits{index}").SendAsync("wait", []);
+                await TestNode.Until(() => _store.Count("iridium_waiting") == index + 1);
             },
             _ => app.Call("say", 1),
             _ => app.Call("keep", Convert.ToHexString(RandomNumberGenerator.GetBytes(10_000))),
@@ -170,7 +178,10 @@ public sealed class StoredBytesTests : IDisposable
     }
 
     private static void AddFunctions(IIridiumBuilder iridium) =>
-        iridium.AddHostFunctions(host =>
-            host.Add("approved", (string text) => { }, new Palladium.HostFunctionOptions { RequiresApproval = true })
-        );
+        iridium
+            .AddRateLimit("closed", new() { PerSecond = 0.0001 })
+            .AddHostFunctions(host =>
+                host.Add("approved", (string text) => { }, new() { RequiresApproval = true })
+                    .Add("limited", () => { }, new() { RateLimit = "closed" })
+            );
 }

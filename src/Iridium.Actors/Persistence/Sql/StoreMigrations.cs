@@ -351,5 +351,24 @@ internal static class StoreMigrations
         -- A webhook is a secret whose host is the end of its URL. Its activity is JSON of a bounded size.
         ALTER TABLE iridium_secret ADD COLUMN activity TEXT;
         CREATE INDEX iridium_secret_host ON iridium_secret (host);
+
+        -- The rate limits that operators have set, in JSON. A row without a tenant is the whole limit.
+        CREATE TABLE iridium_rate_limit (
+            name {name} NOT NULL,
+            tenant BIGINT REFERENCES iridium_tenant (id) ON DELETE CASCADE,
+            definition TEXT NOT NULL,
+            UNIQUE (name, tenant));
+
+        -- A host call that waits for the rate limit of that name. It has an expiry once it has been summoned.
+        CREATE TABLE iridium_waiting (
+            id {identity},
+            tenant BIGINT NOT NULL REFERENCES iridium_tenant (id) ON DELETE CASCADE,
+            instance BIGINT NOT NULL,
+            number BIGINT NOT NULL,
+            name {name} NOT NULL,
+            expires_at BIGINT,
+            UNIQUE (instance, number));
+        CREATE INDEX iridium_waiting_queue ON iridium_waiting (name, tenant, id) WHERE expires_at IS NULL;
+        CREATE INDEX iridium_waiting_expiry ON iridium_waiting (expires_at) WHERE expires_at IS NOT NULL;
         """;
 }

@@ -72,6 +72,12 @@ internal sealed record StoreTable(string Name, string Size = "", string Owner = 
         new("iridium_failure", "200 + #deployment + #program + #type + #place + #message"),
         new("iridium_failure_count", "100"),
         new("iridium_label", "100 + 3 * #key + 3 * #value + 2 * #name") { IsDeletedWithProgram = true },
+        new("iridium_waiting", "250")
+        {
+            Since = 9,
+            IsDeletedWithProgram = true,
+            ExpiresAt = "expires_at",
+        },
         new("iridium_secret", "100 + 2 * #name + #host + #header + #ciphertext"),
         new("iridium_event", "150")
         {

@@ -1,0 +1,157 @@
+using System.Threading.RateLimiting;
+using Iridium.Actors.Diagnostics;
+using Iridium.Actors.Persistence;
+using Iridium.Palladium;
+using Iridium.Palladium.Exchange;
+using Iridium.Palladium.Host;
+using Iridium.Palladium.Library.Modules.Programs;
+using Iridium.Vm.Values;
+
+namespace Iridium.Actors.Node;
+
+/// <summary>
+/// What one attempt of a host call holds: a slot among its tenant's host calls, and a permit of its rate limit.
+/// </summary>
+/// <remarks>
+/// To its program, a call that must wait is a pending call: it is tried again when <see cref="CheckHostCall"/> says so,
+/// and in every activation.
+/// </remarks>
+internal sealed class CallPermits(
+    Activation activation,
+    ProgramEffect.CallHost effect,
+    NodePermits node,
+    CancellationToken cancelled
+) : IRateLimitPermit, IDisposable
+{
+    /// <summary>One response can ask for any pause, and it holds up every tenant.</summary>
+    private static readonly TimeSpan MaxPause = TimeSpan.FromHours(1);
+
+    /// <summary>When a call asks although nobody has summoned it, as after a return to an earlier release.</summary>
+    private static readonly TimeSpan Reminder = TimeSpan.FromHours(1);
+
+    /// <summary>How soon a call that cannot wait in the store asks again.</summary>
+    private static readonly TimeSpan Repetition = TimeSpan.FromMilliseconds(250);
+
+    private RateLimitLease? _slot;
+    private long? _ticket;
+    private string? _limit;
+    private bool _hasSent;
+
+    private string Tenant => activation.Id.Tenant;
+
+    public async ValueTask TakeSlotAsync() =>
+        _slot = await activation.Tenant.HostCalls.AcquireAsync(1, cancelled).ConfigureAwait(false);
+
+    /// <summary>Gets the permit that a call needs, if any. It has its slot before, and again if it may start.</summary>
+    /// <param name="isApproved">A call that only asks for its approval needs no permit.</param>
+    /// <returns>The outcome that makes the call wait; null if it may start.</returns>
+    public async ValueTask<HostResultData?> AdmitAsync(
+        HostCallRequest.HostFunction function,
+        HostFunctionOptions? options,
+        HostCallContext context,
+        bool isApproved
+    )
+    {
+        _limit = options?.RateLimit;
+        if (function.Name == HttpLibrary.SendFunction)
+        {
+            RateLimitRules rules = await node.Catalog.GetAsync().ConfigureAwait(false);
+            if (rules.Hosts.Length > 0 && context.Charge(() => FindUrl(function)) is { } url)
+                _limit = rules.LimitOf(url);
+        }
+        if (_limit is null || (options is { RequiresApproval: true } && !isApproved))
+            return null;
+        node.Catalog.WarnIfUndefined(_limit, function.Name);
+        bool isTransient = activation.Id.Node is not null;
+        var call = new WaitingCall(_limit, Tenant, activation.Record.Instance, effect.Number);
+        bool? isSummoned =
+            effect.IsDeferred && !isTransient ? await node.IsSummonedAsync(call).ConfigureAwait(false) : null;
+        if (isSummoned is false)
+            return HostResultData.Deferred(Reminder);
+        _slot!.Dispose();
+        if (await AskWithSlotAsync(isSummoned is true, isTransient).ConfigureAwait(false))
+            return null;
+        if (isTransient)
+            return HostResultData.Deferred(Repetition);
+        Telemetry.RecordRateLimit(_limit, Tenant, "queued");
+        await node.EnqueueAsync(call).ConfigureAwait(false);
+        return HostResultData.Deferred(Reminder) with { HasRows = true };
+    }
+
+    /// <summary>
+    /// Gets a permit for each request of an HTTP call. That of a redirect waits in memory, because the call cannot be
+    /// repeated from its start.
+    /// </summary>
+    public async Task AdmitAsync(Uri url, CancellationToken cancellationToken)
+    {
+        bool isAdmitted = !_hasSent && _ticket is not null;
+        _hasSent = true;
+        string? limit = node.Catalog.Current.LimitOf(url);
+        if (isAdmitted && limit == _limit)
+            return;
+        ReturnPermit();
+        _limit = limit;
+        while (limit is not null && !await AskAsync(false, isTransient: true, cancellationToken).ConfigureAwait(false))
+            await Task.Delay(Repetition, activation.Tenant.Environment.Time, cancellationToken).ConfigureAwait(false);
+    }
+
+    public Task PauseAsync(TimeSpan duration)
+    {
+        if (_limit is null || duration <= TimeSpan.Zero)
+            return Task.CompletedTask;
+        Telemetry.RecordRateLimit(_limit, Tenant, "paused");
+        return node.PauseAsync(_limit, duration < MaxPause ? duration : MaxPause);
+    }
+
+    public void Dispose()
+    {
+        _slot?.Dispose();
+        ReturnPermit();
+    }
+
+    /// <returns>Null if the arguments are invalid, which the call itself then reports.</returns>
+    private static Uri? FindUrl(HostCallRequest.HostFunction send)
+    {
+        try
+        {
+            var arguments = DataReader.ToHostValue(send.Arguments, isPublic: true).Ref as TupleObject;
+            if (!send.IsArranged && arguments is { Count: > 0 })
+                arguments = arguments[0].Ref as TupleObject;
+            string? text = arguments is { Count: > 1 } ? arguments[1].String : null;
+            return Uri.TryCreate(text, UriKind.Absolute, out Uri? url) && url.IdnHost.Length > 0 ? url : null;
+        }
+        catch (Exception invalid) when (invalid is not OutOfMemoryException)
+        {
+            return null;
+        }
+    }
+
+    private async Task<bool> AskWithSlotAsync(bool isSummoned, bool isTransient)
+    {
+        if (!await AskAsync(isSummoned, isTransient, cancelled).ConfigureAwait(false))
+            return false;
+        _slot = activation.Tenant.HostCalls.AttemptAcquire();
+        if (_slot.IsAcquired)
+            return true;
+        // A tenant whose slots are taken could otherwise collect permits, and use them all at once.
+        ReturnPermit();
+        await TakeSlotAsync().ConfigureAwait(false);
+        return await AskAsync(isSummoned: true, isTransient, cancelled).ConfigureAwait(false);
+    }
+
+    private async Task<bool> AskAsync(bool isSummoned, bool isTransient, CancellationToken cancellationToken)
+    {
+        _ticket = await node.AskAsync(_limit!, Tenant, isSummoned, isTransient, cancellationToken)
+            .ConfigureAwait(false);
+        if (_ticket is not null)
+            Telemetry.RecordRateLimit(_limit!, Tenant, "granted");
+        return _ticket is not null;
+    }
+
+    private void ReturnPermit()
+    {
+        if (_ticket is { } ticket)
+            node.Return(ticket);
+        _ticket = null;
+    }
+}

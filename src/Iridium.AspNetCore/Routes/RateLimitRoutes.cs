@@ -1,0 +1,102 @@
+using Iridium.AspNetCore.Http;
+using Iridium.AspNetCore.Responses;
+
+namespace Iridium.AspNetCore.Routes;
+
+/// <summary>The cluster's rate limits. They concern all tenants, so a bound identity cannot see them.</summary>
+internal static class RateLimitRoutes
+{
+    private const string Limit = "/rate-limits/{name}";
+
+    private const string OfTenant = $"{Limit}/tenants/{{tenant}}";
+
+    public static IEnumerable<ApiRoute> All => Rows.Select(route => route with { IsClusterWide = true });
+
+    private static ApiRoute[] Rows =>
+        [
+            new(
+                "listRateLimits",
+                "GET",
+                "/rate-limits",
+                IridiumRoles.Read,
+                "Lists the rate limits, with the calls that run and wait.",
+                ApiHandler.Json(ListAsync)
+            )
+            {
+                Parameters = [Page.After, Page.Limit],
+            },
+            new(
+                "describeRateLimit",
+                "GET",
+                Limit,
+                IridiumRoles.Read,
+                "Returns a rate limit.",
+                ApiHandler.Json(GetAsync)
+            ),
+            new(
+                "setRateLimit",
+                "PUT",
+                Limit,
+                IridiumRoles.Admin,
+                "Creates or replaces a rate limit, on all nodes. What is left out is not limited.",
+                ApiHandler.NoContent<RateLimit>((request, limit) => SetAsync(request, tenant: null, limit))
+            ),
+            new(
+                "deleteRateLimit",
+                "DELETE",
+                Limit,
+                IridiumRoles.Admin,
+                "Deletes a rate limit. If the application declares it, its values apply again.",
+                ApiHandler.NoContent(request => SetAsync(request, tenant: null, limit: null))
+            ),
+            new(
+                "setTenantRateLimit",
+                "PUT",
+                OfTenant,
+                IridiumRoles.Admin,
+                "Gives a tenant values of its own, in place of the limit's perTenant.",
+                ApiHandler.NoContent<TenantRateLimit>(SetOfTenantAsync)
+            ),
+            new(
+                "deleteTenantRateLimit",
+                "DELETE",
+                OfTenant,
+                IridiumRoles.Admin,
+                "Deletes a tenant's own values.",
+                ApiHandler.NoContent(request => SetAsync(request, request.Client.Tenant, limit: null))
+            ),
+        ];
+
+    private static async Task<Page<RateLimitDescription>> ListAsync(ApiRequest request)
+    {
+        RateLimitDescription[] limits = await request.Client.RateLimits.ListAsync(request.Cancellation);
+        return await Page.SkipAndTakeAsync(request, limits.ToAsyncEnumerable(), limit => limit.Name);
+    }
+
+    private static async Task<RateLimitDescription> GetAsync(ApiRequest request) =>
+        Array.Find(await request.Client.RateLimits.ListAsync(request.Cancellation), limit =>
+            limit.Name == request.Segment("name")
+        ) ?? throw ApiProblem.NotFound($"There is no rate limit '{ApiRequest.Shorten(request.Segment("name"))}'.");
+
+    private static async Task SetOfTenantAsync(ApiRequest request, TenantRateLimit own)
+    {
+        await GetAsync(request);
+        await SetAsync(
+            request,
+            request.Client.Tenant,
+            new() { PerSecond = own.PerSecond, Concurrency = own.Concurrency }
+        );
+    }
+
+    private static async Task SetAsync(ApiRequest request, string? tenant, RateLimit? limit)
+    {
+        string name = request.Segment("name");
+        bool existed = await request.Client.RateLimits.SetAsync(name, tenant, limit, request.Cancellation);
+        if (limit is not null)
+            request.AuditDetail = System.Text.Json.JsonSerializer.Serialize(limit, ApiJson.Options);
+        else if (!existed)
+            throw ApiProblem.NotFound(
+                $"There is no rate limit '{name}' that an operator has set{(tenant is null ? "" : $" for {tenant}")}."
+            );
+    }
+}

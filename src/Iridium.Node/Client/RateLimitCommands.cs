@@ -1,0 +1,141 @@
+using System.CommandLine;
+using System.Globalization;
+using System.Numerics;
+using Iridium.Actors;
+using Iridium.Actors.Client;
+using Iridium.Node.Options;
+
+namespace Iridium.Node.Client;
+
+/// <summary><c>rate-limits</c>, with <c>list</c>, <c>set</c> and <c>delete</c>.</summary>
+internal sealed class RateLimitCommands
+{
+    private const string None = "none";
+
+    private readonly Argument<string> _name = new("name") { Description = "The limit's name" };
+    private readonly Option<string> _perSecond = Number("--per-second", "Calls that start in a second");
+    private readonly Option<string> _concurrency = Number("--concurrency", "Calls that run at once");
+    private readonly Option<string> _tenantPerSecond = Number("--tenant-per-second", "--per-second for each tenant");
+    private readonly Option<string> _tenantConcurrency = Number(
+        "--tenant-concurrency",
+        "--concurrency for each tenant"
+    );
+    private readonly Option<string[]> _hosts = new("--host")
+    {
+        Description = $"Limit the HTTP requests to this host, such as api.example.com, or {None}; can be repeated",
+        HelpName = "host",
+    };
+
+    public Command Create() =>
+        new ClientCommand("rate-limits", "List and change the cluster's rate limits", [], ListAsync)
+        {
+            new ClientCommand("list", "List the limits, with the calls that run and wait", [], ListAsync),
+            new ClientCommand(
+                "set",
+                "Create a limit, or change the values that are given; with --tenant, for that tenant only",
+                [_name, _perSecond, _concurrency, _tenantPerSecond, _tenantConcurrency, _hosts],
+                SetAsync
+            ),
+            new ClientCommand("delete", "Undo `set`; with --tenant, for that tenant only", [_name], DeleteAsync),
+        };
+
+    private static Option<string> Number(string name, string description) =>
+        new(name) { Description = $"{description}, or {None}", HelpName = "number" };
+
+    private static T? Read<T>(ParseResult words, Option<string> option, T? current)
+        where T : struct, INumber<T> =>
+        words.GetValue(option) switch
+        {
+            null => current,
+            None => null,
+            var text
+                when T.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out T number)
+                    && T.IsFinite(number) => number,
+            var text => throw new UserErrorException(
+                new($"`{text}` is not a valid number", option.Name, $"give a number such as 5, or {None}")
+            ),
+        };
+
+    private static string Format(double? perSecond, int? concurrency) =>
+        (perSecond, concurrency) switch
+        {
+            (null, null) => "unlimited",
+            (_, null) => $"{perSecond}/s",
+            (null, _) => $"{concurrency} at once",
+            _ => $"{perSecond}/s, {concurrency} at once",
+        };
+
+    private static string Format(TenantRateLimit? share) => Format(share?.PerSecond, share?.Concurrency);
+
+    private static TenantRateLimitDescription? Find(RateLimitDescription? limit, string? tenant) =>
+        limit?.Tenants.FirstOrDefault(one => one.Tenant == tenant);
+
+    private static Task ListAsync(ParseResult words, ClientSession session) =>
+        session.PrintTableAsync(
+            session.ListAsync<RateLimitDescription>("/rate-limits"),
+            "There are no rate limits. `iridium rate-limits set NAME --per-second 10 --host HOST` creates one.",
+            ("NAME", row => row.Name),
+            ("LIMIT", row => Format(row.PerSecond, row.Concurrency)),
+            ("PER TENANT", row => Format(Find(row, session.Tenant)?.Own ?? row.PerTenant)),
+            ("HOSTS", row => row.Hosts.Count == 0 ? null : string.Join(',', row.Hosts)),
+            ("RUNNING", row => row.Running),
+            ("WAITING", row => session.Tenant is null ? row.Waiting : Find(row, session.Tenant)?.Waiting ?? 0),
+            ("PAUSED UNTIL", row => row.PausedUntil)
+        );
+
+    private string PathOf(ParseResult words, ClientSession session) =>
+        $"/rate-limits/{ApiPath.Segment(words.GetRequiredValue(_name))}"
+        + (session.Tenant is { } tenant ? $"/tenants/{ApiPath.Segment(tenant)}" : "");
+
+    private async Task SetAsync(ParseResult words, ClientSession session)
+    {
+        string name = words.GetRequiredValue(_name);
+        RateLimitDescription? current = await session
+            .ListAsync<RateLimitDescription>("/rate-limits")
+            .Select(limit => limit.Value)
+            .FirstOrDefaultAsync(limit => limit.Name == name);
+        if (session.Tenant is { } tenant)
+        {
+            if (
+                new Option[] { _tenantPerSecond, _tenantConcurrency, _hosts }.Any(one =>
+                    words.GetResult(one) is { Implicit: false }
+                )
+            )
+                throw new UserErrorException(
+                    new(
+                        "one tenant has only --per-second and --concurrency",
+                        "iridium rate-limits set",
+                        "omit --tenant to change the whole limit"
+                    )
+                );
+            TenantRateLimit own = Change(Find(current, tenant)?.Own ?? current?.PerTenant, _perSecond, _concurrency);
+            await session.Api.SendAsync(HttpMethod.Put, PathOf(words, session), own);
+            session.Report($"The rate limit {name} is now {Format(own)} for tenant {tenant}.");
+            return;
+        }
+        var limit = new RateLimit
+        {
+            PerSecond = Read(words, _perSecond, current?.PerSecond),
+            Concurrency = Read(words, _concurrency, current?.Concurrency),
+            PerTenant = Change(current?.PerTenant, _tenantPerSecond, _tenantConcurrency),
+            Hosts = words.GetValue(_hosts) is [_, ..] hosts ? [.. hosts.Except([None])] : current?.Hosts ?? [],
+        };
+        await session.Api.SendAsync(HttpMethod.Put, PathOf(words, session), limit);
+        string whole = Format(limit.PerSecond, limit.Concurrency);
+        session.Report($"The rate limit {name} is now {whole}; for each tenant, {Format(limit.PerTenant)}.");
+
+        TenantRateLimit Change(TenantRateLimit? share, Option<string> perSecond, Option<string> concurrency) =>
+            new()
+            {
+                PerSecond = Read(words, perSecond, share?.PerSecond),
+                Concurrency = Read(words, concurrency, share?.Concurrency),
+            };
+    }
+
+    private async Task DeleteAsync(ParseResult words, ClientSession session)
+    {
+        await session.Api.SendAsync(HttpMethod.Delete, PathOf(words, session));
+        string scope = session.Tenant is { } tenant ? $" of tenant {tenant}" : "";
+        session.Report($"Deleted the rate limit {words.GetValue(_name)}{scope}.");
+    }
+}
