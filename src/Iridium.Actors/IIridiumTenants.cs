@@ -78,6 +78,11 @@ public interface IIridiumTenants
     /// <exception cref="IridiumException">The node has no key.</exception>
     Task<SecretRotation> RotateSecretsAsync(CancellationToken cancellationToken = default);
 
+    /// <summary>Revokes all links that have been made for a tenant's programs. Later ones are valid.</summary>
+    /// <param name="tenant">The tenant's name.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    Task RevokeLinksAsync(string tenant, CancellationToken cancellationToken = default);
+
     /// <summary>
     /// Stops a tenant's programs from running, and rejects calls to them. Their state and timers are kept.
     /// </summary>
@@ -225,6 +230,9 @@ public sealed record TenantDescription
 
     /// <summary>Whether the tenant is suspended.</summary>
     public bool IsSuspended { get; init; }
+
+    /// <summary>How often its links have been revoked. A link with a lower number is no longer valid.</summary>
+    internal long LinkEpoch { get; init; }
 
     /// <summary>
     /// The limits that apply, with this node's defaults for those that were not set. Here <see langword="null"/> means

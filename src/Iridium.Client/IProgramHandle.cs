@@ -109,4 +109,35 @@ public interface IProgramHandle
     /// <inheritdoc cref="FollowAsync{T}(string, Action{Exception}, CancellationToken)"/>
     IAsyncEnumerable<T> FollowAsync<T>(string expression, CancellationToken cancellationToken) =>
         FollowAsync<T>(expression, onError: null, cancellationToken);
+
+    /// <summary>
+    /// Returns a signed URL that needs no token. A POST to it sends a call to this instance, with the request's JSON or
+    /// form as further arguments. It is valid until it expires or the instance ends.
+    /// </summary>
+    /// <param name="function">The function's name.</param>
+    /// <param name="arguments">Positional arguments that the link fixes. They are passed as JSON.</param>
+    /// <param name="options">Named arguments, lifetime, and whether the link is for one use.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <exception cref="ProgramNotFoundException">The instance does not exist. A link never creates it.</exception>
+    /// <exception cref="ProgramEndedException">The instance has ended.</exception>
+    /// <exception cref="ProgramRejectedException">The node needs <c>NodeOptions.PublicUrl</c>.</exception>
+    Task<Uri> CreateLinkAsync(
+        string function,
+        IReadOnlyList<object?> arguments,
+        LinkOptions? options = null,
+        CancellationToken cancellationToken = default
+    );
+
+    /// <summary>
+    /// Returns a signed URL that needs no token, at which a page can follow one expression of this instance. It throws
+    /// as <see cref="CreateLinkAsync"/> does, except that the instance may have ended.
+    /// </summary>
+    /// <param name="expression">As for <see cref="QueryAsync{T}"/>, of up to 4,000 bytes.</param>
+    /// <param name="expiresIn">How long the link is valid, up to ten years. The default is seven days.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    Task<Uri> CreateQueryLinkAsync(
+        string expression,
+        TimeSpan? expiresIn = null,
+        CancellationToken cancellationToken = default
+    );
 }

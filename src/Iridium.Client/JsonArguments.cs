@@ -1,5 +1,7 @@
 using System.Runtime.InteropServices;
+using System.Text;
 using System.Text.Json;
+using Iridium.Palladium;
 
 namespace Iridium.Actors;
 
@@ -17,6 +19,31 @@ public sealed class JsonArguments(JsonElement json)
 {
     internal byte[] Utf8 { get; } =
         json.ValueKind == JsonValueKind.Undefined ? [] : JsonMarshal.GetRawUtf8Value(json).ToArray();
+
+    /// <summary>Writes arguments as an object, in which the positional ones have the keys "0", "1" and so on.</summary>
+    internal static string? Write(IReadOnlyList<object?> arguments, IReadOnlyDictionary<string, object?>? named)
+    {
+        if (Find(arguments, named) is { } json)
+            return json.Utf8.Length == 0 ? null : Encoding.UTF8.GetString(json.Utf8);
+        OrderedDictionary<string, object?> all = new(
+            arguments
+                .Select((value, index) => KeyValuePair.Create($"{index}", value))
+                .Concat(named?.AsEnumerable() ?? [])
+        );
+        try
+        {
+            return JsonSerializer.Serialize(all, PythonJson.Default);
+        }
+        catch (Exception unsendable)
+            when (unsendable is JsonException or NotSupportedException or InvalidOperationException)
+        {
+            throw new ArgumentException(
+                $"An argument cannot be sent: {unsendable.Message}",
+                nameof(arguments),
+                unsendable
+            );
+        }
+    }
 
     /// <returns>Null if the arguments are ordinary values.</returns>
     /// <exception cref="ArgumentException">There are further arguments beside the JSON.</exception>

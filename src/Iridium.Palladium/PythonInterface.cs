@@ -102,8 +102,12 @@ internal sealed class PythonInterface
         return new PythonArguments(Encode(function, arguments, new HintConverter(arguments)));
     }
 
-    internal byte[] Encode(string function, JsonElement arguments, HintConverter converter) =>
-        ArgumentBinder.Bind(function, _byName.GetValueOrDefault(function)?.Definition, arguments, converter);
+    internal byte[] Encode(
+        string function,
+        JsonElement arguments,
+        HintConverter converter,
+        LinkArguments? link = null
+    ) => ArgumentBinder.Bind(function, _byName.GetValueOrDefault(function)?.Definition, arguments, converter, link);
 
     /// <summary>
     /// Returns the JSON Schemas of the classes that the functions' schemas refer to as

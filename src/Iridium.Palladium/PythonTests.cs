@@ -63,7 +63,7 @@ internal sealed class PythonTests
         string[] names = [.. modules.Select(module => module.Name)];
         string text = $"""
             import _testing
-            from _testing import advance, collect, run
+            from _testing import advance, click, collect, run
             def load(): return _testing.load(import_all)
             def import_all():
                 {string.Join("; ", names.Select(name => $"import {name} as module; yield module"))}

@@ -28,6 +28,9 @@ public static class IridiumTestingExtensions
             options.Isolation.Default = TenantIsolation.InProcess.ToString();
             options.Isolation.Confinement = Confinement.Preferred;
             options.Isolation.KeepsSpare = false;
+            // The server of a test has no address, and its client calls this one.
+            if (options.Node.PublicUrl.Length == 0)
+                options.Node.PublicUrl = "http://localhost";
         });
         EmbeddedHost.AddActorSystem(services);
         DateTimeOffset now = DateTimeOffset.FromUnixTimeSeconds(DateTimeOffset.UtcNow.ToUnixTimeSeconds());

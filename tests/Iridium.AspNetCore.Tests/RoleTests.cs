@@ -12,7 +12,8 @@ public sealed class RoleTests(SecuredApplication app) : IClassFixture<SecuredApp
         IridiumRoles.Call,
         "call callSingleton send sendSingleton getResult cancel writeInput writeInputSingleton "
             + "describeDeployment getDeploymentOpenApi getOpenApi runCell streamCell getCell describeNotebookTools "
-            + "deleteNotebook listNotebookFiles readNotebookFile writeNotebookFile deleteNotebookFile publishEvent"
+            + "deleteNotebook listNotebookFiles readNotebookFile writeNotebookFile deleteNotebookFile publishEvent "
+            + "createLink"
     )]
     [InlineData(
         IridiumRoles.Deploy,
@@ -30,7 +31,7 @@ public sealed class RoleTests(SecuredApplication app) : IClassFixture<SecuredApp
         IridiumRoles.Operate,
         "retryCall retryCallSingleton dismissFailures dismissFailuresSingleton resumeProgram resumeProgramSingleton "
             + "cancel startBatch previewBatch listJobs describeJob listJobOutcomes setJobRate cancelJob "
-            + "describeDeployment getDeploymentOpenApi getOpenApi discardEvents"
+            + "describeDeployment getDeploymentOpenApi getOpenApi discardEvents revokeLinks"
     )]
     [InlineData(IridiumRoles.Read, null)]
     public async Task Every_route_rejects_and_audits_too_weak_a_role(IridiumRoles role, string? allowed)
@@ -41,7 +42,7 @@ public sealed class RoleTests(SecuredApplication app) : IClassFixture<SecuredApp
             bool isAllowed = allowed?.Split(' ').Contains(route.Name)
                 ?? route
                     is { Method: "GET", Name: not ("getResult" or "getCell" or "listTokens") }
-                        or { Name: "query" or "querySingleton" };
+                        or { Name: "query" or "querySingleton" or "createLink" };
             if (isAllowed)
             {
                 Reply reply = await app.ProbeAsync(LineOf(route), null, token);

@@ -46,6 +46,7 @@ internal sealed class Settings(Random random, Fault[]? faults = null)
     {
         var options = new IridiumOptions();
         options.Node.Alias = alias;
+        options.Node.PublicUrl = "https://iridium.test";
         options.Node.MemoryBudgetBytes = 1L << 30;
         options.Node.PassivateAfter = _passivateAfter;
         options.Node.MaxActivePrograms = _maxActivePrograms;

@@ -142,6 +142,9 @@ internal sealed class IridiumTenants(ClientContext context) : IIridiumTenants
         return await store.Secrets.RotateAsync(keys, cancellationToken).ConfigureAwait(false);
     }
 
+    public Task RevokeLinksAsync(string tenant, CancellationToken cancellationToken = default) =>
+        UpdateAsync(tenant, new TenantChange { RevokesLinks = true }, cancellationToken);
+
     public Task SuspendAsync(string tenant, CancellationToken cancellationToken = default) =>
         UpdateAsync(tenant, new TenantChange { IsSuspended = true }, cancellationToken);
 

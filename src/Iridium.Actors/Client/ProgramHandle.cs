@@ -6,6 +6,7 @@ using Iridium.Actors.Diagnostics;
 using Iridium.Actors.Node;
 using Iridium.Actors.Persistence;
 using Iridium.Actors.Protocol;
+using Iridium.Client.Http;
 using Iridium.Palladium.Queries;
 
 namespace Iridium.Actors.Client;
@@ -20,6 +21,9 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
 
     /// <summary>How calls create the program, if it is one of the node's own; otherwise null.</summary>
     public Creation? OwnCreation { get; init; }
+
+    /// <summary>Null unless its calls come from a link. They then never create the program.</summary>
+    public LinkUse? Link { get; init; }
 
     public async Task StartAsync(string? node = null, CancellationToken cancellationToken = default)
     {
@@ -112,6 +116,19 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
                 (onError ?? throw value.Error!)(value.Error!);
         }
     }
+
+    public Task<Uri> CreateLinkAsync(
+        string function,
+        IReadOnlyList<object?> arguments,
+        LinkOptions? options = null,
+        CancellationToken cancellationToken = default
+    ) => CreateLinkAsync(LinkRequest.Of(id, function, arguments, options), options?.ExpiresIn, cancellationToken);
+
+    public Task<Uri> CreateQueryLinkAsync(
+        string expression,
+        TimeSpan? expiresIn = null,
+        CancellationToken cancellationToken = default
+    ) => CreateLinkAsync(new LinkRequest { Program = id.Name, Expression = expression }, expiresIn, cancellationToken);
 
     public Task WriteLineAsync(string line, CancellationToken cancellationToken = default)
     {
@@ -380,6 +397,9 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
 
     public override string ToString() => id.ToString();
 
+    private async Task<Uri> CreateLinkAsync(LinkRequest link, TimeSpan? lifetime, CancellationToken token) =>
+        new(await new LinkCalls(context).CreateAsync(id, link, lifetime, apiUrl: null, token).ConfigureAwait(false));
+
     /// <summary>Sends a failed call anew, and closes its failure.</summary>
     private async Task<CallId> SendAgainAsync(
         ProgramRecord record,
@@ -447,7 +467,7 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
             Invoke invoke = InvokeOf(function, arguments, options, mode);
             var request = new PendingRequest(id, invoke)
             {
-                Creation = OwnCreation ?? Creation.FromDeployment,
+                Creation = Link is null ? OwnCreation ?? Creation.FromDeployment : null,
                 IsTrusted = OwnCreation is not null,
             };
             IResponse response = await DeliverAsync(
@@ -480,6 +500,7 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
         return new Invoke(function, json ?? context.Serialize(arguments, options?.NamedArguments), mode)
         {
             IsJson = json is not null,
+            Link = Link,
             IdempotencyKey = options?.IdempotencyKey,
             DelayMilliseconds = (long)Math.Ceiling(delay.TotalMilliseconds),
             TraceParent = Telemetry.TraceParent,

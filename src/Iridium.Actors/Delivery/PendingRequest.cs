@@ -175,6 +175,7 @@ internal sealed class PendingRequest(ProgramId program, IRequest body)
         && retry.Body is Invoke second
         && first.Mode == second.Mode
         && first.IsJson == second.IsJson
+        && first.Link?.Nonce == second.Link?.Nonce
         && first.Function == second.Function
         && first.Arguments.AsSpan().SequenceEqual(second.Arguments)
         && Creation == retry.Creation;

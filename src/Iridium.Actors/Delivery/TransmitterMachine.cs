@@ -503,7 +503,8 @@ internal sealed class TransmitterMachine(ITransmitterHost host, long firstCorrel
             Generation = request.Generation,
             Previous = previous,
             Acknowledged = request.Owner is null ? request.Channel?.Oldest ?? 0 : request.Acknowledged,
-            Instance = request.IsOrdered || body is BatchRequest or Query ? request.Instance : 0,
+            Instance = (body as Invoke)?.Link?.Instance
+                ?? (request.IsOrdered || body is BatchRequest or Query ? request.Instance : 0),
             LatestDeletion = request.LatestDeletion ?? 0,
             Creation = request.IsAccepted ? null : request.Creation,
         };

@@ -146,6 +146,7 @@ internal sealed class GuardianActor : ReceiveActor
                 node.Transmitter,
                 node.Watches,
                 node.Publisher,
+                node.Links,
                 node.Clock,
                 node.Options.Limits,
                 submitted: () => actor.Tell(new ActivationCommand.Continue(), ActorRefs.NoSender)

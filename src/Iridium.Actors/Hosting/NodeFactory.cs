@@ -135,6 +135,7 @@ internal sealed class NodeFactory(
             Catalog = catalog,
             Tenants = tenants,
             Permits = new NodePermits(rateLimits, membership, session, transmitter),
+            Links = new LinkIssuer(session, tenants, clock, options.Node.Api),
             Routes = new Routes(membership, cluster.Network),
             Transmitter = transmitter,
             Watches = new WatchDelivery(session, transmitter, options.Limits.CallTimeout, environment.Time),

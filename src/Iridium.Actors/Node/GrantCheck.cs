@@ -39,6 +39,7 @@ internal sealed class GrantCheck(string tenant, Grants ofTenant, Grants ofDeploy
             HostCallRequest.Start start => Names.FindInternalUse(start.Name) ?? DenyStart(),
             HostCallRequest.End end when end.Program != self => Names.FindInternalUse(end.Program) ?? DenyEnd(),
             HostCallRequest.Publish => Deny(grants => grants.CallPrograms, "publish events", "call-programs"),
+            HostCallRequest.Link { Program: { } target } => DenyCall(target, self),
             HostCallRequest.Watch { Program: { } recipient } => DenyCall(recipient, self),
             _ => null,
         };

@@ -270,6 +270,7 @@ internal sealed class HostCallRunner(
                 + (function.Target?.Length ?? 0)
                 + sizeof(char) * (function.Signature?.Length ?? 0),
             HostCallRequest.Publish publish => publish.Data.Length,
+            HostCallRequest.Link link => link.Arguments.Length,
             HostCallRequest.Watch watch => watch.Arguments.Length,
             _ => 0,
         };

@@ -57,6 +57,8 @@ internal sealed class NodeServices
 
     public required ChangeNotices Changes { get; init; }
 
+    public required LinkIssuer Links { get; init; }
+
     public required UpgradeSource Upgrades { get; init; }
 
     public required CellRequests CellRequests { get; init; }

@@ -19,6 +19,7 @@ internal sealed class ProgramOperations(
     Transmitter transmitter,
     WatchDelivery watches,
     EventPublisher events,
+    LinkIssuer links,
     ClusterClock clock,
     LimitOptions limits,
     Action submitted
@@ -66,6 +67,7 @@ internal sealed class ProgramOperations(
                         HostCallRequest.Find find => FindAsync(find.Program),
                         HostCallRequest.Watch watch => WatchAsync(watch, call),
                         HostCallRequest.Publish publish => PublishAsync(publish, call),
+                        HostCallRequest.Link link => LinkAsync(link, call, stopped),
                         HostCallRequest.End end => EndAsync(end, call, stopped),
                         _ => throw new InvalidOperationException(
                             $"{call.Request} is not performed outside the runtime."
@@ -190,6 +192,26 @@ internal sealed class ProgramOperations(
         var published = StoredEvent.Of(request, Id.Name, call.Cause, Math.Max(0, call.Depth), clock.Now);
         await events.PublishAsync(Id.Tenant, published).ConfigureAwait(false);
         return HostResultData.OfObject(published.Id);
+    }
+
+    private async Task<HostResultData> LinkAsync(
+        HostCallRequest.Link request,
+        ProgramEffect.CallHost call,
+        CancellationToken stopped
+    )
+    {
+        ProgramId target = ProgramId.Parse(Id.Tenant, request.Program ?? Id.Name);
+        var link = LinkContent.Of(request, call.Cause);
+        try
+        {
+            return HostResultData.OfObject(
+                await links.IssueAsync(target, link, request.Lifetime, apiUrl: null, stopped).ConfigureAwait(false)
+            );
+        }
+        catch (IridiumException gone) when (gone is ProgramNotFoundException or ProgramEndedException)
+        {
+            return HostResultData.Error("Ended", gone.Message);
+        }
     }
 
     private async Task<HostResultData> EndAsync(

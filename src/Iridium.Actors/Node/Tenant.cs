@@ -55,6 +55,9 @@ internal sealed class Tenant
 
     public bool IsSuspended { get; private set; }
 
+    /// <inheritdoc cref="TenantDescription.LinkEpoch"/>
+    public long LinkEpoch { get; private set; }
+
     public long StoredBytes { get; private set; }
 
     public long MaxPrograms => Limits.MaxPrograms ?? long.MaxValue;
@@ -207,6 +210,7 @@ internal sealed class Tenant
         IsStored = stored is not null;
         stored ??= new TenantDescription { Name = Name };
         StoredBytes = stored.Usage.StoredBytes;
+        LinkEpoch = stored.LinkEpoch;
         bool isUnchanged =
             (stored.Limits, stored.Grants, stored.Isolation, stored.IsSuspended)
             == (_configured, Grants, Isolation, IsSuspended);

@@ -106,6 +106,21 @@ internal sealed class ProgramStore(SqlDatabase database, StoreOptions options, I
             ? program
             : null;
 
+    /// <summary>Returns the key that seals links. The first node that needs it makes it.</summary>
+    public async Task<byte[]> GetLinkKeyAsync()
+    {
+        while (true)
+        {
+            SqlText stored = $"SELECT link_key FROM iridium_store WHERE link_key IS NOT NULL";
+            if (await database.FindAsync(stored, row => row.Bytes("link_key")).ConfigureAwait(false) is { } key)
+                return key;
+            byte[] made = database.Environment.NewSecret(32);
+            await database
+                .ExecuteAsync("link key", $"UPDATE iridium_store SET link_key = {made} WHERE link_key IS NULL")
+                .ConfigureAwait(false);
+        }
+    }
+
     /// <summary>Dismisses the failures that a row had when it was read. Later ones stay open.</summary>
     public Task DismissAsync(ProgramRecord program) =>
         database.WriteAsync("dismiss", transaction => ValueTask.FromResult(CatalogTable.Dismiss(transaction, program)));

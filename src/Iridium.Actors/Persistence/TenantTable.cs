@@ -11,6 +11,8 @@ internal sealed record TenantChange
 
     public bool? IsSuspended { get; init; }
 
+    public bool RevokesLinks { get; init; }
+
     /// <summary>Whether <see cref="Isolation"/> is set, which can be to null.</summary>
     public bool SetsIsolation { get; init; }
 
@@ -56,7 +58,7 @@ internal sealed class TenantTable(SqlDatabase database)
             {Programs} AS programs,
             (SELECT CAST(COALESCE(SUM(u.calls), 0) AS BIGINT) {OfTenant}) AS calls,
             (SELECT CAST(COALESCE(SUM(u.fuel), 0) AS BIGINT) {OfTenant}) AS fuel,
-            {StoredBytesOfTenant} AS stored_bytes, is_suspended, grants, isolation
+            {StoredBytesOfTenant} AS stored_bytes, is_suspended, grants, isolation, link_epoch
         FROM iridium_tenant
         """;
 
@@ -195,6 +197,8 @@ internal sealed class TenantTable(SqlDatabase database)
             long id = await CreateAndLockAsync(transaction, tenant).ConfigureAwait(false);
             if (change.IsSuspended is { } value)
                 transaction.Add($"UPDATE iridium_tenant SET is_suspended = {value} WHERE id = {id}");
+            if (change.RevokesLinks)
+                transaction.Add($"UPDATE iridium_tenant SET link_epoch = link_epoch + 1 WHERE id = {id}");
             if (change.Grants is { } grants)
                 transaction.Add($"UPDATE iridium_tenant SET grants = {grants.ToStored()} WHERE id = {id}");
             if (change.Isolation is { Kind: IsolationKind.Shared })
@@ -260,6 +264,7 @@ internal sealed class TenantTable(SqlDatabase database)
                 StoredBytes = row.Long("stored_bytes"),
             },
             IsSuspended = row.Bool("is_suspended"),
+            LinkEpoch = row.Long("link_epoch"),
             Grants = Grants.FromStored(row.Text("grants")),
             Isolation = row.TextOrNull("isolation") is { } isolation ? TenantIsolation.Parse(isolation) : null,
         };

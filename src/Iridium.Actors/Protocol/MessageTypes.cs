@@ -99,7 +99,7 @@ internal static class MessageTypes
 
     /// <summary>Returns the oldest compatibility level that knows a request.</summary>
     public static int LevelOf(IRequest request) =>
-        request is Invoke { Event: not null } ? Compatibility.Events
+        request is Invoke { Event: not null } or Invoke { Link: not null } ? Compatibility.Events
         : request is IRateLimitRequest ? Compatibility.RateLimits
         : Levels.GetValueOrDefault(request.GetType(), 1);
 }

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Iridium.AspNetCore.Responses;
 
 namespace Iridium.AspNetCore.Http;
 
@@ -30,6 +31,9 @@ internal sealed record ApiRoute(
     /// Anyone can have it run, so it must not cache what it does not find.
     /// </summary>
     public Func<HttpContext, Task<Guest>>? Identify { get; init; }
+
+    /// <summary>Writes the route's errors; null for plain problem details.</summary>
+    public Func<HttpContext, ApiProblem, Task>? WriteProblem { get; init; }
 
     /// <summary>Whether the route is closed to identities that are bound to a tenant.</summary>
     public bool IsClusterWide { get; init; }
@@ -66,7 +70,11 @@ internal sealed record ApiRoute(
 /// <summary>The sender of a request without a token. A route derives from it to pass on what it has found.</summary>
 /// <param name="Tenant">The tenant that the URL belongs to, which is charged.</param>
 /// <param name="Name">What the audit log calls the sender.</param>
-internal record Guest(string Tenant, string Name);
+internal record Guest(string Tenant, string Name)
+{
+    /// <summary>Throws an <c>ApiProblem</c> if its URL is no longer valid. A stream asks again and again.</summary>
+    public virtual ValueTask RequireValidAsync() => ValueTask.CompletedTask;
+}
 
 /// <param name="Type">Its type in JSON Schema.</param>
 internal sealed record ApiParameter(string Name, string Type, string Description, bool IsHeader = false);

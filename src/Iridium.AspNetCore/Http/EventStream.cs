@@ -105,6 +105,8 @@ internal static class EventStream
             request.RemoveDeadline();
             await WaitForHeartbeatAsync(next);
             request.RenewDeadline();
+            if (request.Guest is { } guest)
+                await guest.RequireValidAsync();
             if (await HasLostAccessAsync(request.Context))
                 throw ApiProblem.InvalidToken();
             if (next.IsCompleted)

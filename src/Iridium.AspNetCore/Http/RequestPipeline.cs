@@ -46,7 +46,7 @@ internal sealed partial class RequestPipeline(IServiceProvider services)
             // A forger waits among those without an identity, and leaves the tenant's places to genuine senders.
             if (IsForged(failure))
                 await _admission.ThrottleAsync(context, tenant: null);
-            await FailAsync(context, failure, caller, ticket: null);
+            await FailAsync(context, route, failure, caller, ticket: null);
         }
         finally
         {
@@ -76,7 +76,7 @@ internal sealed partial class RequestPipeline(IServiceProvider services)
             }
             catch (Exception failure) when (!BreaksArchive(failure) && !IsForged(failure))
             {
-                await FailAsync(context, failure, caller, ticket);
+                await FailAsync(context, route, failure, caller, ticket);
             }
         }
 
@@ -113,7 +113,13 @@ internal sealed partial class RequestPipeline(IServiceProvider services)
     }
 
     /// <param name="ticket">Null if the request was not admitted.</param>
-    private async Task FailAsync(HttpContext context, Exception failure, Caller? caller, RequestTicket? ticket)
+    private async Task FailAsync(
+        HttpContext context,
+        ApiRoute route,
+        Exception failure,
+        Caller? caller,
+        RequestTicket? ticket
+    )
     {
         if (context.Response.HasStarted)
             context.Abort();
@@ -127,7 +133,7 @@ internal sealed partial class RequestPipeline(IServiceProvider services)
                 ticket.EndTurn();
                 await _admission.RejectAsync(context, ticket.Account, limit);
             }
-            await problem.WriteAsync(context.Response);
+            await (route.WriteProblem?.Invoke(context, problem) ?? problem.WriteAsync(context.Response));
         }
     }
 

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Iridium.AspNetCore.Http;
 using Iridium.AspNetCore.Responses;
+using Iridium.Runtime.Programs;
 
 namespace Iridium.AspNetCore.Routes;
 
@@ -36,7 +37,13 @@ internal static class LiveRoutes
         };
 
     /// <param name="expression">Null to send a different number after each change.</param>
-    public static async Task WriteAsync(ApiRequest request, ProgramId program, string? expression)
+    /// <param name="link">The link that has led here, which opens only its own instance; otherwise null.</param>
+    public static async Task WriteAsync(
+        ApiRequest request,
+        ProgramId program,
+        string? expression,
+        LinkContent? link = null
+    )
     {
         string? resumed = request.Text(LastEventId);
         if (resumed == EndedId)
@@ -46,6 +53,8 @@ internal static class LiveRoutes
         }
         LiveQueries queries = request.Client.Context.LiveQueries;
         LiveTarget? target = await queries.FindAsync(program, request.Cancellation);
+        if (link is not null && target is not null && !link.Opens(target.Instance, target.Run))
+            target = null;
         if (target is null && resumed is null)
             throw new ProgramNotFoundException($"There is no program '{program}'.");
         string id = resumed ?? IdOf(target!);
@@ -56,7 +65,7 @@ internal static class LiveRoutes
             stop => isDeleted ? AsyncEnumerable.Empty<LiveValue>() : queries.FollowAsync(target!, expression, stop),
             value =>
                 value.Error is { } error
-                    ? EventStream.Message("error", ApiProblem.From(error, showsState: true)!.ToBody())
+                    ? EventStream.Message("error", ApiProblem.From(error, showsState: link is null)!.ToBody())
                     : EventStream.Message("value", value.Json),
             opening: $":\nretry: {ApiProblem.ReconnectMilliseconds}{(isDeleted ? "" : $"\nid: {id}")}\n\n",
             closing: $":\nid: {EndedId}\n\n"

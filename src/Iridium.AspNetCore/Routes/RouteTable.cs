@@ -22,6 +22,7 @@ internal sealed class RouteTable
             .. FailureRoutes.All,
             .. PendingRoutes.All,
             .. EventRoutes.All,
+            .. new LinkRoutes(services).All,
             .. FileRoutes.All,
             .. new NotebookRoutes(services).All,
             .. DeploymentRoutes.All,

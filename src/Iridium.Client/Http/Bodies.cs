@@ -1,3 +1,4 @@
+using System.Text.Json;
 using System.Text.Json.Serialization;
 using Iridium.Palladium.Errors;
 
@@ -13,6 +14,38 @@ internal sealed record QueryBody
 {
     public required string Expression { get; init; }
 }
+
+/// <summary>Asks for a link to an expression, or to a function.</summary>
+internal sealed record LinkRequest
+{
+    public required string Program { get; init; }
+
+    public string? Expression { get; init; }
+
+    public string? Function { get; init; }
+
+    /// <summary>Those that the link fixes, as in the body of a call.</summary>
+    public JsonElement? Arguments { get; init; }
+
+    public bool Once { get; init; }
+
+    /// <summary>A duration such as <c>2h</c>, or a number of seconds.</summary>
+    public JsonElement? ExpiresIn { get; init; }
+
+    public static LinkRequest Of(ProgramId id, string function, IReadOnlyList<object?> arguments, LinkOptions? options)
+    {
+        CallOptions.Validate(function, arguments, options: null);
+        return new LinkRequest
+        {
+            Program = id.Name,
+            Function = function,
+            Arguments = JsonElement.Parse(JsonArguments.Write(arguments, options?.NamedArguments) ?? "[]"),
+            Once = options?.Once ?? false,
+        };
+    }
+}
+
+internal sealed record CreatedLink([property: JsonRequired] string Url);
 
 /// <summary>The properties of <see cref="DeployOptions"/> that deploys, rollbacks and their plans share.</summary>
 internal record RolloutRequest

@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Net;
 using System.Runtime.CompilerServices;
-using System.Text;
 using System.Text.Json;
 using Iridium.Palladium;
 
@@ -113,31 +112,6 @@ internal sealed class HttpIridiumClient : IIridiumClient
         }
     }
 
-    /// <summary>Writes arguments as an object, in which the positional ones have the keys "0", "1" and so on.</summary>
-    private static string? Write(IReadOnlyList<object?> arguments, IReadOnlyDictionary<string, object?>? named)
-    {
-        if (JsonArguments.Find(arguments, named) is { } json)
-            return json.Utf8.Length == 0 ? null : Encoding.UTF8.GetString(json.Utf8);
-        OrderedDictionary<string, object?> all = new(
-            arguments
-                .Select((value, index) => KeyValuePair.Create($"{index}", value))
-                .Concat(named?.AsEnumerable() ?? [])
-        );
-        try
-        {
-            return JsonSerializer.Serialize(all, PythonJson.Default);
-        }
-        catch (Exception unsendable)
-            when (unsendable is JsonException or NotSupportedException or InvalidOperationException)
-        {
-            throw new ArgumentException(
-                $"An argument cannot be sent: {unsendable.Message}",
-                nameof(arguments),
-                unsendable
-            );
-        }
-    }
-
     private ApiOperation OperationOn(CallId id, HttpMethod method)
     {
         ArgumentNullException.ThrowIfNull(id);
@@ -206,7 +180,33 @@ internal sealed class HttpIridiumClient : IIridiumClient
             }
         }
 
+        public Task<Uri> CreateLinkAsync(
+            string function,
+            IReadOnlyList<object?> arguments,
+            LinkOptions? options = null,
+            CancellationToken cancellationToken = default
+        ) => CreateLinkAsync(LinkRequest.Of(id, function, arguments, options), options?.ExpiresIn, cancellationToken);
+
+        public Task<Uri> CreateQueryLinkAsync(
+            string expression,
+            TimeSpan? expiresIn = null,
+            CancellationToken cancellationToken = default
+        ) =>
+            CreateLinkAsync(
+                new LinkRequest { Program = id.Name, Expression = expression },
+                expiresIn,
+                cancellationToken
+            );
+
         public override string ToString() => id.ToString();
+
+        private async Task<Uri> CreateLinkAsync(LinkRequest link, TimeSpan? lifetime, CancellationToken token)
+        {
+            if (lifetime is { } time)
+                link = link with { ExpiresIn = JsonSerializer.SerializeToElement(Format(time)) };
+            var operation = new ApiOperation(id.Tenant, HttpMethod.Post, _ => "/links", link);
+            return new Uri((await api.SendAsync<CreatedLink>(operation, token).ConfigureAwait(false)).Value.Url);
+        }
 
         private async Task<Received<T>> InvokeAsync<T>(
             string route,
@@ -228,7 +228,7 @@ internal sealed class HttpIridiumClient : IIridiumClient
             string path = $"/{route}/{Path}/{Segment(function)}?delay={Format(options?.Delay ?? TimeSpan.Zero)}";
             var operation = new ApiOperation(id.Tenant, HttpMethod.Post, wait => $"{path}&timeout={Format(wait)}")
             {
-                Body = Write(arguments, options?.NamedArguments),
+                Body = JsonArguments.Write(arguments, options?.NamedArguments),
                 Call = (id, key),
                 Timeout = options?.Timeout,
             };

@@ -23,6 +23,7 @@ internal sealed class ClientCommand(
             FailureCommand.Create(),
             PendingCommands.Create(),
             .. EventCommands.Create(),
+            LinkCommands.Create(),
             FileCommands.Create(),
             NotebookCommands.Create(),
             .. ArchiveCommands.Create(),

@@ -40,7 +40,7 @@ internal static class ProgramGrantCheck
             "iridium.start" => Start,
             "iridium.publish" => Call,
             "iridium.end" when Others.Contains(First()) => End,
-            "iridium.call" or "iridium.send" or "iridium.schedule" when IsOfOther(First()) => Call,
+            "iridium.call" or "iridium.send" or "iridium.schedule" or "iridium.link" when IsOfOther(First()) => Call,
             _ => IsOfOther(function) ? Call : null,
         };
     }

@@ -114,6 +114,30 @@ internal sealed class DataReader : IFieldVisitor
         }
     }
 
+    /// <summary>
+    /// Returns the arguments of a call, each still serialized. Decoding one outside its program would lose its classes.
+    /// </summary>
+    /// <returns>The name of a positional argument is null.</returns>
+    public static List<(string? Name, byte[] Data)> SplitArguments(byte[] bytes)
+    {
+        var reader = new DataReader(HostHeap.Create(), bytes, _ => null, image: null);
+        List<(string?, byte[])> arguments = [];
+        ReadCount();
+        foreach (bool areNamed in (bool[])[false, true])
+        {
+            for (int left = ReadCount(); left > 0; left--)
+            {
+                string? name = areNamed ? reader.Read().String : null;
+                int start = reader._from.Position;
+                reader.Read();
+                arguments.Add((name, bytes[start..reader._from.Position]));
+            }
+        }
+        return arguments;
+
+        int ReadCount() => (DataTag)reader._from.Byte() is DataTag.Tuple or DataTag.Dict ? reader._from.Count() : 0;
+    }
+
     private ClassObject? FindClass(string name)
     {
         _classes ??= [];

@@ -29,6 +29,9 @@ internal sealed class DataWriter : IFieldVisitor
     /// </summary>
     private long _skipped;
 
+    /// <summary>The objects whose bytes are a value that has been serialized before.</summary>
+    private IReadOnlySet<object>? _serialized;
+
     private DataWriter(int maxBytes) => _maxBytes = maxBytes;
 
     public bool IsReading => false;
@@ -37,12 +40,13 @@ internal sealed class DataWriter : IFieldVisitor
     /// Plain data, such as numbers, strings, lists, dicts, dates and instances of user-defined classes.
     /// </param>
     /// <param name="maxBytes">The maximum serialized size.</param>
+    /// <param name="serialized">The bytes objects in it that stand for the values which they encode.</param>
     /// <exception cref="ProgramError">
     /// TypeError if the value is not plain data, or ValueError if it is too large.
     /// </exception>
-    public static byte[] ToBytes(Value value, int maxBytes = int.MaxValue)
+    public static byte[] ToBytes(Value value, int maxBytes = int.MaxValue, IReadOnlySet<object>? serialized = null)
     {
-        var writer = new DataWriter(maxBytes);
+        var writer = new DataWriter(maxBytes) { _serialized = serialized };
         writer.Visit(ref value);
         writer.CheckLength();
         return writer._to.ToBytes();
@@ -107,6 +111,9 @@ internal sealed class DataWriter : IFieldVisitor
                 Complex number = complex.Number;
                 _to.Float(number.Real);
                 _to.Float(number.Imaginary);
+                break;
+            case BytesObject part when _serialized?.Contains(part) == true:
+                _to.Raw(part.Bytes);
                 break;
             case BytesObject bytes:
                 Tag(DataTag.Bytes);

@@ -74,6 +74,11 @@ internal abstract record HostCallRequest
     /// <param name="Data">As <see cref="DataWriter"/> has written it.</param>
     public sealed record Publish(string Type, byte[] Data, string? Subject) : HostCallRequest;
 
+    /// <param name="Program">Null for the program itself.</param>
+    /// <param name="Lifetime">Null for the default.</param>
+    public sealed record Link(string? Program, string Function, byte[] Arguments, TimeSpan? Lifetime, bool IsOnce)
+        : HostCallRequest;
+
     public sealed record End(string Program, bool FreesName = false) : HostCallRequest
     {
         /// <summary>Whether the request completes only when the program has ended.</summary>
@@ -96,7 +101,7 @@ internal abstract record HostCallRequest
                     HostResultData.Error("ValueError", "start() always starts a durable program. Remove durable=False")
                 ),
                 "start" => new Start(Text(0), Text(1), Text(2)),
-                "find" => new Find(Text(0)),
+                "find" or "testing.find_link" or "testing.use_link" => new Find(Text(0)),
                 "call" => new Call(Text(0), Text(1), Bytes(2)),
                 "send" => new Send(
                     given.Items[1].String,
@@ -123,6 +128,13 @@ internal abstract record HostCallRequest
                 "cancel" => new CancelTimer(Text(0), given.Items[1].Bits),
                 "watch" => new Watch(Text(0), given.Items[1].String, Text(2), Bytes(3)),
                 "publish" or "testing.deliver" => new Publish(Text(0), Bytes(1), given.Items[2].String),
+                "link" => new Link(
+                    given.Items[1].String,
+                    Text(2),
+                    Bytes(3),
+                    given.Items[4].IsFloat ? HostCalls.TimeOf(given.Items[4]) : null,
+                    given.Items[5].Bits != 0
+                ),
                 "end" => new End(Text(0), given.Items[1].Bits != 0),
                 _ => throw new InvalidCastException(),
             };

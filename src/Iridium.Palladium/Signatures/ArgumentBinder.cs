@@ -6,35 +6,37 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Signatures;
 
+/// <summary>What a link has to do with the arguments of its call.</summary>
+/// <param name="Fixed">The arguments that it fixes, as JSON or as a program has serialized them.</param>
+/// <param name="IsForm">Whether the other arguments are the fields of a form, which are all text.</param>
+internal sealed record LinkArguments(byte[] Fixed, bool IsJson, bool IsForm);
+
 /// <summary>
 /// Matches JSON arguments to a function's parameters, and encodes them for <see cref="PythonCalls"/>.
 /// </summary>
 internal sealed class ArgumentBinder
 {
-    private readonly List<JsonElement> _positional = [];
-    private readonly OrderedDictionary<string, JsonElement> _named = [];
+    private readonly List<Given> _positional = [];
+    private readonly OrderedDictionary<string, Given> _named = [];
+    private readonly LinkArguments? _link;
 
-    private ArgumentBinder(JsonElement arguments)
+    private ArgumentBinder(JsonElement arguments, LinkArguments? link)
     {
-        if (arguments.ValueKind == JsonValueKind.Array)
-            _positional.AddRange(arguments.EnumerateArray());
-        else if (arguments.ValueKind == JsonValueKind.Object)
+        _link = link;
+        if (link is { IsJson: true })
+            AddAll(JsonElement.Parse(link.Fixed), areFixed: true);
+        else if (link is not null)
         {
-            foreach (JsonProperty member in arguments.EnumerateObject())
-            {
-                if (member.NameEquals(_positional.Count.ToString(CultureInfo.InvariantCulture)))
-                    _positional.Add(member.Value);
-                else
-                    _named[member.Name] = member.Value;
-            }
+            foreach ((string? name, byte[] data) in DataReader.SplitArguments(link.Fixed))
+                Add(name, new Given(default, IsFixed: true, new BytesObject(data)));
         }
-        else if (arguments.ValueKind != JsonValueKind.Undefined)
-            throw new ArgumentException(
-                "The arguments must be an object of named arguments or an array of positional ones, such as [5]."
-            );
+        AddAll(arguments, areFixed: false);
     }
 
-    private readonly record struct Argument(string Name, TypeHint Type, JsonElement Value, bool IsNamed);
+    /// <param name="Serialized">Stands in for the JSON of an argument that a program has fixed.</param>
+    private readonly record struct Given(JsonElement Json, bool IsFixed, BytesObject? Serialized = null);
+
+    private readonly record struct Argument(string Name, TypeHint Type, Given Value, bool IsNamed);
 
     /// <param name="signature">Null if the function is unknown.</param>
     /// <exception cref="ArgumentException">The arguments do not match.</exception>
@@ -42,20 +44,23 @@ internal sealed class ArgumentBinder
         string function,
         FunctionSignature? signature,
         JsonElement arguments,
-        HintConverter converter
+        HintConverter converter,
+        LinkArguments? link
     )
     {
         try
         {
-            var binder = new ArgumentBinder(arguments);
+            var binder = new ArgumentBinder(arguments, link);
             List<Argument> matched = [];
             if (signature is null)
-                return Encode(function, binder.Unchecked(), converter);
+                return binder.Encode(function, binder.Unchecked(), converter);
             if (binder.Match(signature, matched) is not { } problem)
-                return Encode(function, matched, converter);
+                return binder.Encode(function, matched, converter);
+            // Whoever has a link may not see the source, such as the defaults of parameters.
+            string advice = link is null ? $" Its signature is {signature.Text}." : "";
             return signature.IsDecorated
-                ? Encode(function, binder.Unchecked(), converter)
-                : throw new ArgumentException($"{function}() {problem}. Its signature is {signature.Text}.");
+                ? binder.Encode(function, binder.Unchecked(), converter)
+                : throw new ArgumentException($"{function}() {problem}.{advice}");
         }
         catch (Exception invalid) when (invalid is ProgramError or FormatException or InvalidOperationException)
         {
@@ -66,6 +71,37 @@ internal sealed class ArgumentBinder
         {
             throw new ArgumentException(HintConverter.TooComplex);
         }
+    }
+
+    private static ArgumentException Overridden(string name) =>
+        new($"The link has fixed the argument '{HintConverter.Shorten(name)}', so the request must leave it out.");
+
+    private void AddAll(JsonElement arguments, bool areFixed)
+    {
+        if (arguments.ValueKind == JsonValueKind.Array)
+            _positional.AddRange(arguments.EnumerateArray().Select(item => new Given(item, areFixed)));
+        else if (arguments.ValueKind == JsonValueKind.Object)
+        {
+            foreach (JsonProperty member in arguments.EnumerateObject())
+            {
+                bool isPositional = member.NameEquals(_positional.Count.ToString(CultureInfo.InvariantCulture));
+                Add(isPositional ? null : member.Name, new Given(member.Value, areFixed));
+            }
+        }
+        else if (arguments.ValueKind != JsonValueKind.Undefined)
+            throw new ArgumentException(
+                "The arguments must be an object of named arguments or an array of positional ones, such as [5]."
+            );
+    }
+
+    private void Add(string? name, Given value)
+    {
+        if (name is null)
+            _positional.Add(value);
+        else if (_named.GetValueOrDefault(name).IsFixed)
+            throw Overridden(name);
+        else
+            _named[name] = value;
     }
 
     private List<Argument> Unchecked() =>
@@ -80,7 +116,7 @@ internal sealed class ArgumentBinder
     /// <returns>What is wrong, or null.</returns>
     private string? Match(FunctionSignature signature, List<Argument> matched)
     {
-        var named = new OrderedDictionary<string, JsonElement>(_named);
+        var named = new OrderedDictionary<string, Given>(_named);
         int next = 0;
         string? missing = null;
         foreach (Field parameter in signature.Parameters)
@@ -98,11 +134,13 @@ internal sealed class ArgumentBinder
             }
             else if (kind != ParameterKind.KeywordOnly && next < _positional.Count)
             {
-                if (kind == ParameterKind.Positional && named.ContainsKey(name))
-                    return $"got multiple values for argument '{name}'";
+                if (kind == ParameterKind.Positional && named.TryGetValue(name, out Given other))
+                    return other.IsFixed || _positional[next].IsFixed
+                        ? throw Overridden(name)
+                        : $"got multiple values for argument '{name}'";
                 matched.Add(new Argument(name, type, _positional[next++], IsNamed: false));
             }
-            else if (named.Remove(name, out JsonElement value))
+            else if (named.Remove(name, out Given value))
             {
                 // Callers can name a positional-only argument, as long as none before it is left out.
                 bool isPositional =
@@ -120,16 +158,40 @@ internal sealed class ArgumentBinder
             : null;
     }
 
-    private static byte[] Encode(string function, List<Argument> arguments, HintConverter converter)
+    private Converted Convert(string function, Argument argument, HintConverter converter)
     {
+        (JsonElement json, bool isFixed, BytesObject? serialized) = argument.Value;
+        if (serialized is not null)
+            return new Converted(serialized);
+        Converted? value =
+            _link is { IsForm: true } && !isFixed
+                ? converter.ConvertField(argument.Type, json)
+                : converter.Convert(argument.Type, json);
+        if (value is not null)
+            return value.Value;
+        string name = HintConverter.Shorten(argument.Name);
+        // The description would quote the value.
+        string problem = isFixed ? $"'{name}', which the link has fixed, has the wrong type" : converter.Describe(name);
+        throw new ArgumentException($"{function}() argument {problem}.");
+    }
+
+    private byte[] Encode(string function, List<Argument> arguments, HintConverter converter)
+    {
+        HashSet<object>? serialized = null;
+        if (_link is { IsJson: false })
+        {
+            serialized = new(
+                arguments.Select(one => one.Value.Serialized).OfType<object>(),
+                ReferenceEqualityComparer.Instance
+            );
+            // A serialized value can refer to a time zone in an earlier one, so the named ones keep their order.
+            arguments = [.. arguments.OrderBy(one => one.IsNamed ? _named.IndexOf(one.Name) : -1)];
+        }
         List<Converted> positional = [],
             named = [];
         foreach (Argument argument in arguments)
         {
-            Converted value = converter.Convert(argument.Type, argument.Value)
-                ?? throw new ArgumentException(
-                    $"{function}() argument {converter.Describe(HintConverter.Shorten(argument.Name))}."
-                );
+            Converted value = Convert(function, argument, converter);
             if (argument.IsNamed)
                 named.AddRange(new Converted(argument.Name), value);
             else
@@ -138,6 +200,6 @@ internal sealed class ArgumentBinder
         Converted all = converter
             .Collect("tuple", [converter.Collect("tuple", positional)!.Value, converter.Collect("dict", named)!.Value])!
             .Value;
-        return DataWriter.ToBytes(all.IsPlan ? new TupleObject([all.Value]) : all.Value);
+        return DataWriter.ToBytes(all.IsPlan ? new TupleObject([all.Value]) : all.Value, serialized: serialized);
     }
 }

@@ -137,6 +137,23 @@ internal sealed partial class HintConverter(JsonElement arguments)
         };
     }
 
+    /// <summary>Converts a field of a form: a string, or an array of them if it occurs several times.</summary>
+    public Converted? ConvertField(TypeHint hint, JsonElement json)
+    {
+        if (hint is TypeHint.Collection collection)
+        {
+            JsonElement[] given = json.ValueKind == JsonValueKind.Array ? [.. json.EnumerateArray()] : [json];
+            Converted?[] items = Array.ConvertAll(given, item => ConvertField(collection.Item, item));
+            return items.Any(item => item is null) ? null : Collect(collection.Type, [.. items.OfType<Converted>()]);
+        }
+        if (json.ValueKind != JsonValueKind.String)
+            return Convert(hint, json);
+        // A browser sends "on" for a checkbox, and the empty string for a field that was left out.
+        string text = json.GetString()!;
+        return ConvertKey(hint, text)
+            ?? (text is "on" or "" ? Convert(hint, JsonElement.Parse(text == "on" ? "true" : "null")) : null);
+    }
+
     /// <summary>
     /// Returns a list, tuple, set or dict of the items. The items of a dict are its keys and values in turn.
     /// </summary>

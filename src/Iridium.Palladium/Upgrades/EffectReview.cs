@@ -31,6 +31,7 @@ internal sealed class EffectReview(ReportBuilder report)
                 $"{send.Delay.TotalSeconds:F0}"
             ),
             HostCallRequest.Publish publish => new Effect("an event", publish.Type, publish.Subject ?? ""),
+            HostCallRequest.Link link => new Effect("a link", link.Function, link.Program ?? ""),
             HostCallRequest.Watch watch => new Effect("a watch", watch.Function, watch.Watched),
             _ => null,
         };

@@ -249,6 +249,7 @@ internal sealed class UpgradeRunner(UpgradeRequest request)
             HostCallRequest.Sleep or LoopRequest.Wait or LoopRequest.Take => "sleeps or waits",
             LoopRequest.Returned or LoopRequest.Failed { CallNumber: not 0 } => "runs a waiting call to its end",
             HostCallRequest.Publish when step == UpgradeStep.Migration => "publishes an event",
+            HostCallRequest.Link when step == UpgradeStep.Migration => "makes a link",
             HostCallRequest.Start { Name: "" } => "calls start() without a name",
             _ => null,
         };

@@ -15,7 +15,7 @@ internal static class Compatibility
     /// </summary>
     public const int OldestForImages = 0;
 
-    /// <summary>The level that has added events, and the expiry of instances.</summary>
+    /// <summary>The level that has added events, links, and the expiry of instances.</summary>
     public const int Events = 2;
 
     /// <summary>The level that has added the notices of changes. Live queries also work without them.</summary>

@@ -122,6 +122,7 @@ internal sealed class HostCallBroker(
             HostCallRequest.Call call => Call(machine, call, limits),
             LoopRequest ofLoop => Serve(machine, ofLoop, limits),
             HostCallRequest.Watch { Program: null } when !IsService => NotCallable("watch"),
+            HostCallRequest.Link { Program: null } when !IsService => NotCallable("link"),
             HostCallRequest.End end when IsService && end.Program == _id.Name => EndSelf(machine, end),
             _ => Block(machine, request, new PendingHostCall()),
         };

@@ -117,6 +117,11 @@ internal sealed record OutsideRequest(string Program, string Function, ByteStrin
             {
                 Arguments = publish.Data.ToByteString(),
             },
+            HostCallRequest.Link link => OnProgram("link", link) with
+            {
+                Arguments = link.Arguments.ToByteString(),
+                IsLookup = true,
+            },
             HostCallRequest.End end => OnProgram("end", end),
             HostCallRequest.Watch watch => OnProgram("watch", watch) with
             {

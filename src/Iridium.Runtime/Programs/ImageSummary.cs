@@ -43,6 +43,7 @@ internal sealed record ImageSummary(
         string handlers = Handler.Format(HandlerReader.Of(image, module));
         // Only a name tells. A wrong guess keeps a version from older nodes, which costs less than a failed import.
         bool usesEvents = handlers.Length > 0 || (Mentions("iridium") && Mentions("publish"));
+        bool usesLinks = Mentions("iridium") && Mentions("link");
         // The release before events did not find a field by another of its names either.
         bool hasRenamedFields = image.Values is { } code && HostRenames.Of(code).HasFields;
         return new ImageSummary(
@@ -55,7 +56,7 @@ internal sealed record ImageSummary(
             Handlers = handlers,
             OldestLevel = Math.Max(
                 Compatibility.OldestForImages,
-                usesEvents || hasRenamedFields ? Compatibility.Events : 0
+                usesEvents || usesLinks || hasRenamedFields ? Compatibility.Events : 0
             ),
         };
 

@@ -368,7 +368,10 @@ internal sealed class Inbox
         if (_serial?.Remove(call.Key) == true && isAwaited)
             WakeEvents();
         result.Number = call.Number;
-        result.At = Math.Max(Math.Max(call.At, call.Due / TimeSpan.MicrosecondsPerMillisecond), now);
+        result.At = Math.Max(
+            Math.Max(call.At, call.Due / TimeSpan.MicrosecondsPerMillisecond),
+            Math.Max(call.KeptFrom, now)
+        );
         if (call.IdempotencyKey.Length > 0)
             result.Request = call.RequestHash;
         if (call.IsRetained || !Deduplication.HasRoomFor(result))

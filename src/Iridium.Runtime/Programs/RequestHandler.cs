@@ -132,6 +132,8 @@ internal sealed class RequestHandler(
             TraceParent = invoke.TraceParent ?? "",
             IdempotencyKey = invoke.IdempotencyKey ?? "",
             Request = invoke.JsonHash == 0 ? 0 : HashOf(invoke),
+            // The key is all that remembers the use of a link, so it must outlast the link.
+            KeptFrom = invoke.Link is { Nonce: not 0 } once ? once.ExpiresAt : 0,
             Cause = Causation.ToBytes(invoke.Cause),
             IsRetained = invoke.Mode == CallMode.Send || invoke.IdempotencyKey is not null,
             Due =
@@ -225,6 +227,8 @@ internal sealed class RequestHandler(
     /// </summary>
     private static ulong HashOf(Invoke invoke)
     {
+        if (invoke.Link is { Nonce: not 0 and var nonce })
+            return (ulong)nonce;
         ulong converted = Call.HashOf(invoke.Function, invoke.Arguments);
         return invoke.JsonHash == 0 ? converted : ((ulong)invoke.JsonHash << 32) | (uint)converted;
     }

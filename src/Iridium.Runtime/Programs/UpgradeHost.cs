@@ -80,6 +80,8 @@ internal sealed class UpgradeHost(
                 ),
                 // The store cannot be read here. A reference works whether or not the program exists.
                 HostCallRequest.Find find => HostResultData.OfProgram(ProgramId.Parse(Id.Tenant, find.Program).Name),
+                // A variable keeps the link that it has, and the plan warns of a new one.
+                HostCallRequest.Link => HostResultData.OfObject(""),
                 HostCallRequest.Start start => Start(start, step),
                 HostCallRequest.Send send when step == UpgradeStep.Migration => Send(send),
                 HostCallRequest.Send { Schedule: not null } send

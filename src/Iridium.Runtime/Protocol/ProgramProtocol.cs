@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Iridium.Palladium.Exchange;
 using Iridium.Palladium.Library.Modules.Programs;
+using Iridium.Palladium.Signatures;
 using Iridium.Vm.Execution;
 
 namespace Iridium.Runtime.Protocol;
@@ -221,6 +222,9 @@ internal sealed record Invoke(string Function, byte[] Arguments, CallMode Mode) 
 
     /// <summary>Null unless it takes an event to its handler.</summary>
     public EventMark? Event { get; init; }
+
+    /// <summary>Null unless somebody has used a link.</summary>
+    public LinkUse? Link { get; init; }
 }
 
 /// <param name="Delivery">
@@ -231,6 +235,24 @@ internal sealed record EventMark(long Delivery, bool IsSerial)
 {
     /// <summary>The message with which the call fails instead of starting; otherwise null.</summary>
     public string? Refusal { get; init; }
+}
+
+/// <summary>What a link allows its call. The program checks it again, because the call can be late.</summary>
+/// <param name="Instance">As in <see cref="Request.Instance"/>.</param>
+/// <param name="Restarts">How many instances that row has had before the link's.</param>
+/// <param name="ExpiresAt">Unix milliseconds.</param>
+/// <param name="Nonce">
+/// 0 unless the link is for one use. It then stands for the arguments under the idempotency key, so that a copy of this
+/// use is a repetition, and any other use a conflict.
+/// </param>
+internal sealed record LinkUse(long Instance, int Restarts, long ExpiresAt, LinkArguments Arguments, long Nonce)
+{
+    /// <param name="run">The number of the program's current run.</param>
+    /// <returns>Null if the program may accept the call.</returns>
+    public Failed? FindRefusal(int run, DateTimeOffset now) =>
+        run == Restarts + 1 && now.ToUnixTimeMilliseconds() < ExpiresAt
+            ? null
+            : new Failed(FailureKind.Ended, "The link has expired, or its instance has ended.");
 }
 
 /// <summary>Tells a program that failures were dismissed or retried. The reply is <see cref="Done"/>.</summary>

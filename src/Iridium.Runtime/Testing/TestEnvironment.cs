@@ -74,12 +74,26 @@ internal sealed class TestEnvironment : VirtualEnvironment
             ),
             "iridium.testing.deliver" when test.ReadHostCall(int.MaxValue) is HostCallRequest.Publish sent =>
                 _cluster.Wait(done => done(_cluster.Publish(EventOf(sent)))),
+            "iridium.testing.find_link" => FindLink(UrlOf(test)),
+            "iridium.testing.use_link" => _cluster.Links.NoteUse(UrlOf(test)),
             _ => Perform(test.ReadHostCall(int.MaxValue)),
         };
     }
 
     private StoredEvent EventOf(HostCallRequest.Publish sent) =>
         WebhookEvent.Of(sent.Type, $"{Guid.NewGuid():N}", DataReader.ToHostValue(sent.Data), _cluster.Now);
+
+    private static string UrlOf(PythonCalls test) =>
+        (test.ReadHostCall(int.MaxValue) as HostCallRequest.Find)?.Program ?? "";
+
+    /// <returns>The link's program and function. Its arguments are fetched like those of a timer.</returns>
+    private HostResultData FindLink(string url)
+    {
+        if (_cluster.Links.Find(url, _cluster.Now) is not { } link)
+            return HostResultData.Error("ValueError", "the link is unknown, has expired or has been used");
+        _due = new Call { Arguments = link.Arguments };
+        return HostResultData.OfObject(new[] { link.Program, link.Function });
+    }
 
     private void Complete(long number, HostResultData outcome)
     {
@@ -110,6 +124,8 @@ internal sealed class TestEnvironment : VirtualEnvironment
             case HostCallRequest.Send send when send.Program is null || send.ReturnsTimer:
                 var call = new Call { Function = send.Function, Arguments = send.Arguments.ToByteString() };
                 return _timers.Set(ProgramTimers.Create(++_numbers, send.Program ?? "", call, send), send);
+            case HostCallRequest.Link { Program: null } link:
+                return _cluster.Links.Add(link, program: "", _cluster.Now, isAlive: () => true);
             case HostCallRequest.ListTimers:
                 return ProgramTimers.List(_schedule.Timers, Id, _clock);
             case HostCallRequest.Send send:

@@ -65,6 +65,8 @@ internal sealed class VirtualCluster(
 
     public IEngine Engine { get; init; } = Interpreter.Instance;
 
+    public VirtualLinks Links { get; } = new();
+
     private DateTimeOffset? NextAlarm => _alarms.TryPeek(out _, out DateTimeOffset due) ? due : null;
 
     private DateTimeOffset? NextWakeUp =>
@@ -133,6 +135,12 @@ internal sealed class VirtualCluster(
                 break;
             case HostCallRequest.Publish publish:
                 done(Publish(publish, caller, depth));
+                break;
+            case HostCallRequest.Link link:
+                string target = link.Program ?? caller;
+                ProgramRuntime? owner = _programs.GetValueOrDefault(target);
+                int? run = owner?.Execution.Run;
+                done(Links.Add(link, target, Now, () => owner?.Execution is { HasEnded: false } now && now.Run == run));
                 break;
             case HostCallRequest.HostFunction { Name: HttpLibrary.SendFunction }:
                 done(HostResultData.Error("HostError", HttpLibrary.NoNode));

@@ -38,6 +38,7 @@ internal static class WireFormat
             typeof(HostCallRequest.Watch),
             typeof(HostCallRequest.End),
             typeof(HostCallRequest.Publish),
+            typeof(HostCallRequest.Link),
         ],
     };
 

@@ -45,7 +45,14 @@ internal static class CallBinder
 
     /// <summary>A program that was started from a module runs none of the main module's functions.</summary>
     public static ArgumentsBound Bind(ImageCache images, ProgramVersion code, Invoke call, int maxBytes) =>
-        Bind(images, code.Template.Module.Length == 0 ? code.Image : null, call.Function, call.Arguments, maxBytes);
+        Bind(
+            images,
+            code.Template.Module.Length == 0 ? code.Image : null,
+            call.Function,
+            call.Arguments,
+            maxBytes,
+            call.Link?.Arguments
+        );
 
     /// <param name="image">Null to pass the values on unchecked.</param>
     /// <param name="json">Empty for no arguments.</param>
@@ -54,7 +61,8 @@ internal static class CallBinder
         VerifiedImage? image,
         string function,
         byte[] json,
-        int maxBytes
+        int maxBytes,
+        LinkArguments? link = null
     )
     {
         HintConverter? converter = null;
@@ -64,7 +72,7 @@ internal static class CallBinder
             JsonElement arguments = document?.RootElement ?? default;
             converter = new HintConverter(arguments);
             PythonInterface code = image is null ? PythonInterface.Empty : images.InterfaceOf(image);
-            byte[] bound = code.Encode(function, arguments, converter);
+            byte[] bound = code.Encode(function, arguments, converter, link);
             return bound.Length <= maxBytes
                 ? new ArgumentsBound(bound, Failure: null, FuelPerStep * converter.Steps)
                 : Refuse(

@@ -260,7 +260,7 @@ internal sealed class HostedProgram
         if (isNew || call.IdempotencyKey is not null)
             bound ??= CallBinder.Bind(_images, _runtime.Upgrades.CodeOfNewCalls, call, _runtime.Limits.PayloadBytes);
         _bindingFuel += bound?.Fuel ?? 0;
-        if (isNew && bound!.Failure is { } failure)
+        if (isNew && (call.Link?.FindRefusal(_runtime.Execution.Run, now) ?? bound!.Failure) is { } failure)
         {
             _runtime.Refuse(delivery, failure);
             return;

@@ -406,8 +406,8 @@ internal sealed class RetryBuilder(
             RetryMerge.MakeAnew(state, message, keys is null ? null : KeptKey.Parser.ParseFrom(keys));
         if (Failure.Call is { } failed)
             RetryMerge.Reopen(state, failed, request.Now);
-        foreach ((_, CallResult result) in replay.NewResults)
-            result.At = request.Now.ToUnixTimeMilliseconds();
+        foreach ((Call call, CallResult result) in replay.NewResults)
+            result.At = Math.Max(call.KeptFrom, request.Now.ToUnixTimeMilliseconds());
         return commit with
         {
             Results =

@@ -215,6 +215,40 @@ public sealed class VirtualTimeTests
             """
         );
 
+    [Fact]
+    public void A_test_uses_links() =>
+        AssertPass(
+            2,
+            """
+            import other, pytest
+            from iridium import end, instance, link, testing
+            def test_own_module():
+                url = link(other.approve, 7, by="ada", once=True, expires=60)
+                later = link(other.approve, 8, expires=60)
+                with pytest.raises(ValueError): testing.click(url, by="eve")
+                testing.click(url, note="fine")
+                with pytest.raises(ValueError): testing.click(url)
+                testing.advance(60)
+                with pytest.raises(ValueError): testing.click(later)
+                assert other.seen == [[7, "ada", "fine"]]
+            def test_instance():
+                order = instance("other", "7")
+                url = order.ask()
+                testing.click(url, by="bob")
+                assert order.state() == [[7, "bob", ""]]
+                end(order, delete=True)
+                assert order.state() == []
+                with pytest.raises(ValueError): testing.click(url)
+            """,
+            other: """
+            from iridium import link
+            seen = []
+            def state(): return seen
+            def ask(): return link(approve, 7)
+            def approve(order, by="", note=""): seen.append([order, by, note])
+            """
+        );
+
     private static void AssertPass(int count, string source, string other = "")
     {
         PythonTests tests = PythonTests.Compile(source, find: name =>

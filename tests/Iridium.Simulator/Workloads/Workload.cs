@@ -55,6 +55,7 @@ internal abstract partial class Workload(Simulation world, Clients clients)
             new ReleaseWorkload(world, clients),
             new EventWorkload(world, clients),
             new LiveWorkload(world, clients),
+            new LinkWorkload(world, clients),
         ];
         if (world.Focus.Workloads is [_, ..] named)
             return Array.FindAll(all, one => named.Contains(NameOf(one.GetType())));

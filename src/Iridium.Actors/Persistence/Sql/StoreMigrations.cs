@@ -370,5 +370,9 @@ internal static class StoreMigrations
             UNIQUE (instance, number));
         CREATE INDEX iridium_waiting_queue ON iridium_waiting (name, tenant, id) WHERE expires_at IS NULL;
         CREATE INDEX iridium_waiting_expiry ON iridium_waiting (expires_at) WHERE expires_at IS NOT NULL;
+
+        -- The key that seals the links of all tenants, and how often each tenant has revoked its links.
+        ALTER TABLE iridium_store ADD COLUMN link_key {bytes};
+        ALTER TABLE iridium_tenant ADD COLUMN link_epoch BIGINT NOT NULL DEFAULT 0;
         """;
 }

@@ -410,6 +410,7 @@ class Notebook:
         self._aborted = {}                     # what the cells that never returned have printed, by their keys
         self._tools = {}                       # those that cells have used, by name
         self._unresolved = {}                  # names that functions read, and that a later tool may get
+        self._outages = ""                     # which servers' tools the latest look-up has lacked, and why
         self._declared = set()                 # variables that functions can create; "*" stands for any
         self._unstarted = {}
         sys.meta_path.append(_ToolModules(self))
@@ -516,6 +517,7 @@ class Notebook:
     def _look_up(self, names):
         """Asks the node for the current tools of some names, or for all. The journal records its reply."""
         reply = ask("_tools.find", names)
+        self._outages = reply.get("outages", "")
         for description in reply["tools"]:
             self._tools.setdefault(description["name"], Tool(self, description))._update(description)
         return [description["name"] for description in reply["tools"]], reply["names"]
@@ -525,7 +527,7 @@ class Notebook:
         for name, line in [] if "*" in self._declared else names:
             if line and name not in variables and name not in self._declared and not _is_built_in(name):
                 self._unresolved.pop(name, None)
-                return line, NameError(f"name {name!r} is not defined{self._hint(name, tool_names)}", name=name)
+                return line, NameError(f"name {name!r} is not defined{self._hint(name, tool_names)}{self._outages}", name=name)
         for name, line, arguments in calls:
             callee = variables.get(name)
             if name in self._tools and name in variables and not callable(callee):

@@ -95,6 +95,22 @@ def advance(seconds):
             return
 
 
+def click(url, posted):
+    """iridium.testing.click."""
+    from _host import ask, imported
+    program, function = ask("iridium.testing.find_link", url)
+    arguments, named = ask("iridium.testing.arguments")
+    for name in posted:
+        if name in named:
+            raise ValueError(f"the link has fixed the argument {name!r}")
+    ask("iridium.testing.use_link", url)
+    if program:
+        ask("iridium.send", None, program, function, (arguments, named | posted), None, None)
+    else:
+        module, _, name = function.partition(":")
+        _fire(getattr(imported(module), name), arguments, named | posted, 0, "Allow")
+
+
 def _fire(function, arguments, named, schedule, overlap):
     """Calls the function of a timer. `schedule` is the number of its schedule, or 0."""
     import _current

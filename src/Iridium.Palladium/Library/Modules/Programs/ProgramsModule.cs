@@ -116,6 +116,14 @@ internal static class ProgramsModule
         def publish(type: str, data: Any = None, subject: str | None = None) -> str:
             """Publishes an event to the handlers of all of the tenant's deployments, and returns its id."""
 
+        def link(function: Callable[..., Any], /, *arguments: Any, expires: float | timedelta = timedelta(days=7),
+                 once: bool = False, **named: Any) -> str:
+            """Returns a signed URL that needs no token. A POST to it calls `function` as `send` does.
+
+            The arguments are fixed, and the request's JSON or form adds to them. A GET only shows a button. The link
+            is valid until it expires or its instance ends, and with `once` for one use.
+            """
+
         def timers() -> list[PendingTimer]:
             """Returns the timers and schedules that this program has set, the earliest first."""
         def watch(program: Any, function: Callable[..., Any], /, *arguments: Any, **named: Any) -> None:
@@ -276,6 +284,7 @@ internal static class ProgramsModule
                     static (ref call) =>
                         Ask(ref call, "publish", call.String(0), call[1], call[2].IsNone ? Value.None : call.String(2))
                 },
+                { "link", "function, /, *arguments, expires=None, once=False, **named", Link },
                 { "timers", "", static (ref call) => Ask(ref call, "timers") },
                 { "until", "predicate, /", static (ref call) => TasksModule.InLoop(ref call, "until", call[0]) },
                 { "PendingTimer", PendingTimer.Type },
@@ -314,7 +323,7 @@ internal static class ProgramsModule
         [Bounded("Each caller lists them.")] params ReadOnlySpan<Value> arguments
     )
     {
-        if (what is "call" or "send" or "find" or "watch" or "end" or "publish")
+        if (what is "call" or "send" or "find" or "watch" or "end" or "publish" or "link")
             call.Work(MessageFuel);
         return call.RequestFromHost(new TupleObject(Prefix + what, new TupleObject(arguments)));
     }
@@ -340,6 +349,18 @@ internal static class ProgramsModule
                 TimerObject.TimeOf(call[3])
             )
             : call.Raise(ErrorKind.TypeError, "send() takes after= or at=, not both");
+
+    private static Value Link(ref NativeCall call) =>
+        Later(
+            ref call,
+            "link",
+            default,
+            call[0],
+            call[1],
+            call[4],
+            TimerObject.DelayOf(ref call, 2, "link(): expires="),
+            PlainData.Unwrap(call[3]).Bits != 0
+        );
 
     private static Value Schedule(ref NativeCall call)
     {

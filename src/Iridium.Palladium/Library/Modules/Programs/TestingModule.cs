@@ -23,6 +23,12 @@ internal static class TestingModule
                     headers: dict[str, str] | None = None, query: Any = None, method: str = "POST") -> str:
             """Gives a test's handlers the event of a delivery that has been verified, and returns its id."""
 
+        def click(url: str, /, **arguments: Any) -> None:
+            """Uses a URL that `link` has returned in a test, as a POST with these arguments would.
+
+            It raises `ValueError` if the link has expired, has been used, or fixes one of the arguments.
+            """
+
         """";
 
     private const string Driver = "_testing";
@@ -33,6 +39,7 @@ internal static class TestingModule
             new MemberTable
             {
                 { "advance", "seconds, /", Advance },
+                { "click", "url, /, **arguments", Click },
                 {
                     "deliver",
                     "webhook, /, body=None, *, json=None, form=None, headers=None, query=None, method='POST'",
@@ -59,6 +66,12 @@ internal static class TestingModule
         DriverOf(call.Machine) is not null
             ? call.Defer("in_webhooks", "deliver", call.String(0), call[1], call[2], call[3], call[4], call[5], call[6])
             : call.Raise(ErrorKind.RuntimeError, "deliver() can be called only by a test that `iridium test` runs");
+
+    private static Value Click(ref NativeCall call) =>
+        DriverOf(call.Machine) is { } driver
+        && call.Machine.Modules.GetVariable(driver, "click") is { IsBound: true } click
+            ? call.Call(click, call.String(0), call[1])
+            : call.Raise(ErrorKind.RuntimeError, "click() can be called only by a test that `iridium test` runs");
 
     private static Value Advance(ref NativeCall call) =>
         DriverOf(call.Machine) is { } driver

@@ -1,0 +1,206 @@
+using System.Text.Json;
+using Iridium.Actors.Node;
+using Iridium.AspNetCore.Http;
+using Iridium.AspNetCore.Responses;
+using Iridium.Client.Http;
+using Iridium.Runtime.Programs;
+using Microsoft.AspNetCore.Http.Features;
+
+namespace Iridium.AspNetCore.Routes;
+
+/// <summary>Making, using and revoking links.</summary>
+internal sealed class LinkRoutes(IServiceProvider services)
+{
+    private ClientContext Node => field ??= services.GetRequiredService<IridiumClient>().Context;
+
+    private static ApiProblem Gone => new(410, "link-expired", "This link is no longer valid. Ask for a new one.");
+
+    public ApiRoute[] All =>
+        [
+            new(
+                "createLink",
+                "POST",
+                "/links",
+                IridiumRoles.Read | IridiumRoles.Call,
+                "Returns a link to an expression of an instance (role read), or to a function (role call).",
+                ApiHandler.Json<LinkRequest, CreatedLink>(CreateAsync)
+            ),
+            new(
+                "revokeLinks",
+                "DELETE",
+                "/links",
+                IridiumRoles.Operate,
+                "Revokes all links that the tenant has made so far.",
+                ApiHandler.NoContent(request =>
+                    new IridiumTenants(Node).RevokeLinksAsync(request.Client.Tenant, request.Cancellation)
+                )
+            ),
+            OnLink(
+                "openLink",
+                "GET",
+                "Shows a page with a button, or streams the link's expression. It changes nothing.",
+                new(OpenAsync, null, null)
+            ),
+            OnLink("checkLink", "HEAD", "Shows whether a link is valid.", new(OpenAsync, null, null)),
+            OnLink(
+                "useLink",
+                "POST",
+                "Sends the link's call, with the JSON or the form as further arguments.",
+                new(UseAsync, typeof(JsonElement), typeof(AcceptedCall), StatusCodes.Status202Accepted)
+            ) with
+            {
+                Parameters = [CallRoutes.IdempotencyKey],
+            },
+            OnLink("allowLink", "OPTIONS", "Answers a browser's preflight request.", ApiHandler.NoContent(Allow)),
+        ];
+
+    private ApiRoute OnLink(string name, string method, string summary, ApiHandler handler) =>
+        new(name, method, "/links/{secret}", IridiumRoles.None, summary, handler)
+        {
+            Identify = IdentifyAsync,
+            WriteProblem = WriteProblemAsync,
+            IsTraffic = true,
+        };
+
+    private static void AddHeaders(HttpResponse response)
+    {
+        response.Headers.AccessControlAllowOrigin = "*";
+        response.Headers.AccessControlExposeHeaders = "Retry-After";
+        response.Headers.XFrameOptions = "DENY";
+        response.Headers["Referrer-Policy"] = "no-referrer";
+        response.Headers["X-Robots-Tag"] = "noindex";
+    }
+
+    private static Task Allow(ApiRequest request)
+    {
+        IHeaderDictionary headers = request.Context.Response.Headers;
+        headers.AccessControlAllowMethods = "GET, HEAD, POST";
+        headers.AccessControlAllowHeaders = "Content-Type, Idempotency-Key, Last-Event-ID, *";
+        headers.AccessControlMaxAge = "600";
+        return Task.CompletedTask;
+    }
+
+    /// <summary>Whoever has a link learns nothing of the tenant, the program or the node from an error.</summary>
+    private static Task WriteProblemAsync(HttpContext context, ApiProblem problem)
+    {
+        problem = problem.ToBody().Cause switch
+        {
+            null when problem.Status != StatusCodes.Status503ServiceUnavailable => problem,
+            "ArgumentMismatch" or "PayloadTooLarge" => problem,
+            "ProgramEnded" or "ProgramNotFound" => Gone,
+            "IdempotencyKeyConflict" => new(409, "link-used", "This link has already been used."),
+            "CallTimeout" => new(504, "timeout", "The request did not complete in time. It may still take effect."),
+            "QuotaExceeded" => ApiProblem.Overloaded(problem.Limit ?? "Quota", "This link is busy. Retry later."),
+            _ => ApiProblem.Unavailable("This link cannot be used at the moment. Retry later."),
+        };
+        AddHeaders(context.Response);
+        if (!LinkPage.IsWantedBy(context.Request))
+            return problem.WriteAsync(context.Response);
+        problem.WriteHeaders(context.Response);
+        return LinkPage.WriteAsync(context.Response, "That did not work", problem.Message);
+    }
+
+    /// <summary>Returns a form as an object. A field that occurs several times has an array.</summary>
+    private static async Task<JsonArguments> ReadFormAsync(ApiRequest request)
+    {
+        HttpRequest http = request.Context.Request;
+        http.Body = new MemoryStream((await request.ReadBytesAsync(request.Options.MaxBodyBytes)).ToArray());
+        try
+        {
+            // The body is in memory, and a file in it must not be copied to the disk.
+            var reader = new FormFeature(http, new FormOptions { MemoryBufferThreshold = (int)http.Body.Length + 1 });
+            IFormCollection form = await reader.ReadFormAsync(request.Cancellation);
+            if (form.Files.Count > 0)
+                throw ApiProblem.BadRequest("A link takes no files.");
+            var fields = form.ToDictionary(one => one.Key, one => one.Value is [var only] ? only : (object?)one.Value);
+            return new JsonArguments(JsonSerializer.SerializeToElement(fields, ApiJson.Options));
+        }
+        catch (Exception invalid) when (invalid is InvalidDataException or IOException or NotSupportedException)
+        {
+            throw ApiProblem.BadRequest($"The form cannot be read: {ApiRequest.Shorten(invalid.Message)}");
+        }
+    }
+
+    private static async Task<JsonArguments> ReadJsonAsync(ApiRequest request)
+    {
+        using JsonDocument? body = await JsonBody.ReadAsync(request, request.Options.MaxBodyBytes);
+        return new JsonArguments(body?.RootElement ?? default);
+    }
+
+    private async Task<CreatedLink> CreateAsync(ApiRequest request, LinkRequest body)
+    {
+        if (!request.Caller.HasAny(body.Function is null ? IridiumRoles.Read : IridiumRoles.Call))
+            throw ApiProblem.Forbidden("A link to an expression needs the role read, and one to a function call.");
+        TimeSpan? lifetime = body.ExpiresIn is { } time ? Duration.Parse($"{time}", "expiresIn", Duration.Max) : null;
+        var id = ProgramId.Parse(request.Client.Tenant, body.Program);
+        request.AuditDetail = $"{id} {body.Function}";
+        string api = await request.GetPublicUrlAsync();
+        return new CreatedLink(await new LinkCalls(Node).CreateAsync(id, body, lifetime, api, request.Cancellation));
+    }
+
+    /// <remarks>
+    /// A link that has expired or been revoked takes no share of its tenant. Only its preflight request passes, or a
+    /// page could not read the status.
+    /// </remarks>
+    private async Task<Guest> IdentifyAsync(HttpContext context)
+    {
+        AddHeaders(context.Response);
+        LinkIssuer links = (await Node.Node.GetAsync(context.RequestAborted)).Links;
+        LinkContent link = await links.OpenAsync($"{context.Request.RouteValues["secret"]}", context.RequestAborted)
+            ?? throw ApiProblem.NotFound("There is no such link. Check that all of it was copied.");
+        bool isValid = HttpMethods.IsOptions(context.Request.Method) || await links.IsCurrentAsync(link);
+        return isValid ? new Holder(link, links) : throw Gone;
+    }
+
+    private async Task<LinkContent> RequireAliveAsync(ApiRequest request)
+    {
+        var holder = (Holder)request.Guest!;
+        LinkContent link = holder.Link;
+        request.AuditDetail = $"{link.Program} {link.Function}";
+        return await holder.Links.IsAliveAsync(link, request.Cancellation) ? link : throw Gone;
+    }
+
+    private async Task OpenAsync(ApiRequest request)
+    {
+        LinkContent link = await RequireAliveAsync(request);
+        if (!link.IsQuery)
+        {
+            string label = char.ToUpperInvariant(link.Function[0]) + link.Function[1..].Replace('_', ' ');
+            await LinkPage.WriteAsync(request.Context.Response, label, "Press the button to confirm.", hasButton: true);
+        }
+        else if (HttpMethods.IsGet(request.Context.Request.Method))
+            await LiveRoutes.WriteAsync(request, link.ProgramId, link.Expression, link);
+    }
+
+    private async Task UseAsync(ApiRequest request)
+    {
+        LinkContent link = await RequireAliveAsync(request);
+        HttpContext context = request.Context;
+        if (link.IsQuery)
+        {
+            context.Response.Headers.Allow = "GET, HEAD";
+            throw new ApiProblem(405, "method-not-allowed", "This link only shows a value. Open it with GET.");
+        }
+        bool isForm = context.Request.HasFormContentType;
+        JsonArguments arguments = await (isForm ? ReadFormAsync(request) : ReadJsonAsync(request));
+        string? retryKey = request.Text(CallRoutes.IdempotencyKey);
+        CallId id = await new LinkCalls(Node).SendAsync(link, arguments, isForm, retryKey, request.Cancellation);
+        if (LinkPage.IsWantedBy(context.Request))
+            await LinkPage.WriteAsync(
+                context.Response,
+                "Thank you",
+                "That has been received. You can close this page."
+            );
+        else
+            await request.WriteAsync(new AcceptedCall(id.ToString()));
+    }
+
+    private sealed record Holder(LinkContent Link, LinkIssuer Links) : Guest(Link.Tenant, "link")
+    {
+        public override async ValueTask RequireValidAsync()
+        {
+            if (!await Links.IsCurrentAsync(Link))
+                throw Gone;
+        }
+    }
+}

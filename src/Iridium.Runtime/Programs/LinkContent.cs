@@ -1,0 +1,66 @@
+using Iridium.Palladium.Exchange;
+using Iridium.Runtime.Protocol;
+
+namespace Iridium.Runtime.Programs;
+
+// What a link opens: one function or one expression of one instance.
+internal sealed partial class LinkContent
+{
+    /// <summary>The URL is a third longer, and servers and proxies accept a request line of 8 KB.</summary>
+    private const int MaxBytes = 4000;
+
+    private static readonly TimeSpan DefaultLifetime = TimeSpan.FromDays(7);
+
+    private static readonly TimeSpan MaxLifetime = TimeSpan.FromDays(3650);
+
+    public ProgramId ProgramId => ProgramId.Parse(Tenant, Program);
+
+    /// <summary>Whether it shows its <see cref="Expression"/>, instead of calling its <see cref="Function"/>.</summary>
+    public bool IsQuery => Expression.Length > 0;
+
+    /// <summary>Returns the link of a program's <c>link()</c>.</summary>
+    /// <param name="cause">Identifies that request, so that a repetition cannot be used once more.</param>
+    public static LinkContent Of(HostCallRequest.Link request, Guid cause) =>
+        new()
+        {
+            Id = BitConverter.ToUInt64(cause.ToByteArray()),
+            Function = request.Function,
+            Arguments = request.Arguments.ToByteString(),
+            IsOnce = request.IsOnce,
+        };
+
+    /// <summary>Checks what its maker has chosen, and sets its expiry.</summary>
+    /// <param name="lifetime">Null for the default.</param>
+    /// <exception cref="ArgumentException">The link cannot be made.</exception>
+    public void Begin(DateTimeOffset now, TimeSpan? lifetime)
+    {
+        if (!IsQuery)
+            Names.ValidateNonEmpty(Function, null!, "function's name");
+        // In a test, the name begins with that of the function's module.
+        if (Function.Split(':')[^1].StartsWith('_'))
+            throw new ArgumentException(
+                $"A link cannot call {Function}(), because its name starts with an underscore."
+            );
+        if (lifetime <= TimeSpan.Zero || lifetime > MaxLifetime)
+            throw new ArgumentException($"A link must expire in the future, and within {MaxLifetime.Days:N0} days.");
+        if (CalculateSize() > MaxBytes)
+            throw new ArgumentException(
+                $"A link holds {MaxBytes:N0} bytes, and this one needs {CalculateSize():N0}. Keep large data and "
+                    + "long expressions in the program, and refer to them."
+            );
+        ExpiresAt = (now + (lifetime ?? DefaultLifetime)).ToUnixTimeMilliseconds();
+    }
+
+    public bool HasExpired(DateTimeOffset now) => now.ToUnixTimeMilliseconds() >= ExpiresAt;
+
+    /// <summary>Returns whether an instance is the link's own, and not a later one of that name.</summary>
+    /// <param name="run">
+    /// The number of a service's run, because after <c>end(delete=True)</c> its successor has the same row. It is 0 for
+    /// a script, which stays the same when it restarts.
+    /// </param>
+    public bool Opens(long instance, int run) => instance == Instance && (run == 0 || run == Restarts + 1);
+
+    /// <param name="nonce">Tells this use from all others.</param>
+    public LinkUse ToUse(long nonce, bool isForm) =>
+        new(Instance, Restarts, ExpiresAt, new(Arguments.ToByteArray(), IsJson, isForm), IsOnce ? nonce | 1 : 0);
+}
