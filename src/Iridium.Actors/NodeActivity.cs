@@ -15,14 +15,19 @@ namespace Iridium.Actors;
 /// <param name="Failures">
 /// The latest failures of the programs that ran there, oldest first, one for each program, without tracebacks.
 /// </param>
+/// <param name="Rejections">What the node has rejected most recently; null from an earlier release.</param>
 internal sealed record NodeActivity(
     string Node,
     int ActivePrograms,
     long ReservedBytes,
     long BudgetBytes,
     ImmutableArray<ActivityInterval> Intervals,
-    ImmutableArray<RecentFailure> Failures
+    ImmutableArray<RecentFailure> Failures,
+    RecentRejection[]? Rejections
 );
+
+/// <summary>The rejections of one kind of call or event, with the reason for the latest.</summary>
+internal sealed record RecentRejection(string What, string Reason, long Count, DateTimeOffset LastAt);
 
 /// <summary>The counts of one interval.</summary>
 /// <param name="Start">When it began. It is a multiple of <see cref="Length"/> on every node.</param>

@@ -3,6 +3,9 @@ namespace Iridium.Actors;
 /// <summary>An event that has been published, and that one of its handlers has not accepted yet.</summary>
 public sealed record WaitingEvent
 {
+    /// <summary>The <see cref="Reason"/> of an event that no attempt has found an obstacle for.</summary>
+    internal const string OnItsWay = "it is being delivered";
+
     /// <summary>Ascends in the order of publication. An event has a number for each of its handlers.</summary>
     public required long Number { get; init; }
 

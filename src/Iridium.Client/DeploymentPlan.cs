@@ -27,6 +27,9 @@ public sealed record DeploymentPlan
     /// <summary>The instances whose copies were upgraded or rejected the upgrade.</summary>
     public long Tried { get; init; }
 
+    /// <summary>The instances that were picked and not tried, because the plan ran out of time or could not.</summary>
+    public long Untried { get; init; }
+
     /// <summary>The copies that rejected the upgrade.</summary>
     public long Rejected { get; init; }
 

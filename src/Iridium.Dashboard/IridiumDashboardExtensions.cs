@@ -48,6 +48,9 @@ public static class IridiumDashboardExtensions
         var pipeline = new Lazy<Pipeline>(() => new Pipeline(services, options, ErrorPage.Render, LinkPage.Render));
         RouteGroupBuilder group = endpoints.MapGroup(prefix).ExcludeFromDescription();
         Page("", TenantPage.OfKnownTenant(OverviewPage.RenderAsync));
+        Page("runs", TenantPage.OfKnownTenant(RunsPage.RenderListAsync));
+        Page("run", RunsPage.RenderAsync);
+        Page("events", TenantPage.OfKnownTenant(EventsPage.RenderAsync));
         Page("programs", TenantPage.OfKnownTenant(ProgramsPage.RenderAsync));
         Page("program", ProgramPage.RenderAsync);
         Page("names", ProgramsPage.RenderNamesAsync);
@@ -69,6 +72,7 @@ public static class IridiumDashboardExtensions
         Page("pending", TenantPage.OfKnownTenant(PendingPage.RenderAsync), IridiumRoles.Read | IridiumRoles.Approve);
         Action("complete", IridiumRoles.Approve, PendingPage.CompleteAsync);
         Action("fail", IridiumRoles.Approve, PendingPage.FailAsync);
+        Action("discard", IridiumRoles.Operate, EventsPage.DiscardAsync);
         Action("call", IridiumRoles.Call, ProgramActions.CallAsync);
         Action("query", IridiumRoles.Read, ProgramActions.QueryAsync, isAudited: false);
         Action("input", IridiumRoles.Call, ProgramActions.WriteInputAsync);

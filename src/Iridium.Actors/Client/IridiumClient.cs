@@ -38,14 +38,28 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
 
     public IIridiumNotebooks Notebooks => new IridiumNotebooks(this, context);
 
+    public RunLister Runs => new(tenant, context);
+
     public IridiumClient ForTenant(string tenant)
     {
         Names.ValidateTenant(tenant, nameof(tenant));
         return new IridiumClient(tenant, context);
     }
 
-    public Task<string> PublishAsync(IridiumEvent published, CancellationToken cancellationToken = default) =>
-        new IridiumEvents(tenant, context).PublishAsync(published, cancellationToken);
+    public async Task<string> PublishAsync(IridiumEvent published, CancellationToken cancellationToken = default)
+    {
+        try
+        {
+            return await new IridiumEvents(tenant, context)
+                .PublishAsync(published, cancellationToken)
+                .ConfigureAwait(false);
+        }
+        catch (Exception error)
+        {
+            context.CountRejection(tenant, $"Event {published?.Type}", error);
+            throw;
+        }
+    }
 
     public IAsyncEnumerable<WaitingEvent> ListEventsAsync(
         EventQuery? query = null,

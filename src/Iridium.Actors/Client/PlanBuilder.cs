@@ -155,6 +155,7 @@ internal sealed class PlanBuilder(Candidate candidate, long instances)
             ToVersion = next.Version,
             Instances = instances,
             Tried = _tried,
+            Untried = Unreached + _skipped.Count,
             Rejected = _rejected,
             WaitingOnOldCode = _waitingOnOldCode,
             Movable = _waitingOnOldCode - _immovable.Count,

@@ -419,6 +419,7 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
         IResponse response = await DeliverAsync(request, invoke.Arguments.Length, TimeoutOf(null), cancellationToken)
             .ConfigureAwait(false);
         response.ThrowIfFailed();
+        await store.Runs.MarkRetriedAsync(record.Instance, failed.Run).ConfigureAwait(false);
         if (failed.Summary.IsUnobserved && record.OpenFailures > 0)
         {
             CatalogState upToIt = record.State with { UnobservedFailures = record.DismissedFailures + 1 };
@@ -482,6 +483,7 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
         catch (Exception failure)
         {
             error = failure;
+            context.CountRejection(id.Tenant, $"Call of {id.Deployment}.{function}()", failure);
             throw;
         }
         finally

@@ -909,6 +909,7 @@ internal sealed class ActivationMachine
             SkipsCall = _row.State.Crashes is { SkipsCall: true },
             IsCautious = _row.State.Crashes is { IsOnProbation: true },
             IsTracing = Telemetry.IsTracing,
+            ListsAllRuns = _activation.Tenant.Runs.Delay == TimeSpan.Zero,
             LatestDeletion = _host.LatestDeletion,
             ClosedFailures = _row.ClosedFailures,
         };

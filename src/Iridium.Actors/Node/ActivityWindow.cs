@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Iridium.Palladium.Errors;
 
 namespace Iridium.Actors.Node;
 
@@ -16,6 +17,7 @@ internal sealed class ActivityWindow
     private readonly Lock _lock = new();
     private readonly List<Interval> _intervals = [];
     private readonly List<RecentFailure> _failures = [];
+    private readonly OrderedDictionary<string, RecentRejection> _rejections = [];
 
     private sealed class Interval(DateTimeOffset start)
     {
@@ -62,6 +64,23 @@ internal sealed class ActivityWindow
         }
     }
 
+    public void AddRejection(string what, string reason, DateTimeOffset now)
+    {
+        (what, reason) = (Excerpt.Of(what), Excerpt.Of(reason, MaxMessageLength));
+        lock (_lock)
+        {
+            if (!_rejections.Remove(what, out RecentRejection? earlier) && _rejections.Count == MaxFailures)
+                _rejections.RemoveAt(0);
+            _rejections.Add(what, new RecentRejection(what, reason, (earlier?.Count ?? 0) + 1, now));
+        }
+    }
+
+    public RecentRejection[] ReadRejections()
+    {
+        lock (_lock)
+            return [.. _rejections.Values];
+    }
+
     public (ImmutableArray<ActivityInterval> Intervals, ImmutableArray<RecentFailure> Failures) Read(DateTimeOffset now)
     {
         lock (_lock)
@@ -83,6 +102,7 @@ internal sealed class ActivityWindow
         {
             _intervals.Clear();
             _failures.Clear();
+            _rejections.Clear();
         }
     }
 

@@ -99,6 +99,7 @@ internal sealed class CatalogRow(
             AnsweredHostCalls = taken.AnsweredHostCalls,
             CallWatches = taken.CallWatches,
             AcceptedEvents = taken.AcceptedEvents,
+            Runs = taken.Runs,
             WakesEvents = taken.WakesEvents,
             SettledAt = now,
             WaitingSince = taken.WaitingSince,
@@ -297,6 +298,8 @@ internal sealed class CatalogRow(
             : activation.IsNew ? CommitKind.Create
             : CommitKind.Activate;
         ProgramCommit commit = CommitOf(_record, kind, taken, now, options, activation.Tenant.MaxPrograms);
+        if (taken.Runs.Count > 0)
+            activation.Tenant.CountRuns(taken.Runs);
         if (_failures is { IsEmpty: false })
             commit = commit with { Failures = _failures.Take() };
         if (kind == CommitKind.Activate)

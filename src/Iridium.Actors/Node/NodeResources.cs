@@ -53,7 +53,8 @@ internal sealed class NodeResources(
                 memory.UsedBytes,
                 memory.BudgetBytes,
                 intervals,
-                failures
+                failures,
+                tenants[tenant].Activity.ReadRejections()
             )
         );
     }

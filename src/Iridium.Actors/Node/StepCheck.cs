@@ -86,6 +86,8 @@ internal sealed class StepCheck(bool isDurable, long sequenceNr, long outputEnd,
             return "it wakes an invalid program";
         if (!commit.AcceptedEvents.All(accepted => IsText(accepted.Key)))
             return "it accepts an invalid event";
+        if (!commit.Runs.All(IsValid))
+            return "it reports an invalid run";
         long maxTime = MaxTime.ToUnixTimeMilliseconds();
         bool areResultsValid = commit.Results.All(one =>
             one.Result.At >= 0 && one.Result.At < maxTime && (one.Key.IdempotencyKey is not { } key || IsText(key))
@@ -134,6 +136,9 @@ internal sealed class StepCheck(bool isDurable, long sequenceNr, long outputEnd,
 
     private static bool Follows(OutputChunk chunk, long end) =>
         chunk.Offset >= end && chunk.Offset - end <= MaxIncrease;
+
+    private static bool IsValid(ProgramRun run) =>
+        run.Key < 0 && run.Cause.CalculateSize() + run.Outcome.Length + run.Traceback.Length <= MaxText;
 
     private static bool IsShort(ProgramFailure failure) => LengthOf(failure) <= MaxText;
 

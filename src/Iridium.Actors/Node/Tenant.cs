@@ -12,6 +12,9 @@ internal sealed class Tenant
     /// <summary>The CPU time that a unit of fuel buys, in seconds. Honest work takes a small fraction of it.</summary>
     private const double SecondsPerFuel = 200e-9;
 
+    /// <summary>A run's row costs more than the commit of a short call; see the benchmark <c>instances</c>.</summary>
+    private const int RunsPerSecond = 20;
+
     private const long HeapSteps = 256 << 20;
 
     private readonly IridiumOptions _options;
@@ -27,6 +30,7 @@ internal sealed class Tenant
         Environment = environment;
         Log = new ProgramLog(environment.Time);
         Requests = new RequestAccount(name);
+        Runs = new TokenBucket(RunsPerSecond, burst: 1000, environment.Time);
         _options = options;
         _budgetBytes = options.Node.EffectiveMemoryBudgetBytes;
         Limits = EffectiveLimitsOf(name, _configured, options);
@@ -66,6 +70,9 @@ internal sealed class Tenant
     public RecordedLimits ProgramLimits { get; private set; }
 
     public TokenBucket? CallRate { get; private set; }
+
+    /// <summary>The runs that it may write. While this is overdrawn, only events and failures are listed.</summary>
+    public TokenBucket Runs { get; }
 
     public TokenBucket? FuelRate { get; private set; }
 
@@ -191,6 +198,13 @@ internal sealed class Tenant
     /// <returns>Whether that is still about as much as its programs may hold themselves.</returns>
     public bool Hold(long bytes) =>
         Interlocked.Add(ref _heldBytes, bytes) <= 2 * (MemoryShare + ProgramLimits.HeapBytes + Schedule.MaxBytes);
+
+    public void CountRuns(IEnumerable<ProgramRun> runs)
+    {
+        // Runs that are written regardless must not hide the calls of the next hour.
+        if (Runs.Delay.TotalSeconds < 10)
+            Runs.Spend(runs.Count(run => run is { Cause.Trigger: not "Event", Status: not RunStatus.Failed }));
+    }
 
     public void AddUnrecorded(long calls, long fuel)
     {

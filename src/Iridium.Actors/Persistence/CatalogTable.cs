@@ -122,11 +122,11 @@ internal static class CatalogTable
         );
 
     /// <inheritdoc cref="ProgramStore.DismissAsync"/>
-    public static SqlStatement Dismiss(SqlTransaction transaction, ProgramRecord program)
+    public static void Dismiss(SqlTransaction transaction, ProgramRecord program)
     {
         long failures = program.State.UnobservedFailures;
         EventTable.AnnounceClosedFailures(transaction, program, failures);
-        return transaction.Add(
+        transaction.Add(
             $"""
             UPDATE iridium_program SET dismissed_failures = {failures}, status = CASE
                 WHEN status <> {StoredStatus.FailedService:literal} OR unobserved_failures > {failures} THEN status
@@ -136,6 +136,7 @@ internal static class CatalogTable
                 AND unobserved_failures >= {failures}
             """
         );
+        RunTable.Dismiss(transaction, program.Instance);
     }
 
     /// <summary>

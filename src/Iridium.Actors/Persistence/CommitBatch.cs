@@ -206,6 +206,7 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
             CatalogTable.SetLabels(transaction, pending.Instance, commit.Labels);
         foreach (FailureOccurrence failure in commit.Failures)
             FailureInbox.Append(transaction, pending.Instance, failure);
+        RunTable.Write(transaction, pending, options.HistoryRetention);
         if (commit.ClosesFailure)
             CatalogTable.CloseFailure(transaction, pending.Instance);
         if (commit.SettledHostCalls.Count > 0)

@@ -304,7 +304,7 @@ internal sealed class EventTable(SqlDatabase database)
                     Time = header.At,
                     Program = row.Text("target"),
                     Handler = row.Text("function"),
-                    Reason = row.DecodedOrNull("reason") ?? "it is being delivered",
+                    Reason = row.DecodedOrNull("reason") ?? WaitingEvent.OnItsWay,
                 };
             }
         );

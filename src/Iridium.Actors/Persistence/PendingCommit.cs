@@ -31,6 +31,7 @@ internal sealed class PendingCommit : TaskCompletionSource<CommitOutcome>
             Bytes += commit.Results.Sum(result => RowBytes + result.Key.Length + result.Data.Length);
         Bytes += RowBytes * (commit.SettledHostCalls.Count + commit.AnsweredHostCalls.Count);
         Bytes += 2 * RowBytes * (commit.Failures.Count + commit.CallWatches.Count + commit.AcceptedEvents.Count);
+        Bytes += 3 * RowBytes * commit.Runs.Count;
         if (commit.OriginBlobs is { } blobs)
             Bytes += blobs.Sum(blob => (long)blob.Length);
     }
@@ -75,7 +76,7 @@ internal sealed class PendingCommit : TaskCompletionSource<CommitOutcome>
         Commit.State is not null || IsLargeAppend || Commit.UsedCalls != 0 || Commit.UsedFuel != 0;
 
     /// <summary>Whether its guard is all that it writes, so that nothing depends on the guard's success.</summary>
-    public bool IsOnlyGuard => !HasAttachments && !ChangesTenant && Commit.Labels is null;
+    public bool IsOnlyGuard => !HasAttachments && !ChangesTenant && Commit is { Labels: null, Runs.Count: 0 };
 
     /// <summary>Whether it creates or restarts a program of a tenant that has a limit of programs.</summary>
     public bool IsLimited =>

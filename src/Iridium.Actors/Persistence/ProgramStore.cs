@@ -37,6 +37,8 @@ internal sealed class ProgramStore(SqlDatabase database, StoreOptions options, I
 
     public ResultTable Results { get; } = new(database);
 
+    public RunTable Runs { get; } = new(database);
+
     public WatchTable Watches { get; } = new(database);
 
     public EventTable Events { get; } = new(database);
@@ -122,8 +124,11 @@ internal sealed class ProgramStore(SqlDatabase database, StoreOptions options, I
     }
 
     /// <summary>Dismisses the failures that a row had when it was read. Later ones stay open.</summary>
-    public Task DismissAsync(ProgramRecord program) =>
-        database.WriteAsync("dismiss", transaction => ValueTask.FromResult(CatalogTable.Dismiss(transaction, program)));
+    public Task DismissAsync(ProgramRecord program) => database.WriteAsync("dismiss", transaction =>
+        {
+            CatalogTable.Dismiss(transaction, program);
+            return ValueTask.FromResult(true);
+        });
 
     public Task SetPreferredNodeAsync(long instance, string? alias) =>
         database.ExecuteAsync(

@@ -272,6 +272,9 @@ internal sealed record ProgramCommit(ProgramRecord Program, CommitKind Kind)
     /// <inheritdoc cref="RuntimeCommit.AcceptedEvents"/>
     public IReadOnlyList<AcceptedEvent> AcceptedEvents { get; init; } = [];
 
+    /// <inheritdoc cref="RuntimeCommit.Runs"/>
+    public IReadOnlyList<ProgramRun> Runs { get; init; } = [];
+
     /// <inheritdoc cref="RuntimeCommit.WakesEvents"/>
     public bool WakesEvents { get; init; }
 

@@ -58,6 +58,8 @@ internal sealed class Admission(IServiceProvider services)
         }
         catch (ApiProblem rejected) when (rejected.Limit is { } limit)
         {
+            if (tenant is not null)
+                Node.CountRejection(tenant, "HTTP request", new QuotaExceededException("") { Limit = limit });
             await RejectAsync(context, account, limit);
             throw;
         }

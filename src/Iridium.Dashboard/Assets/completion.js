@@ -75,20 +75,43 @@ const completion = (() => {
     return new Map([...scope, ...definitionsOf(text)]);
   }
 
-  const resolve = (dotted, scope) => dotted.split('.').reduce((outer, name) => outer?.members.get(name), { members: scope });
+  /** Returns a variable with the members of the class that a type hint names, such as `Ticket | None`. */
+  const typed = (variable, hint, classes) => ({ ...variable, classes, members: classes.get(/^\w*/.exec(hint)[0])?.members ?? new Map() });
 
-  /** Returns the definitions that can continue a line. */
-  function candidatesFor(line, text, files) {
+  /** Returns the parameter of the handler in which some code ends, as an event whose data has the host's declared type. */
+  function eventOf(before, files) {
+    const start = [...before.matchAll(/^(?:@.*\n)*(?:async +)?def +\w+\( *(\w*)/gm)].at(-1);
+    const [, pattern] = /^@(?:iridium\.)?on\( *["']([^"']+)/m.exec(start?.[0] ?? '') ?? [];
+    if (!pattern || !start[1]) return [];
+    const declared = [...[...files.values()].join('\n').matchAll(/^# event (\S+) has the data (.*)/gm)];
+    const hints = new Set(declared.filter(([, type]) => pattern.endsWith('*') ? type.startsWith(pattern.slice(0, -1)) : type === pattern).map(one => one[2]));
+    const members = new Map(moduleOf('iridium', files).members.get('Event')?.members), hint = [...hints].join(' | ');
+    const data = { name: 'data', kind: 'Variable', signature: `data: ${hint || 'Any'}` };
+    members.set('data', typed(data, hints.size === 1 ? hint : '', moduleOf('host', files).members));
+    return [[start[1], { name: start[1], kind: 'Variable', signature: `${start[1]}: Event`, members }]];
+  }
+
+  /** The fields of the host's classes lead on to the classes that their hints name. */
+  const memberOf = (outer, name) => {
+    const member = outer?.members.get(name);
+    return member?.kind === 'Variable' && outer.classes ? typed(member, member.signature.split(/: */)[1] ?? '', outer.classes) : member;
+  };
+
+  const resolve = (dotted, scope) => dotted.split('.').reduce(memberOf, { members: scope });
+
+  /** Returns the definitions that can continue a text at an offset. */
+  function candidatesFor(text, offset, files) {
+    const before = text.slice(0, offset), line = before.slice(before.lastIndexOf('\n') + 1);
     const exported = owner => [...owner?.members.values() ?? []].filter(member => !member.name.startsWith('_'));
     const [, source] = /^\s*from\s+([\w.]+)\s+import\s/.exec(line) ?? [];
     if (source) return exported(moduleOf(source, files));
     const [isImport, parent] = /^\s*(?:from|import)\s+(?:([\w.]+)\.)?\w*$/.exec(line) ?? [];
     if (parent) return exported(moduleOf(parent, files)).filter(member => member.kind === 'Module');
     if (isImport) return [...new Set([...files.keys()].map(path => moduleNameOf(path).split('.')[0]))].map(name => ({ name, kind: 'Module' }));
-    const scope = scopeOf(text, files);
+    const scope = new Map([...scopeOf(text, files), ...eventOf(before, files)]);
     const [isAttribute, owner] = /([\w.]*)\.\w*$/.exec(line) ?? [];
     if (isAttribute) return exported(resolve(owner, scope));
-    const typed = /\w*$/.exec(line)[0], words = (blank(text).match(/\b[A-Za-z_]\w*/g) ?? []).filter(word => word !== typed);
+    const begun = /\w*$/.exec(line)[0], words = (blank(text).match(/\b[A-Za-z_]\w*/g) ?? []).filter(word => word !== begun);
     const plain = (names, kind) => names.map(name => [name, { name, kind }]);
     return [...new Map([...plain(words, 'Text'), ...plain(builtIns, 'Function'), ...plain(python.keywords, 'Keyword'), ...scope]).values()];
   }
@@ -120,7 +143,7 @@ const completion = (() => {
       provideCompletionItems(model, { lineNumber, column }) {
         const word = model.getWordUntilPosition({ lineNumber, column });
         const range = new monaco.Range(lineNumber, word.startColumn, lineNumber, word.endColumn);
-        const candidates = candidatesFor(model.getLineContent(lineNumber).slice(0, column - 1), model.getValue(), filesOf());
+        const candidates = candidatesFor(model.getValue(), model.getOffsetAt({ lineNumber, column }), filesOf());
         return {
           suggestions: candidates.map(({ name, kind, signature, documentation }) =>
             ({ label: name, insertText: name, kind: languages.CompletionItemKind[kind], detail: signature, documentation, range })),

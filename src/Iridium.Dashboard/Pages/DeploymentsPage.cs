@@ -55,10 +55,7 @@ internal static class DeploymentsPage
                     "Deployed",
                     ""
                 )}</section>
-                {When(
-                    deployments.Count > PageSize,
-                    $"""<div class="row end"><a class="button" href="{nextPage}">Next page</a></div>"""
-                )}
+                {Pager(null, deployments.Count > PageSize ? nextPage : null)}
                 """
             ),
             isLive: true
@@ -102,6 +99,7 @@ internal static class DeploymentsPage
                     "programs",
                     ("deployment", current.Name)
                 )}">Instances</a>
+                    <a class="button" href="{visit.Link("runs", ("deployment", current.Name))}">Runs</a>
                     {(visit.Can(IridiumRoles.Deploy) ? Buttons(visit, current, modules.Count > 0) : None)}</div></div>
                 {When(code.Documentation is not null, $"""<p class="muted">{code.Documentation}</p>""")}
                 <div id="result" data-keep aria-live="polite"></div>

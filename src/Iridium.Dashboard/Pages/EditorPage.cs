@@ -1,4 +1,5 @@
 using Iridium.Palladium;
+using Iridium.Palladium.Code;
 using static Iridium.Dashboard.Pages.Parts;
 
 namespace Iridium.Dashboard.Pages;
@@ -30,13 +31,12 @@ internal static class EditorPage
     public static async Task<Html> RenderAsync(Visit visit)
     {
         string? name = visit.Text("name");
+        IReadOnlyList<PythonModule> modules = await visit.Client.GetStubsAsync(visit.Cancellation);
         (int version, ProgramSource source) = await Draft.LoadOriginalAsync(visit)
-            ?? (0, new ProgramSource(Template, $"{name ?? "main"}.py"));
+            ?? (0, new ProgramSource(TemplateFor(modules), $"{name ?? "main"}.py"));
         (string, object?)[] target = [("name", name), ("version", version)];
         string parent = version == 0 ? visit.Link("deployments") : visit.Link("deployment", ("name", name));
-        Html stubs = Each(await visit.Client.GetStubsAsync(visit.Cancellation), stub =>
-            Text("data-stub", stub.File, stub.Text)
-        );
+        Html stubs = Each(modules, stub => Text("data-stub", stub.File, stub.Text));
         Html actions = visit.Can(IridiumRoles.Deploy)
             ? H($"{DeployCard(visit, target)}{await TrialCardAsync(visit, version, target)}{TestCard(visit, target)}")
             : Card("Deploy", Empty(H($"You can read these files, but not deploy them.")));
@@ -62,6 +62,32 @@ internal static class EditorPage
             """
         );
         return Layout.Render(visit, name is null ? "New deployment" : $"Edit {name}", "deployments", content);
+    }
+
+    /// <summary>Returns an automation if the host declares events, and otherwise a counter.</summary>
+    private static string TemplateFor(IReadOnlyList<PythonModule> stubs)
+    {
+        string[] types =
+        [
+            .. from line in stubs.SelectMany(stub => stub.Text.Split('\n'))
+            where line.StartsWith(HandlerReader.Declaration, StringComparison.Ordinal)
+            select line[HandlerReader.Declaration.Length..].Split(' ')[0],
+        ];
+        if (types.Length == 0)
+            return Template;
+        return $$""""
+            """An automation. Each event that it handles appears under Runs, with what it prints."""
+
+            from iridium import on
+
+
+            # You can subscribe to:
+            {{string.Join('\n', types.Select(type => $"#   {type}"))}}
+            @on({{Palladium.Library.Literals.Of(types[0])}})
+            def handle(event):
+                print(f"{event.type} of {event.subject}: {event.data}")
+
+            """";
     }
 
     private static Html Workspace(Visit visit, ProgramSource source, (string, object?)[] target)
@@ -113,7 +139,7 @@ internal static class EditorPage
         Html name = When(
             visit.Text("name") is null,
             $"""
-            <label class="grow">Name <input name="deployment" required placeholder="counter" autocomplete="off"></label>
+            <label class="grow">Name <input name="deployment" required placeholder="rules" autocomplete="off"></label>
             """
         );
         return Card(

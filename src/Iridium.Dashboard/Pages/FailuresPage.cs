@@ -24,7 +24,7 @@ internal static class FailuresPage
         );
         Html list =
             rows.Length == 0
-                ? Empty(H($"Nothing has failed {period.Phrase}."))
+                ? Empty(H($"No run has failed {period.Phrase}."))
                 : H($"""<ul class="list groups">{Each(rows, row => row)}</ul>""");
         string failures = Count(groups.Sum(group => group.Count), "failure");
         Html total = When(
@@ -42,10 +42,7 @@ internal static class FailuresPage
             ("deployment", query.Deployment),
             ("skip", skip + PageSize)
         );
-        Html next = When(
-            groups.Count > skip + PageSize,
-            $"""<div class="row end"><a class="button" rel="next" href="{nextPage}">Next page</a></div>"""
-        );
+        Html next = Pager(null, groups.Count > skip + PageSize ? nextPage : null);
         Html content = H(
             $"""
             <div class="title"><h1>Failures</h1>{deployment}
@@ -148,6 +145,7 @@ internal static class FailuresPage
     {
         Deployment? current = await DeploymentOfAsync(visit, group);
         Html tenant = showsTenant ? Badge(visit.Caller.Tenant, "info") : None;
+        Html settled = await RunsPage.SettledBadgeAsync(visit, group.LastProgram, group.LastAt);
         return H(
             $"""
             <li class="group">{Summary(
@@ -155,7 +153,8 @@ internal static class FailuresPage
                 group,
                 current,
                 period,
-                tenant
+                tenant,
+                settled
             )}<strong class="num">{group.Count:N0}</strong>
               {DebugButton(visit, group, "small")}</li>
             """
@@ -189,9 +188,10 @@ internal static class FailuresPage
     {
         Deployment? current = await DeploymentOfAsync(visit, group);
         FailureGroup? counted = await visit.Client.Failures.GetAsync(group.Id, period.Since, visit.Cancellation);
+        Html settled = await RunsPage.SettledBadgeAsync(visit, group.LastProgram, group.LastAt);
         return H(
             $"""
-            <li class="group" data-path="{group.Id}">{Summary(visit, group, current, period, None)}
+            <li class="group" data-path="{group.Id}">{Summary(visit, group, current, period, None, settled)}
               {Chart.Sparkline(period.Distribute(counted?.Counts ?? []))}<strong class="num">{group.Count:N0}</strong>
               <span class="row end actions">{OpenPart(visit, group)}{Buttons(
                 visit,
@@ -203,7 +203,14 @@ internal static class FailuresPage
         );
     }
 
-    private static Html Summary(Visit visit, FailureGroup group, Deployment? current, Period period, Html tenant)
+    private static Html Summary(
+        Visit visit,
+        FailureGroup group,
+        Deployment? current,
+        Period period,
+        Html tenant,
+        Html settled
+    )
     {
         Html before = FixedBadge(group, current);
         string link = visit.Link("failure", ("id", group.Id), ("since", period.Text));
@@ -212,7 +219,7 @@ internal static class FailuresPage
             $"""
             <span class="grow"><a class="heading" href="{link}">{TitleOf(group)}</a> {tenant} {before}
               <span class="clip {(before.IsEmpty ? "error" : "past")}">{visit.Wording.Of(group)}</span>
-              <span class="muted clip">Last {Time(group.LastAt)}{last}</span></span>
+              <span class="muted clip">Last {Time(group.LastAt)}{last} {settled}</span></span>
             """
         );
     }

@@ -145,19 +145,9 @@ internal static class JobsPage
             );
         });
         string After(JobOutcome last) => visit.Link("job", ("id", job.Id), ("status", chosen), ("after", last.Program));
-        Html next = When(
-            outcomes.Count > PageSize,
-            $"""<a class="button" rel="next" href="{After(outcomes[PageSize - 1])}">Next page</a>"""
-        );
-        return H(
-            $"""
-            <div class="chips totals">{chips}</div><section class="card">{OutcomeTable(
-                visit,
-                outcomes.Take(PageSize)
-            )}</section>
-            <div class="row end">{next}</div>
-            """
-        );
+        Html next = Pager(null, outcomes.Count > PageSize ? After(outcomes[PageSize - 1]) : null);
+        Html table = OutcomeTable(visit, outcomes.Take(PageSize));
+        return H($"""<div class="chips totals">{chips}</div><section class="card">{table}</section>{next}""");
     }
 
     private static async Task<JobDescription> FindAsync(Visit visit) =>

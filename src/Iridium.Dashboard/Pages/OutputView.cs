@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.RegularExpressions;
+using Iridium.Actors.Persistence;
 using static Iridium.Dashboard.Pages.Parts;
 
 namespace Iridium.Dashboard.Pages;
@@ -10,12 +11,13 @@ internal static partial class OutputView
     /// <summary>The characters on one page.</summary>
     private const int PageSize = 16_000;
 
-    public static async Task<Html> RenderAsync(Visit visit, ProgramDescription program)
+    /// <param name="run">If not null, only what the program has printed during this run is shown.</param>
+    public static async Task<Html> RenderAsync(Visit visit, ProgramDescription program, ListedRun? run = null)
     {
         long? until = visit.Number("output");
         (List<OutputChunk> page, bool hasEarlier) =
             program.IsDurable || program.Node is not null
-                ? await ReadAsync(visit, until ?? long.MaxValue)
+                ? await ReadAsync(visit, run?.Run.OutputStart ?? 0, until ?? run?.Run.OutputEnd ?? long.MaxValue)
                 : ([], false);
         Html entries = Each(ToEntries(page), entry => H(
                 $"""
@@ -25,15 +27,9 @@ internal static partial class OutputView
             ));
         Html earlier = When(
             hasEarlier,
-            $"""
-            <a class="button small" data-soft
-              href="{visit.Link("program", program.Id, ("output", page[0].Offset))}">Earlier</a>
-            """
+            $"""<a class="button small" data-soft href="{Link(page[0].Offset)}">Earlier</a>"""
         );
-        Html latest = When(
-            until is not null,
-            $"""<a class="button small" data-soft href="{visit.Link("program", program.Id)}">Latest</a>"""
-        );
+        Html latest = When(until is not null, $"""<a class="button small" data-soft href="{Link(null)}">Latest</a>""");
         return Card(
             "Output",
             entries.IsEmpty
@@ -41,13 +37,16 @@ internal static partial class OutputView
                 : H($"""<div class="output" tabindex="0"><div>{entries}</div></div>"""),
             H($"{earlier}{latest}")
         );
+
+        string Link(long? end) =>
+            visit.Link(run is null ? "program" : "run", program.Id, ("id", run?.Number), ("output", end));
     }
 
-    private static async Task<(List<OutputChunk> Page, bool HasEarlier)> ReadAsync(Visit visit, long until)
+    private static async Task<(List<OutputChunk> Page, bool HasEarlier)> ReadAsync(Visit visit, long from, long until)
     {
         Queue<OutputChunk> latest = [];
         long? first = null;
-        await foreach (OutputChunk chunk in visit.Program.ReadOutputAsync(0, follow: false, visit.Cancellation))
+        await foreach (OutputChunk chunk in visit.Program.ReadOutputAsync(from, follow: false, visit.Cancellation))
         {
             if (chunk.Offset >= until)
                 break;

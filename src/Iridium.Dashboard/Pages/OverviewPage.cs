@@ -32,7 +32,9 @@ internal static class OverviewPage
         Html body;
         try
         {
+            Html problems = isAll ? None : await EventsPage.RenderProblemsAsync(visit, period.Since, activity);
             body = isAll ? await AllTenantsAsync(visit, period) : await TenantAsync(visit, period, live, recent);
+            body = H($"<div>{problems}</div>{body}");
         }
         catch (StoreUnavailableException outage)
         {
@@ -164,7 +166,7 @@ internal static class OverviewPage
                 ? Empty(
                     H(
                         $"""
-                        Nothing has failed {period.Phrase}.
+                        No run has failed {period.Phrase}.
                         When a call raises an exception, it appears here and opens in the debugger.
                         """
                     )

@@ -88,6 +88,29 @@ internal static class Parts
             """
         );
 
+    /// <summary>Links to the first and the next page of a list. Either can be null.</summary>
+    public static Html Pager(string? first, string? next) =>
+        H(
+            $"""
+            <div class="row end pager">{When(first is not null, $"""<a class="button" href="{first}">First page</a>""")}
+              {When(next is not null, $"""<a class="button" rel="next" href="{next}">Next page</a>""")}</div>
+            """
+        );
+
+    /// <summary>The parameters that limit a list to one deployment or program.</summary>
+    public static (string, object?)[] ScopeOf(Visit visit) =>
+        [("deployment", visit.Text("deployment")), ("program", visit.Text("program"))];
+
+    public static Html ScopeChip(Visit visit, string page) =>
+        (visit.Text("program") ?? visit.Text("deployment")) is { } scope
+            ? H(
+                $"""
+                <a class="chip" aria-current="true" href="{visit.Link(page)}"
+                  title="Remove this filter">Of {scope} ×</a>
+                """
+            )
+            : None;
+
     /// <summary>The script rewrites the text as a distance from now.</summary>
     public static Html Time(DateTimeOffset? time) =>
         time is { } known

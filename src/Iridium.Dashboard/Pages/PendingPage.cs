@@ -21,33 +21,12 @@ internal static class PendingPage
             calls.Count > 0
                 ? Each(calls.Take(PageSize), call => Render(visit, call))
                 : H($"""<section class="card">{Empty(empty)}</section>""");
-        Html first = When(
-            query.After is not null,
-            $"""<a class="button" href="{visit.Link("pending", ("program", query.Program))}">First page</a>"""
+        Html pager = Pager(
+            query.After is null ? null : visit.Link("pending", ("program", query.Program)),
+            calls.Count > PageSize ? visit.Link("pending", ("program", query.Program), ("after", calls[^2].Id)) : null
         );
-        string After(PendingCall last) => visit.Link("pending", ("program", query.Program), ("after", last.Id));
-        Html next = When(
-            calls.Count > PageSize,
-            $"""<a class="button" rel="next" href="{After(calls[PageSize - 1])}">Next page</a>"""
-        );
-        Html filter = When(
-            query.Program is not null,
-            $"""
-            <a class="chip" aria-current="true" href="{visit.Link("pending")}"
-              title="Remove this filter">Of {query.Program} ×</a>
-            """
-        );
-        return Layout.Render(
-            visit,
-            "Pending",
-            "pending",
-            H(
-                $"""
-                <div class="single"><div class="title"><h1>Pending calls</h1>{filter}</div>
-                  {list}<div class="row end">{first}{next}</div></div>
-                """
-            )
-        );
+        Html title = H($"""<div class="title"><h1>Pending calls</h1>{ScopeChip(visit, "pending")}</div>""");
+        return Layout.Render(visit, "Pending", "pending", H($"""<div class="single">{title}{list}{pager}</div>"""));
     }
 
     public static async Task<Html> CompleteAsync(Visit visit)

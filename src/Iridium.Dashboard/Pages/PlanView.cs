@@ -69,6 +69,12 @@ internal static class PlanView
             return Notice("bad", H($"Version {plan.ToVersion} breaks calls."), "Correct the code.");
         if (plan.HasFailures)
             return Notice("bad", H($"Version {plan.ToVersion} uses an undefined name."), "Correct the code.");
+        if (plan.Untried > 0)
+            return Notice(
+                "warn",
+                H($"The plan is incomplete."),
+                $"It was tried on only {plan.Tried:N0} of {plan.Instances:N0} instances, and others can still fail."
+            );
         if (plan.Tried == 0)
             return H($"""<div class="notice">There was no instance to try version {plan.ToVersion} on.</div>""");
         return Notice(

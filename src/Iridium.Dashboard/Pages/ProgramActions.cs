@@ -48,7 +48,6 @@ internal static class ProgramActions
               </select><button>Move</button></form>
             """
         );
-        Html dismiss = Button(visit.Link("dismiss", id), "Dismiss", $"Mark the failures of {id.Name} as dealt with?");
         Html terminate = Button(
             visit.Link("terminate", id),
             "Terminate",
@@ -64,15 +63,24 @@ internal static class ProgramActions
         return H(
             $"""
             {When(program.IsDurable, $"""<a class="button primary" href="{visit.Link("debug", id)}">Debug</a>""")}
+            {When(
+                program.IsDurable,
+                $"""<a class="button" href="{visit.Link("runs", ("program", id.Name))}">Runs</a>"""
+            )}
             {move}
             {(canOperate ? ResumeButtons(visit, program) : None)}
             {RetryActions.RenderButtons(visit, program)}
-            {(canOperate && program.OpenFailures > 0 ? dismiss : None)}
+            {DismissButton(visit, program)}
             {(isAdmin && !program.HasEnded ? terminate : None)}
             {(isAdmin && id.Node is null ? delete : None)}
             """
         );
     }
+
+    public static Html DismissButton(Visit visit, ProgramDescription program) =>
+        visit.Can(IridiumRoles.Operate) && program is { OpenFailures: > 0, Id: var id }
+            ? Button(visit.Link("dismiss", id), "Dismiss", $"Mark the failures of {id.Name} as dealt with?")
+            : None;
 
     private static Html ResumeButtons(Visit visit, ProgramDescription program)
     {

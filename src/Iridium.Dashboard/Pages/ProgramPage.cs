@@ -33,6 +33,7 @@ internal static class ProgramPage
         List<TimelineEntry>? timeline = [];
         Html problem = None;
         int? laterVersion = null;
+        Html settled = None;
         try
         {
             state = await ReadStateAsync(visit, program);
@@ -41,6 +42,8 @@ internal static class ProgramPage
                 timeline = state is null ? null : await ReadTimelineAsync(visit, program, skip);
             if (program.LastFailure is not null)
                 laterVersion = await FindLaterVersionAsync(visit, program.Id, program.LastFailure);
+            if (program is { LastFailure: not null, IsDurable: true })
+                settled = await RunsPage.SettledBadgeAsync(visit, program.Id.Name, program.LastFailure.Time);
         }
         catch (IridiumException unreadable)
         {
@@ -54,7 +57,7 @@ internal static class ProgramPage
         Html waiting = await WaitingCardAsync(visit, program, state);
         Html buttons = await ProgramActions.ButtonsAsync(visit, program);
         Html lastFailure = program.LastFailure is { } failure
-            ? FailureNotice(visit, program, failure, isOld: laterVersion == program.Version)
+            ? FailureNotice(visit, program, failure, settled, isOld: laterVersion == program.Version)
             : None;
         Html content = H(
             $"""
@@ -166,7 +169,13 @@ internal static class ProgramPage
         );
     }
 
-    private static Html FailureNotice(Visit visit, ProgramDescription program, ProgramFailure failure, bool isOld)
+    private static Html FailureNotice(
+        Visit visit,
+        ProgramDescription program,
+        ProgramFailure failure,
+        Html settled,
+        bool isOld
+    )
     {
         Html function = When(failure.Function.Length > 0, $"in {failure.Function}(), ");
         Html version = When(isOld, $", before version {program.Version}");
@@ -180,9 +189,9 @@ internal static class ProgramPage
         );
         return H(
             $"""
-            <div class="notice {(isOld ? "" : "bad")}"><div class="row">
+            <div class="notice {(isOld || !settled.IsEmpty ? "" : "bad")}"><div class="row">
               <span class="grow"><strong>{visit.Wording.Of(failure)}</strong>
-                <span class="muted">{function}{Time(failure.Time)}{version}</span></span>
+                <span class="muted">{function}{Time(failure.Time)}{version}</span> {settled}</span>
               {debug}</div>
               {traceback}</div>
             """

@@ -152,13 +152,8 @@ internal sealed class ProgramsPage
                 """
             )
             : H($"""No program matches. <a href="{_visit.Link("programs")}">Clear the filters</a>.""");
-        Html first = When(query.After is not null, $"""<a class="button" href="{Link()}">First page</a>""");
-        string After(ProgramDescription last) => Link(("after", query.PositionOf(last)));
-        Html next = When(
-            programs.Count > PageSize,
-            $"""<a class="button" rel="next" href="{After(programs[PageSize - 1])}">Next page</a>"""
-        );
-        return H($"""{Listing([.. programs.Take(PageSize)], empty)}<div class="row end pager">{first}{next}</div>""");
+        string? next = programs.Count > PageSize ? Link(("after", query.PositionOf(programs[PageSize - 1]))) : null;
+        return H($"{Listing([.. programs.Take(PageSize)], empty)}{Pager(query.After is null ? null : Link(), next)}");
     }
 
     private Html Listing(List<ProgramDescription> programs, Html empty)

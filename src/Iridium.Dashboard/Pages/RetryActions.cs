@@ -7,11 +7,11 @@ namespace Iridium.Dashboard.Pages;
 /// </summary>
 internal static class RetryActions
 {
-    public static Html RenderButtons(Visit visit, ProgramDescription program)
+    public static Html RenderButtons(Visit visit, ProgramDescription program, bool mayMove = true)
     {
         bool mayRetry = visit.Can(IridiumRoles.Operate) && program is { IsDurable: true, HasEnded: false };
         bool hasFailed = program is { OpenFailures: > 0 } or { LastFailure.Type: "CancelledError", WaitingAt: null };
-        bool waits = program is { Kind: ProgramKind.Service, WaitingAt: not null };
+        bool waits = mayMove && program is { Kind: ProgramKind.Service, WaitingAt: not null };
         return H($"{Button(hasFailed, "Retry…", null)}{Button(waits, "Use new code…", 1)}");
 
         Html Button(bool applies, string label, int? move) =>

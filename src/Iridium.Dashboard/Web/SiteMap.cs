@@ -16,6 +16,8 @@ internal static partial class SiteMap
     private static readonly (string Page, string Title)[] Sections =
     [
         ("", "Overview"),
+        ("runs", "Runs"),
+        ("events", "Events"),
         ("failures", "Failures"),
         ("programs", "Programs"),
         ("deployments", "Deployments"),
@@ -46,10 +48,12 @@ internal static partial class SiteMap
         path switch
         {
             "" => Overview,
+            "runs" or "run" => Runs,
+            "events" or "discard" => Events,
             "failures" or "failure" or "open-failures" => Failures,
             "programs" or "program" or "names" or "query" or "input" => Programs,
-            "move" or "resume" or "terminate" or "delete" or "restore" => Programs,
-            "try-retry" or "retry" or "dismiss" or "cancel" => Programs | Runs,
+            "move" or "resume" or "terminate" or "delete" or "restore" or "cancel" => Programs,
+            "try-retry" or "retry" or "dismiss" => Programs | Runs,
             "variables" => Programs | Debugger,
             "call" => Programs | Deployments,
             "debug" => Debugger,

@@ -55,6 +55,9 @@ internal sealed class Journal(OutputGate gate, ProgramSnapshot snapshot, long se
     /// <summary>Whether no stored entry records the latest step.</summary>
     public bool IsBeyondJournal => IsLive || Progress.Steps > _recordedSteps;
 
+    /// <summary>Whether no stored entry records the next step.</summary>
+    public bool IsAtEnd => IsLive || Progress.Steps >= _recordedSteps;
+
     /// <summary>How often a replay has yet to read its current time.</summary>
     public int ReadsLeft => _readsLeft;
 

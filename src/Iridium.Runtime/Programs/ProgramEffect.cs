@@ -146,6 +146,9 @@ internal sealed record RuntimeCommit(
     /// <summary>The events that the program has accepted since the previous commit.</summary>
     public IReadOnlyList<AcceptedEvent> AcceptedEvents { get; init; } = [];
 
+    /// <summary>The runs that have started, changed or ended since the previous commit.</summary>
+    public IReadOnlyList<ProgramRun> Runs { get; init; } = [];
+
     /// <summary>Whether an event that the program has turned away may be accepted now.</summary>
     public bool WakesEvents { get; init; }
 

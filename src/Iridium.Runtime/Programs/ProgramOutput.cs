@@ -24,6 +24,10 @@ internal sealed class ProgramOutput(OutputGate gate, bool isDurable, long end, l
 
     public long End { get; private set; } = end;
 
+    /// <summary>What <see cref="End"/> is after the next <see cref="Flush"/>.</summary>
+    public long PrintedEnd =>
+        Printed.Count == 0 ? End : End + Printed.OfType<VmEffect.Print>().Sum(print => (long)print.Text.Length);
+
     public long UntakenCharacters { get; private set; }
 
     /// <summary>Turns <see cref="Printed"/> into chunks.</summary>

@@ -187,6 +187,12 @@ internal sealed class ProgramRuntime
 
     public long OutputEnd => _output.End;
 
+    /// <inheritdoc cref="ProgramOutput.PrintedEnd"/>
+    public long PrintedEnd => _output.PrintedEnd;
+
+    /// <inheritdoc cref="Journal.IsAtEnd"/>
+    public bool IsAtJournalEnd => _log.IsAtEnd;
+
     /// <summary>The program's time. In a replay, it is the latest that the journal has recorded.</summary>
     public DateTimeOffset Now => _log.Clock.Now;
 
@@ -564,6 +570,9 @@ internal sealed class ProgramRuntime
                 return new BatchReceipt(BatchVerdict.Done, "");
         }
     }
+
+    /// <inheritdoc cref="RuntimeCallRunner.ArrivalOf"/>
+    public DateTimeOffset? ArrivalOf(Call call) => _executor.Service.ArrivalOf(call);
 
     /// <summary>Returns a result that the store may not have yet.</summary>
     public CallResult? FindResult(CallKey key) => _inbox.FindResult(key);

@@ -77,6 +77,7 @@ internal sealed class HostedProgram
     public StepResult Run(Step step, ArgumentsBound? first = null)
     {
         _observer.IsTracing = step.IsTracing;
+        _observer.Runs.ListsAll = step.ListsAllRuns;
         _runtime.IsCautious = step.IsCautious;
         _runtime.HoldsSchedules = step.HoldsSchedules;
         _runtime.LatestDeletion = step.LatestDeletion;
@@ -394,7 +395,7 @@ internal sealed class HostedProgram
         // A replay derives the stored results again, and its first commit has them all.
         else if (commit.Entry is not null)
             _snapshots.Entry(commit.Entry.Length + commit.Results.Sum(one => (long)one.Result.Size));
-        return commit;
+        return _observer.Runs.Take() is [_, ..] runs ? commit with { Runs = runs } : commit;
     }
 
     private bool NeedsCommit(DateTimeOffset now) =>

@@ -51,7 +51,8 @@ internal sealed class RetryBuilder(
             failed.Arguments.ToByteArray(),
             Failure.AgainKey,
             failed.Event?.IsSerial,
-            failed.Depth
+            failed.Depth,
+            RunLog.KeyOf(failed)
         );
     }
 
@@ -108,6 +109,7 @@ internal sealed class RetryBuilder(
         commit = commit with
         {
             WaitingSince = copy.WaitingSince,
+            Runs = [.. DescribeRuns(replay)],
             // A shorter timeout in the new code can have ended a step whose approval is still open.
             SettledHostCalls = [.. commit.SettledHostCalls, .. inFlight.Except(NumbersInFlight(state))],
         };
@@ -191,6 +193,30 @@ internal sealed class RetryBuilder(
             .Read(program.Execution.Current!.Machine, 0, new VariableQuery(Count: MaxComparedVariables))
             .Variables.DistinctBy(variable => variable.Name)
             .ToDictionary(variable => variable.Name);
+
+    /// <summary>Returns the run that is retried, the one that continues it, and those that end in the retry.</summary>
+    private IEnumerable<ProgramRun> DescribeRuns(RetryReplay replay)
+    {
+        ProgramRun run = RunOf(attempt.Start.Call);
+        if (Failure.Call is not null && !attempt.IsWaiting)
+        {
+            yield return run with
+            {
+                Status = RunStatus.Retried,
+            };
+            yield return run;
+        }
+        if (replay.Result is { } own)
+            yield return RunLog.End(Present, run, own);
+        foreach ((Call call, CallResult result) in replay.NewResults)
+            yield return RunLog.End(Present, RunOf(call), result);
+
+        ProgramRun RunOf(Call call) =>
+            RunLog.Describe(Present, call, Present.OutputEnd) with
+            {
+                StartedAt = request.Now,
+            };
+    }
 
     private ProgramSnapshot ReadPresent()
     {

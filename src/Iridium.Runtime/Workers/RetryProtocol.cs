@@ -140,8 +140,15 @@ internal abstract record RetryVerdict : CopyResponse
 
     /// <summary>The answer to <see cref="RetryMode.Again"/>.</summary>
     /// <param name="IsSerial">As in its <see cref="Protocol.EventMark"/>; null if it has none.</param>
-    public sealed record Found(RetrySummary Summary, byte[] Arguments, string IdempotencyKey, bool? IsSerial, int Depth)
-        : RetryVerdict;
+    /// <param name="Run">The <see cref="ProgramRun.Key"/> of the failed call.</param>
+    public sealed record Found(
+        RetrySummary Summary,
+        byte[] Arguments,
+        string IdempotencyKey,
+        bool? IsSerial,
+        int Depth,
+        long Run
+    ) : RetryVerdict;
 
     /// <summary>A retry with the same idempotency key has been committed.</summary>
     public sealed record Repeated(RetrySummary Summary) : RetryVerdict;

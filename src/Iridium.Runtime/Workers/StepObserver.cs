@@ -18,6 +18,8 @@ internal sealed class StepObserver(ProgramRuntime runtime) : IRuntimeObserver
     /// <inheritdoc cref="Step.IsTracing"/>
     public bool IsTracing { get; set; }
 
+    public RunLog Runs { get; } = new(runtime);
+
     public void Note(StepNotice notice) => _notices.Add(notice);
 
     public ImmutableArray<StepNotice> TakeNotices()
@@ -31,7 +33,13 @@ internal sealed class StepObserver(ProgramRuntime runtime) : IRuntimeObserver
 
     public void TimerFired(TimeSpan lateness) => Note(new StepNotice.TimerFired(lateness));
 
-    public void CallStarted(Call call) => SpanOf(call);
+    public void CallStarted(Call call)
+    {
+        SpanOf(call);
+        Runs.Start(call);
+    }
+
+    public void RunEnded(RunExit exit) => Runs.Clear();
 
     /// <remarks>
     /// A replay rebuilds timers, whose spans are gone. The cause of such a span is the nearest that is known.
@@ -48,6 +56,7 @@ internal sealed class StepObserver(ProgramRuntime runtime) : IRuntimeObserver
     {
         if (call is null)
             return;
+        Runs.Finish(call, result);
         if (_spans is not null && _spans.Remove(KeyOf(call), out string? span))
             Note(new StepNotice.SpanEnded(span, ErrorOf(result), DateTimeOffset.UtcNow));
         // The runtime reports all other failures itself.

@@ -57,6 +57,9 @@ internal sealed record Step(long Program, DateTimeOffset Now) : WorkerRequest
     /// <summary>Whether the node records spans, and so wants to know when calls start and end.</summary>
     public bool IsTracing { get; init; }
 
+    /// <summary>Whether calls and timers that succeed are listed as runs. Events and failures always are.</summary>
+    public bool ListsAllRuns { get; init; }
+
     public CommitRule Commit { get; init; }
 
     /// <summary>The bytes of results that the answer may have beyond <see cref="ResultSize.Large"/>.</summary>

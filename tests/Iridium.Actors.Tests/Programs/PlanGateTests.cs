@@ -217,7 +217,7 @@ public sealed class PlanGateTests : IDisposable
             .Client.GetDeploymentHandle("shop")
             .PlanAsync(TestNode.Source(Broken, "shop.py"), options);
 
-        Assert.Equal((tried, tried), (plan.Tried, plan.NewlyFailingCalls));
+        Assert.Equal((tried, tried, 5 - tried), (plan.Tried, plan.NewlyFailingCalls, plan.Untried));
         Assert.Equal(
             tried < 5,
             plan.ToText().Contains("did not try 3 of the picked instances", StringComparison.Ordinal)

@@ -63,7 +63,7 @@ internal sealed class DashboardBenchmark : IBenchmark
             yield return figure;
     }
 
-    /// <summary>One program in ten has a failure.</summary>
+    /// <summary>Each program has a run, and one in ten has a failure.</summary>
     private static IEnumerable<Figure> Pages(Site site, BenchmarkStore store, BenchmarkOptions options)
     {
         int count = options.Scaled(1_000_000);
@@ -74,6 +74,16 @@ internal sealed class DashboardBenchmark : IBenchmark
         store.CopyCatalogRow("shop/good", count - count / 10);
         store.CopyCatalogRow("shop/bad", count / 10, first: count - count / 10 + 1);
         string group = site.Client.Failures.SubscribeAsync(after: 0).ToBlockingEnumerable().First().Id;
+        store.Execute(
+            $"""
+            INSERT INTO iridium_run (tenant, deployment, instance, key, status, started_at, ended_at, output_start,
+                cause, outcome, traceback)
+            SELECT r.tenant, r.deployment, p.instance, r.key, CASE WHEN p.last_failure IS NULL THEN 2 ELSE 3 END,
+                r.started_at, r.ended_at, 0, r.cause, r.outcome, r.traceback
+            FROM iridium_run r CROSS JOIN iridium_program p
+            WHERE r.number = (SELECT MAX(number) FROM iridium_run) AND p.instance <= {count}
+            """
+        );
         SpreadFailures(store, count);
         string middle = $"shop/{10_000_000 + count / 2}";
         string[] pages =
@@ -86,6 +96,11 @@ internal sealed class DashboardBenchmark : IBenchmark
             $"open-failures?id={group}",
             "tenant",
             "jobs",
+            "runs",
+            "runs?status=Failed",
+            "runs?status=Cancelled",
+            "runs?deployment=shop",
+            "runs?program=shop/good",
             "programs",
             $"programs?failure={group}",
             $"programs?after={middle}",

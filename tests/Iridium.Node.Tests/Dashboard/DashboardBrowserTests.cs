@@ -114,7 +114,7 @@ public sealed class DashboardBrowserTests(DashboardHost host) : IClassFixture<Da
         await tab.ReviewAsync("sign-in");
         await tab.Page.TypeAsync("[name=token]", issued.Secret);
         await tab.FollowAsync("button", "Sign in");
-        await tab.ShowsAsync(".empty", "Nothing has failed");
+        await tab.ShowsAsync(".empty", "No run has failed");
         await tab.ShowsAsync(".empty", "Nothing is deployed yet");
         await tab.ReviewAsync("empty-overview");
         await tab.FollowAsync("nav a", "Programs");

@@ -46,6 +46,10 @@ public sealed class DashboardHost : IAsyncLifetime
 
     private WebApplication _application = null!;
 
+    public sealed record Customer(string Name);
+
+    public sealed record TicketCreated(Customer Customer, int Priority);
+
     public Uri Address { get; private set; } = null!;
 
     public IEndpointRouteBuilder Endpoints => _application;
@@ -80,6 +84,8 @@ public sealed class DashboardHost : IAsyncLifetime
                 options.Isolation.Default = TestIsolation.Default;
             })
             .UseInMemoryStore()
+            .AddEvent<TicketCreated>("ticket.created")
+            .AddEvent<Dictionary<string, int>>("ticket.updated")
             .AddHostFunctions(host =>
                 host.Add(
                     "publish",

@@ -94,7 +94,7 @@ public sealed class EditorBrowserTests(DashboardHost host) : IClassFixture<Dashb
         await tab.ShowsAsync("#tabs", "tally.py");
         await tab.ClickAsync("#show-plan");
         await tab.FollowAsync("button", "Deploy version 1");
-        await tab.ShowsAsync(".function", "add(amount");
+        await tab.ShowsAsync(".function", "handle(event");
         await tab.ReviewAsync("embedded-deployment");
         tab.AssertNoProblems();
     }

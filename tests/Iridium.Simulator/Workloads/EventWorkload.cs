@@ -20,6 +20,13 @@ internal sealed class EventWorkload(Simulation world, Clients clients) : Workloa
         WHERE tenant = (SELECT id FROM iridium_tenant WHERE name = $1) AND ended_at IS NULL
         """;
 
+    /// <summary>Counts the completed instances of single events that lack exactly one successful run.</summary>
+    private const string Unlisted = """
+        SELECT COUNT(*) FROM iridium_program p WHERE name LIKE 'desk/iridium.event-%' AND ended_at IS NOT NULL
+            AND failures = 0 AND calls > 0
+            AND (SELECT COUNT(*) FROM iridium_run r WHERE r.instance = p.instance AND r.status = 2) <> 1
+        """;
+
     private const int MaxPrograms = 7;
 
     private const string Tally = """
@@ -104,6 +111,8 @@ internal sealed class EventWorkload(Simulation world, Clients clients) : Workloa
         // Only the ledger never ends. A rewind can bring back a failure that has been dismissed.
         if (safe.Count == _published.Count && !World.Store.MayHaveLost(TimeSpan.Zero))
             await World.UntilAsync("the instances of 'desk' have ended", () => World.Store.Read(Alive, Tenant) == 1);
+
+        Check(World.Store.Read(Unlisted) == 0, IdOf(null), "Each event has one run, but one has none or two.");
 
         List<string> notes = [.. await Clients.CallOnceAsync<string[]>(TallyId, "state")];
         foreach (Published one in safe)

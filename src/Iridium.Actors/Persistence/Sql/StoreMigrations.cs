@@ -374,5 +374,18 @@ internal static class StoreMigrations
         -- The key that seals the links of all tenants, and how often each tenant has revoked its links.
         ALTER TABLE iridium_store ADD COLUMN link_key {bytes};
         ALTER TABLE iridium_tenant ADD COLUMN link_epoch BIGINT NOT NULL DEFAULT 0;
+
+        -- The calls, events and timers of programs, as customers see them. A run that was retried has its number as its
+        -- key. Until a run ends, it does not expire.
+        CREATE TABLE iridium_run (
+            number {identity}, tenant BIGINT NOT NULL REFERENCES iridium_tenant (id) ON DELETE CASCADE,
+            deployment {name} NOT NULL, instance BIGINT NOT NULL, key BIGINT NOT NULL, status BIGINT NOT NULL,
+            started_at BIGINT NOT NULL, ended_at BIGINT, expires_at BIGINT, output_start BIGINT NOT NULL,
+            output_end BIGINT, cause {bytes} NOT NULL, outcome {bytes} NOT NULL, traceback {bytes} NOT NULL,
+            UNIQUE (instance, key));
+        CREATE INDEX iridium_run_tenant ON iridium_run (tenant, number);
+        CREATE INDEX iridium_run_deployment ON iridium_run (tenant, deployment, number);
+        CREATE INDEX iridium_run_status ON iridium_run (tenant, status, number) WHERE status <> 2;
+        CREATE INDEX iridium_run_expiry ON iridium_run (expires_at) WHERE expires_at IS NOT NULL;
         """;
 }

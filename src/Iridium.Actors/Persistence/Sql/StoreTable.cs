@@ -79,6 +79,12 @@ internal sealed record StoreTable(string Name, string Size = "", string Owner = 
             ExpiresAt = "expires_at",
         },
         new("iridium_secret", "100 + 2 * #name + #host + #header + #ciphertext"),
+        new("iridium_run", "250 + 2 * #deployment + #cause + #outcome + #traceback")
+        {
+            Since = 9,
+            IsDeletedWithProgram = true,
+            ExpiresAt = "expires_at",
+        },
         new("iridium_event", "150")
         {
             Since = 8,

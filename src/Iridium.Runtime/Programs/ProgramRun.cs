@@ -1,0 +1,32 @@
+namespace Iridium.Runtime.Programs;
+
+/// <summary>One call, event or timer of a program, as a customer sees it. No text is needed to recover.</summary>
+/// <param name="Key">Identifies its call within the program, also in later activations. It is negative.</param>
+/// <param name="OutputStart">The offset of the program's output at its start.</param>
+internal sealed record ProgramRun(long Key, RunCause Cause, DateTimeOffset StartedAt, long OutputStart)
+{
+    public RunStatus Status { get; init; } = RunStatus.Waiting;
+
+    public DateTimeOffset? EndedAt { get; init; }
+
+    public long? OutputEnd { get; init; }
+
+    /// <summary>Its result as Python would print it, or its error. Both are shortened.</summary>
+    public string Outcome { get; init; } = "";
+
+    public string Traceback { get; init; } = "";
+}
+
+/// <summary>The numbers are stored.</summary>
+internal enum RunStatus
+{
+    Running = 0,
+    Waiting = 1,
+    Succeeded = 2,
+    Failed = 3,
+
+    /// <summary>It has failed or been cancelled, and a later run continues it.</summary>
+    Retried = 4,
+    Dismissed = 5,
+    Cancelled = 6,
+}

@@ -1,0 +1,182 @@
+using System.Net;
+using System.Text.RegularExpressions;
+using Iridium.Actors;
+using Iridium.Actors.Persistence;
+using Iridium.Dashboard.Pages;
+
+namespace Iridium.Node.Tests.Dashboard;
+
+/// <summary>What a product's customer sees of its automations: runs, waiting events and rejections.</summary>
+public sealed class ConsoleTests(DashboardHost host) : IClassFixture<DashboardHost>
+{
+    private const string Rules = """
+        import asyncio
+        from iridium import on
+
+        answered = asyncio.Event()
+
+        @on("ticket.created")
+        def greet(event):
+            print(f"Welcome, {event.data.customer.name}")
+            return {"sent": True, "to": event.data.customer.name}
+
+        @on("ticket.created", per="subject")
+        async def escalate(event):
+            await answered.wait()
+
+        @on("ticket.updated", per="subject", serial=True)
+        def sync(event):
+            print("Copying to the CRM")
+            return event.data["priority"]
+
+        def count(limit: int): return limit
+        """;
+
+    [Fact]
+    public async Task The_overview_shows_rejections_and_waiting_events_and_a_page_discards_them()
+    {
+        IridiumClient client = await PrepareAsync("plain");
+        using var http = new HttpClient { BaseAddress = host.Address };
+        http.DefaultRequestHeaders.Add("Iridium-Dashboard", "1");
+        await http.GetAsync("login?role=read,operate&tenant=plain");
+
+        string overview = await TextAsync("product/");
+        Assert.Contains("Event ticket.created: 365 times", overview);
+        Assert.Contains("It was too large", overview);
+        Assert.Contains("Call of rules.missing(): 1 time", overview);
+        Assert.Contains("2 events wait 2 because sync() has failed", overview);
+        Assert.Matches("ticket.updated ticket-1 .* KeyError.* Failed", await TextAsync("product/runs?status=Failed"));
+        Assert.Equal(HttpStatusCode.BadRequest, (await http.GetAsync("product/runs?status=Odd")).StatusCode);
+
+        ListedRun run = (await host.Acme.Runs.ListAsync(new RunQuery(1), default))[0];
+        Assert.Equal(
+            HttpStatusCode.NotFound,
+            (await http.GetAsync($"product/run?name={run.Program}&id={run.Number}")).StatusCode
+        );
+
+        string page = await http.GetStringAsync("product/events");
+        string discard = WebUtility.HtmlDecode(Regex.Match(page, "action=\"(discard[^\"]*)").Groups[1].Value);
+        (await http.PostAsync($"product/{discard}", new FormUrlEncodedContent([]))).EnsureSuccessStatusCode();
+        Assert.Equal("update-2", (await client.ListEventsAsync().SingleAsync()).Id);
+
+        async Task<string> TextAsync(string address) =>
+            WebUtility.HtmlDecode(Regex.Replace(await http.GetStringAsync(address), @"(<[^>]*>|\s)+", " "));
+    }
+
+    [Fact]
+    public void A_plan_that_has_run_out_of_time_is_not_green()
+    {
+        var plan = new DeploymentPlan
+        {
+            Deployment = "rules",
+            FromVersion = 1,
+            ToVersion = 2,
+            Instances = 284,
+            Tried = 1,
+        };
+
+        Assert.Contains("notice good", $"{PlanView.Render(null!, plan)}");
+        Assert.Matches("notice warn.*only 1 of 284", $"{PlanView.Render(null!, plan with { Untried = 19 })}");
+    }
+
+    [Fact, Trait("Category", "Browser")]
+    public async Task A_customer_finds_a_failed_run_retries_it_and_discards_an_event()
+    {
+        IridiumClient client = await PrepareAsync("browser");
+        await using DashboardTab tab = await DashboardTab.OpenAsync();
+        await tab.Page.GoToAsync($"{host.Address}login?role=admin&tenant=browser");
+        await tab.Page.GoToAsync($"{host.Address}product/");
+        await tab.ShowsAsync("#rejected", "365 times");
+        await tab.ReviewAsync("console-overview");
+
+        await tab.FollowAsync("#waiting a");
+        await tab.ReviewAsync("console-events");
+        await tab.ClickAsync("button", "Discard");
+        await tab.FollowAsync("dialog[open] button", "Confirm");
+        Assert.Equal("update-2", (await client.ListEventsAsync().SingleAsync()).Id);
+
+        await tab.FollowAsync("nav a", "Runs");
+        await tab.FollowAsync("a[rel=next]");
+        await tab.ShowsAsync(".pager a", "First page");
+        await tab.FollowAsync(".chip", "Waiting");
+        await tab.ShowsAsync("#runs", "For Event answered, at rules.py:13");
+        await tab.FollowAsync(".chip", "Failed");
+        await tab.FollowAsync("#runs a", "ticket.updated ticket-1");
+        await tab.ShowsAsync(".output", "Copying to the CRM");
+        await tab.ReviewAsync("console-run");
+        await client.DeployAsync(
+            "rules",
+            new ProgramSource(Rules.Replace("[\"priority\"]", ".get(\"priority\")"), "rules.py")
+        );
+        await tab.ClickAsync("button", "Retry…");
+        await tab.ClickAsync("button", "Retry on version 2");
+        await tab.ShowsAsync(".title .badge", "Retried");
+
+        await tab.FollowAsync(".facts a", "rules/ticket-1");
+        await tab.ShowsAsync(".notice .badge", "Retried");
+        await tab.FollowAsync("nav a", "Failures");
+        await tab.ShowsAsync(".group .badge", "Retried");
+        await tab.ReviewAsync("console-failures");
+        await PublishTicketAsync(client, DashboardHost.Hostile);
+        await tab.FollowAsync("nav a", "Runs");
+        await tab.ShowsAsync("#runs", "'to': '");
+        await tab.ReviewAsync("console-runs");
+        await tab.Page.GoToAsync($"{host.Address}few/program?name=rules/ticket-1");
+        await tab.ReviewAsync("console-few-pages");
+        tab.AssertNoProblems();
+    }
+
+    [Fact, Trait("Category", "Browser")]
+    public async Task The_editor_starts_with_an_automation_and_completes_the_data_of_its_event()
+    {
+        await using DashboardTab tab = await DashboardTab.OpenAsync();
+        await tab.Page.GoToAsync($"{host.Address}login?role=admin");
+        await tab.Page.GoToAsync($"{host.Address}product/editor?line=11");
+        await tab.ShowsAsync("#problems", "No errors");
+
+        await tab.Page.Keyboard.PressAsync("Enter");
+        await tab.Page.Keyboard.TypeAsync("event.da");
+        await tab.ShowsAsync(".suggest-widget.visible .focused", "data: TicketCreated");
+        await tab.Page.Keyboard.TypeAsync("ta.cus");
+        await tab.ShowsAsync(".suggest-widget.visible .focused", "customer: Customer");
+        await tab.Page.Keyboard.TypeAsync("tomer.");
+        await tab.ShowsAsync(".suggest-widget.visible", "name: str");
+        await tab.CaptureAsync("console-completion");
+        tab.AssertNoProblems();
+    }
+
+    private static Task<string> PublishTicketAsync(IridiumClient client, string subject) =>
+        client.PublishAsync(
+            new IridiumEvent("ticket.created", new DashboardHost.TicketCreated(new("Ada"), 2)) { Subject = subject }
+        );
+
+    private static async Task UntilAsync(Func<Task<bool>> condition)
+    {
+        using var patience = new CancellationTokenSource(Client.Daemon.Patience);
+        while (!await condition())
+            await Task.Delay(10, patience.Token);
+    }
+
+    /// <summary>Gives a tenant more than a page of runs, a failure that holds two events, and rejections.</summary>
+    private async Task<IridiumClient> PrepareAsync(string tenant)
+    {
+        IridiumClient client = host.Acme.ForTenant(tenant);
+        await client.DeployAsync("rules", new ProgramSource(Rules, "rules.py"));
+        for (int ticket = 1; ticket <= 14; ticket++)
+            await PublishTicketAsync(client, $"ticket-{ticket}");
+        await UntilAsync(async () => (await client.Runs.ListAsync(new RunQuery(50), default)).Length == 28);
+        for (int update = 0; update < 3; update++)
+            await client.PublishAsync(
+                new IridiumEvent("ticket.updated", new { }) { Subject = "ticket-1", Id = $"update-{update}" }
+            );
+        await UntilAsync(async () =>
+            await client.ListEventsAsync().CountAsync(one => one.Reason.Contains("has failed")) == 2
+        );
+        await client.GetProgram("rules").CallAsync<int>("count", [3]);
+        await Assert.ThrowsAnyAsync<Exception>(() => client.GetProgram("rules").CallAsync<int>("missing", []));
+        var large = new IridiumEvent("ticket.created", new byte[17 << 20]);
+        for (int attempt = 0; attempt < 365; attempt++)
+            await Assert.ThrowsAsync<PayloadTooLargeException>(() => client.PublishAsync(large));
+        return client;
+    }
+}
