@@ -281,7 +281,7 @@ public sealed class RateLimitTests : IAsyncLifetime
             if (limit is not null)
                 iridium.AddRateLimit("crm", limit);
         });
-        _clock = new IridiumTestClock(_time, _node.Get<ClientContext>()) { RestTimeout = TestNode.Patience };
+        _clock = new IridiumTestClock(_time, _node.Get<ClientContext>(), []) { RestTimeout = TestNode.Patience };
         await _node.DeployAsync("app", Source);
     }
 
