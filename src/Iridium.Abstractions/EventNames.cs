@@ -18,6 +18,9 @@ internal static class EventNames
     public static bool Matches(string pattern, string type) =>
         pattern.EndsWith('*') ? type.StartsWith(pattern[..^1], StringComparison.Ordinal) : pattern == type;
 
+    /// <summary>Returns whether an instance handles only one event. A subject can have the prefix further on.</summary>
+    public static bool IsOwnName(string program) => program.Split('/') is [_, var key, ..] && IsOwnKey(key);
+
     public static bool IsOwnKey(string key) => key.StartsWith(OwnKeyPrefix, StringComparison.Ordinal);
 
     /// <summary>Validates a type that an application or a program publishes.</summary>

@@ -75,6 +75,7 @@ public interface IIridiumClient
     /// <param name="cancellationToken">Cancels the wait. The event may still be published.</param>
     /// <exception cref="PayloadTooLargeException">Its data is too large.</exception>
     /// <exception cref="QuotaExceededException">The tenant stores too much, or publishes too fast.</exception>
+    /// <exception cref="ProgramSuspendedException">The tenant has been moved.</exception>
     Task<string> PublishAsync(IridiumEvent published, CancellationToken cancellationToken = default);
 
     /// <summary>Waits for the result of a call that was sent, timed out, or had an idempotency key.</summary>

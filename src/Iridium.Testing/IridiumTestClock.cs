@@ -55,25 +55,18 @@ public sealed class IridiumTestClock
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(time, TimeSpan.Zero);
         (NodeServices node, ProgramStore store) = await _clients.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        await _turn.WaitAsync(cancellationToken).ConfigureAwait(false);
-        try
+        using var turn = await SemaphoreTurn.TakeAsync(_turn, cancellationToken).ConfigureAwait(false);
+        DateTimeOffset end = UtcNow + time;
+        while (true)
         {
-            DateTimeOffset end = UtcNow + time;
-            while (true)
-            {
-                DateTimeOffset next = await WaitForRestAsync(node, store, cancellationToken).ConfigureAwait(false);
-                if (UtcNow >= end)
-                    break;
-                _time.SetUtcNow(next < end ? next : end);
-            }
-            // The scheduler sweeps in real time, so what a test sees of ended programs would be a matter of luck.
-            while (await store.Sweeper.SweepAsync(UtcNow, node.Clock.StoreNow).ConfigureAwait(false))
-                cancellationToken.ThrowIfCancellationRequested();
+            DateTimeOffset next = await WaitForRestAsync(node, store, cancellationToken).ConfigureAwait(false);
+            if (UtcNow >= end)
+                break;
+            _time.SetUtcNow(next < end ? next : end);
         }
-        finally
-        {
-            _turn.Release();
-        }
+        // The scheduler sweeps in real time, so what a test sees of ended programs would be a matter of luck.
+        while (await store.Sweeper.SweepAsync(UtcNow, node.Clock.StoreNow).ConfigureAwait(false))
+            cancellationToken.ThrowIfCancellationRequested();
     }
 
     /// <returns>When the next timer is due.</returns>

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using System.Net;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using Iridium.Actors;
@@ -40,6 +41,21 @@ public sealed class UpgradeStories(ITestOutputHelper output) : StoreStories(outp
             return time.time() - ticks[-1] if ticks else 3600
         """;
 
+    /// <summary>Each subject keeps the numbers of its events. An overlap would append them out of order.</summary>
+    private const string Desk = """
+        import asyncio
+        from iridium import on
+        numbers = []
+
+        @on("ticket.updated", per="subject", serial=True)
+        async def sync(event):
+            await asyncio.sleep(0.02 * (event.data % 3))
+            numbers.append(event.data)
+
+        def handled():
+            return numbers
+        """;
+
     private static readonly string Baseline = System.Environment.GetEnvironmentVariable("IRIDIUM_BASELINE") ?? Current;
 
     private readonly (NodeProcess Process, NodeApi Api)[] _nodes = new (NodeProcess, NodeApi)[3];
@@ -47,6 +63,7 @@ public sealed class UpgradeStories(ITestOutputHelper output) : StoreStories(outp
     private readonly Queue<int> _unapproved = [];
     private volatile string _phase = "";
     private volatile string _step = "";
+    private readonly int[] _published = new int[Clients];
     private int _orders;
     private int _transfers;
 
@@ -70,11 +87,16 @@ public sealed class UpgradeStories(ITestOutputHelper output) : StoreStories(outp
             await Api.Call<object>($"account/{key}", "ping");
 
         using var stop = new CancellationTokenSource();
-        Task[] clients = [.. Enumerable.Range(0, Clients).Select(client => TransferRepeatedly(client, stop.Token))];
+        var subscribed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Task[] clients =
+        [
+            .. Enumerable.Range(0, Clients).Select(client => TransferRepeatedly(client, stop.Token)),
+            .. Enumerable.Range(0, Clients).Select(client => PublishRepeatedly(client, subscribed.Task, stop.Token)),
+        ];
         try
         {
             // Before the stop, a client ends only by failing.
-            await await Task.WhenAny([RollThreeTimes(), .. clients]);
+            await await Task.WhenAny([RollThreeTimes(subscribed), .. clients]);
         }
         finally
         {
@@ -84,9 +106,13 @@ public sealed class UpgradeStories(ITestOutputHelper output) : StoreStories(outp
 
         Assert.Equal(Enumerable.Range(1, _transfers), await Bank.CheckBooks(Api, migrations: 0));
         await FinishOrders();
+        await CheckEvents();
         Assert.Equal(2, await Api.Call<int>("late", "add", 1));
         await AssertNoneIsQuarantined();
-        Output.WriteLine($"{_transfers} transfers, {_orders} waiting orders and {_orders} approvals each ran once.");
+        Output.WriteLine(
+            $"{_transfers} transfers, {_published.Sum()} events, {_orders} waiting orders "
+                + $"and {_orders} approvals each ran once."
+        );
         foreach ((string phase, var pause) in _longestPauses.Where(one => one.Key != "").OrderBy(one => one.Key))
             Output.WriteLine($"The longest pause of a call, {phase}: {pause.Seconds:0.00} s ({pause.Story})");
     }
@@ -94,11 +120,14 @@ public sealed class UpgradeStories(ITestOutputHelper output) : StoreStories(outp
     private static string RefundsServer([CallerFilePath] string caller = "") =>
         Path.Combine(Path.GetDirectoryName(caller)!, "..", "McpClients", "refunds-server");
 
-    private async Task RollThreeTimes()
+    private async Task RollThreeTimes(TaskCompletionSource subscribed)
     {
         await Roll("1. forward", from: Baseline, to: Current);
         await Api.Deploy("late", Services.Counter);
         Assert.Equal(1, await Api.Call<int>("late", "add", 1));
+        await Api.Deploy("desk", Desk);
+        subscribed.SetResult();
+        await Wait.Until("events are handled", () => Api.Call<int[]>("desk/0", "handled"), all => all.Length >= 10);
 
         await Roll("2. back", from: Current, to: Baseline);
         // What the new release has deployed may need that release.
@@ -201,6 +230,50 @@ public sealed class UpgradeStories(ITestOutputHelper output) : StoreStories(outp
                 number,
                 (await Api.Retry(HttpMethod.Post, $"call/{order}/place", (int[])[number], "place")).GetInt32()
             );
+        }
+    }
+
+    private async Task CheckEvents()
+    {
+        for (int subject = 0; subject < Clients; subject++)
+        {
+            int[] handled = await Wait.Until(
+                $"desk/{subject} has its last event",
+                () => Api.Call<int[]>($"desk/{subject}", "handled"),
+                numbers => numbers.Contains(_published[subject])
+            );
+            Assert.Equal(Enumerable.Range(1, _published[subject]), handled);
+        }
+        Assert.Empty((await Api.Get("events")).GetProperty("items").EnumerateArray());
+    }
+
+    /// <summary>
+    /// Publishes the events of one subject, each until a node has acknowledged it. The baseline may have no such route,
+    /// so a publisher waits while all nodes run that.
+    /// </summary>
+    private async Task PublishRepeatedly(int subject, Task subscribed, CancellationToken stop)
+    {
+        await subscribed.WaitAsync(stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(200));
+        bool isInDoubt = false;
+        for (int attempts = subject; !stop.IsCancellationRequested || isInDoubt; attempts++)
+        {
+            int number = _published[subject] + 1;
+            var body = new
+            {
+                type = "ticket.updated",
+                id = $"{subject}-{number}",
+                subject = $"{subject}",
+                data = number,
+            };
+            Reply reply = await _nodes[attempts % _nodes.Length].Api.Send(HttpMethod.Post, "events", body);
+            bool isUnknown = reply.Status is HttpStatusCode.NotFound or HttpStatusCode.MethodNotAllowed;
+            Assert.True(reply.IsSuccess || reply.IsTransient || isUnknown, $"event {body.id}: {reply}");
+            // A publisher ends only on an acknowledgement, unless a failed story has taken the nodes away.
+            isInDoubt = !reply.IsSuccess && !(stop.IsCancellationRequested && (isUnknown || reply.Status == 0));
+            if (reply.IsSuccess)
+                _published[subject] = number;
+            await pace.WaitForNextTickAsync(CancellationToken.None);
         }
     }
 

@@ -175,16 +175,16 @@ internal sealed class Exporter(ProgramStore store, string tenant, ExportOptions 
         };
         while (await store.Events.ExportAsync(tenant, query).ConfigureAwait(false) is [_, ..] page)
         {
-            foreach ((_, (string target, string function, bool isSerial, string key), byte[]? whole) in page)
+            foreach ((_, EventRoute route, byte[]? whole, _, _, _) in page)
             {
-                if (!_latestVersions.ContainsKey(target.Split('/')[0]))
-                    await WriteVersionsAsync(target.Split('/')[0], cancellationToken).ConfigureAwait(false);
+                if (!_latestVersions.ContainsKey(route.Deployment))
+                    await WriteVersionsAsync(route.Deployment, cancellationToken).ConfigureAwait(false);
                 var delivery = new ArchivedDelivery
                 {
-                    Target = target,
-                    Function = function,
-                    IsSerial = isSerial,
-                    Key = key,
+                    Target = route.Target,
+                    Function = route.Function,
+                    IsSerial = route.IsSerial,
+                    Key = route.Key,
                     Event = whole!.ToByteString(),
                 };
                 await WriteAsync(new() { Delivery = delivery }, cancellationToken).ConfigureAwait(false);

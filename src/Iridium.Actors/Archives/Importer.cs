@@ -200,7 +200,7 @@ internal sealed class Importer(ProgramStore store, string tenant, TenantLimits q
                 break;
             case ArchiveRecord.KindOneofCase.EventId:
                 var id = new RecentEvent(record.EventId.Key, ArchiveFormat.ToTime(record.EventId.ExpiresAt));
-                _batch.AddEvent(0, (transaction, owner, import) => EventTable.InsertId(transaction, owner, id, import));
+                _batch.AddRow(0, (transaction, owner, import) => EventTable.InsertId(transaction, owner, id, import));
                 break;
             case ArchiveRecord.KindOneofCase.Watch:
                 AddWatch(record.Watch);
@@ -332,20 +332,22 @@ internal sealed class Importer(ProgramStore store, string tenant, TenantLimits q
             throw TooLarge($"an event of {whole.Length:N0} bytes", "iridium.limits.max-payload-bytes", delivery.Target);
         StoredEvent header = StoredEvent.Parser.WithDiscardUnknownFields(true).ParseFrom(whole).ToHeader();
         var route = new EventRoute(delivery.Target, delivery.Function, delivery.IsSerial, delivery.Key);
-        _batch.AddEvent(whole.Length, (transaction, owner, import) =>
+        _batch.AddRow(whole.Length, (transaction, owner, import) =>
             EventTable.Insert(transaction, owner, header, whole, route, import)
         );
     }
 
-    private void AddWatch(ArchivedWatch watch) =>
-        _batch.AddWatch(
-            new WatchRecord(
-                WatchRecord.KeyOf(tenant, watch.Key),
-                ProgramId.Parse(tenant, watch.Watched),
-                _program!.Record.Id.Name,
-                watch.Function,
-                watch.Arguments.ToArrayWithoutCopy()
-            ),
-            watch.IsDue
+    private void AddWatch(ArchivedWatch archived)
+    {
+        var watch = new WatchRecord(
+            WatchRecord.KeyOf(tenant, archived.Key),
+            ProgramId.Parse(tenant, archived.Watched),
+            _program!.Record.Id.Name,
+            archived.Function,
+            archived.Arguments.ToArrayWithoutCopy()
         );
+        _batch.AddRow(watch.Arguments.Length, (transaction, owner, import) =>
+            WatchTable.InsertSuspended(transaction, owner, watch, archived.IsDue, import)
+        );
+    }
 }

@@ -112,7 +112,7 @@ internal sealed class BatchActions(
 
         async Task<BatchDecision> RetryInTurnAsync(SelectedProgram program, ProgramRecord row, bool matches)
         {
-            await retries.WaitAsync().ConfigureAwait(false);
+            using var turn = await SemaphoreTurn.TakeAsync(retries, default).ConfigureAwait(false);
             try
             {
                 return node.Clock.Now > lastRetry
@@ -123,10 +123,6 @@ internal sealed class BatchActions(
             catch (NodeUnavailableException outage)
             {
                 return Postpone(program, outage.Message);
-            }
-            finally
-            {
-                retries.Release();
             }
         }
     }
@@ -369,7 +365,7 @@ internal sealed class BatchActions(
     private async Task<CallResult?> FindResultAsync(ProgramRecord row, string key)
     {
         // A result can be large, so a tenant's reads take turns.
-        await tenant.ResultRead.WaitAsync().ConfigureAwait(false);
+        using var turn = await SemaphoreTurn.TakeAsync(tenant.ResultRead, default).ConfigureAwait(false);
         try
         {
             StoredResult? stored = await store
@@ -380,10 +376,6 @@ internal sealed class BatchActions(
         catch (InvalidProtocolBufferException)
         {
             return CallResult.Corrupt();
-        }
-        finally
-        {
-            tenant.ResultRead.Release();
         }
     }
 }

@@ -149,16 +149,9 @@ internal sealed class CallAdmission(string name, ClientContext context)
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellationToken);
         try
         {
-            await backlog.Order.WaitAsync(patience.Token).ConfigureAwait(false);
-            try
-            {
-                return await SubmitInTurnAsync(request, permits, backlog, patience.Token, cancellationToken)
-                    .ConfigureAwait(false);
-            }
-            finally
-            {
-                backlog.Order.Release();
-            }
+            using var turn = await SemaphoreTurn.TakeAsync(backlog.Order, patience.Token).ConfigureAwait(false);
+            return await SubmitInTurnAsync(request, permits, backlog, patience.Token, cancellationToken)
+                .ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (patience.IsCancellationRequested)
         {

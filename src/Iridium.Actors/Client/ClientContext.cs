@@ -167,7 +167,8 @@ internal sealed class ClientContext(NodeAccessor accessor, IridiumOptions option
     public async Task EvictAsync(string tenant, INodeRequest evict, CancellationToken cancellationToken)
     {
         await AnnounceAsync(tenant, evict, cancellationToken).ConfigureAwait(false);
-        await accessor.Current!.Watches.DeliverAsync(tenant).WaitAsync(cancellationToken).ConfigureAwait(false);
+        accessor.Current!.Events.OfferRoom(tenant);
+        await accessor.Current.Watches.DeliverAsync(tenant).WaitAsync(cancellationToken).ConfigureAwait(false);
     }
 
     /// <exception cref="PayloadTooLargeException">The arguments exceed the limit.</exception>
@@ -270,15 +271,8 @@ internal sealed class ClientContext(NodeAccessor accessor, IridiumOptions option
     )
     {
         using ByteWindow.Claim held = tenant.Requests.Results.Hold(result.Value.Length);
-        await tenant.ResultTurn.WaitAsync(cancellationToken).ConfigureAwait(false);
-        try
-        {
-            return Deserialize<T>(result);
-        }
-        finally
-        {
-            tenant.ResultTurn.Release();
-        }
+        using var turn = await SemaphoreTurn.TakeAsync(tenant.ResultTurn, cancellationToken).ConfigureAwait(false);
+        return Deserialize<T>(result);
     }
 
     /// <returns>Null if the node has failed, or has not replied in time.</returns>

@@ -529,8 +529,8 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         CancellationToken cancellationToken
     )
     {
-        SemaphoreSlim turn = node.Tenants[tenant].ResultRead;
-        await turn.WaitAsync(cancellationToken).ConfigureAwait(false);
+        SemaphoreSlim reads = node.Tenants[tenant].ResultRead;
+        using var turn = await SemaphoreTurn.TakeAsync(reads, cancellationToken).ConfigureAwait(false);
         try
         {
             return node.Session.ReachableStore is null
@@ -541,10 +541,6 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         catch (StoreUnavailableException)
         {
             return null;
-        }
-        finally
-        {
-            turn.Release();
         }
 
         async Task<IResponse?> ReadAsync(ProgramStore store)

@@ -40,8 +40,7 @@ internal sealed class IridiumEvents(string tenant, ClientContext context)
         NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
         stored.At = published.Time ?? node.Clock.Now;
         CallAdmission.TakeCall(node.Tenants[tenant]);
-        cancellationToken.ThrowIfCancellationRequested();
-        await node.Publisher.PublishAsync(tenant, stored).WaitAsync(cancellationToken).ConfigureAwait(false);
+        await node.Publisher.PublishAsync(tenant, stored, cancellationToken).ConfigureAwait(false);
         return published.Id;
     }
 

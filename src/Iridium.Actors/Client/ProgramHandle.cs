@@ -506,6 +506,7 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
             IdempotencyKey = options?.IdempotencyKey,
             DelayMilliseconds = (long)Math.Ceiling(delay.TotalMilliseconds),
             TraceParent = Telemetry.TraceParent,
+            Depth = IridiumEvent.AmbientDepth.Value,
         };
     }
 

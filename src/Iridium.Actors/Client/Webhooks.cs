@@ -165,7 +165,7 @@ internal sealed class Webhooks(ClientContext context)
         };
         var reader = ValueReader.For(PythonJson.Default);
         StoredEvent stored = WebhookEvent.Of(webhook.Name, id, reader.Read(HostHeap.Create(), data), now);
-        await node.Publisher.PublishAsync(webhook.Tenant, stored).WaitAsync(cancellationToken).ConfigureAwait(false);
+        await node.Publisher.PublishAsync(webhook.Tenant, stored, cancellationToken).ConfigureAwait(false);
         Note(webhook, new WebhookActivity(1, 0, null, [new(Excerpt.Of(id, 80, "..."), now, body.Length)]));
         return id;
     }
@@ -196,7 +196,7 @@ internal sealed class Webhooks(ClientContext context)
     {
         RequestMeter.Exempt();
         await Task.Delay(delay).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        await _saving.WaitAsync().ConfigureAwait(false);
+        using var turn = await SemaphoreTurn.TakeAsync(_saving, default).ConfigureAwait(false);
         try
         {
             KeyValuePair<string, WebhookActivity>[] taken;
@@ -210,9 +210,5 @@ internal sealed class Webhooks(ClientContext context)
                 await store.Webhooks.AddAsync(path, activity).ConfigureAwait(false);
         }
         catch (Exception outage) when (outage is IridiumException or ObjectDisposedException) { }
-        finally
-        {
-            _saving.Release();
-        }
     }
 }

@@ -58,30 +58,23 @@ internal sealed class OAuthTokens(TimeProvider time)
     )
     {
         Entry entry = EntryOf(secret);
-        await entry.Turn.WaitAsync(cancellationToken).ConfigureAwait(false);
-        try
-        {
-            bool isCurrent = entry.Ciphertext.AsSpan().SequenceEqual(secret.Ciphertext);
-            bool isRefused = entry.Token == rejected && entry.Issued.Count(IsValid) < MaxValidTokens;
-            if (isCurrent && !isRefused && time.GetElapsedTime(entry.AskedAt) < entry.Use)
-                return (entry.Token, false);
-            entry.Use = TimeSpan.Zero;
-            entry.AskedAt = time.GetTimestamp();
-            lock (_lock)
-                RequireRoom(secret);
-            (entry.Token, TimeSpan lifetime) = Read(await AskAsync(secret, send).ConfigureAwait(false), secret.Name);
-            // A token must not expire on its way.
-            entry.Use = 0.9 * (lifetime < MaxUse ? lifetime : MaxUse);
-            entry.Ciphertext = secret.Ciphertext;
-            var issued = new KnownToken([.. SecretScan.BlocksOf(entry.Token)], time.GetTimestamp(), lifetime);
-            KnownToken[] older = [.. entry.Issued.SkipLast(RecentTokens).Where(IsValid)];
-            entry.Issued = [.. older, .. entry.Issued.TakeLast(RecentTokens), issued];
-            return (entry.Token, true);
-        }
-        finally
-        {
-            entry.Turn.Release();
-        }
+        using var turn = await SemaphoreTurn.TakeAsync(entry.Turn, cancellationToken).ConfigureAwait(false);
+        bool isCurrent = entry.Ciphertext.AsSpan().SequenceEqual(secret.Ciphertext);
+        bool isRefused = entry.Token == rejected && entry.Issued.Count(IsValid) < MaxValidTokens;
+        if (isCurrent && !isRefused && time.GetElapsedTime(entry.AskedAt) < entry.Use)
+            return (entry.Token, false);
+        entry.Use = TimeSpan.Zero;
+        entry.AskedAt = time.GetTimestamp();
+        lock (_lock)
+            RequireRoom(secret);
+        (entry.Token, TimeSpan lifetime) = Read(await AskAsync(secret, send).ConfigureAwait(false), secret.Name);
+        // A token must not expire on its way.
+        entry.Use = 0.9 * (lifetime < MaxUse ? lifetime : MaxUse);
+        entry.Ciphertext = secret.Ciphertext;
+        var issued = new KnownToken([.. SecretScan.BlocksOf(entry.Token)], time.GetTimestamp(), lifetime);
+        KnownToken[] older = [.. entry.Issued.SkipLast(RecentTokens).Where(IsValid)];
+        entry.Issued = [.. older, .. entry.Issued.TakeLast(RecentTokens), issued];
+        return (entry.Token, true);
     }
 
     /// <remarks>Servers must accept Basic authentication, but some take credentials only in the body.</remarks>

@@ -464,7 +464,7 @@ internal sealed class ActivationMachine
         if (commit.CallWatches.Any(watch => watch.IsDue))
             _host.DeliverWatches();
         if (commit.WakesEvents)
-            _host.DeliverEvents();
+            _host.DeliverEvents(hasEnded: commit.State is { Status.IsFinal: true });
         if (commit.State is { Owner: null })
             Deactivate();
         else

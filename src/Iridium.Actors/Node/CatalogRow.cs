@@ -321,6 +321,9 @@ internal sealed class CatalogRow(
         if (program.End is { IsNameFree: true })
             commit = commit with { DropsWatches = true };
         bool hasJustEnded = program.End is not null && _state.Status != program.Status;
+        // Its events go to a successor. After failed top-level code they keep their pause, or that would run in a loop.
+        if (hasJustEnded && kind != CommitKind.Create && !program.End!.HasFailedToInitialize)
+            commit = commit with { WakesEvents = true };
         bool hasStartedAgain = program.End is null && _state.Status.IsFinal;
         if (hasStartedAgain)
             commit = commit with { StartsAgain = true, DropsWatches = true };

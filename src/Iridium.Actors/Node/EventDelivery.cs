@@ -11,8 +11,8 @@ namespace Iridium.Actors.Node;
 /// so at once, and the scheduler repeats what is left, so several nodes may try. It is thread-safe.
 /// </summary>
 /// <remarks>
-/// Only the first event of an instance is ever sent, which keeps the order. Nothing here is needed after a crash, and
-/// an event that is held takes no memory. <see cref="EventTable"/> says why none is accepted twice.
+/// An event is sent only when its instance has accepted those before it, which keeps the order. Nothing here is needed
+/// after a crash, and an event that is held takes no memory. <see cref="EventTable"/> says why none is accepted twice.
 /// </remarks>
 internal sealed class EventDelivery(StoreSession session, Transmitter transmitter, TimeProvider time, ILogger logger)
 {
@@ -25,201 +25,160 @@ internal sealed class EventDelivery(StoreSession session, Transmitter transmitte
     /// <summary>How many held events of a deployment are tried in a pass, unless one of them gets through.</summary>
     private const int HeldPage = 32;
 
-    private const int MaxLargeInFlight = 4;
+    /// <summary>How many events of an instance one read returns.</summary>
+    private const int LinePage = 4;
+
     private const int MaxReasonLength = 1000;
 
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
-    /// <summary>How long a pass waits for a page before it leaves the rest to the next pass.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+    private readonly KeyedRuns<ProgramId> _lines = new(logger);
+    private readonly KeyedRuns<long> _passes = new(logger);
+    private readonly KeyedRuns<string> _offers = new(logger);
+    private readonly KeyedTurns _ofDeployment = new(MaxInFlight);
+    private readonly KeyedTurns _ofTenant = new(4 * MaxInFlight);
+    private readonly KeyedTurns _largeOfDeployment = new(1);
+    private readonly KeyedTurns _largeOfNode = new(WatchDelivery.MaxLargeInFlight);
 
-    private readonly Dictionary<(string Tenant, string Deployment), Group> _groups = [];
-    private readonly HashSet<long> _passes = [];
-    private readonly SemaphoreSlim _largeTurns = new(MaxLargeInFlight);
+    /// <summary>Each hold is a transaction, and on SQLite the commits of all tenants queue behind those.</summary>
+    private readonly KeyedTurns _holdsOfTenant = new(4);
 
     /// <summary>Delivers an instance's events until none is left, or one is held.</summary>
     /// <param name="known">Its only event, and the latest deletion before that was stored. It saves a read.</param>
-    public void Nudge(ProgramId target, (DeliveryRow Row, long Deletion)? known = null) =>
-        _ = Start(target, known, isOverdue: false);
+    public void Nudge(ProgramId target, (DeliveryRow Row, long Deletion)? known = null)
+    {
+        // A line that has to wait for its turn must not keep an event in memory.
+        if (_ofTenant.CountOf(target.Tenant) >= MaxInFlight)
+            known = null;
+        _ = _lines.Start(target, () => DeliverAsync(target, known, isEarly: false));
+    }
 
     /// <summary>Starts a pass for each lane that has due rows, unless one is running.</summary>
     public async Task NudgeAllAsync()
     {
-        foreach (
-            DueLane lane in session.Store is { } store
-                ? await store.Events.ListDueLanesAsync().ConfigureAwait(false)
-                : []
-        )
-        {
-            lock (_passes)
-            {
-                if (_passes.Add(lane.Id))
-                    _ = Task.Run(() => RunPassAsync(lane));
-            }
-        }
+        if (session.Store is not { } store)
+            return;
+        foreach (DueLane lane in await store.Events.ListDueLanesAsync().ConfigureAwait(false))
+            _ = _passes.Start(lane.Id, () => DeliverAsync(lane), follows: false);
     }
+
+    /// <summary>Tries the events that wait for <c>MaxPrograms</c>, because a program of their tenant is gone.</summary>
+    public void OfferRoom(string tenant) => _ = _offers.Start(tenant, async () =>
+        {
+            // Usually there is room for one, and each refusal costs an activation.
+            for (int size = 1; session.Store is { } store; size = Math.Min(2 * size, HeldPage))
+            {
+                var targets = await store.Events.ListWaitingForRoomAsync(tenant, size).ConfigureAwait(false);
+                if (!await WaitForProgressAsync(Start(tenant, targets, isEarly: true)).ConfigureAwait(false))
+                    break;
+            }
+            return true;
+        });
 
     /// <summary>Delivers the due rows of a lane, for as long as that makes progress.</summary>
     /// <inheritdoc cref="EventTable.ListDueLanesAsync" path="/param"/>
-    public async Task DeliverAsync(DueLane lane, TimeSpan ahead = default)
+    public async Task<bool> DeliverAsync(DueLane lane, TimeSpan ahead = default)
     {
         int size = lane.IsHeld ? HeldPage : MaxLines / 4;
         while (session.Store is { } store)
         {
-            IReadOnlyList<string> page = await store.Events.ListDueAsync(lane, size, ahead).ConfigureAwait(false);
-            Task<bool>[] lines =
-            [
-                .. page.Distinct().Select(name => Start(new ProgramId(lane.Tenant, name), null, isOverdue: true)),
-            ];
-            await ((Task)Task.WhenAll(lines))
-                .WaitAsync(Patience, time)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (page.Count < size || !lines.Any(line => line is { IsCompletedSuccessfully: true, Result: true }))
-                return;
+            (string[] targets, int followers) = await store
+                .Events.TakeDueAsync(lane, size, ahead)
+                .ConfigureAwait(false);
+            Task<bool>[] lines = Start(lane.Tenant, targets, isEarly: false);
+            bool hasProgressed = followers > 0 || await WaitForProgressAsync(lines).ConfigureAwait(false);
+            if (!hasProgressed || (followers == 0 && targets.Length < size))
+                return hasProgressed;
         }
+        return false;
     }
 
-    private async Task RunPassAsync(DueLane lane)
+    private Task<bool>[] Start(string tenant, IEnumerable<string> targets, bool isEarly) =>
+        [
+            .. from name in targets
+            let target = new ProgramId(tenant, name)
+            select _lines.Start(target, () => DeliverAsync(target, known: null, isEarly)),
+        ];
+
+    private async Task<bool> WaitForProgressAsync(Task<bool>[] lines)
     {
-        await DeliverAsync(lane).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        lock (_passes)
-            _passes.Remove(lane.Id);
+        Task all = Task.WhenAll(lines);
+        await all.WaitAsync(WatchDelivery.Patience, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return lines.Any(line => line is { IsCompleted: true, Result: true });
     }
 
+    /// <param name="isEarly">Whether it tries an event whose next attempt lies in the future.</param>
     /// <returns>Whether anything has changed, apart from a further refusal of a held event.</returns>
-    private Task<bool> Start(ProgramId target, (DeliveryRow, long)? known, bool isOverdue)
+    private async Task<bool> DeliverAsync(ProgramId target, (DeliveryRow Row, long Deletion)? known, bool isEarly)
     {
-        lock (_groups)
+        string deployment = $"{target.Tenant}/{target.Deployment}";
+        if (_ofDeployment.CountOf(deployment) >= MaxLines)
+            return false;
+        bool hasProgressed = false;
+        for (int attempts = 1; session.Store is { Events: var events }; attempts++, known = null)
         {
-            if (!_groups.TryGetValue((target.Tenant, target.Deployment), out Group? group))
-                _groups.Add((target.Tenant, target.Deployment), group = new Group());
-            if (group.Lines.TryGetValue(target.Name, out Line? line))
-            {
-                line.IsNudged = true;
-                line.IsOverdue |= isOverdue;
-                return line.Run;
-            }
-            if (group.Lines.Count == MaxLines)
-                return Task.FromResult(false);
-            // A line that has to wait for its turn must not keep an event in memory.
-            group.Lines.Add(
-                target.Name,
-                line = new Line(target)
-                {
-                    Known = group.Lines.Count < MaxInFlight ? known : null,
-                    IsOverdue = isOverdue,
-                }
-            );
-            return line.Run = Task.Run(() => RunAsync(group, line));
+            using KeyedTurns.Turn own = await _ofDeployment.TakeAsync(deployment).ConfigureAwait(false);
+            using KeyedTurns.Turn shared = await _ofTenant.TakeAsync(target.Tenant).ConfigureAwait(false);
+            // The number comes first. If an event is accepted after the read, and its instance is deleted, this copy is
+            // older than that deletion, and does not run in a successor.
+            long deletion = known?.Deletion ?? transmitter.LatestDeletion.Value ?? 0;
+            IReadOnlyList<DeliveryRow> rows = known is { Row: var only }
+                ? [only]
+                : await events.ReadLineAsync(target, LinePage, EventTable.MaxSmallBytes).ConfigureAwait(false);
+            if (rows is not [var first, ..] || (first.IsPostponed && !isEarly))
+                break;
+            (int accepted, IResponse? refusal) = await SendAsync(target, rows, deletion, events).ConfigureAwait(false);
+            hasProgressed |= accepted > 0;
+            if (refusal is null && accepted < LinePage)
+                break;
+            // Only a row that was read as the first can be held. The due times of the others have changed since.
+            if (accepted > 0)
+                attempts = 0;
+            else if (EventPolicy.FindPause(refusal!, first, attempts) is { } pause)
+                await Task.Delay(pause, time).ConfigureAwait(false);
+            else if (await HoldAsync(target, first, refusal!, events).ConfigureAwait(false))
+                return hasProgressed || first.Refusals == 0;
         }
+        return hasProgressed;
     }
 
-    private async Task<bool> RunAsync(Group group, Line line)
+    private async Task<bool> HoldAsync(ProgramId target, DeliveryRow row, IResponse refusal, EventTable events)
     {
-        RequestMeter.Exempt();
-        for (bool hasMore = true; Continues(group, line, hasMore); )
-        {
-            await group.Turns.WaitAsync().ConfigureAwait(false);
-            try
-            {
-                hasMore =
-                    session.Store is { } store && await AdvanceAsync(group, line, store.Events).ConfigureAwait(false);
-            }
-            catch (Exception failure)
-            {
-                // The row stays due. The store's session reports outages.
-                hasMore = false;
-                if (failure is not (StoreUnavailableException or ObjectDisposedException))
-                    logger.OperationFailed(failure, $"Delivering an event to {line.Target}");
-            }
-            finally
-            {
-                group.Turns.Release();
-            }
-        }
-        return line.HasProgressed;
+        Coverage.Reach(RareBranch.EventHeld);
+        (EventObstacle obstacle, string reason, TimeSpan delay) = EventPolicy.Hold(refusal, row);
+        using KeyedTurns.Turn turn = await _holdsOfTenant.TakeAsync(target.Tenant).ConfigureAwait(false);
+        return await events.HoldAsync(row, obstacle, Excerpt.Of(reason, MaxReasonLength), delay).ConfigureAwait(false);
     }
 
-    /// <summary>Returns whether a line needs another look, and otherwise removes it.</summary>
-    private bool Continues(Group group, Line line, bool hasMore)
+    /// <summary>Sends one event after the other, until one is turned away.</summary>
+    private async Task<(int Accepted, IResponse? Refusal)> SendAsync(
+        ProgramId target,
+        IReadOnlyList<DeliveryRow> rows,
+        long deletion,
+        EventTable events
+    )
     {
-        lock (_groups)
+        foreach ((int index, DeliveryRow row) in rows.Index())
         {
-            if (hasMore || line.IsNudged)
-            {
-                line.IsNudged = false;
-                return true;
-            }
-            group.Lines.Remove(line.Target.Name);
-            if (group.Lines.Count == 0)
-                _groups.Remove((line.Target.Tenant, line.Target.Deployment));
-            return false;
+            IResponse response = row.Event is null
+                ? await SendLargeAsync(target, row, deletion, events).ConfigureAwait(false)
+                : await SendAsync(target, row, deletion).ConfigureAwait(false);
+            if (response is not Accepted)
+                return (index, response);
         }
-    }
-
-    /// <summary>Makes one attempt with the first event of a line.</summary>
-    /// <returns>Whether the line must be read again.</returns>
-    private async Task<bool> AdvanceAsync(Group group, Line line, EventTable events)
-    {
-        // The number comes first. If the event is accepted after the read, and its instance is deleted, this copy is
-        // older than that deletion, and does not run in a successor.
-        long deletion = line.Known?.Deletion ?? transmitter.LatestDeletion.Value ?? 0;
-        DeliveryRow? row = line.Known?.Row
-            ?? await events.FindFirstAsync(line.Target, EventTable.MaxSmallBytes).ConfigureAwait(false);
-        line.Known = null;
-        if (row is null)
-            return false;
-        // A long line would otherwise fill each page of its lane, and keep the other lines from their turns.
-        if (line.IsOverdue && row.HasFollowers)
-        {
-            line.IsOverdue = false;
-            bool isHeld = await events.HoldAsync(line.Target, row, reason: null, TimeSpan.Zero).ConfigureAwait(false);
-            line.HasProgressed |= isHeld && (row.Refusals == 0 || row.IsPostponed);
-        }
-        if (row.IsPostponed)
-            return false;
-
-        IResponse response =
-            row.IsTenantSuspended ? new Busy($"tenant {line.Target.Tenant} is suspended") { IsSuspended = true }
-            : row.Event is null ? await SendLargeAsync(group, line.Target, row, events).ConfigureAwait(false)
-            : await SendAsync(line.Target, row, deletion).ConfigureAwait(false);
-        DeliveryOutcome outcome = EventPolicy.Decide(response, row, line.Attempts + 1);
-        line.Attempts = outcome is DeliveryOutcome.Repeat ? line.Attempts + 1 : 0;
-        switch (outcome)
-        {
-            case DeliveryOutcome.Repeat repeat:
-                await Task.Delay(repeat.Pause, time).ConfigureAwait(false);
-                return true;
-            case DeliveryOutcome.Hold hold:
-                Coverage.Reach(RareBranch.EventHeld);
-                line.HasProgressed |= row.Refusals == 0;
-                return !await events
-                    .HoldAsync(line.Target, row, Excerpt.Of(hold.Reason, MaxReasonLength), hold.Delay)
-                    .ConfigureAwait(false);
-            default:
-                line.HasProgressed = true;
-                return row.HasFollowers;
-        }
+        return (rows.Count, null);
     }
 
     /// <summary>Reads a large event in a turn of its deployment and of the node, which bounds their memory.</summary>
-    private async Task<IResponse> SendLargeAsync(Group group, ProgramId target, DeliveryRow expected, EventTable events)
+    private async Task<IResponse> SendLargeAsync(ProgramId target, DeliveryRow large, long deletion, EventTable events)
     {
-        await group.LargeTurn.WaitAsync().ConfigureAwait(false);
-        await _largeTurns.WaitAsync().ConfigureAwait(false);
-        try
-        {
-            long deletion = transmitter.LatestDeletion.Value ?? 0;
-            DeliveryRow? row = await events.FindFirstAsync(target, int.MaxValue).ConfigureAwait(false);
-            return row?.Route == expected.Route
-                ? await SendAsync(target, row, deletion).ConfigureAwait(false)
-                : new Busy("its events have changed");
-        }
-        finally
-        {
-            _largeTurns.Release();
-            group.LargeTurn.Release();
-        }
+        string deployment = $"{target.Tenant}/{target.Deployment}";
+        using KeyedTurns.Turn own = await _largeOfDeployment.TakeAsync(deployment).ConfigureAwait(false);
+        using KeyedTurns.Turn shared = await _largeOfNode.TakeAsync("").ConfigureAwait(false);
+        IReadOnlyList<DeliveryRow> rows = await events.ReadLineAsync(target, 1, int.MaxValue).ConfigureAwait(false);
+        return rows is [var row] && row.Route == large.Route
+            ? await SendAsync(target, row, deletion).ConfigureAwait(false)
+            : new Busy("its events have changed");
     }
 
     private async Task<IResponse> SendAsync(ProgramId target, DeliveryRow row, long deletion)
@@ -234,34 +193,5 @@ internal sealed class EventDelivery(StoreSession session, Transmitter transmitte
         {
             return new Failed(FailureKind.NodeUnavailable, late.Message);
         }
-    }
-
-    /// <summary>The instances of one deployment whose events this node is delivering.</summary>
-    private sealed class Group
-    {
-        public Dictionary<string, Line> Lines { get; } = [];
-
-        public SemaphoreSlim Turns { get; } = new(MaxInFlight);
-
-        public SemaphoreSlim LargeTurn { get; } = new(1);
-    }
-
-    private sealed class Line(ProgramId target)
-    {
-        public ProgramId Target => target;
-
-        public Task<bool> Run { get; set; } = null!;
-
-        public (DeliveryRow Row, long Deletion)? Known { get; set; }
-
-        /// <summary>Whether its rows may have changed since its latest read began.</summary>
-        public bool IsNudged { get; set; }
-
-        /// <summary>Whether the scheduler has found one of its rows.</summary>
-        public bool IsOverdue { get; set; }
-
-        public bool HasProgressed { get; set; }
-
-        public int Attempts { get; set; }
     }
 }

@@ -1,19 +1,7 @@
 using Iridium.Actors.Persistence;
+using Iridium.Palladium.Code;
 
 namespace Iridium.Actors.Node;
-
-/// <summary>What follows an attempt to deliver the first event of an instance.</summary>
-internal abstract record DeliveryOutcome
-{
-    /// <summary>The instance has the event, and its row is gone.</summary>
-    public sealed record Delivered : DeliveryOutcome;
-
-    /// <summary>The obstacle may be gone in a moment, so the store need not know of it.</summary>
-    public sealed record Repeat(TimeSpan Pause) : DeliveryOutcome;
-
-    /// <summary>The event waits in the store, and takes no memory until its next attempt.</summary>
-    public sealed record Hold(string Reason, TimeSpan Delay) : DeliveryOutcome;
-}
 
 /// <summary>Decides which handlers get an event, and what becomes of one that is turned away. It is pure.</summary>
 internal static class EventPolicy
@@ -29,51 +17,59 @@ internal static class EventPolicy
 
     /// <summary>Returns the calls that take an event to the handlers of a tenant.</summary>
     /// <inheritdoc cref="StoredEvent.Route" path="/param"/>
-    public static EventRoute[] Route(StoredEvent published, IEnumerable<Subscriber> subscribers, long salt) =>
-        [.. subscribers.SelectMany(version => Route(published, version, salt))];
+    public static EventRoute[] Route(StoredEvent published, ILookup<string, Subscriber> deployments, long salt) =>
+        [.. deployments.SelectMany(versions => Route(published, versions, salt))];
 
+    /// <summary>Returns the pause after a refusal whose cause may be gone in a moment; otherwise null.</summary>
+    /// <remarks>A held event gets a second attempt too, because the first may only activate its instance.</remarks>
     /// <param name="attempts">How often in a row this node has tried it, including this time.</param>
-    public static DeliveryOutcome Decide(IResponse response, DeliveryRow row, int attempts)
+    public static TimeSpan? FindPause(IResponse refusal, DeliveryRow row, int attempts) =>
+        refusal is Busy { IsSuspended: false, WakesEvents: false }
+        && attempts <= (row.Refusals == 0 ? QuickAttempts : 1)
+            ? TimeSpan.FromMilliseconds(2 << (2 * attempts))
+            : null;
+
+    /// <summary>Returns what an event waits for in the store, and for how long at most.</summary>
+    public static (EventObstacle Obstacle, string Reason, TimeSpan Delay) Hold(IResponse refusal, DeliveryRow row)
     {
         var delay = TimeSpan.FromSeconds(Math.Min(row.Refusals + 1, MaxDelaySeconds));
-        return response switch
+        return refusal switch
         {
-            Accepted => new DeliveryOutcome.Delivered(),
-            Busy { WakesEvents: true } held => new DeliveryOutcome.Hold(held.Reason, UnlessWoken),
-            Busy { IsSuspended: false } when attempts <= QuickAttempts && row.Refusals == 0 =>
-                new DeliveryOutcome.Repeat(TimeSpan.FromMilliseconds(2 << (2 * attempts))),
-            Busy busy => new DeliveryOutcome.Hold(busy.Reason, delay),
+            Busy { WakesEvents: true } held => (EventObstacle.None, held.Reason, UnlessWoken),
+            Busy busy => (EventObstacle.Other, busy.Reason, delay),
+            Failed { Kind: FailureKind.Quota } full => (EventObstacle.Room, full.Message, delay),
             // The instance is replaced by the next attempt, whose top-level code may fail again.
-            Failed { Kind: FailureKind.Raised or FailureKind.Limit } failed => new DeliveryOutcome.Hold(
-                $"its top-level code has failed: {failed.Message}",
+            Failed { Kind: FailureKind.Raised or FailureKind.Limit, Message: var failure } => (
+                EventObstacle.Other,
+                $"its top-level code has failed: {failure}",
                 delay
             ),
-            _ => new DeliveryOutcome.Hold((response as Failed)?.Message ?? $"it has replied {response}", delay),
+            _ => (EventObstacle.Other, (refusal as Failed)?.Message ?? $"it has replied {refusal}", delay),
         };
     }
 
-    /// <summary>During a canary, an event goes to the handlers of the version that its instance gets.</summary>
+    /// <summary>During a canary, an event goes to the handlers of one version, and to instances that get it.</summary>
     /// <remarks>
-    /// The name of an instance for one event is chosen to be on the same side as that event. Otherwise a handler that
-    /// the canary renames would get some events under both names, and some under neither.
+    /// If a handler of either version is per subject, the subject's instance chooses the side for all of them.
+    /// Otherwise a handler whose name or form the canary changes would get some events twice, and some not at all.
     /// </remarks>
-    private static IEnumerable<EventRoute> Route(StoredEvent published, Subscriber version, long salt)
+    private static IEnumerable<EventRoute> Route(StoredEvent published, IEnumerable<Subscriber> versions, long salt)
     {
-        bool IsOfVersion(string name) =>
-            version.CanaryPercent == 0 || Rollout.IsInCanary(name, version.CanaryPercent) == version.IsLatest;
+        (string deployment, Handler[] handlers, _, int percent) = versions.First();
+        if (percent == 0)
+            return published.Route(deployment, handlers, salt);
+        IEnumerable<EventRoute> all = versions.SelectMany(one => published.Route(deployment, one.Handlers, salt));
+        string? shared = all.FirstOrDefault(route => !EventNames.IsOwnName(route.Target))?.Target;
+        bool isLatest = Rollout.IsInCanary(shared ?? $"{published.Source}\n{published.Id}", percent);
+        handlers = versions.FirstOrDefault(one => one.IsLatest == isLatest)?.Handlers ?? [];
+        return published.Route(deployment, handlers, salt).Select(ToSide);
 
-        foreach (EventRoute route in published.Route(version.Deployment, version.Handlers, salt))
+        EventRoute ToSide(EventRoute route)
         {
-            bool isOwn = route.Target.Contains($"/{EventNames.OwnKeyPrefix}", StringComparison.Ordinal);
-            if (!IsOfVersion(isOwn ? $"{published.Source}\n{published.Id}" : route.Target))
-                continue;
             string target = route.Target;
-            for (int suffix = 1; !IsOfVersion(target); suffix++)
+            for (int suffix = 1; Rollout.IsInCanary(target, percent) != isLatest; suffix++)
                 target = $"{route.Target}-{suffix}";
-            yield return route with
-            {
-                Target = target,
-            };
+            return route with { Target = target };
         }
     }
 }

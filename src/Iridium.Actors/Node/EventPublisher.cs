@@ -1,6 +1,6 @@
 using Iridium.Actors.Delivery;
-using Iridium.Actors.Diagnostics;
 using Iridium.Actors.Persistence;
+using Microsoft.Extensions.Logging;
 
 namespace Iridium.Actors.Node;
 
@@ -13,7 +13,8 @@ internal sealed class EventPublisher(
     TenantRegistry tenants,
     LatestDeletion deletions,
     EventDelivery delivery,
-    ClusterClock clock
+    ClusterClock clock,
+    ILogger logger
 )
 {
     /// <summary>Writing a row for a handler takes as long as writing about this many bytes of its copy.</summary>
@@ -25,55 +26,55 @@ internal sealed class EventPublisher(
     /// <summary>What the copies of one event may take, including <see cref="RowBytes"/>.</summary>
     private const int MaxFanOutBytes = 64 << 20;
 
-    /// <summary>The tenants that have a transaction in flight, each with the events for its next ones.</summary>
-    private readonly Dictionary<string, Queue<Publication>> _queues = [];
+    /// <summary>The events for each tenant's next transactions.</summary>
+    private readonly Dictionary<string, List<Publication>> _queues = [];
+    private readonly KeyedRuns<string> _writes = new(logger);
 
     /// <summary>Completes when the event is committed, or its id is known.</summary>
     /// <param name="published">It must be valid. Only the node may give it a reserved type.</param>
+    /// <param name="cancellationToken">Ends the wait. The event is dropped unless it is being written.</param>
+    /// <exception cref="ProgramSuspendedException">The tenant has been moved.</exception>
     /// <exception cref="QuotaExceededException">The tenant would store more than it may.</exception>
     /// <exception cref="PayloadTooLargeException">It has too many handlers for its size.</exception>
-    public Task PublishAsync(string tenant, StoredEvent published)
+    public async Task PublishAsync(string tenant, StoredEvent published, CancellationToken cancellationToken = default)
     {
-        var publication = new Publication(published);
+        cancellationToken.ThrowIfCancellationRequested();
+        var publication = new Publication { Event = published };
         lock (_queues)
         {
-            if (!_queues.TryGetValue(tenant, out Queue<Publication>? queue))
-            {
-                _queues.Add(tenant, queue = []);
-                _ = Task.Run(() => DrainAsync(tenant, queue));
-            }
-            queue.Enqueue(publication);
+            if (_queues.TryGetValue(tenant, out List<Publication>? queue))
+                queue.Add(publication);
+            else
+                _queues.Add(tenant, [publication]);
         }
-        return publication.Task;
-    }
-
-    private async Task DrainAsync(string tenant, Queue<Publication> queue)
-    {
-        // The request that has started the loop must not wait for its turns on behalf of the later ones.
-        RequestMeter.Exempt();
-        while (TakeAll(tenant, queue) is { Count: > 0 } taken)
+        _ = _writes.Start(tenant, () => DrainAsync(tenant));
+        try
         {
-            try
-            {
-                await WriteAsync(tenant, taken).ConfigureAwait(false);
-            }
-            catch (Exception failure)
-            {
-                taken.ForEach(publication => publication.TrySetException(failure));
-            }
+            await publication.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
+        }
+        finally
+        {
+            // While the store is slow, clients that give up and try again would otherwise fill the node's memory.
+            publication.Event = null;
         }
     }
 
-    private List<Publication> TakeAll(string tenant, Queue<Publication> queue)
+    private async Task<bool> DrainAsync(string tenant)
     {
+        List<Publication>? taken;
         lock (_queues)
+            _queues.Remove(tenant, out taken);
+        if (taken is null)
+            return false;
+        try
         {
-            List<Publication> taken = [.. queue];
-            queue.Clear();
-            if (taken.Count == 0)
-                _queues.Remove(tenant);
-            return taken;
+            await WriteAsync(tenant, taken).ConfigureAwait(false);
         }
+        catch (Exception failure)
+        {
+            taken.ForEach(publication => publication.TrySetException(failure));
+        }
+        return true;
     }
 
     /// <remarks>The subscribers are read after the events have arrived, so each deploy before that counts.</remarks>
@@ -94,7 +95,8 @@ internal sealed class EventPublisher(
             List<(StoredEvent, EventRoute[])> batch = [];
             for (long bytes = 0; next < taken.Count && bytes < MaxBatchBytes; next++)
             {
-                StoredEvent published = taken[next].Event;
+                if (taken[next].Event is not { } published)
+                    continue;
                 EventRoute[] routes = EventPolicy.Route(published, subscribers, salt: now.UtcTicks);
                 long copies = routes.Length * ((long)RowBytes + published.CalculateSize());
                 bytes += RowBytes / 4 + copies;
@@ -105,8 +107,9 @@ internal sealed class EventPublisher(
             }
             long deletion = deletions.Value ?? 0;
             var rows = await store.Events.AddAsync((id, name), batch, now, maxStoredBytes).ConfigureAwait(false);
-            foreach (var (row, before) in rows.Where(one => one.First is not { IsPostponed: true }))
-                delivery.Nudge(new ProgramId(name, row.Route.Target), before is null ? (row, deletion) : null);
+            // An event behind one that is held follows when that is woken.
+            foreach ((DeliveryRow row, _, long refusals) in rows.Where(added => added.Refusals <= 0))
+                delivery.Nudge(new ProgramId(name, row.Route.Target), refusals < 0 ? (row, deletion) : null);
             taken[first..next].ForEach(publication => publication.TrySetResult());
         }
     }
@@ -120,9 +123,8 @@ internal sealed class EventPublisher(
             Limit = "MaxEventFanOutBytes",
         };
 
-    private sealed class Publication(StoredEvent published)
-        : TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)
+    private sealed class Publication() : TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)
     {
-        public StoredEvent Event => published;
+        public StoredEvent? Event { get; set; }
     }
 }

@@ -91,7 +91,8 @@ internal interface IActivationHost
     void DeliverWatches();
 
     /// <summary>Delivers the program's events, which a commit has woken.</summary>
-    void DeliverEvents();
+    /// <param name="hasEnded">Whether that commit has ended the program, which makes room for another.</param>
+    void DeliverEvents(bool hasEnded);
 
     /// <summary>Tells the nodes that have live queries of the program.</summary>
     void Announce(ProgramChange change);

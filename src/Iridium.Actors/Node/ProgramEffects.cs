@@ -145,7 +145,13 @@ internal sealed class ProgramEffects(
 
     public void DeliverWatches() => outlets.Watches.Nudge(activation.Id.Tenant);
 
-    public void DeliverEvents() => outlets.Events.Nudge(activation.Id);
+    public void DeliverEvents(bool hasEnded)
+    {
+        if (hasEnded)
+            outlets.Events.OfferRoom(activation.Id.Tenant);
+        if (!hasEnded || activation.Template.Handlers.Length > 0)
+            outlets.Events.Nudge(activation.Id);
+    }
 
     public void AskAgain(long message) => _hostCalls?.AskAgain(message);
 

@@ -99,8 +99,10 @@ internal sealed class ProgramOperations(
         }
     }
 
+    /// <remarks>A program that publishes while its tenant is moved is about to be suspended too.</remarks>
     private bool IsOutage(IridiumException failure) =>
-        failure is StoreUnavailableException || (failure is IridiumTimeoutException && session.Problem is not null);
+        failure is StoreUnavailableException or ProgramSuspendedException
+        || (failure is IridiumTimeoutException && session.Problem is not null);
 
     private async Task<HostResultData> StartAsync(
         HostCallRequest.Start start,

@@ -253,19 +253,12 @@ internal sealed class ProgramPlacer(
         string[] hashes = latest?.Version > template.Version ? [template.Image, latest.Image.Hex] : [template.Image];
         if (AreLoaded())
             return true;
-        await tenant.ImageRead.WaitAsync().ConfigureAwait(false);
-        try
-        {
-            if (!AreLoaded() && memory.HasWaitingImage(tenant.Memory))
-                return false;
-            foreach (string hash in hashes)
-                await catalog.GetImageAsync(tenant.Name, hash).ConfigureAwait(false);
-            return true;
-        }
-        finally
-        {
-            tenant.ImageRead.Release();
-        }
+        using var turn = await SemaphoreTurn.TakeAsync(tenant.ImageRead, default).ConfigureAwait(false);
+        if (!AreLoaded() && memory.HasWaitingImage(tenant.Memory))
+            return false;
+        foreach (string hash in hashes)
+            await catalog.GetImageAsync(tenant.Name, hash).ConfigureAwait(false);
+        return true;
 
         bool AreLoaded() => Array.TrueForAll(hashes, hash => catalog.FindImage(tenant.Name, hash) is not null);
     }

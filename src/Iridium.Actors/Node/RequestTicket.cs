@@ -58,21 +58,14 @@ internal sealed class RequestTicket(RequestBudget budget, RequestAccount account
     {
         SemaphoreSlim reads = account.Reads(permits: Math.Max(1, readers / 2));
         using var late = new CancellationTokenSource(timeout, budget.Time);
-        await reads.WaitAsync(late.Token).ConfigureAwait(false);
-        try
-        {
-            long began = budget.Time.GetTimestamp();
-            Task<T> reading = read();
-            await ((Task)reading).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            TimeSpan duration = budget.Time.GetElapsedTime(began);
-            account.CountRead(duration);
-            account.Party.Spend(duration);
-            return await reading.ConfigureAwait(false);
-        }
-        finally
-        {
-            reads.Release();
-        }
+        using var turn = await SemaphoreTurn.TakeAsync(reads, late.Token).ConfigureAwait(false);
+        long began = budget.Time.GetTimestamp();
+        Task<T> reading = read();
+        await ((Task)reading).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        TimeSpan duration = budget.Time.GetElapsedTime(began);
+        account.CountRead(duration);
+        account.Party.Spend(duration);
+        return await reading.ConfigureAwait(false);
     }
 
     public void Dispose()

@@ -80,15 +80,8 @@ internal sealed class StoreReconciler(
         // An announcement is repeated while it has no reply. Its copies wait here, and then find nothing left to do.
         async Task OfferInTurnAsync(Tenant tenant, IEnumerable<ActiveProgram> instances)
         {
-            await tenant.OfferTurn.WaitAsync().ConfigureAwait(false);
-            try
-            {
-                await Parallel.ForEachAsync(instances, (program, _) => OfferAsync(program)).ConfigureAwait(false);
-            }
-            finally
-            {
-                tenant.OfferTurn.Release();
-            }
+            using var turn = await SemaphoreTurn.TakeAsync(tenant.OfferTurn, default).ConfigureAwait(false);
+            await Parallel.ForEachAsync(instances, (program, _) => OfferAsync(program)).ConfigureAwait(false);
         }
 
         async ValueTask OfferAsync(ActiveProgram program)

@@ -59,7 +59,7 @@ internal sealed class TenantRegistry(
     public async Task ReloadAsync(Tenant tenant, bool onlyIfStale = false)
     {
         RequestMeter.Exempt();
-        await tenant.Loading.WaitAsync().ConfigureAwait(false);
+        using var turn = await SemaphoreTurn.TakeAsync(tenant.Loading, default).ConfigureAwait(false);
         try
         {
             if (onlyIfStale && !IsStale(tenant))
@@ -80,10 +80,6 @@ internal sealed class TenantRegistry(
         {
             // The tenant stays stale, and is read again at its next use. Programs that only run on timers make none.
             Volatile.Write(ref _checkedRevision, -1);
-        }
-        finally
-        {
-            tenant.Loading.Release();
         }
     }
 

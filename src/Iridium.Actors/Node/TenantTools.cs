@@ -15,17 +15,10 @@ internal sealed class TenantTools(WorkerPool pool, Tenant tenant)
     public async Task<T> AskAsync<T>(Func<Task<WorkerRequest>> prepare, CancellationToken cancellationToken)
         where T : WorkerResponse
     {
-        await tenant.ToolRequests.WaitAsync(cancellationToken).ConfigureAwait(false);
-        try
-        {
-            WorkerRequest request = await prepare().ConfigureAwait(false);
-            return await pool.AskAsync<T>(tenant.ToolsWorker, tenant.Name, request, cancellationToken)
-                .ConfigureAwait(false);
-        }
-        finally
-        {
-            tenant.ToolRequests.Release();
-        }
+        using var turn = await SemaphoreTurn.TakeAsync(tenant.ToolRequests, cancellationToken).ConfigureAwait(false);
+        WorkerRequest request = await prepare().ConfigureAwait(false);
+        return await pool.AskAsync<T>(tenant.ToolsWorker, tenant.Name, request, cancellationToken)
+            .ConfigureAwait(false);
     }
 
     public Task<T> AskAsync<T>(WorkerRequest request, CancellationToken cancellationToken)

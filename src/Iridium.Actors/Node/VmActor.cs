@@ -281,7 +281,7 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
 
     void IActivationHost.DeliverWatches() => _parts.Effects.DeliverWatches();
 
-    void IActivationHost.DeliverEvents() => _parts.Effects.DeliverEvents();
+    void IActivationHost.DeliverEvents(bool hasEnded) => _parts.Effects.DeliverEvents(hasEnded);
 
     void IActivationHost.Announce(ProgramChange change) => _parts.Effects.Changes.Announce(change);
 

@@ -1,6 +1,7 @@
 using Iridium.Actors.Delivery;
 using Iridium.Actors.Persistence;
 using Iridium.Actors.Protocol;
+using Microsoft.Extensions.Logging;
 
 namespace Iridium.Actors.Node;
 
@@ -13,29 +14,31 @@ namespace Iridium.Actors.Node;
 /// A pass reads one tenant's watches, so no tenant waits for another's. It leaves large arguments in the store. Those
 /// are read for one watch of a tenant at a time, and the tenants take turns, which bounds the memory that they take.
 /// </remarks>
-internal sealed class WatchDelivery(StoreSession session, Transmitter transmitter, TimeSpan timeout, TimeProvider time)
+internal sealed class WatchDelivery(
+    StoreSession session,
+    Transmitter transmitter,
+    TimeSpan timeout,
+    TimeProvider time,
+    ILogger logger
+)
 {
+    public const int MaxLargeInFlight = 4;
+
+    /// <summary>How long a pass waits for the deliveries of a page.</summary>
+    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+
     private const int Page = 200;
 
     private const int MaxInFlightPerTenant = 1000;
 
-    private const int MaxLargeInFlight = 4;
-
-    /// <summary>How long a pass waits for a page before it reads the next.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
-
-    private readonly Dictionary<string, Lane> _lanes = [];
-    private readonly SemaphoreSlim _largeTurns = new(MaxLargeInFlight);
+    private readonly KeyedRuns<string> _passes = new(logger);
+    private readonly KeyedRuns<string> _watches = new(logger);
+    private readonly KeyedTurns _ofTenant = new(MaxInFlightPerTenant);
+    private readonly KeyedTurns _largeOfTenant = new(1);
+    private readonly KeyedTurns _largeOfNode = new(MaxLargeInFlight);
 
     /// <summary>Starts a pass over a tenant's due watches, or has the running one followed by another.</summary>
-    public void Nudge(string tenant)
-    {
-        Lane lane = Enter(tenant);
-        if (Interlocked.Increment(ref lane.Nudges) == 1)
-            _ = Task.Run(() => RunAsync(lane));
-        else
-            Leave(lane);
-    }
+    public void Nudge(string tenant) => _ = _passes.Start(tenant, () => DeliverAsync(tenant));
 
     /// <summary>Starts a pass for each tenant that has due watches.</summary>
     public async Task NudgeAllAsync()
@@ -47,21 +50,23 @@ internal sealed class WatchDelivery(StoreSession session, Transmitter transmitte
     }
 
     /// <summary>Makes one pass over a tenant's due watches.</summary>
-    public async Task DeliverAsync(string tenant)
+    /// <returns>Whether it has got to the last of them.</returns>
+    public async Task<bool> DeliverAsync(string tenant)
     {
-        Lane lane = Enter(tenant);
         try
         {
             string? after = null;
-            while (session.Store is { } store && lane.InFlight.Count < MaxInFlightPerTenant)
+            while (session.Store is { } store && _ofTenant.CountOf(tenant) < MaxInFlightPerTenant)
             {
                 IReadOnlyList<DueWatch> page = await store
                     .Watches.ListDueAsync(tenant, after, Page)
                     .ConfigureAwait(false);
-                Task deliveries = Task.WhenAll(page.Select(watch => Start(lane, watch, store)));
+                Task deliveries = Task.WhenAll(
+                    page.Select(due => _watches.Start(due.Key, () => DeliverAsync(tenant, due, store), follows: false))
+                );
                 await deliveries.WaitAsync(Patience, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 if (page.Count < Page)
-                    return;
+                    return true;
                 after = page[^1].Key;
             }
         }
@@ -69,77 +74,27 @@ internal sealed class WatchDelivery(StoreSession session, Transmitter transmitte
         {
             // The watches stay due.
         }
-        finally
-        {
-            Leave(lane);
-        }
+        return false;
     }
 
-    private async Task RunAsync(Lane lane)
+    private async Task<bool> DeliverAsync(string tenant, DueWatch watch, ProgramStore store)
     {
-        for (int seen = 1; seen > 0; seen = Interlocked.Add(ref lane.Nudges, -seen))
-            await DeliverAsync(lane.Tenant).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        Leave(lane);
-    }
-
-    /// <summary>Returns the delivery of a watch, which another pass may have started.</summary>
-    private Task Start(Lane lane, DueWatch watch, ProgramStore store)
-    {
-        lock (_lanes)
-        {
-            if (lane.InFlight.TryGetValue(watch.Key, out Task? running))
-                return running;
-            lane.Users++;
-            Task delivery = Task.Run(() => DeliverAsync(lane, watch, store));
-            lane.InFlight.Add(watch.Key, delivery);
-            return delivery;
-        }
-    }
-
-    private async Task DeliverAsync(Lane lane, DueWatch watch, ProgramStore store)
-    {
-        try
-        {
-            if (watch.Small is { } small)
-                await TrySendAsync(small, store).ConfigureAwait(false);
-            else
-                await DeliverLargeAsync(lane, watch.Key, store).ConfigureAwait(false);
-        }
-        finally
-        {
-            lock (_lanes)
-                lane.InFlight.Remove(watch.Key);
-            Leave(lane);
-        }
-    }
-
-    private async Task DeliverLargeAsync(Lane lane, string key, ProgramStore store)
-    {
-        await lane.LargeTurn.WaitAsync().ConfigureAwait(false);
-        try
-        {
-            // The pause keeps watches that cannot be delivered from being read at full speed again and again.
-            if (!await TrySendLargeAsync(key, store).ConfigureAwait(false))
-                await Task.Delay(Patience, time).ConfigureAwait(false);
-        }
-        finally
-        {
-            lane.LargeTurn.Release();
-        }
+        using KeyedTurns.Turn turn = await _ofTenant.TakeAsync(tenant).ConfigureAwait(false);
+        if (watch.Small is { } small)
+            return await TrySendAsync(small, store).ConfigureAwait(false);
+        using KeyedTurns.Turn large = await _largeOfTenant.TakeAsync(tenant).ConfigureAwait(false);
+        if (await TrySendLargeAsync(watch.Key, store).ConfigureAwait(false))
+            return true;
+        // The pause keeps watches that cannot be delivered from being read at full speed again and again.
+        await Task.Delay(Patience, time).ConfigureAwait(false);
+        return false;
     }
 
     private async Task<bool> TrySendLargeAsync(string key, ProgramStore store)
     {
-        await _largeTurns.WaitAsync().ConfigureAwait(false);
-        try
-        {
-            WatchRecord? watch = await store.Watches.FindAsync(key).ConfigureAwait(false);
-            return watch is null || await TrySendAsync(watch, store).ConfigureAwait(false);
-        }
-        finally
-        {
-            _largeTurns.Release();
-        }
+        using KeyedTurns.Turn turn = await _largeOfNode.TakeAsync("").ConfigureAwait(false);
+        WatchRecord? watch = await store.Watches.FindAsync(key).ConfigureAwait(false);
+        return watch is null || await TrySendAsync(watch, store).ConfigureAwait(false);
     }
 
     /// <returns>False if the watch stays due.</returns>
@@ -166,45 +121,5 @@ internal sealed class WatchDelivery(StoreSession session, Transmitter transmitte
         if (isFinal)
             await store.Watches.RemoveAsync(watch.Key).ConfigureAwait(false);
         return isFinal;
-    }
-
-    /// <summary>Returns a tenant's lane, which exists until everyone who has entered it has left it.</summary>
-    private Lane Enter(string tenant)
-    {
-        lock (_lanes)
-        {
-            if (!_lanes.TryGetValue(tenant, out Lane? lane))
-            {
-                lane = new Lane(tenant);
-                _lanes.Add(tenant, lane);
-            }
-            lane.Users++;
-            return lane;
-        }
-    }
-
-    private void Leave(Lane lane)
-    {
-        lock (_lanes)
-        {
-            lane.Users--;
-            if (lane.Users == 0)
-                _lanes.Remove(lane.Tenant);
-        }
-    }
-
-    /// <summary>One tenant's passes and deliveries.</summary>
-    private sealed class Lane(string tenant)
-    {
-        /// <summary>The nudges that no pass has begun after.</summary>
-        public int Nudges;
-
-        public string Tenant => tenant;
-
-        public int Users { get; set; }
-
-        public Dictionary<string, Task> InFlight { get; } = [];
-
-        public SemaphoreSlim LargeTurn { get; } = new(1);
     }
 }

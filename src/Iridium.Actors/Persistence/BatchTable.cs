@@ -225,6 +225,9 @@ internal sealed class BatchTable(SqlDatabase database)
             return outcomes;
         List<LockedProgram> locked = await CatalogTable.LockAsync(transaction, changes.Keys).ConfigureAwait(false);
         locked.RemoveAll(program => HasChanged(program.Record, changes[program.Instance]));
+        bool deletes = job.Description.Action == JobAction.Delete;
+        if (deletes && !await EventTable.TryDeleteAsync(transaction, locked).ConfigureAwait(false))
+            locked.Clear();
         HashSet<long> valid = [.. locked.Select(program => program.Instance)];
         outcomes.RemoveAll(decision => decision.Row is not null && !valid.Contains(decision.Program.Instance));
         switch (job.Description.Action)

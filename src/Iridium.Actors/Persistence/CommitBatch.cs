@@ -221,9 +221,8 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
         }
         if (commit.AcceptedEvents.Count > 0)
             EventTable.Accept(transaction, commit.Program.Id, commit.AcceptedEvents);
-        // An event that a failure has held goes to the successor.
-        if (commit.WakesEvents || (pending.HasEnded && commit.Kind != CommitKind.Create))
-            EventTable.Wake(transaction, TenantTable.IdOf(pending.Tenant), commit.Program.Id.Name);
+        if (commit.WakesEvents)
+            EventTable.Wake(transaction, commit.Program.Id);
         if (commit.WakesCallers)
             EventTable.AnnounceClosedFailures(transaction, commit.Program, commit.Program.Epoch);
         foreach (CallWatch watch in commit.CallWatches)

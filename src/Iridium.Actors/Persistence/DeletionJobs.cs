@@ -47,9 +47,14 @@ internal sealed class DeletionJobs(SqlDatabase database)
             .ConfigureAwait(false);
         long id = database.Environment.NewAscendingId();
         JobRecord job = JobRecord.New(id, JobAction.DeleteDeployment, tenant, name, rate, count, now);
-        return await database
-            .DeleteAsync(transaction => HideDeploymentAsync(transaction, job, maxJobs))
-            .ConfigureAwait(false);
+        while (true)
+        {
+            (bool isDone, JobRecord? started) = await database
+                .DeleteAsync(transaction => HideDeploymentAsync(transaction, job, maxJobs))
+                .ConfigureAwait(false);
+            if (isDone)
+                return started;
+        }
     }
 
     /// <returns>
@@ -96,7 +101,8 @@ internal sealed class DeletionJobs(SqlDatabase database)
         return deleted;
     }
 
-    private static async ValueTask<JobRecord?> HideDeploymentAsync(
+    /// <returns>It is not done if it has only deleted a page of the events.</returns>
+    private static async ValueTask<(bool IsDone, JobRecord? Job)> HideDeploymentAsync(
         SqlTransaction transaction,
         JobRecord job,
         int? maxJobs
@@ -105,20 +111,24 @@ internal sealed class DeletionJobs(SqlDatabase database)
         string name = job.Description.Deployment!;
         DeletionLog.Hold(transaction, isAlone: true);
         if (await TenantTable.LockAsync(transaction, job.Description.Tenant).ConfigureAwait(false) is not { } id)
-            return null;
+            return (true, null);
+        if (!await EventTable.TryDeleteAsync(transaction, id, name).ConfigureAwait(false))
+        {
+            await JobTable.RequireRoomAsync(transaction, job, maxJobs).ConfigureAwait(false);
+            return (false, null);
+        }
 
         // This waits for the creations and upgrades in flight, so the next statement sees their origins.
         SqlStatement versions = DeploymentTable.Delete(transaction, id, name);
         SqlStatement origins = transaction.Add($"{HideOrigins(job.Id)} WHERE tenant = {id} AND deployment = {name}");
         await transaction.FlushAsync().ConfigureAwait(false);
         if (versions.Changes + origins.Changes == 0)
-            return await JobTable.JoinAsync(transaction, job).ConfigureAwait(false);
+            return (true, await JobTable.JoinAsync(transaction, job).ConfigureAwait(false));
         FailureTable.HideDeployment(transaction, id, name);
-        EventTable.Delete(transaction, id, name, isDeployment: true);
         await JobTable.CancelForDeletionAsync(transaction, job).ConfigureAwait(false);
         BatchTable.Erase(transaction, job.Description.Tenant, name);
         await JobTable.RequireRoomAsync(transaction, job, maxJobs).ConfigureAwait(false);
-        return Start(transaction, job with { TenantId = id });
+        return (true, Start(transaction, job with { TenantId = id }));
     }
 
     private static async ValueTask<JobRecord?> HideTenantAsync(SqlTransaction transaction, JobRecord job)

@@ -51,16 +51,25 @@ internal sealed class Deletions(SqlDatabase database)
     /// </summary>
     /// <param name="isReplacement">Whether the program has ended, and a request needs its name.</param>
     /// <returns>The row as it was; null if it does not exist.</returns>
-    public Task<ProgramRecord?> DeleteProgramAsync(long instance, bool isReplacement = false) =>
-        database.DeleteAsync(async transaction =>
+    public async Task<ProgramRecord?> DeleteProgramAsync(long instance, bool isReplacement = false)
+    {
+        List<LockedProgram> programs = [];
+        while (!await database.DeleteAsync(TryDeleteAsync).ConfigureAwait(false))
+            continue;
+        return programs.SingleOrDefault()?.Record;
+
+        async ValueTask<bool> TryDeleteAsync(SqlTransaction transaction)
         {
-            List<LockedProgram> programs = await LockAsync(transaction, [instance]).ConfigureAwait(false);
+            programs = await LockAsync(transaction, [instance]).ConfigureAwait(false);
             if (isReplacement)
                 Delete(transaction, programs, isReplacement);
-            else
+            else if (await EventTable.TryDeleteAsync(transaction, programs).ConfigureAwait(false))
                 DeleteWithChildren(transaction, programs);
-            return programs.SingleOrDefault()?.Record;
-        });
+            else
+                return false;
+            return true;
+        }
+    }
 
     /// <summary>
     /// Removes the data of a deleted program, its children without names, and the sources that only they used.
@@ -156,7 +165,7 @@ internal sealed class Deletions(SqlDatabase database)
         );
     }
 
-    /// <summary>Deletes programs for a user: their events and their children without names follow them.</summary>
+    /// <summary>Deletes programs as a user asks for it: their children without names follow them.</summary>
     /// <remarks>
     /// Retention does not come here. A child can have work left long after its parent has ended, and a program that has
     /// not ended never expires.
@@ -169,7 +178,6 @@ internal sealed class Deletions(SqlDatabase database)
             transaction.Add(
                 $"UPDATE iridium_tombstone SET sender = {program.Record.Sender} WHERE instance = {program.Instance}"
             );
-            EventTable.Delete(transaction, program.Tenant, program.Record.Id.Name, isDeployment: false);
         }
     }
 

@@ -44,17 +44,15 @@ internal sealed class ImportBatch
 
     public List<Part> Parts { get; } = [];
 
-    public List<(WatchRecord Watch, bool IsDue)> Watches { get; } = [];
-
     public List<Deletion> Deletions { get; } = [];
 
-    /// <summary>Inserts rows of events, given the ids of the tenant and the import.</summary>
-    public List<Action<SqlTransaction, long, long>> Events { get; } = [];
+    /// <summary>Inserts watches and events, given the ids of the tenant and the import.</summary>
+    public List<Action<SqlTransaction, long, long>> Rows { get; } = [];
 
-    public void AddEvent(int bytes, Action<SqlTransaction, long, long> insert)
+    public void AddRow(int bytes, Action<SqlTransaction, long, long> insert)
     {
         Count(bytes);
-        Events.Add(insert);
+        Rows.Add(insert);
     }
 
     public void AddDeletion(Deletion deletion)
@@ -115,12 +113,6 @@ internal sealed class ImportBatch
         AddData(program, 0, transaction =>
             PendingCallTable.InsertStart(transaction, new HostCallRow(program.Record.Instance, number, id))
         );
-
-    public void AddWatch(WatchRecord watch, bool isDue)
-    {
-        Count(watch.Arguments.Length);
-        Watches.Add((watch, isDue));
-    }
 
     private void AddData(StagedProgram program, int bytes, Action<SqlTransaction> insert)
     {

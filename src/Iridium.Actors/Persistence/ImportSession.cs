@@ -138,9 +138,7 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
             throw await ExplainAsync(transaction, batch.Parts[conflict]).ConfigureAwait(false);
         foreach (Action<SqlTransaction> insert in batch.Parts.SelectMany(part => part.Inserts))
             insert(transaction);
-        foreach ((WatchRecord watch, bool isDue) in batch.Watches)
-            WatchTable.InsertSuspended(transaction, _tenantId, watch, isDue, Id);
-        foreach (Action<SqlTransaction, long, long> insert in batch.Events)
+        foreach (Action<SqlTransaction, long, long> insert in batch.Rows)
             insert(transaction, _tenantId, Id);
         // These stay if the import fails. Until they expire, they can only fail a request that is older.
         if (batch.Deletions.Count > 0)

@@ -153,6 +153,7 @@ internal sealed class ProgramStore(SqlDatabase database, StoreOptions options, I
                     PreviousFuel = record.State.Fuel,
                     State = next.State,
                     Results = results,
+                    WakesEvents = next.State.Status.IsFinal || record.State.Status == ProgramStatus.Faulted,
                     Failures = NewFailures(record, next),
                 }
             )

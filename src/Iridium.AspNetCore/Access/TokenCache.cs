@@ -87,15 +87,8 @@ internal sealed class TokenCache(IServiceProvider services, TimeProvider? time =
     /// </summary>
     private async Task<AccessToken?> LookUpAsync(string secret, CancellationToken cancellationToken)
     {
-        await _lookups.WaitAsync(cancellationToken);
-        try
-        {
-            return await Tokens.ValidateAsync(secret, cancellationToken);
-        }
-        finally
-        {
-            _lookups.Release();
-        }
+        using var turn = await SemaphoreTurn.TakeAsync(_lookups, cancellationToken);
+        return await Tokens.ValidateAsync(secret, cancellationToken);
     }
 
     private ValueTask<Entry<T>> RefreshAsync<T>(Entry<T>? known, Func<CancellationToken, Task<T>> read)

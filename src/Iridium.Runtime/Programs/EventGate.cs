@@ -13,12 +13,18 @@ namespace Iridium.Runtime.Programs;
 /// </remarks>
 internal sealed class EventGate(ProgramContext context, ProgramClock clock, Inbox inbox, EventState? restored)
 {
-    private readonly bool _isOwn = context.Id.Name.Contains($"/{EventNames.OwnKeyPrefix}", StringComparison.Ordinal);
+    private readonly bool _isOwn = EventNames.IsOwnName(context.Id.Name);
     private readonly EventState _state = restored ?? new EventState();
     private List<AcceptedEvent>? _accepted;
 
     /// <summary>Whether a node says which failures are closed. A copy of the program never ends by itself.</summary>
     private bool _isInformed;
+
+    /// <summary>Whether an event has been turned away until the running code has ended its turn.</summary>
+    private bool _isTurnAwaited;
+
+    /// <summary>Whether it has kept the depth of a call from its journal.</summary>
+    private bool _hasHiddenDepths;
 
     /// <summary>Whether the instance exists for one event, and that is done with.</summary>
     public bool IsFinished => _isInformed && _isOwn && _state.HasStarted && !IsHeld && !inbox.SerialCalls.Any();
@@ -50,7 +56,8 @@ internal sealed class EventGate(ProgramContext context, ProgramClock clock, Inbo
             : null;
 
     /// <summary>Returns why a new event must wait; null if it may be accepted.</summary>
-    public Busy? FindObstacle(Invoke call)
+    /// <param name="current">The call whose code is running, or is blocked.</param>
+    public Busy? FindObstacle(Invoke call, Call? current)
     {
         if (IsHeld)
             return new Busy($"{_state.Handler}() has failed; retry or dismiss that failure") { WakesEvents = true };
@@ -60,10 +67,28 @@ internal sealed class EventGate(ProgramContext context, ProgramClock clock, Inbo
             return new Busy($"{call.Function}() is still handling the previous event") { WakesEvents = true };
         }
         // If that call failed, a call that is queued behind it would run, and would prevent the retry.
-        return inbox.SerialCalls.FirstOrDefault(running => !inbox.IsTask(running)) is { } queued
-            ? new Busy($"{queued.Function}() is still handling an earlier event")
+        return inbox.SerialCalls.FirstOrDefault(one => !inbox.IsTask(one) || one.Key == current?.Key) is { } earlier
+            ? AwaitTurn($"{earlier.Function}() is still handling an earlier event")
             : null;
     }
+
+    /// <summary>Turns an event away until <see cref="EndTurn"/>. A crash leaves it to its next attempt.</summary>
+    public Busy AwaitTurn(string reason)
+    {
+        _isTurnAwaited = true;
+        return new Busy(reason);
+    }
+
+    /// <summary>Notes that the top-level code, a plain call or a step of the event loop has ended.</summary>
+    public void EndTurn()
+    {
+        if (_isTurnAwaited)
+            inbox.WakeEvents();
+        _isTurnAwaited = false;
+    }
+
+    /// <summary>Gives the top-level code the depth of the event for which it runs.</summary>
+    public void StartFor(Invoke call) => _state.Depth = call.Depth;
 
     /// <summary>Replaces the <see cref="StoredEvent"/> in a call by the handler's argument.</summary>
     public static Invoke Bind(Invoke call)
@@ -86,7 +111,7 @@ internal sealed class EventGate(ProgramContext context, ProgramClock clock, Inbo
     /// <param name="failures">How many the program has had.</param>
     public void Mark(Call call, Invoke invoke, long failures)
     {
-        call.Depth = UsesEvents ? invoke.Depth : 0;
+        call.Depth = invoke.Depth;
         if (invoke.Event is not { } mark)
             return;
         call.Event = new EventCall
@@ -96,6 +121,33 @@ internal sealed class EventGate(ProgramContext context, ProgramClock clock, Inbo
             // A call that is sent again takes the place of the one that has failed.
             ClosedFailures = mark.Delivery == 0 ? failures : _state.ClosedFailures,
         };
+    }
+
+    /// <summary>Returns what the journal gets for a record.</summary>
+    /// <remarks>A loop can lead through a version that uses no events, so that has its depths only in memory.</remarks>
+    public JournalRecord ToStored(JournalRecord record)
+    {
+        if (UsesEvents || record.CallAccepted is not { Depth: not 0 } call)
+            return record;
+        _hasHiddenDepths = true;
+        return new JournalRecord { CallAccepted = new Call(call) { Depth = 0 } };
+    }
+
+    /// <summary>The same for a snapshot, which shares its calls with the running program.</summary>
+    public ProgramSnapshot ToStored(ProgramSnapshot snapshot)
+    {
+        if (UsesEvents || !_hasHiddenDepths)
+            return snapshot;
+        ProgramSnapshot copy = snapshot.Clone();
+        IEnumerable<Call> scheduled = copy
+            .Timers.Concat(copy.Outgoing)
+            .Concat(copy.CancelledTimers)
+            .Select(one => one.Call);
+        foreach (Call call in copy.Queue.Concat(copy.Parked).Concat(scheduled).Concat(copy.Loop?.Tasks.Values ?? []))
+            call.Depth = 0;
+        foreach (Operation operation in copy.Loop?.Operations ?? [])
+            operation.Depth = 0;
+        return copy;
     }
 
     public void Accept(Call call) => Close(call.Event?.ClosedFailures ?? 0);

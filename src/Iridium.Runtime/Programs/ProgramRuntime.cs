@@ -520,11 +520,14 @@ internal sealed class ProgramRuntime
             )
                 return notYet;
             if (_executor.IsStarting)
+            {
+                _host.Events.StartFor(call);
                 runTopLevel();
+            }
             return _executor.HasEnded ? _executor.EndedResponse
-                : _executor.IsStarting ? new Busy("its top-level code has not finished")
+                : _executor.IsStarting ? _host.Events.AwaitTurn("its top-level code has not succeeded yet")
                 : _host.Ending.HasBegun ? new Busy("it is ending")
-                : _host.Events.FindObstacle(call);
+                : _host.Events.FindObstacle(call, IsInCall ? RunningCall : null);
         }
     }
 
@@ -688,6 +691,12 @@ internal sealed class ProgramRuntime
     /// <summary>Delivers the outcome of a <see cref="ProgramEffect.Send"/>.</summary>
     public void CompleteMessage(long number, IResponse response, DateTimeOffset now)
     {
+        // A replay would otherwise count the time until the expiry from the start of a call that has blocked for long.
+        if (_context.Template.ExpireAfter > 0 && _host.IsWaitingForReply(number))
+        {
+            _log.Advance(now);
+            _log.RecordTime();
+        }
         if (_host.IsWaitingForReply(number))
             CompleteHostCall(HostCallBroker.ToResult(response, _host.Callee));
         if (_host.Operations.FindByMessage(number) is { } operation)
@@ -969,7 +978,7 @@ internal sealed class ProgramRuntime
         _input.Save(snapshot);
         _host.Save(snapshot);
         Upgrades.Save(snapshot);
-        return snapshot.ToByteArray();
+        return _host.Events.ToStored(snapshot).ToByteArray();
     }
 
     /// <summary>Ends an instance whose one event is done with, or that has expired. That frees its name.</summary>
@@ -1173,7 +1182,7 @@ internal sealed class ProgramRuntime
 
     private void Record(JournalRecord record)
     {
-        _log.Record(record);
+        _log.Record(_host.Events.ToStored(record));
         Apply(record);
     }
 
@@ -1211,6 +1220,7 @@ internal sealed class ProgramRuntime
                 Withdraw(withdrawn);
                 break;
             case { HostCallCompleted: { } result }:
+                _host.Events.NoteActivity();
                 _host.Complete(_executor.Current, result);
                 break;
             case { OperationCompleted: { } result }:

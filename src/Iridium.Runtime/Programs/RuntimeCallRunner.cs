@@ -346,6 +346,8 @@ internal sealed class RuntimeCallRunner : ILoopHost<CallResult>
             Finish(current, current.Function is null ? null : _inbox.Dequeue(), result);
         else if (result.Failure != 0)
             FailStep(result);
+        if (InitializationFailure is null)
+            _host.Events.EndTurn();
         _log.Observer?.TurnEnded();
     }
 

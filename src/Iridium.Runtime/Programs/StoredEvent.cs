@@ -10,7 +10,10 @@ namespace Iridium.Runtime.Programs;
 /// <summary>The call that takes one event to one handler.</summary>
 /// <param name="Target">The name of the instance.</param>
 /// <param name="Key">The call's idempotency key: 32 hexadecimal digits, which no other call has.</param>
-internal sealed record EventRoute(string Target, string Function, bool IsSerial, string Key);
+internal sealed record EventRoute(string Target, string Function, bool IsSerial, string Key)
+{
+    public string Deployment => Target.Split('/')[0];
+}
 
 internal sealed partial class StoredEvent
 {
@@ -29,7 +32,7 @@ internal sealed partial class StoredEvent
 
     /// <summary>Returns the event of a program's <c>publish()</c>.</summary>
     /// <param name="cause">Identifies the request, so that its repetition has the same id.</param>
-    /// <exception cref="ArgumentException">The type or the subject is invalid.</exception>
+    /// <exception cref="ArgumentException">The type or the subject is invalid, or it continues a loop.</exception>
     public static StoredEvent Of(
         HostCallRequest.Publish request,
         string program,
@@ -41,6 +44,9 @@ internal sealed partial class StoredEvent
         EventNames.ValidateType(request.Type);
         if (request.Subject is not null)
             EventNames.ValidateSubject(request.Subject);
+        // Only the top-level code of the instance that refuses an event gets this far. It would start the next one.
+        if (depth > MaxDepth)
+            throw new ArgumentException($"Event loop: '{request.Type}' has a depth above {MaxDepth}.");
         return new StoredEvent
         {
             Type = request.Type,

@@ -8,9 +8,11 @@ namespace Iridium.Actors.Tests.Programs;
 /// <summary>The rules of docs/events.md, on SQLite or, under <c>scripts/postgres</c>, on PostgreSQL.</summary>
 public sealed class EventTests : IAsyncLifetime
 {
+    private const long Never = 1L << 60;
+
     private const string Prelude = """
         import asyncio
-        from host import note, relay
+        from host import note, relay, tell, wait
         from iridium import Event, call, end, info, instance, me, on, publish, send, until
 
         """;
@@ -36,24 +38,18 @@ public sealed class EventTests : IAsyncLifetime
 
     private readonly TestStore _store = new();
     private readonly ConcurrentQueue<string> _notes = [];
+    private readonly TaskCompletionSource _released = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private TestNode _node = null!;
 
     private sealed record Priced(decimal UnitPrice, DateTimeOffset Due);
 
     private IridiumClient Client => _node.Client;
 
-    public async Task InitializeAsync() =>
-        _node = await StartAsync(_store.Location, build: iridium =>
-            iridium
-                .AddEvent<Priced>("priced")
-                .AddHostFunctions(host =>
-                    host.Add("note", (string text) => _notes.Enqueue(text))
-                        .Add("relay", (string type) => Client.PublishAsync(new IridiumEvent(type)))
-                )
-        );
+    public Task InitializeAsync() => StartNodeAsync(faults: null);
 
     public async Task DisposeAsync()
     {
+        _released.TrySetResult();
         await _node.DisposeAsync();
         _store.Dispose();
     }
@@ -113,6 +109,11 @@ public sealed class EventTests : IAsyncLifetime
         await NotesAsync("a 5 1");
         await PublishAsync("step", new string('x', 100_000), subject: null);
         await NotesAsync($" {new string('x', 100_000)} 1");
+        // Only the start of a key marks the instance of a single event.
+        await PublishAsync("step", 6, "b/iridium.event-1");
+        await NotesAsync("b/iridium.event-1 6 1");
+        await PublishAsync("step", 7, "b/iridium.event-1");
+        await NotesAsync("b/iridium.event-1 7 2");
     }
 
     [Fact]
@@ -181,6 +182,31 @@ public sealed class EventTests : IAsyncLifetime
         Assert.Equal(retries ? ["1"] : [], _notes);
     }
 
+    [Theory]
+    [InlineData("end")]
+    [InlineData("deletion")]
+    [InlineData("limit")]
+    public async Task An_event_that_waits_for_room_follows_as_soon_as_there_is_some(string cause)
+    {
+        await DeployAsync("app", "@on('go', per='subject')\ndef go(event): note(event.subject)");
+        await _node.Tenants.SetLimitsAsync(ProgramId.DefaultTenant, new TenantLimits { MaxPrograms = 1 });
+        await PublishAsync("go", null, "a");
+        await NotesAsync("a");
+        await PublishAsync("go", null, "b");
+        await PauseForGoodAsync("MaxPrograms");
+
+        await (
+            cause switch
+            {
+                "end" => Client.GetProgram("app", "a").TerminateAsync(),
+                "deletion" => Client.GetProgram("app", "a").DeleteAsync(),
+                _ => _node.Tenants.SetLimitsAsync(ProgramId.DefaultTenant, new TenantLimits { MaxPrograms = 2 }),
+            }
+        );
+
+        await NotesAsync("b");
+    }
+
     [Fact]
     public async Task Events_wait_for_a_quota_or_a_suspension_and_ended_instances_take_no_room()
     {
@@ -188,21 +214,158 @@ public sealed class EventTests : IAsyncLifetime
         await _node.Tenants.SetLimitsAsync(ProgramId.DefaultTenant, new TenantLimits { MaxPrograms = 1 });
         await PublishAsync("go", null, "a");
         await NotesAsync("a");
-
-        await PublishAsync("go", null, "b");
-        await ReasonAsync("MaxPrograms");
         await Client.GetProgram("app", "a").TerminateAsync();
+        await PublishAsync("go", null, "b");
         await NotesAsync("b");
+
         // A successor needs room as a new instance does.
         await PublishAsync("go", null, "a");
         await ReasonAsync("MaxPrograms");
         Assert.Equal(1, await Client.DiscardEventsAsync(new EventQuery { Program = "app/a" }));
 
         await _node.Tenants.SuspendAsync(ProgramId.DefaultTenant);
+        await Until(Client.GetProgram("app", "b"), now => now.Node is null);
         await PublishAsync("go", null, "b");
-        await ReasonAsync("suspended");
+        await PauseForGoodAsync("suspended");
         await _node.Tenants.UnsuspendAsync(ProgramId.DefaultTenant);
         await NotesAsync("b");
+    }
+
+    [Theory]
+    [InlineData("wait()", "top-level code")]
+    [InlineData("@on('go', per='subject', serial=True)\ndef first(event): wait()", "an earlier event")]
+    [InlineData("@on('go', per='subject', serial=True)\nasync def first(event): wait()", "an earlier event")]
+    public async Task An_event_stays_outside_while_code_that_can_still_fail_blocks(string blocking, string reason)
+    {
+        string source = $"{Prelude}{blocking}\n@on('go', per='subject')\ndef second(event): note('second')";
+        await Client.DeployAsync("app", new(source, "app.py"), new DeployOptions { SkipPlan = true });
+        await PublishAsync("go");
+        await PauseForGoodAsync(reason);
+
+        _released.SetResult();
+
+        await NotesAsync("second");
+    }
+
+    [Fact]
+    public async Task Top_level_code_that_fails_after_a_host_call_does_not_end_the_pause_of_its_event()
+    {
+        string source = $"{Prelude}wait()\n1 // 0\n@on('go', per='subject')\ndef go(event): pass";
+        await Client.DeployAsync("app", new(source, "app.py"), new DeployOptions { SkipPlan = true });
+        await PublishAsync("go");
+        await PauseForGoodAsync("top-level code");
+
+        _released.SetResult();
+
+        await Until(() => Alive() == 0);
+        Assert.Equal(Never, _store.Scalar("SELECT due_at FROM iridium_delivery"));
+    }
+
+    [Fact]
+    public async Task The_backlog_of_an_instance_leaves_its_lane_and_follows_in_order()
+    {
+        await DeployAsync("app", Sync);
+        string[] subjects = ["a", "b", "c"];
+        await Task.WhenAll(subjects.Select(subject => PublishAsync("sync", "bad", subject)));
+        await Until(() => _store.Scalar("SELECT COALESCE(SUM(unobserved_failures), 0) FROM iridium_program") == 3);
+        await Task.WhenAll(
+            subjects.SelectMany(one => Enumerable.Range(0, 9).Select(n => PublishAsync("sync", n, one)))
+        );
+        await Until(() => _store.Scalar("SELECT COUNT(*) FROM iridium_delivery WHERE refusals > 0") == 3);
+        _notes.Clear();
+
+        // This saves the second for which the scheduler leaves new rows alone.
+        _store.Execute("UPDATE iridium_delivery SET due_at = 1 WHERE refusals = 0 AND due_at IS NOT NULL");
+        await Until(() => _store.Scalar("SELECT COUNT(due_at) FROM iridium_delivery") == 3);
+        await Client.GetProgram("app", "b").DismissFailuresAsync();
+
+        await NotesAsync([.. Enumerable.Range(0, 9).SelectMany(n => (string[])[$"begin {n}", $"end {n}"])]);
+    }
+
+    [Fact]
+    public async Task A_refusal_that_precedes_a_wake_up_postpones_nothing()
+    {
+        await DeployAsync("app", Sync);
+        await PublishAsync("sync", "slow", "a");
+        await PublishAsync("sync", "next", "a");
+        await ReasonAsync("the previous event");
+        ProgramStore store = _node.Services.Session.Store!;
+        ProgramId id = Client.GetProgram("app", "a").Id;
+
+        // Two nodes have read the woken row. One holds it, and the instance wakes it before the other does so too.
+        await WakeAsync();
+        DeliveryRow stale = (await store.Events.ReadLineAsync(id, 1, 0))[0];
+        await store.Events.HoldAsync(stale, EventObstacle.None, "busy", TimeSpan.FromDays(1));
+        await WakeAsync();
+
+        Assert.False(await store.Events.HoldAsync(stale, EventObstacle.None, "busy", TimeSpan.FromDays(1)));
+
+        Task WakeAsync() => store.Database.WriteAsync("test", transaction =>
+            {
+                EventTable.Wake(transaction, id);
+                return ValueTask.FromResult(true);
+            });
+    }
+
+    [Theory]
+    [InlineData("instance")]
+    [InlineData("batch")]
+    [InlineData("deployment")]
+    public async Task No_transaction_deletes_more_than_a_page_of_events(string deleted)
+    {
+        FaultyStore faults = await RestartWithFaultsAsync();
+        await DeployAsync("app", Sync);
+        await DeployAsync("app-2", Sync);
+        await PublishAsync("sync", "slow", "a");
+        await PublishAsync("sync", "next", "a");
+        await Until(async () => await Client.ListEventsAsync().CountAsync(one => one.Reason.Contains("previous")) == 2);
+        const string Same = "tenant, deployment, target, function, is_serial, key, lane, id, header, event";
+        _store.Execute(
+            $"""
+            WITH RECURSIVE numbers(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM numbers WHERE n < 1100)
+            INSERT INTO iridium_delivery ({Same}) SELECT {Same} FROM numbers, iridium_delivery WHERE target = 'app/a'
+            """
+        );
+        ConcurrentQueue<long> counts = [];
+        faults.After = operation =>
+        {
+            if (operation.Name == "delete")
+                counts.Enqueue(_store.Count("iridium_delivery"));
+            return Task.CompletedTask;
+        };
+
+        await (
+            deleted switch
+            {
+                "instance" => Client.GetProgram("app", "a").DeleteAsync(),
+                "batch" => Client.Jobs.StartAsync(new Batch(JobAction.Delete, new() { Deployment = "app" })),
+                _ => (Task)Client.StartDeleteDeploymentAsync("app"),
+            }
+        );
+
+        await Until(() => counts.Contains(1));
+        Assert.Contains(102, counts);
+        Assert.Equal("app-2/a", (await Client.ListEventsAsync().SingleAsync()).Program);
+        Assert.Equal("app-2/a", (await Client.ListProgramsAsync().SingleAsync()).Id.Name);
+    }
+
+    [Fact]
+    public async Task An_event_whose_publisher_has_given_up_does_not_wait_for_a_slow_store()
+    {
+        FaultyStore faults = await RestartWithFaultsAsync();
+        await DeployAsync("app", "@on('go', per='subject')\ndef go(event): note(event.data)");
+        faults.Before = operation => operation.Name == "publish" ? _released.Task : Task.CompletedTask;
+        Task first = PublishAsync("go", "first");
+        await Until(() => faults.Operations.Any(operation => operation.Name == "publish"));
+        using var patience = new CancellationTokenSource();
+        Task second = Client.PublishAsync(new IridiumEvent("go", "second"), patience.Token);
+
+        await patience.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => second);
+        _released.SetResult();
+
+        await Task.WhenAll(first, PublishAsync("go", "third"));
+        await NotesAsync("first", "third");
     }
 
     [Fact]
@@ -216,7 +379,7 @@ public sealed class EventTests : IAsyncLifetime
         );
 
         await PublishAsync("go");
-        await ReasonAsync("ZeroDivisionError");
+        await PauseForGoodAsync("ZeroDivisionError");
         await DeployAsync("app", Source);
 
         await NotesAsync("go");
@@ -227,6 +390,7 @@ public sealed class EventTests : IAsyncLifetime
     [InlineData("def ping(event): note('x'); relay('ping')")]
     [InlineData("async def ping(event): note('x'); await call(relay, 'ping')")]
     [InlineData("def ping(event): note('x'); send(instance('app', 'b').again)\ndef again(): publish('ping')")]
+    [InlineData("def ping(event): note('x'); tell('again')\ndef again(): publish('ping')")]
     public async Task A_loop_ends_in_a_failure_that_names_it(string handler)
     {
         ProgramHandle program = await DeployAsync("app", $"@on('ping', per='subject')\n{handler}");
@@ -239,6 +403,51 @@ public sealed class EventTests : IAsyncLifetime
             "Event loop: 'ping' .* to ping\\(\\) of 'app'",
             (await program.DescribeAsync()).LastFailure!.Message
         );
+    }
+
+    [Fact]
+    public async Task A_loop_ends_although_it_leads_through_a_version_whose_history_must_suit_the_previous_release()
+    {
+        const string Plain = """
+            import host
+            from iridium import call, send
+            async def hop():
+                send(hop, after=3600)
+                await call(host.relay, "ping")
+                await call(host.wait)
+            """;
+        ProgramHandle plain = await _node.DeployAsync("plain", Plain);
+        await DeployAsync("app", "@on('ping', per='subject')\ndef ping(event): note('x'); send(instance('plain').hop)");
+
+        await PublishAsync("ping");
+        await Until(() => _store.Scalar("SELECT COALESCE(SUM(unobserved_failures), 0) FROM iridium_program") == 1);
+
+        Assert.Equal(20, _notes.Count);
+        // A change of its limits takes a snapshot, with the calls, timers and host calls that wait.
+        await _node.Tenants.SetLimitsAsync(ProgramId.DefaultTenant, new TenantLimits { MaxFuelPerCall = 50_000_000 });
+        ProgramStore store = _node.Services.Session.Store!;
+        long instance = (await store.FindProgramAsync(plain.Id))!.Instance;
+        await Until(() => _store.Count($"iridium_snapshot WHERE instance = {instance}") > 0);
+        StoredHistory history = await store.History.LoadAllAsync(instance);
+        string snapshot = $"{ProgramSnapshot.Parser.ParseFrom(history.Snapshots[^1].Data.Span)}";
+        string journal = string.Concat(history.Entries.Select(entry => JournalEntry.Parser.ParseFrom(entry.Data.Span)));
+        Assert.All(["\"timers\"", "\"tasks\"", "\"operations\""], part => Assert.Contains(part, snapshot));
+        Assert.DoesNotContain("\"depth\"", snapshot + journal);
+    }
+
+    [Fact]
+    public async Task A_loop_through_top_level_code_ends()
+    {
+        string source = $"{Prelude}publish('ping')\n@on('ping')\ndef ping(event): pass";
+        await Client.DeployAsync("app", new(source, "app.py"), new DeployOptions { SkipPlan = true });
+
+        await PublishAsync("ping");
+
+        await Until(async () =>
+            await Client.ListProgramsAsync().AnyAsync(one => one.Status == ProgramStatus.Failed)
+            || await Client.ListEventsAsync().AnyAsync(one => one.Reason.Contains("Event loop"))
+        );
+        Assert.Equal(21, _store.Count("iridium_event"));
     }
 
     [Fact]
@@ -320,6 +529,7 @@ public sealed class EventTests : IAsyncLifetime
 
         using var archive = new MemoryStream();
         await source.ExportAsync(archive, new ExportOptions { Move = true });
+        await Assert.ThrowsAsync<ProgramSuspendedException>(() => source.PublishAsync(new IridiumEvent("sync")));
         archive.Position = 0;
         await target.ImportAsync(archive);
         await target.ResumeImportedAsync();
@@ -349,21 +559,25 @@ public sealed class EventTests : IAsyncLifetime
         Assert.Equal(0, _store.Count("iridium_delivery") + _store.Count("iridium_event"));
     }
 
-    [Fact]
-    public async Task During_a_canary_each_event_gets_the_handlers_of_exactly_one_version()
+    [Theory]
+    [InlineData("'go'")]
+    [InlineData("'go', per='subject'")]
+    public async Task During_a_canary_each_event_gets_the_handlers_of_exactly_one_version(string form)
     {
         const string Source = "@on('go')\ndef old(event): note(f'{event.id} old {info().version}')";
         await DeployAsync("app", Source);
         await Client.DeployAsync(
             "app",
-            new(Prelude + Source.Replace("old", "new"), "app.py"),
+            new(Prelude + Source.Replace("old", "new").Replace("'go'", form), "app.py"),
             new DeployOptions { CanaryPercent = 50 }
         );
 
         await Task.WhenAll(
-            Enumerable.Range(0, 20).Select(id => Client.PublishAsync(new IridiumEvent("go") { Id = $"{id}" }))
+            Enumerable
+                .Range(0, 20)
+                .Select(id => Client.PublishAsync(new IridiumEvent("go") { Id = $"{id}", Subject = $"{id}" }))
         );
-        await Until(() => _store.Count("iridium_delivery") == 0 && Alive() == 0);
+        await Until(() => _store.Count("iridium_delivery") == 0 && _notes.Count >= 20);
 
         Assert.Equal(Enumerable.Range(0, 20), _notes.Select(note => int.Parse(note.Split(' ')[0])).Order());
         Assert.Equal(["new 2", "old 1"], _notes.Select(note => note.Split(' ', 2)[1]).Distinct().Order());
@@ -389,6 +603,37 @@ public sealed class EventTests : IAsyncLifetime
             level,
             (await _node.Services.Catalog.GetTemplateAsync(Client.Tenant, rollout.Latest.Template.Hex)).OldestLevel
         );
+    }
+
+    private async Task StartNodeAsync(FaultyStore? faults) =>
+        _node = await StartAsync(_store.Location, build: iridium =>
+        {
+            faults?.Install(iridium, _store.Location);
+            iridium
+                .AddEvent<Priced>("priced")
+                .AddHostFunctions(host =>
+                    host.Add("note", (string text) => _notes.Enqueue(text))
+                        .Add("relay", (string type) => Client.PublishAsync(new IridiumEvent(type)))
+                        .Add("tell", async (string name) =>
+                            $"{await Client.GetProgram("app", "b").SendAsync(name, [])}"
+                        )
+                        .Add("wait", () => _released.Task)
+                );
+        });
+
+    private async Task<FaultyStore> RestartWithFaultsAsync()
+    {
+        var faults = new FaultyStore();
+        await _node.DisposeAsync();
+        await StartNodeAsync(faults);
+        return faults;
+    }
+
+    /// <summary>Waits until an event is held, and then lets only a wake-up deliver it.</summary>
+    private async Task PauseForGoodAsync(string reason)
+    {
+        await ReasonAsync(reason);
+        await Until(() => _store.Execute($"UPDATE iridium_delivery SET due_at = {Never} WHERE refusals > 0") > 0);
     }
 
     private long Alive() => _store.Scalar("SELECT COUNT(*) FROM iridium_program WHERE ended_at IS NULL");

@@ -57,6 +57,28 @@ public sealed class TestClockTests(ITestOutputHelper output) : IAsyncLifetime
         Assert.Equal(Start.AddDays(4), _host.Clock.UtcNow);
     }
 
+    [Fact]
+    public async Task The_time_until_an_expiry_counts_from_the_end_of_a_blocking_call_also_in_a_replay()
+    {
+        const string Source = "def run(): instance('app', 'callee').work()\ndef work(): time.sleep(8)";
+        await StartAsync();
+        await _host.Client.DeployAsync(
+            "app",
+            new(Prelude + Source, "app.py"),
+            new() { ExpireAfter = TimeSpan.FromSeconds(10) }
+        );
+        IProgramAdmin program = _host.Client.GetProgram("app");
+        await program.SendAsync("run", []);
+        await _host.Clock.AdvanceAsync(TimeSpan.FromSeconds(12));
+        await PassivateAsync("app");
+
+        await Node.Transmitter.WakeAsync(program.Id);
+        await _host.Clock.AdvanceAsync(TimeSpan.FromSeconds(5));
+        Assert.False((await program.DescribeAsync()).Status.IsFinal);
+        await _host.Clock.AdvanceAsync(TimeSpan.FromSeconds(2));
+        Assert.Equal(ProgramStatus.Completed, (await program.DescribeAsync()).Status);
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Diagnostics.Metrics;
 using Iridium.Actors;
 
 namespace Iridium.Benchmarks.Durable;
@@ -26,6 +27,10 @@ internal sealed class EventsBenchmark : IBenchmark
 
     private readonly Lines _lines = new();
     private TaskCompletionSource<long> _started = new();
+    private long _transactions;
+
+    /// <param name="Transactions">The write transactions for a thousand handled calls.</param>
+    private sealed record Round(double Rate, double Transactions);
 
     public string Verb => "events";
 
@@ -34,8 +39,10 @@ internal sealed class EventsBenchmark : IBenchmark
     public IEnumerable<Figure> Run(BenchmarkOptions options)
     {
         using var store = new BenchmarkStore();
+        using MeterListener listener = CountTransactions();
+        // Instances that were passivated meanwhile would hide the memory that held events take.
         using var node = new BenchmarkNode(
-            iridium => iridium.Store.Location = store.Location,
+            iridium => (iridium.Store.Location, iridium.Node.PassivateAfter) = (store.Location, TimeSpan.FromHours(1)),
             output: _lines,
             host: host => host.Add("started", () => _started.SetResult(Stopwatch.GetTimestamp()))
         );
@@ -50,24 +57,33 @@ internal sealed class EventsBenchmark : IBenchmark
                 .SendAsync("count", [new { number }], new CallOptions { IdempotencyKey = $"{Guid.NewGuid():N}" });
 
         int count = options.Scaled(20_000);
-        List<(double Events, double Sends)> rounds = [];
+        List<(Round Events, Round Sends)> rounds = [];
         // The first round creates the instances, and warms up both paths.
         for (int round = 0; round <= options.Rounds; round++)
             rounds.Add((Rate(count, number => Publish("counted", number)), Rate(count, Send)));
         rounds.RemoveAt(0);
         yield return Duel.Once($"handled events on {BenchmarkStore.Kind}", "/s", () =>
-            Duel.Median(rounds.Select(one => one.Events))
+            Duel.Median(rounds.Select(one => one.Events.Rate))
         );
-        yield return Duel.Once("handled sends with keys", "/s", () => Duel.Median(rounds.Select(one => one.Sends)));
+        yield return Duel.Once("handled sends with keys", "/s", () =>
+            Duel.Median(rounds.Select(one => one.Sends.Rate))
+        );
         yield return Duel.Once(
             "events as a share of sends",
             "x",
-            () => Duel.Median(rounds.Select(one => one.Events / one.Sends)),
+            () => Duel.Median(rounds.Select(one => one.Events.Rate / one.Sends.Rate)),
             "0.6"
         );
 
+        yield return Duel.Once("write transactions for 1,000 events", "", () =>
+            Duel.Median(rounds.Select(one => one.Events.Transactions))
+        );
+        yield return Duel.Once("write transactions for 1,000 sends", "", () =>
+            Duel.Median(rounds.Select(one => one.Sends.Transactions))
+        );
+
         double alone = Latency(() => Publish("timed", 0));
-        yield return Duel.Once("from PublishAsync to the handler's start, median", "ms", () => alone, "50");
+        yield return Duel.Once("from commit to handler's start, commit included", "ms", () => alone, "50");
 
         // The instances exist before the memory is measured.
         int held = options.Scaled(100_000);
@@ -79,9 +95,9 @@ internal sealed class EventsBenchmark : IBenchmark
         if (Convert.ToInt64(store.Execute("SELECT COUNT(*) FROM iridium_delivery")) != held)
             throw new InvalidOperationException("Not all events are held.");
         double megabytes = (GC.GetTotalMemory(forceFullCollection: true) - before) / 1e6;
-        yield return Duel.Once($"the node's heap for {held:N0} held events", "MB", () => megabytes, "30");
+        yield return Duel.Once($"the node's memory for {held:N0} held events", "MB", () => megabytes, "30");
         yield return Duel.Once(
-            "another subject's latency beside them",
+            $"another subject's latency while {held:N0} are held",
             "x",
             () => Latency(() => Publish("timed", 0)) / alone,
             "1.5"
@@ -105,13 +121,27 @@ internal sealed class EventsBenchmark : IBenchmark
     }
 
     /// <summary>Counts from the first request until the last handler has printed.</summary>
-    private double Rate(int count, Func<int, Task> start)
+    private Round Rate(int count, Func<int, Task> start)
     {
+        Interlocked.Exchange(ref _transactions, 0);
         long began = Stopwatch.GetTimestamp();
         Task printed = _lines.Expect(count);
         RunAll(count, start);
         printed.WaitAsync(TimeSpan.FromMinutes(5)).Wait();
-        return count / Stopwatch.GetElapsedTime(began).TotalSeconds;
+        return new Round(count / Stopwatch.GetElapsedTime(began).TotalSeconds, 1000.0 * _transactions / count);
+    }
+
+    private MeterListener CountTransactions()
+    {
+        var listener = new MeterListener();
+        listener.InstrumentPublished = (instrument, _) =>
+        {
+            if (instrument is { Meter.Name: "Iridium", Name: "iridium.store.transactions" })
+                listener.EnableMeasurementEvents(instrument);
+        };
+        listener.SetMeasurementEventCallback<long>((_, count, _, _) => Interlocked.Add(ref _transactions, count));
+        listener.Start();
+        return listener;
     }
 
     /// <remarks>It includes the commit that stores the event.</remarks>

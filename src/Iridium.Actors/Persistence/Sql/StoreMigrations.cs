@@ -342,7 +342,6 @@ internal static class StoreMigrations
             event {bytes} NOT NULL);
         CREATE INDEX iridium_delivery_line ON iridium_delivery (tenant, target, number);
         CREATE INDEX iridium_delivery_tenant ON iridium_delivery (tenant, number);
-        CREATE INDEX iridium_delivery_timed ON iridium_delivery (tenant, target, number) WHERE due_at IS NOT NULL;
         CREATE INDEX iridium_delivery_due ON iridium_delivery (lane, due_at) WHERE due_at IS NOT NULL;
         CREATE INDEX iridium_delivery_suspension ON iridium_delivery (suspension) WHERE suspension IS NOT NULL;
         """;
@@ -387,5 +386,9 @@ internal static class StoreMigrations
         CREATE INDEX iridium_run_deployment ON iridium_run (tenant, deployment, number);
         CREATE INDEX iridium_run_status ON iridium_run (tenant, status, number) WHERE status <> 2;
         CREATE INDEX iridium_run_expiry ON iridium_run (expires_at) WHERE expires_at IS NOT NULL;
+
+        -- What holds an event, as in EventObstacle.
+        ALTER TABLE iridium_delivery ADD COLUMN obstacle BIGINT NOT NULL DEFAULT 0;
+        CREATE INDEX iridium_delivery_obstacle ON iridium_delivery (tenant, obstacle, due_at) WHERE obstacle > 0;
         """;
 }

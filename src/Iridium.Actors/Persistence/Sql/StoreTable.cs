@@ -33,7 +33,18 @@ internal sealed record StoreTable(string Name, string Size = "", string Owner = 
             "200 + 5 * #name + 2 * #waits_at + #labels + #crashes + #detail + #last_failure + #rejection"
         )
         {
-            BillsInserts = false,
+            BilledInserts = null,
+        };
+
+    public const int EventIdBytes = 150;
+
+    /// <summary>A publication bills its rows with one statement too, which leaves those of an import.</summary>
+    public static StoreTable Deliveries { get; } =
+        new("iridium_delivery", "300 + #deployment + 3 * #target + #function + #id + #header + #event")
+        {
+            Since = 8,
+            IsDeletedWithTenant = true,
+            BilledInserts = "WHEN (NEW.suspension IS NOT NULL)",
         };
 
     public static IReadOnlyList<StoreTable> All { get; } =
@@ -85,17 +96,14 @@ internal sealed record StoreTable(string Name, string Size = "", string Owner = 
             IsDeletedWithProgram = true,
             ExpiresAt = "expires_at",
         },
-        new("iridium_event", "150")
+        new("iridium_event", $"{EventIdBytes}")
         {
             Since = 8,
             IsDeletedWithTenant = true,
             ExpiresAt = "expires_at",
+            BilledInserts = Deliveries.BilledInserts,
         },
-        new("iridium_delivery", "300 + #deployment + 3 * #target + #function + #id + #header + #event")
-        {
-            Since = 8,
-            IsDeletedWithTenant = true,
-        },
+        Deliveries,
     ];
 
     public static IEnumerable<StoreTable> Billed => All.Where(table => table.Size.Length > 0);
@@ -112,7 +120,8 @@ internal sealed record StoreTable(string Name, string Size = "", string Owner = 
     /// <summary>The indexed column with the time at which the sweep deletes a row; null if it has none.</summary>
     public string? ExpiresAt { get; init; }
 
-    private bool BillsInserts { get; init; } = true;
+    /// <summary>The clause that limits the trigger for inserts; null if there is no such trigger.</summary>
+    private string? BilledInserts { get; init; } = "";
 
     /// <summary>Returns an expression for the size of the rows of the tenant <c>t</c>.</summary>
     public string Sum() => $"(SELECT COALESCE(SUM({SizeOf("b")}), 0) FROM {Name} b WHERE {Expand(Owner, "b")})";
@@ -134,8 +143,8 @@ internal sealed record StoreTable(string Name, string Size = "", string Owner = 
             string resize = AddUsage("NEW", $"{SizeOf("NEW")} - {SizeOf("OLD")}");
             triggers.Add(("update", $"UPDATE OF {columns}", $"WHEN ({SizeOf("NEW")} <> {SizeOf("OLD")})", resize));
         }
-        if (BillsInserts)
-            triggers.Add(("insert", "INSERT", "", AddUsage("NEW", SizeOf("NEW"))));
+        if (BilledInserts is not null)
+            triggers.Add(("insert", "INSERT", BilledInserts, AddUsage("NEW", SizeOf("NEW"))));
         foreach ((string name, string change, string when, string statement) in triggers)
         {
             string trigger = $"{Name}_bill_{name}";

@@ -1,0 +1,13 @@
+namespace Iridium.Actors;
+
+/// <summary>Holds a semaphore until it is disposed, which must happen once.</summary>
+internal readonly struct SemaphoreTurn(SemaphoreSlim semaphore) : IDisposable
+{
+    public static async ValueTask<SemaphoreTurn> TakeAsync(SemaphoreSlim semaphore, CancellationToken cancellationToken)
+    {
+        await semaphore.WaitAsync(cancellationToken).ConfigureAwait(false);
+        return new SemaphoreTurn(semaphore);
+    }
+
+    public void Dispose() => semaphore.Release();
+}
