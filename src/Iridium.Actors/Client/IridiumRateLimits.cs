@@ -79,8 +79,11 @@ internal sealed class IridiumRateLimits(ClientContext context)
     )
     {
         (limit ?? new RateLimit()).Validate(name);
-        (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        bool existed = await store.RateLimits.SetAsync(name, tenant, limit).ConfigureAwait(false);
+        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        bool isGone = tenant is null && limit is null && node.Permits.Catalog.Declared.Find(name) is null;
+        bool existed = await store
+            .RateLimits.SetAsync(name, tenant, limit, deletesTenants: isGone)
+            .ConfigureAwait(false);
         await RefreshAsync(cancellationToken).ConfigureAwait(false);
         return existed;
     }

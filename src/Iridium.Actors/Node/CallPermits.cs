@@ -37,6 +37,9 @@ internal sealed class CallPermits(
     private string? _limit;
     private bool _hasSent;
 
+    /// <summary>The row of a call that has waited in the store, once it has started.</summary>
+    private WaitingCall? _started;
+
     private string Tenant => activation.Id.Tenant;
 
     public async ValueTask TakeSlotAsync() =>
@@ -69,8 +72,15 @@ internal sealed class CallPermits(
         if (isSummoned is false)
             return HostResultData.Deferred(Reminder);
         _slot!.Dispose();
-        if (await AskWithSlotAsync(isSummoned is true, isTransient).ConfigureAwait(false))
+        // A burst would otherwise fill the transmitter with requests, which the keeper could only refuse.
+        using RateLimitLease asking = activation.Tenant.PermitRequests.AttemptAcquire();
+        bool asks = asking.IsAcquired || isSummoned is true;
+        if (asks && await AskWithSlotAsync(isSummoned is true, isTransient).ConfigureAwait(false))
+        {
+            _started = isSummoned is true ? call : null;
             return null;
+        }
+        asking.Dispose();
         if (isTransient)
             return HostResultData.Deferred(Repetition);
         Telemetry.RecordRateLimit(_limit, Tenant, "queued");
@@ -94,6 +104,15 @@ internal sealed class CallPermits(
         while (limit is not null && !await AskAsync(false, isTransient: true, cancellationToken).ConfigureAwait(false))
             await Task.Delay(Repetition, activation.Tenant.Environment.Time, cancellationToken).ConfigureAwait(false);
     }
+
+    /// <summary>
+    /// Removes the row of a call that goes on to wait for a further attempt or a callback. No commit would, and a retry
+    /// of its program would take the function for running.
+    /// </summary>
+    public Task EndAsync(HostResultData outcome) =>
+        _started is not null && (outcome.Retry is not null || outcome.DeferredFor is not null)
+            ? node.RemoveAsync(_started)
+            : Task.CompletedTask;
 
     public Task PauseAsync(TimeSpan duration)
     {

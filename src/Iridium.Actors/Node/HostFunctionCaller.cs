@@ -53,6 +53,7 @@ internal sealed class HostFunctionCaller(
             HostFunctions host = await hosts.GetAsync(activation.Tenant).ConfigureAwait(false);
             await RequireServedAsync(activation, host).ConfigureAwait(false);
             result = await ledger.RunAsync(host, heapBytes, () => RunAsync(host)).ConfigureAwait(false);
+            await permits.EndAsync(result).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (cancelled.IsCancellationRequested)
         {

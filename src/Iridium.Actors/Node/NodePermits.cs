@@ -114,6 +114,12 @@ internal sealed class NodePermits(
     public Task<bool?> IsSummonedAsync(WaitingCall call) =>
         session.ReadAsync(store => store.RateLimits.IsSummonedAsync(call), CancellationToken.None);
 
+    /// <remarks>If this fails, the row expires.</remarks>
+    public async Task RemoveAsync(WaitingCall call) =>
+        await (session.Store?.RateLimits.RemoveAsync(call) ?? Task.CompletedTask).ConfigureAwait(
+            ConfigureAwaitOptions.SuppressThrowing
+        );
+
     /// <summary>
     /// Has a call wait in the store. One transaction is in flight at a time, so a burst of calls delays no commit.
     /// </summary>

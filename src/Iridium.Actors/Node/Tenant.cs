@@ -101,6 +101,9 @@ internal sealed class Tenant
 
     public ConcurrencyLimiter HostCalls { get; private set; }
 
+    /// <summary>Its calls that ask for a permit of a rate limit. Further ones wait in the store.</summary>
+    public ConcurrencyLimiter PermitRequests { get; } = new(new ConcurrencyLimiterOptions { PermitLimit = 500 });
+
     public TenantHosts.Supplied Supplied { get; } = new();
 
     public ProgramLog Log { get; }

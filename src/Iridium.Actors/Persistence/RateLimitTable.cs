@@ -47,8 +47,9 @@ internal sealed class RateLimitTable(SqlDatabase database)
         );
 
     /// <param name="limit">Null to delete it.</param>
+    /// <param name="deletesTenants">Whether the values of all tenants go with the whole limit.</param>
     /// <returns>Whether there was a row before.</returns>
-    public Task<bool> SetAsync(string name, string? tenant, RateLimit? limit) =>
+    public Task<bool> SetAsync(string name, string? tenant, RateLimit? limit, bool deletesTenants) =>
         database.WriteAsync(Operation, async transaction =>
         {
             long? id = null;
@@ -58,6 +59,8 @@ internal sealed class RateLimitTable(SqlDatabase database)
             Revisions.Advance(transaction, tenant ?? "");
             SqlText scope = SqlText.If(tenant is null, $"tenant IS NULL", $"tenant = {TenantTable.IdOf(tenant)}");
             SqlStatement deletion = transaction.Add($"DELETE FROM iridium_rate_limit WHERE name = {name} AND {scope}");
+            if (deletesTenants)
+                transaction.Add($"DELETE FROM iridium_rate_limit WHERE name = {name}");
             if (limit is not null)
                 transaction.Add(
                     $"""
@@ -103,30 +106,47 @@ internal sealed class RateLimitTable(SqlDatabase database)
     public Task<Summoned> SummonAsync(string limit, string tenant, int count, DateTimeOffset now) =>
         database.WriteAsync(Operation, async transaction =>
         {
-            SqlQuery<(long Id, long Number, string? Program)> first = transaction.Add(
+            SqlText canRun = $"p.status < {StoredStatus.FirstFinal:literal}";
+            SqlText ofProgram = $"FROM iridium_program p WHERE p.instance = w.instance AND {canRun}";
+            SqlQuery<Row> first = transaction.Add(
                 $"""
-                SELECT w.id, w.number, (SELECT p.name FROM iridium_program p WHERE p.instance = w.instance
-                    AND p.suspension IS NULL AND p.status < {StoredStatus.FirstFinal:literal}) AS program
+                SELECT w.id, w.tenant, w.number, (SELECT p.name {ofProgram}) AS program,
+                    (SELECT p.suspension {ofProgram}) AS suspension
                 FROM iridium_waiting w {Db.Index("iridium_waiting_queue")}
                 WHERE w.name = {limit} AND w.expires_at IS NULL
                     AND w.tenant = (SELECT id FROM iridium_tenant WHERE name = {tenant} AND is_suspended = 0)
                 ORDER BY w.id LIMIT {count + 1} {Db.SkipLocked}
                 """,
-                row => (row.Long("id"), row.Long("number"), row.TextOrNull("program"))
+                row => new Row(
+                    row.Long("id"),
+                    row.Long("tenant"),
+                    row.Long("number"),
+                    row.TextOrNull("program"),
+                    row.LongOrNull("suspension")
+                )
             );
             await transaction.FlushAsync().ConfigureAwait(false);
-            (long Id, long Number, string? Program)[] calls = [.. first.Rows.Take(count)];
-            long[] ids = [.. calls.Select(call => call.Id)];
+            long[] ids = [.. first.Rows.Take(count).Select(call => call.Id)];
             transaction.Add($"UPDATE iridium_waiting SET expires_at = {now + SummonedRetention} WHERE id IN {ids}");
-            // Each summons has a watch of its own, or the delivery of an earlier one could remove it.
-            long occasion = database.Environment.NewAscendingId();
-            foreach ((long id, long number, string? program) in calls.Where(call => call.Program is not null))
+            Row[] calls = [.. first.Rows.Take(count).Where(call => call.Program is not null)];
+            foreach (Row call in calls)
             {
-                var watch = WatchRecord.OfHostCall(new ProgramId(tenant, program!), number, $"{id:x}-{occasion:x}");
-                WatchTable.Put(transaction, watch, isDue: true);
+                // Each summons has a watch of its own, or the delivery of an earlier one could remove it.
+                string key = $"{call.Id:x}-{database.Environment.NewAscendingId():x}";
+                var watch = WatchRecord.OfHostCall(new ProgramId(tenant, call.Program!), call.Number, key);
+                if (call.Suspension is { } move)
+                    WatchTable.InsertSuspended(transaction, call.Tenant, watch, isDue: true, move);
+                else
+                    WatchTable.Put(transaction, watch, isDue: true);
             }
-            return new Summoned(calls.Count(call => call.Program is not null), first.Rows.Count > count);
+            return new Summoned(calls.Count(call => call.Suspension is null), first.Rows.Count > count);
         });
+
+    public Task RemoveAsync(WaitingCall call) =>
+        database.ExecuteAsync(
+            Operation,
+            $"DELETE FROM iridium_waiting WHERE instance = {call.Instance} AND number = {call.Number}"
+        );
 
     /// <summary>Counts the calls that wait, and have not been summoned.</summary>
     public Task<IReadOnlyList<WaitingCount>> CountWaitingAsync() =>
@@ -146,4 +166,7 @@ internal sealed class RateLimitTable(SqlDatabase database)
             $"SELECT DISTINCT instance, name FROM iridium_waiting WHERE instance IN {instances} AND expires_at IS NULL",
             row => (row.Long("instance"), row.Text("name"))
         );
+
+    /// <param name="Program">Null if it has ended, or has been deleted.</param>
+    private sealed record Row(long Id, long Tenant, long Number, string? Program, long? Suspension);
 }

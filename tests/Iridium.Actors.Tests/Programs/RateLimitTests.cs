@@ -163,6 +163,33 @@ public sealed class RateLimitTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_call_whose_turn_comes_during_a_move_starts_when_the_move_is_undone()
+    {
+        await StartAsync(OneASecond);
+        await App.SendAsync("blocking", ["first", "second"]);
+        await AdvanceAsync(0);
+        await PassivateAsync();
+
+        await _node.Client.ExportAsync(new ExportOptions { Move = true });
+        await AdvanceAsync(5);
+        await _node.Client.ResumeImportedAsync();
+        await AdvanceAsync(5);
+
+        Assert.Equal("0 first,5 second", Calls);
+    }
+
+    [Fact]
+    public async Task A_call_that_fails_after_its_wait_leaves_no_row()
+    {
+        await StartAsync(OneASecond);
+        await App.SendAsync("blocking", ["first", "broken"]);
+
+        await AdvanceAsync(1);
+
+        Assert.Equal(("0 first,1 broken", 0), (Calls, _store.Count("iridium_waiting")));
+    }
+
+    [Fact]
     public async Task Waiting_calls_survive_a_restart_and_start_when_an_operator_raises_the_limit()
     {
         var slow = new RateLimit { Concurrency = 1, PerSecond = 0.001 };
@@ -186,7 +213,7 @@ public sealed class RateLimitTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_tenants_own_values_apply_to_it_and_are_deleted_with_it()
+    public async Task A_tenants_own_values_apply_to_it_and_are_deleted_with_it_or_with_their_limit()
     {
         await StartAsync(new() { PerTenant = new() { PerSecond = 1 } });
         await Limits.SetAsync("crm", "large", new() { PerSecond = 2 });
@@ -195,6 +222,9 @@ public sealed class RateLimitTests : IAsyncLifetime
         await large.SendAsync("awaited", ["l", "l", "l", "l", "l"]);
         await AdvanceAsync(1);
 
+        await Limits.SetAsync("other", tenant: null, OneASecond);
+        await Limits.SetAsync("other", "small", OneASecond);
+        await Limits.SetAsync("other", tenant: null, limit: null);
         await _node.Tenants.DeleteAsync("large");
         await AdvanceAsync(10);
 
@@ -297,6 +327,8 @@ public sealed class RateLimitTests : IAsyncLifetime
         async Task CallAsync(string item, HostCallContext context)
         {
             _calls.Enqueue($"{(_time.GetUtcNow() - Start).TotalSeconds:0.###} {item}");
+            if (item == "broken")
+                throw new IOException(item);
             if (item != "overloaded" || _calls.Count > 1)
                 return;
             await context.PauseRateLimitAsync(TimeSpan.FromMinutes(1));

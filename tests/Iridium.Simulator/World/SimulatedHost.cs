@@ -15,9 +15,11 @@ internal sealed class SimulatedHost(Simulation world) : INotebookToolProvider
     private string? _poison;
 
     public static ImmutableArray<string> FunctionNames { get; } =
-    ["host.charge", "host.flaky", "host.refund", "host.report"];
+    ["host.charge", "host.crm", "host.flaky", "host.refund", "host.report"];
 
     public Payments Payments { get; } = new(world);
+
+    public Crm Crm { get; } = new(world);
 
     /// <summary>The time at which each report was last made.</summary>
     public Dictionary<string, TimeSpan> Reports { get; } = [];
@@ -43,6 +45,7 @@ internal sealed class SimulatedHost(Simulation world) : INotebookToolProvider
     public void AddTo(HostFunctions functions, SimulatedNode node)
     {
         Payments.AddTo(functions, node);
+        Crm.AddTo(functions, node);
         functions.Add("report", async (HostCallContext context, IdempotencyKey key, string what, string item) =>
         {
             Record(node, context.Program, key, what, item);

@@ -233,6 +233,7 @@ internal sealed class SimulatedNode : ILogger
         services.AddSingleton(new ConfiguredStore(new ProgramStore(database, options.Store, this)));
         services
             .AddIridium()
+            .AddRateLimit("crm", Crm.Limit)
             .AddHostFunctions(functions => _world.Host.AddTo(functions, this))
             .AddHostFunctions(functions => Workloads.ReleaseWorkload.AddTo(functions, this));
         services.AddSingleton<INotebookToolProvider>(_world.Host);
