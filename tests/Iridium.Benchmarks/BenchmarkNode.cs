@@ -29,7 +29,8 @@ internal sealed class BenchmarkNode : IDisposable
         string hocon = "",
         IProgramOutputSink? output = null,
         INotebookToolProvider? tools = null,
-        Action<Iridium.Palladium.HostFunctions>? host = null
+        Action<Iridium.Palladium.HostFunctions>? host = null,
+        Action<IServiceCollection>? register = null
     )
     {
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(settings: null);
@@ -44,6 +45,7 @@ internal sealed class BenchmarkNode : IDisposable
             builder.Services.AddSingleton(output);
         if (tools is not null)
             builder.Services.AddSingleton(tools);
+        register?.Invoke(builder.Services);
         builder.Services.AddAkka("bench", akka =>
             akka.AddHocon($"{Settings}\n{hocon}", HoconAddMode.Prepend).WithIridium()
         );
@@ -57,6 +59,8 @@ internal sealed class BenchmarkNode : IDisposable
         )
             Thread.Yield();
     }
+
+    public IServiceProvider Services => _host.Services;
 
     public ActorSystem System => _host.Services.GetRequiredService<ActorSystem>();
 
