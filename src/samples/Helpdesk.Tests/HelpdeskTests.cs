@@ -68,6 +68,23 @@ public sealed class HelpdeskTests(HelpdeskApplication application) : IClassFixtu
         Assert.Equal(HttpStatusCode.Forbidden, (await second.GetAsync("/automations/?tenant=first")).StatusCode);
     }
 
+    [Fact]
+    public async Task A_link_shows_the_status_of_a_ticket_without_a_sign_in()
+    {
+        using HttpClient company = await SignInAsync("linked"),
+            anonymous = application.CreateClient();
+        string id = await OpenAsync(company, "Ada", "Help");
+        await application.Clock.AdvanceAsync(TimeSpan.FromDays(2));
+
+        Uri? link = await company.GetFromJsonAsync<Uri>($"/tickets/{id}/status-link");
+        using var stream = new StreamReader(await anonymous.GetStreamAsync(link));
+
+        string? line;
+        do line = await stream.ReadLineAsync();
+        while (line?.StartsWith("data:", StringComparison.Ordinal) == false);
+        Assert.Equal("data: \"escalated\"", line);
+    }
+
     /// <summary>Each example of the page for customers runs on a ticket that is answered after a day.</summary>
     [Theory]
     [InlineData("greet", "Thank you, Ada. We will be in touch.|Done")]

@@ -28,7 +28,8 @@ builder
     .AddEvent<TicketAnswered>("ticket.answered")
     .UseOutbox<HelpdeskDb>()
     .AddHostModule<Tickets>("tickets")
-    .AddHostModule<Crm>("crm", _ => new() { Retry = new() { MaxAttempts = 5 } });
+    .AddHostModule<Crm>("crm", _ => new() { RateLimit = "crm", Retry = new() })
+    .AddRateLimit("crm", new() { PerSecond = 50, PerTenant = new() { PerSecond = 5 } });
 
 // end-snippet
 builder.Services.AddAkka("helpdesk", akka =>

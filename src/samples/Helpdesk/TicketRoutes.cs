@@ -1,5 +1,6 @@
 using System.ComponentModel.DataAnnotations;
 using System.Security.Claims;
+using Iridium.Actors;
 using Iridium.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore;
 
@@ -20,6 +21,7 @@ public static class TicketRoutes
         tickets.MapGet("/", (ClaimsPrincipal user, HelpdeskDb db) => db.TicketsOf(user.Company()).ToListAsync());
         tickets.MapPost("/", CreateAsync);
         tickets.MapPost("/{id}/answers", AnswerAsync);
+        tickets.MapGet("/{id}/status-link", LinkToStatusAsync);
     }
 
     private static async Task<Ticket> CreateAsync(TicketCreated created, ClaimsPrincipal user, HelpdeskDb db)
@@ -51,6 +53,20 @@ public static class TicketRoutes
         db.Publish(ticket.Company, answer, subject: ticket.Id);
         await db.SaveChangesAsync();
         return Results.Ok(ticket);
+    }
+
+    /// <summary>Returns a URL at which the page follows a variable of the ticket's automation.</summary>
+    private static async Task<IResult> LinkToStatusAsync(string id, ClaimsPrincipal user, IIridiumClient iridium)
+    {
+        try
+        {
+            IProgramHandle automation = iridium.ForTenant(user.Company()).GetProgram("rules", id);
+            return Results.Ok(await automation.CreateQueryLinkAsync("status", TimeSpan.FromDays(1)));
+        }
+        catch (ProgramNotFoundException)
+        {
+            return Results.NotFound();
+        }
     }
 
     private static string Company(this ClaimsPrincipal user) => user.Identity!.Name!;
