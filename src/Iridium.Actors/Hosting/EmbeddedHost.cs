@@ -13,16 +13,18 @@ internal sealed class EmbeddedHost : IHostLifetime, IAsyncDisposable
 
     public IServiceProvider Services => _host.Services;
 
-    /// <summary>Adds an actor system without a cluster, unless there is one.</summary>
-    public static void AddActorSystem(IServiceCollection services)
+    /// <summary>Adds an actor system, unless there is one. By default it has no cluster.</summary>
+    public static void AddActorSystem(IServiceCollection services, Action<AkkaConfigurationBuilder>? configure = null)
     {
         if (services.Any(service => service.ServiceType == typeof(ActorSystem)))
             return;
         services.AddAkka("iridium", akka =>
+        {
+            configure?.Invoke(akka);
             akka.AddHocon("akka.stdout-loglevel = off", HoconAddMode.Prepend)
                 .ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory())
-                .WithIridium()
-        );
+                .WithIridium();
+        });
     }
 
     public static async Task<EmbeddedHost> StartAsync(

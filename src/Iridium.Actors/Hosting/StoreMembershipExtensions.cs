@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Hosting;
 using Iridium.Actors.Cluster;
+using Iridium.Actors.Hosting;
 
 namespace Iridium.Actors;
 
@@ -46,6 +47,36 @@ public static partial class IridiumHostingExtensions
     /// <returns>The same builder.</returns>
     public static AkkaConfigurationBuilder WithStoreMembership(this AkkaConfigurationBuilder builder) =>
         builder.WithStoreDowning().AddHocon($"{JoinsThroughStoreKey} = on", HoconAddMode.Prepend);
+
+    /// <summary>
+    /// Runs the node in an actor system of its own, in place of <c>AddAkka</c>. All nodes with the same store form a
+    /// cluster, with <see cref="WithStoreMembership"/> and fast failover.
+    /// </summary>
+    /// <param name="builder">The builder.</param>
+    /// <param name="host">
+    /// The address at which the other nodes reach this one. Whoever can reach it controls the cluster, so it must be on
+    /// a private network.
+    /// </param>
+    /// <param name="port">The port; 0 for any free one.</param>
+    /// <returns>The builder.</returns>
+    /// <exception cref="InvalidOperationException">The application already has an actor system.</exception>
+    public static IIridiumBuilder UseCluster(this IIridiumBuilder builder, string host, int port = 0)
+    {
+        if (Uri.CheckHostName(host) == UriHostNameType.Unknown || port is < 0 or > ushort.MaxValue)
+            throw new ArgumentException($"'{host}' and {port} are not a host and a port, such as 10.0.0.7 and 8110.");
+        if (builder.Services.Any(service => service.ServiceType == typeof(ActorSystem)))
+            throw new InvalidOperationException(
+                "There is an actor system. Add WithIridium() to its AddAkka() instead."
+            );
+        string hocon = $$"""
+            akka.actor.provider = cluster
+            akka.remote.dot-netty.tcp { hostname = "{{host}}", port = {{port}} }
+            """;
+        EmbeddedHost.AddActorSystem(builder.Services, akka =>
+            akka.AddHocon(hocon, HoconAddMode.Prepend).WithStoreMembership().WithFastFailover()
+        );
+        return builder;
+    }
 
     internal static bool JoinsThroughStore(ActorSystem system) => system.Settings.Config.HasPath(JoinsThroughStoreKey);
 }
