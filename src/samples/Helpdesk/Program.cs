@@ -1,7 +1,4 @@
 using System.Security.Claims;
-using Akka.Cluster.Hosting;
-using Akka.Hosting;
-using Akka.Remote.Hosting;
 using Helpdesk;
 using Iridium.Actors;
 using Iridium.AspNetCore;
@@ -29,16 +26,10 @@ builder
     .UseOutbox<HelpdeskDb>()
     .AddHostModule<Tickets>("tickets")
     .AddHostModule<Crm>("crm", _ => new() { RateLimit = "crm", Retry = new() })
-    .AddRateLimit("crm", new() { PerSecond = 50, PerTenant = new() { PerSecond = 5 } });
+    .AddRateLimit("crm", new() { PerSecond = 50, Concurrency = 10 })
+    .UseCluster(builder.Configuration["NodeAddress"] ?? "127.0.0.1");
 
 // end-snippet
-builder.Services.AddAkka("helpdesk", akka =>
-    akka.ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory())
-        .WithRemoting("127.0.0.1", port: 0)
-        .WithClustering()
-        .WithStoreMembership()
-        .WithIridium()
-);
 builder.Services.AddHealthChecks().AddIridium();
 
 var app = builder.Build();
