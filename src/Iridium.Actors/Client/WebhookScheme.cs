@@ -10,7 +10,7 @@ namespace Iridium.Actors.Client;
 /// <param name="Verify">One of <see cref="All"/>. Only <c>hmac</c> takes the other settings.</param>
 /// <param name="Prefix">What precedes each signature in the header.</param>
 /// <param name="TimestampPrefix">What precedes a Unix time in the header. Then <c>TIME.BODY</c> is signed.</param>
-internal sealed record WebhookScheme(
+internal record WebhookScheme(
     string Verify,
     string? Header = null,
     string? Prefix = null,
@@ -36,7 +36,8 @@ internal sealed record WebhookScheme(
     public WebhookScheme Complete(IReadOnlyList<string> keys)
     {
         Require(All.Contains(Verify), $"'verify' must be one of {string.Join(", ", All)}.");
-        Require(Verify == "hmac" || this == new WebhookScheme(Verify), "Only the scheme hmac takes further settings.");
+        string? setting = Header ?? Prefix ?? Encoding ?? Algorithm ?? TimestampPrefix;
+        Require(Verify == "hmac" || setting is null, "Only the scheme hmac takes further settings.");
         Require(
             Verify == "none" ? keys.Count == 0 : keys.Count is 1 or 2,
             "A webhook needs one signing key, or two during a rotation. With the scheme none, it takes no key."
@@ -74,7 +75,7 @@ internal sealed record WebhookScheme(
                 Algorithm ?? "sha256",
                 TimestampPrefix
             ),
-            _ => this,
+            _ => new(Verify),
         };
     }
 

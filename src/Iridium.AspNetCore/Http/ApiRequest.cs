@@ -179,8 +179,12 @@ internal sealed class ApiRequest : IDisposable
     }
 
     /// <param name="limit">The name of <paramref name="maxBytes"/>.</param>
-    public Task<ReadOnlyMemory<byte>> ReadBytesAsync(int maxBytes, string limit = nameof(Options.MaxBodyBytes)) =>
-        RequestBody.ReadAsync(Context, Ticket, maxBytes, limit, Cancellation);
+    /// <param name="stop">Takes the place of <see cref="Cancellation"/>.</param>
+    public Task<ReadOnlyMemory<byte>> ReadBytesAsync(
+        int maxBytes,
+        string limit = nameof(Options.MaxBodyBytes),
+        CancellationToken? stop = null
+    ) => RequestBody.ReadAsync(Context, Ticket, maxBytes, limit, stop ?? Cancellation, trustsLength: Guest is null);
 
     /// <param name="limit">The name of <paramref name="maxBytes"/>.</param>
     /// <param name="whenEmpty">What an empty body stands for; null if a body is required.</param>

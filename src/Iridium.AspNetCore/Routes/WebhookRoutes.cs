@@ -6,23 +6,8 @@ using Iridium.Client.Http;
 
 namespace Iridium.AspNetCore.Routes;
 
-/// <summary>The body that sets a webhook. It is not a record, so that no <c>ToString</c> shows its keys.</summary>
-internal sealed class WebhookRequest
-{
-    public required string Verify { get; init; }
-
-    public IReadOnlyList<string>? Keys { get; init; }
-
-    public string? Header { get; init; }
-
-    public string? Prefix { get; init; }
-
-    public string? Encoding { get; init; }
-
-    public string? Algorithm { get; init; }
-
-    public string? TimestampPrefix { get; init; }
-}
+/// <summary>The body that sets a webhook. Its <c>ToString</c> shows no key, because they are in a list.</summary>
+internal sealed record WebhookRequest(string Verify, IReadOnlyList<string>? Keys = null) : WebhookScheme(Verify);
 
 /// <param name="Url">Null if it is all that a sender needs, and the caller may not deploy.</param>
 internal sealed record WebhookSummary(
@@ -139,15 +124,7 @@ internal sealed class WebhookRoutes(IServiceProvider services)
         }
         try
         {
-            const string Limit = nameof(limits.MaxBodyBytes);
-            return await RequestBody.ReadAsync(
-                request.Context,
-                request.Ticket,
-                limits.MaxBodyBytes,
-                Limit,
-                stop.Token,
-                trustsLength: false
-            );
+            return await request.ReadBytesAsync(limits.MaxBodyBytes, stop: stop.Token);
         }
         finally
         {
@@ -173,22 +150,8 @@ internal sealed class WebhookRoutes(IServiceProvider services)
     private async Task<WebhookSummary> SetAsync(ApiRequest request)
     {
         WebhookRequest body = await request.ReadAsync<WebhookRequest>(MaxBodyBytes, "MaxWebhookBodyBytes");
-        WebhookScheme scheme = new(
-            body.Verify,
-            body.Header,
-            body.Prefix,
-            body.Encoding,
-            body.Algorithm,
-            body.TimestampPrefix
-        );
-        string name = request.Segment("name");
-        Webhook webhook = await Webhooks.SetAsync(
-            request.Client.Tenant,
-            name,
-            scheme,
-            body.Keys ?? [],
-            request.Cancellation
-        );
+        (string tenant, string name) = (request.Client.Tenant, request.Segment("name"));
+        Webhook webhook = await Webhooks.SetAsync(tenant, name, body, body.Keys ?? [], request.Cancellation);
         request.AuditDetail = $"verified by {body.Verify}";
         return Summarize(request, await request.GetPublicUrlAsync(), webhook);
     }

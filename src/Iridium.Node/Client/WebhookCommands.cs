@@ -40,10 +40,10 @@ internal static class WebhookCommands
                 {
                     bool hasKeys = words.GetValue(verify) != "none" || words.GetValue(file) is not null;
                     string keys = hasKeys ? await SecretCommands.ReadValueAsync(words.GetValue(file), session) : "";
-                    var body = new WebhookRequest
+                    const StringSplitOptions Lines =
+                        StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries;
+                    var body = new WebhookRequest(words.GetRequiredValue(verify), keys.Split('\n', Lines))
                     {
-                        Verify = words.GetRequiredValue(verify),
-                        Keys = keys.Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries),
                         Header = words.GetValue(header),
                         Prefix = words.GetValue(prefix),
                         Encoding = words.GetValue(encoding),
