@@ -17,6 +17,9 @@ internal static partial class McpLog
     )]
     public static partial void ServerUnavailable(this ILogger logger, string server, string reason);
 
+    [LoggerMessage(14, LogLevel.Warning, "In the MCP server {Server}, the tool {Problem}")]
+    public static partial void ToolIsOdd(this ILogger logger, string server, string problem);
+
     [LoggerMessage(12, LogLevel.Information, "The MCP server {Server} wrote: {Line}")]
     public static partial void ServerWrote(this ILogger logger, string server, string line);
 

@@ -43,4 +43,10 @@ public sealed record McpServerDefinition
     /// credentials, so the default is only <see cref="ProgramId.DefaultTenant"/>.
     /// </summary>
     public IReadOnlyList<string> Tenants { get; init; } = [ProgramId.DefaultTenant];
+
+    /// <summary>The only tools that notebooks get, named as in <see cref="RequireApproval"/>; null for all.</summary>
+    internal IReadOnlyList<string>? IncludedTools { get; init; }
+
+    /// <summary>The tools that they do not get.</summary>
+    internal IReadOnlyList<string> ExcludedTools { get; init; } = [];
 }

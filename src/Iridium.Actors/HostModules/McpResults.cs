@@ -19,18 +19,53 @@ internal static class McpResults
     /// <exception cref="HostException">The result reports an error.</exception>
     public static JsonElement Unwrap(JsonElement result)
     {
-        JsonElement[] blocks = [.. Member(result, "content").EnumerateArray()];
+        JsonElement content = Member(result, "content");
+        JsonElement structured = Member(result, "structuredContent");
+        bool isStructured = structured.ValueKind is not (JsonValueKind.Undefined or JsonValueKind.Null);
+        JsonElement[] blocks = content.ValueKind switch
+        {
+            JsonValueKind.Array => [.. content.EnumerateArray()],
+            JsonValueKind.Undefined or JsonValueKind.Null => [],
+            _ => [content],
+        };
         if (Member(result, "isError").ValueKind == JsonValueKind.True)
         {
-            string message = string.Join('\n', blocks.Select(TextOf).OfType<string>());
+            string message = string.Join('\n', blocks.Select(TextOf).OfType<string>().DefaultIfEmpty($"{structured}"));
             throw new HostException(message.Length > 0 ? message : "the tool reported an error, without a message");
         }
-        JsonElement structured = Member(result, "structuredContent");
-        return structured.ValueKind is JsonValueKind.Undefined or JsonValueKind.Null ? Join(blocks) : structured;
+        if (isStructured)
+            return WithContent(structured, blocks);
+        // A server that ignores the protocol's form has still run the tool, and this is all that it says.
+        return content.ValueKind == JsonValueKind.Undefined && result.GetRawText() != "{}" ? result : Join(blocks);
+    }
+
+    /// <summary>
+    /// Adds the content that does not just repeat the structured content, such as an image, under <c>_content</c>.
+    /// A text is taken for a repetition if it is no longer than that, or looks like JSON.
+    /// </summary>
+    private static JsonElement WithContent(JsonElement structured, JsonElement[] blocks)
+    {
+        int length = structured.GetRawText().Length;
+        blocks = Array.FindAll(blocks, block =>
+            TextOf(block) is not { } text || (text.Length > length && !IsJson(text))
+        );
+        if (blocks.Length == 0)
+            return structured;
+        Dictionary<string, JsonElement> members =
+            structured.ValueKind == JsonValueKind.Object
+                ? structured.Deserialize<Dictionary<string, JsonElement>>()!
+                : new() { ["result"] = structured };
+        members["_content"] = Join(blocks);
+        return JsonSerializer.SerializeToElement(members);
+
+        static bool IsJson(string text) => text.AsSpan().Trim() is ['{', .., '}'] or ['[', .., ']'];
     }
 
     private static string? TextOf(JsonElement block) =>
-        Member(block, "text") is { ValueKind: JsonValueKind.String } text ? text.GetString() : null;
+        (block.ValueKind == JsonValueKind.String ? block : Member(block, "text"))
+            is { ValueKind: JsonValueKind.String } text
+            ? text.GetString()
+            : null;
 
     /// <summary>
     /// Texts become one string. With other content they become a list, in which that content is an object.

@@ -6,6 +6,16 @@ using Microsoft.Extensions.Logging;
 
 namespace Iridium.Actors.HostModules;
 
+/// <summary>A provider whose tools come from another process, which can be slow to start, or down.</summary>
+internal interface IToolServer
+{
+    /// <summary>Says why a tenant's notebooks cannot use the tools now; null if they can, or never could.</summary>
+    string? FindOutage(string tenant);
+
+    /// <summary>Waits for the server's start, for a limited time, if any of these tools could be its own.</summary>
+    Task WaitIfNeededAsync(string tenant, IEnumerable<string> tools);
+}
+
 /// <summary>
 /// The host functions by which notebooks find and call their tools. Only notebooks are granted them, and no stub shows
 /// them. Each call asks the providers again, so a notebook cannot keep a tool or skip an approval.
@@ -36,13 +46,14 @@ internal sealed class ToolModule(
     private const string ToolRules =
         "The tools below are functions that need no import. Call them directly, or run several at once with "
         + "`await asyncio.gather(...)`.\n"
-        + "They return JSON data. A tool that fails raises HostError. Do not repeat a call that has taken effect.";
+        + "They return JSON data; a str may need json.loads. A tool that fails raises HostError. "
+        + "Do not repeat a call that has taken effect.";
 
     /// <summary>A repeated key could show the approver one value, and give the tool another.</summary>
     private static readonly JsonDocumentOptions Strict = new() { AllowDuplicateProperties = false };
 
     /// <summary>What <c>_notebook.py</c> reads, under Python's forms of the names.</summary>
-    private sealed record Found(Declaration[] Tools, string[] Names);
+    private sealed record Found(Declaration[] Tools, string[] Names, string Outages);
 
     private sealed record Declaration(
         string Id,
@@ -70,12 +81,13 @@ internal sealed class ToolModule(
     public async Task<string> DescribeAsync(NotebookContext notebook, CancellationToken cancellationToken)
     {
         NamedTool[] tools = await GetAsync(notebook, cancellationToken).ConfigureAwait(false);
+        string rules = Rules + OutagesOf(notebook.Tenant);
         if (tools.Length == 0)
-            return Rules;
+            return rules;
         string stubs = ToolStubs.Write(tools);
         return stubs.Length <= options.MaxStubCharacters
-            ? $"{Rules}\n{ToolRules}\n\n```python\n{stubs}\n```"
-            : $"{Rules}\n{ToolRules}\nBefore you use a tool, run search_tools(\"name or words\"), which prints the "
+            ? $"{rules}\n{ToolRules}\n\n```python\n{stubs}\n```"
+            : $"{rules}\n{ToolRules}\nBefore you use a tool, run search_tools(\"name or words\"), which prints the "
                 + $"signatures of those that match.\n\n{IndexOf(tools)}";
     }
 
@@ -168,6 +180,14 @@ internal sealed class ToolModule(
         throw new HostException("the arguments of a tool must be a JSON object that is nested at most 64 deep");
     }
 
+    /// <summary>Has a line for each server whose tools are missing, so that a model can tell its user why.</summary>
+    private string OutagesOf(string tenant) =>
+        string.Concat(providers.OfType<IToolServer>().Select(one => one.FindOutage(tenant)?.Insert(0, "\n")));
+
+    private Task WaitForServersAsync(string tenant, string[] tools, CancellationToken cancellationToken) =>
+        Task.WhenAll(providers.OfType<IToolServer>().Select(server => server.WaitIfNeededAsync(tenant, tools)))
+            .WaitAsync(cancellationToken);
+
     /// <summary>Lists the tools with their summaries, or else as many of their names as fit.</summary>
     private string IndexOf(NamedTool[] tools)
     {
@@ -212,16 +232,24 @@ internal sealed class ToolModule(
     /// <param name="names">Null for all tools.</param>
     private async Task<Found> FindAsync(string[]? names, HostCallContext call, CancellationToken cancellationToken)
     {
+        await WaitForServersAsync(call.Tenant, names ?? [], cancellationToken).ConfigureAwait(false);
         NamedTool[] tools = await GetAsync(call.Tenant, call.Program, cancellationToken).ConfigureAwait(false);
         HashSet<string>? wanted = names?.ToHashSet();
         Declaration[] found = [.. tools.Where(tool => wanted?.Contains(tool.Name) ?? true).Select(Declare)];
         bool needsSuggestions = found.Length < wanted?.Count;
-        return new Found(found, needsSuggestions ? [.. tools.Take(MaxListedNames).Select(tool => tool.Name)] : []);
+        return needsSuggestions
+            ? new Found(found, [.. tools.Take(MaxListedNames).Select(tool => tool.Name)], OutagesOf(call.Tenant))
+            : new Found(found, [], "");
     }
 
     private async Task<string> SearchAsync(string query, HostCallContext call, CancellationToken cancellationToken)
     {
         NamedTool[] tools = await GetAsync(call.Tenant, call.Program, cancellationToken).ConfigureAwait(false);
+        return Search(tools, query) + OutagesOf(call.Tenant);
+    }
+
+    private string Search(NamedTool[] tools, string query)
+    {
         if (tools.Length == 0)
             return "This notebook has no tools.";
         if (Array.Find(tools, tool => tool.Name == query) is { } named)
@@ -247,9 +275,12 @@ internal sealed class ToolModule(
     {
         try
         {
+            await WaitForServersAsync(call.Tenant, [id.Split(':', 2)[^1]], cancellationToken).ConfigureAwait(false);
             NamedTool[] tools = await GetAsync(call.Tenant, call.Program, cancellationToken).ConfigureAwait(false);
             NamedTool named = NamedTool.Find(tools, id)
-                ?? throw new HostException("call() is no longer available; search_tools() lists the current tools");
+                ?? throw new HostException(
+                    $"call() is no longer available; search_tools() lists the current tools{OutagesOf(call.Tenant)}"
+                );
             NotebookTool tool = named.Tool;
             arguments = ToolArguments.Rename(named, arguments);
             if (tool.RequiresApproval || tool.RequiresApprovalWhen is not null)

@@ -11,10 +11,16 @@ internal readonly record struct ToolSchema(JsonElement Node, JsonElement Root)
     /// <summary>References can form a cycle.</summary>
     private const int MaxReferences = 8;
 
+    private static readonly string[] JsonTypes = ["string", "integer", "number", "boolean", "null", "array", "object"];
+
     public string Description => Text("description");
 
     /// <summary>The JSON types that the node allows, apart from its alternatives; empty for any.</summary>
-    public string[] Types => Text("type") is { Length: > 0 } type ? [type] : Texts("type");
+    /// <remarks>No value would fit a type that JSON lacks, such as <c>int</c>, so that allows any.</remarks>
+    public string[] Types =>
+        (Text("type") is { Length: > 0 } type ? [type] : Texts("type")) is var types && types.All(JsonTypes.Contains)
+            ? types
+            : [];
 
     /// <summary>As <see cref="Types"/>, or those of the alternatives if each of them has some.</summary>
     public string[] AllowedTypes =>

@@ -1,4 +1,7 @@
+using System.Text.Json;
+using Iridium.Palladium.Errors;
 using Microsoft.Extensions.Logging;
+using ModelContextProtocol;
 using ModelContextProtocol.Client;
 using ModelContextProtocol.Protocol;
 
@@ -14,8 +17,25 @@ internal sealed class ServerConnection(
     CancellationToken stopping
 )
 {
+    private const int MaxShownCharacters = 400;
+
+    /// <summary>A shorter setting, such as <c>true</c>, is no credential, and occurs in ordinary text.</summary>
+    private const int MinSecretLength = 8;
+
+    /// <summary>How long the other requests of an expired session have to get their own rejections.</summary>
+    private static readonly TimeSpan Grace = TimeSpan.FromSeconds(10);
+
+    /// <summary>
+    /// The protocol's versions, as they are tried. With null, the SDK first asks which ones the server has, and some
+    /// older servers exit on that question. With any other, it accepts only that version.
+    /// </summary>
+    private static readonly string?[] Versions = [null, "2025-11-25", "2025-06-18", "2025-03-26", "2024-11-05"];
+
     private readonly Lock _lock = new();
     private Task<McpClient>? _client;
+
+    /// <summary>The end of what the latest process has written to standard error.</summary>
+    private volatile string _lastWords = "";
 
     /// <summary>How Iridium names itself, as a client and as a server.</summary>
     public static Implementation Identity =>
@@ -38,7 +58,8 @@ internal sealed class ServerConnection(
 
     /// <summary>Closes a connection that no longer works, unless it has been replaced already.</summary>
     /// <param name="broken">Null for the current one.</param>
-    public Task CloseAsync(McpClient? broken = null)
+    /// <param name="hasExpired">Whether requests that are in flight can still learn that they have not run.</param>
+    public Task CloseAsync(McpClient? broken = null, bool hasExpired = false)
     {
         Task<McpClient>? closed;
         lock (_lock)
@@ -49,7 +70,21 @@ internal sealed class ServerConnection(
             closed = _client;
             _client = null;
         }
-        return DisposeAsync(closed);
+        return hasExpired
+            ? Task.Delay(Grace, stopping).ContinueWith(_ => DisposeAsync(closed), TaskScheduler.Default)
+            : DisposeAsync(closed);
+    }
+
+    /// <summary>Says why a request has failed, for a model, which must not get the server's credentials.</summary>
+    public string Explain(Exception failure)
+    {
+        Exception cause = failure is HttpRequestException { StatusCode: not null }
+            ? failure
+            : failure.GetBaseException();
+        string text = cause is OperationCanceledException ? "it has not answered in time" : cause.Message;
+        if (server.Url is null && _lastWords.Length > 0)
+            text = $"{text.Split('\n')[0].Trim()}; it wrote: {_lastWords.Trim()}";
+        return Excerpt.Of(Redact(text), 2 * MaxShownCharacters);
     }
 
     private static async Task DisposeAsync(Task<McpClient>? client)
@@ -77,8 +112,26 @@ internal sealed class ServerConnection(
                         return ValueTask.CompletedTask;
                     })] },
         };
-        return await McpClient.CreateAsync(CreateTransport(), options, loggers, stopping).ConfigureAwait(false);
+        for (int attempt = 0; ; attempt++)
+        {
+            try
+            {
+                options.ProtocolVersion = Versions[attempt];
+                return await McpClient.CreateAsync(CreateTransport(), options, loggers, stopping).ConfigureAwait(false);
+            }
+            catch (Exception failure)
+                when (attempt == 0 && failure is IOException or HttpRequestException or JsonException) { }
+            catch (McpException mismatch) when (attempt + 1 < Versions.Length && mismatch is not McpProtocolException)
+            { }
+        }
     }
+
+    private string Redact(string text) =>
+        server
+            .Environment.Values.Concat(server.Headers.Values.Select(value => value.Split(' ')[^1]))
+            .Concat(server.Url?.Query.Split('&', '=') ?? [])
+            .Where(secret => secret.Length >= MinSecretLength)
+            .Aggregate(text, (shown, secret) => shown.Replace(secret, "***", StringComparison.Ordinal));
 
     private IClientTransport CreateTransport()
     {
@@ -90,13 +143,16 @@ internal sealed class ServerConnection(
                 Endpoint = url,
                 AdditionalHeaders = server.Headers.ToDictionary(),
             };
-            return new HttpClientTransport(http, loggers);
+            // The host call's own timeout ends a request.
+            var client = new HttpClient(new SessionHandler()) { Timeout = Timeout.InfiniteTimeSpan };
+            return new HttpClientTransport(http, client, loggers, ownsHttpClient: true);
         }
         // The node's own environment can have the store's password and the keys of secrets.
         Dictionary<string, string?> environment = StdioClientTransportOptions.GetDefaultEnvironmentVariables();
         foreach ((string name, string value) in server.Environment)
             environment[name] = value;
         ILogger logger = loggers.CreateLogger(McpLog.Category);
+        _lastWords = "";
         var process = new StdioClientTransportOptions
         {
             Name = server.Name,
@@ -106,7 +162,13 @@ internal sealed class ServerConnection(
             InheritEnvironmentVariables = false,
             EnvironmentVariables = environment,
             ShutdownTimeout = TimeSpan.FromSeconds(1),
-            StandardErrorLines = line => logger.ServerWrote(server.Name, line),
+            StandardErrorLines = line =>
+            {
+                logger.ServerWrote(server.Name, line);
+                _lastWords = string.Concat(
+                    $"{_lastWords} {Redact(line)}".EnumerateRunes().TakeLast(MaxShownCharacters)
+                );
+            },
         };
         return new StdioClientTransport(process, loggers);
     }

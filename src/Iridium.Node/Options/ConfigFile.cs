@@ -28,6 +28,9 @@ public sealed class ConfigFile
     /// <summary>The file's <c>mcpServers</c>.</summary>
     public IReadOnlyList<McpServerDefinition> McpServers { get; private init; } = [];
 
+    /// <summary>What has been ignored in those.</summary>
+    public IReadOnlyList<string> Warnings { get; private init; } = [];
+
     /// <param name="name">The path as the user specified it.</param>
     /// <param name="variable">Reads the environment variable for a <c>${NAME}</c> substitution.</param>
     /// <exception cref="UserErrorException">
@@ -37,8 +40,9 @@ public sealed class ConfigFile
     {
         HoconValue.Object file = Read(name, name, depth: 0);
         HoconValue.Object resolved = new HoconResolver(file, variable).Resolve();
-        McpServerDefinition[] servers = [.. McpServerSection.Read(resolved)];
-        resolved = resolved with { Fields = resolved.Fields.Remove(McpServerSection.Key) };
+        var section = new McpServerSection(variable);
+        McpServerDefinition[] servers = [.. section.Read(resolved).DistinctBy(server => server.Name)];
+        resolved = McpServerSection.Without(resolved);
         ImmutableArray<UserError> errors =
         [
             .. new KeyCheck(ReferenceConfig.Everything.Root.GetObject()).Check(file, resolved),
@@ -48,7 +52,7 @@ public sealed class ConfigFile
             throw UserErrorException.Of(errors);
         Config config = ConfigurationFactory.ParseString(resolved.ToJson().ToJsonString());
         CheckRanges(name, config);
-        return new ConfigFile(name, config) { McpServers = servers };
+        return new ConfigFile(name, config) { McpServers = servers, Warnings = section.Warnings };
     }
 
     /// <returns>Null if the file does not set the key.</returns>

@@ -135,7 +135,39 @@ public sealed class McpCommandTests : IAsyncLifetime
         Assert.Equal(["default"], servers[1].Tenants);
     }
 
+    [Fact]
+    public void The_file_of_another_client_is_read_as_that_client_means_it()
+    {
+        string variables = _tool.Folder.File("crm.env", "# A=0\nexport A='1'\nB=2");
+        string text = $$$"""
+            { "globalShortcut": "", "inputs": [], "servers": {
+                "crm": { "command": "npx -y crm", "args": ["${env:KEY}", "${NONE:-x}"], "cwd": null, "autoApprove": [],
+                         "env": { "B": "Bearer ${KEY}", "C": "${NONE}" }, "envFile": {{{JsonSerializer.Serialize(
+                variables
+            )}}},
+                         "disabledTools": ["erase"] },
+                "web": { "serverUrl": "https://example.com/${KEY}" },
+                "unset": { "url": "${NONE}/mcp" },
+                "off": { "command": "off", "enabled": false } } }
+            """;
+
+        var file = ConfigFile.Open(_tool.Folder.File("mcp.json", text), name => name == "KEY" ? "7" : null);
+
+        Assert.Equal(["crm", "web"], file.McpServers.Select(server => server.Name));
+        McpServerDefinition crm = file.McpServers[0];
+        Assert.Equal(("npx", null), (crm.Command, crm.WorkingDirectory));
+        Assert.Equal(["-y", "crm", "7", "x"], crm.Arguments);
+        Assert.Equal(["[A, 1]", "[B, Bearer 7]", "[C, ${NONE}]"], crm.Environment.Select(one => $"{one}"));
+        Assert.Equal(["erase"], crm.ExcludedTools);
+        Assert.Equal("https://example.com/7", $"{file.McpServers[1].Url}");
+        Assert.Equal(
+            ["servers.crm.autoApprove", "servers.crm.env.C", "servers.unset.url"],
+            file.Warnings.Select(warning => warning.Split('`')[1])
+        );
+    }
+
     [Theory]
+    [InlineData("""{ command = a, needs_approval = true }""", "did you mean requireApproval?")]
     [InlineData("""{ command = a, requiresApproval = true }""", "did you mean requireApproval?")]
     [InlineData("""{ command = a, requireApproval = refund }""", "`mcpServers.a.requireApproval` must be a list")]
     [InlineData("""{ command = a, url = "https://example.com" }""", "either a command or a url")]
