@@ -14,6 +14,8 @@ internal sealed class OutboxModel
         IModelInitializedConvention,
         IModelFinalizingConvention
 {
+    private ConventionSet? _conventions;
+
     public DbContextOptionsExtensionInfo Info => new Description(this);
 
     public void ApplyServices(IServiceCollection services) =>
@@ -23,12 +25,15 @@ internal sealed class OutboxModel
 
     public ConventionSet ModifyConventions(ConventionSet conventionSet)
     {
-        conventionSet.Add(this);
+        conventionSet.Add(new OutboxModel { _conventions = conventionSet });
         return conventionSet;
     }
 
     public void ProcessModelInitialized(IConventionModelBuilder model, IConventionContext<IConventionModelBuilder> _)
     {
+        // EF Core also builds a model for the history of migrations alone, and removes this convention for that.
+        if (!_conventions!.ModelInitializedConventions.OfType<DbSetFindingConvention>().Any())
+            return;
         model.Entity(typeof(OutboxEvent), fromDataAnnotation: true);
         model.Entity(typeof(SavedHostCall), fromDataAnnotation: true);
     }
