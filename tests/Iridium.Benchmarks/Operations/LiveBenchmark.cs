@@ -37,6 +37,7 @@ internal sealed class LiveBenchmark : IBenchmark
     private static async Task<Figure[]> MeasureLatencyAsync(BenchmarkOptions options)
     {
         using var store = new BenchmarkStore();
+        await File.WriteAllTextAsync(ToolService.SettingsIn(store.Folder), "iridium.cluster.store-membership = on");
         using ToolService owner = await StartAsync(store, "node1");
         await AddAsync(owner, 0);
         using var other = new ToolService(store.Location, store.Folder, "node2");

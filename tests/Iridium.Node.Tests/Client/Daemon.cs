@@ -34,6 +34,8 @@ public class Daemon : IAsyncLifetime
 
     internal TemporaryFolder Folder { get; } = new();
 
+    public string Alias { get; init; } = "node1";
+
     public string[] Arguments { get; set; } = ["--start-cluster"];
 
     public string Config { get; set; } = "iridium.modules.kv = on";
@@ -49,7 +51,7 @@ public class Daemon : IAsyncLifetime
         string config = Folder.File("node.conf", Config);
         _process = Start([
             "--daemon-mode",
-            "--node-alias=node1",
+            $"--node-alias={Alias}",
             "--server-bind-port=0",
             "--http-port=0",
             "--output=json",
