@@ -100,10 +100,10 @@ internal static class EventStream
     private static async Task<bool> WaitAsync(ApiRequest request, Task<bool> next)
     {
         request.Ticket.EndTurn();
-        for (int beats = 1; ; beats++)
+        while (true)
         {
             request.RemoveDeadline();
-            await WaitForHeartbeatAsync(next);
+            await WaitForHeartbeatAsync(next, isRare: request.Ticket.Account.Followers > ManyFollowers);
             request.RenewDeadline();
             if (request.Guest is { } guest)
                 await guest.RequireValidAsync();
@@ -111,8 +111,7 @@ internal static class EventStream
                 throw ApiProblem.InvalidToken();
             if (next.IsCompleted)
                 return await next;
-            if (request.Ticket.Account.Followers <= ManyFollowers || beats % 3 == 0)
-                await SendAsync(request, ":\n\n"u8.ToArray());
+            await SendAsync(request, ":\n\n"u8.ToArray());
         }
     }
 
@@ -120,9 +119,10 @@ internal static class EventStream
     /// Waits for a task or the next heartbeat. Those fall on whole seconds, so that many streams wake a thread once.
     /// <c>WaitAsync</c> with a timeout would capture a stack trace for each.
     /// </summary>
-    private static async Task WaitForHeartbeatAsync(Task next)
+    private static async Task WaitForHeartbeatAsync(Task next, bool isRare)
     {
-        using var due = new CancellationTokenSource(HeartbeatMilliseconds - (int)(Environment.TickCount64 % 1000));
+        int pause = isRare ? 3 * HeartbeatMilliseconds : HeartbeatMilliseconds;
+        using var due = new CancellationTokenSource(pause - (int)(Environment.TickCount64 % 1000));
         await next.WaitAsync(due.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 

@@ -64,14 +64,21 @@ public sealed class LiveQueryBrowserTests : IAsyncLifetime, IDisposable
     {
         await StartNginxAsync();
         var request = new { program = "order/7", expression = "status" };
-        using HttpResponseMessage created = await _http.PostAsJsonAsync(new Uri($"{_owner.Address.TrimEnd('/')}/api/links"), request);
-        string link = new Uri($"{(await created.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("url")}").PathAndQuery;
+        using HttpResponseMessage created = await _http.PostAsJsonAsync(
+            new Uri($"http://{_owner.Address}/api/links"),
+            request
+        );
+        string link = new Uri(
+            $"{(await created.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("url")}"
+        ).PathAndQuery;
         await using DashboardTab tab = await DashboardTab.OpenAsync();
         await tab.Page.GoToAsync($"http://localhost:{_pagePort}/");
-        await tab.Page.EvaluateExpressionAsync(new Page("docs/live-queries.md").Blocks.Single(one => one.Language == "js").Text);
+        await tab.Page.EvaluateExpressionAsync(
+            new Page("docs/live-queries.md").Blocks.Single(one => one.Language == "js").Text
+        );
         const string Follow = "(id, url) => follow(url, value => document.getElementById(id).append(`${value};`))";
         await tab.Page.EvaluateFunctionAsync(Follow, "proxied", $"http://127.0.0.1:{_proxyPort}{link}");
-        await tab.Page.EvaluateFunctionAsync(Follow, "direct", $"{_other.Address.TrimEnd('/')}{link}");
+        await tab.Page.EvaluateFunctionAsync(Follow, "direct", $"http://{_other.Address}{link}");
         await ShowsAsync("placed;");
         (await _owner.RunAsync("call", "order/7", "change", "paid")).Succeeded();
         await ShowsAsync("placed;paid;");
@@ -109,7 +116,7 @@ public sealed class LiveQueryBrowserTests : IAsyncLifetime, IDisposable
             http {
               access_log off; gzip on; gzip_types *; gzip_proxied any;
               {{string.Concat(buffers.Select(name => $"{name}_temp_path {name};"))}}
-              upstream iridium { server {{new Uri(_owner.Address).Authority}}; server {{new Uri(_other.Address).Authority}} backup; }
+              upstream iridium { server {{_owner.Address}}; server {{_other.Address}} backup; }
               server {
                 listen 127.0.0.1:{{_proxyPort}};
                 location /api/ { proxy_pass http://iridium; proxy_http_version 1.1; }
