@@ -326,6 +326,25 @@ public sealed class LinkTests(LinkApplication app) : IClassFixture<LinkApplicati
         (await app.SendAsync($"GET {link}")).Is(410);
     }
 
+    [Fact]
+    public async Task An_error_in_a_stream_shows_nothing_of_the_state_or_the_tenant()
+    {
+        await DeployAsync();
+        await Order.CallAsync<object?>("approve", [7]);
+        string link = PathOf($"{await Order.CreateQueryLinkAsync("int(seen[0][1])")}");
+        string other = PathOf($"{await Order.CreateQueryLinkAsync("1")}");
+
+        using OpenStream failing = await OpenStream.OpenAsync(app, link);
+        string raised = (await failing.NextAsync())!;
+        await new IridiumTenants(Client.Context).SuspendAsync(_tenant);
+        using OpenStream stopped = await OpenStream.OpenAsync(app, other);
+        string suspended = (await stopped.NextAsync())!;
+
+        Assert.Matches("^error .*ValueError", raised);
+        Assert.StartsWith("error ", suspended);
+        Assert.DoesNotMatch($"secret|{_tenant}", raised + suspended);
+    }
+
     [Theory]
     [InlineData(IridiumRoles.Read, """ "expression": "seen", "expiresIn": "1h" """, 200)]
     [InlineData(IridiumRoles.Read, """ "expression": "seen", "expiresIn": 60 """, 200)]

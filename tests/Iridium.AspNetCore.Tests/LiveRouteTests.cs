@@ -1,4 +1,8 @@
 using System.Net.ServerSentEvents;
+using System.Net.Sockets;
+using System.Text;
+using Iridium.Actors.Delivery;
+using Iridium.Actors.Node;
 
 namespace Iridium.AspNetCore.Tests;
 
@@ -89,6 +93,56 @@ public sealed class LiveRouteTests(SecuredApplication app) : IClassFixture<Secur
     }
 
     [Fact]
+    public async Task An_id_that_no_stream_has_sent_is_ignored()
+    {
+        await StartDialAsync("resumed");
+
+        const string Path = "/live/resumed?expression='a\\n\\ud800'*turns";
+        using OpenStream stream = await OpenStream.OpenAsync(app, Path, app.Admin, "Last-Event-ID: 5");
+
+        Assert.StartsWith("value \"a\\n", await stream.NextAsync());
+    }
+
+    [Fact]
+    public async Task A_follower_is_charged_for_a_long_request_and_for_later_evaluations()
+    {
+        IridiumClient client = app.Client.ForTenant("charged");
+        await client.DeployAsync("dial", new ProgramSource(Dial, "dial.py"));
+        ProgramHandle dial = client.GetProgram("dial");
+        await dial.CallAsync<object>("turn", []);
+        RequestAccount account = client.Context.RequestsOf("charged");
+        using var patience = new CancellationTokenSource(TestApplication.Patience);
+        await using IAsyncEnumerator<int> turns = dial.FollowAsync<int>("turns", null, patience.Token)
+            .GetAsyncEnumerator();
+        await StartInRequestAsync();
+
+        // An evaluation can be charged after its value has arrived, but not after the next one has.
+        double before = account.Usage.CpuSeconds;
+        await TurnAsync();
+        await TurnAsync();
+        Assert.True(account.Usage.CpuSeconds > before);
+
+        string path = $"/live/dial?expression=len('{new string('x', 7000)}')";
+        using OpenStream stream = await OpenStream.OpenAsync(app, path, app.Admin, "Iridium-Tenant: charged");
+        Assert.Equal("value 7000", await stream.NextAsync());
+        Assert.True(account.Bytes > 7000);
+
+        async Task StartInRequestAsync()
+        {
+            Assert.True(client.Context.Requests.TryEnter(account, 1, int.MaxValue));
+            using var ticket = new RequestTicket(client.Context.Requests, account, 0);
+            ticket.Measure();
+            Assert.True(await turns.MoveNextAsync());
+        }
+
+        async Task TurnAsync()
+        {
+            await dial.CallAsync<object>("turn", []);
+            Assert.True(await turns.MoveNextAsync());
+        }
+    }
+
+    [Fact]
     public async Task It_follows_an_upgrade_and_a_restore_and_ends_when_the_instance_frees_its_name()
     {
         ProgramHandle dial = await StartDialAsync("changing");
@@ -148,6 +202,29 @@ public sealed class LiveRouteTests(SecuredApplication app) : IClassFixture<Secur
                 "Cache-Control: no-cache"
             );
             Assert.Matches("^retry: \\d+\nevent: problem\ndata: .*MaxFollowersPerTenant.*\n\n$", browser.Is(200).Text);
+        });
+
+    [Fact]
+    public Task Followers_that_do_not_read_hold_up_neither_results_nor_other_followers() =>
+        new TestApplication
+        {
+            Services = services => services.Configure<IridiumApiOptions>(options => options.MaxBufferedBytes = 8 << 20),
+        }.RunAsync(async small =>
+        {
+            await small.Client.GetProgram("cart").CallAsync<int>("add", ["tea"]);
+            var url = new Uri($"{small.Api}/live/cart?expression=items['tea']*'x'*8000000");
+            RequestAccount account = small.Client.Context.RequestsOf("default");
+            using var socket = new TcpClient { ReceiveBufferSize = 4096 };
+            await socket.ConnectAsync(url.Host, url.Port);
+            byte[] head = Encoding.ASCII.GetBytes($"GET {url.PathAndQuery} HTTP/1.1\r\nHost: localhost\r\n\r\n");
+            await socket.GetStream().WriteAsync(head);
+            Assert.True(await Task.Run(() => SpinWait.SpinUntil(() => account.Bytes > 0, TestApplication.Patience)));
+
+            using OpenStream other = await OpenStream.OpenAsync(small, "/live/cart?expression='y'*20000");
+
+            Assert.StartsWith("value", await other.NextAsync());
+            using ByteWindow.Claim result = account.Results.Ask(RequestAccount.MaxResultBytes);
+            Assert.True(result.Granted.IsCompleted);
         });
 
     private static async Task<string> SkipToAsync(OpenStream stream, string start)

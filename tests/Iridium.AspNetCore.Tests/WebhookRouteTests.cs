@@ -156,12 +156,30 @@ public sealed class WebhookRouteTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Guessed_urls_that_wait_for_the_store_keep_out_no_genuine_one()
+    {
+        (string hook, string link) = (await CreateAsync(), await CreateLinkAsync());
+        (await _app.SendAsync($"POST {hook}", "1", Sign("1"))).Is(202);
+        await CreateAsync();
+        RequestBudget budget = _app.Client.Context.Requests;
+
+        for (int count = 0; count < 2000; count++)
+            Assert.True(budget.TryEnter(budget.Anonymous, int.MaxValue, int.MaxValue));
+
+        (await _app.SendAsync($"POST {hook}", "2", Sign("2"))).Is(202);
+        (await _app.SendAsync($"POST {link}")).Is(202);
+        (await _app.SendAsync($"POST {hook[..^1]}")).Is(503);
+    }
+
+    [Fact]
     public async Task Bodies_that_never_end_give_way_to_a_delivery()
     {
-        var url = new Uri(_app.Api + await CreateAsync());
+        string hook = await CreateAsync();
+        Uri[] urls = [new(_app.Api + hook), new(_app.Api + await CreateLinkAsync())];
         List<(TcpClient Socket, Task<string?> Reply)> slow = [];
         for (int count = 0; count < 12; count++)
         {
+            Uri url = urls[count % urls.Length];
             var socket = new TcpClient(url.Host, url.Port);
             const string Head = "HTTP/1.1\r\nHost: a\r\nContent-Length: 99999\r\nExpect: 100-continue\r\n\r\n";
             await socket.GetStream().WriteAsync(Encoding.ASCII.GetBytes($"POST {url.AbsolutePath} {Head}"));
@@ -174,7 +192,7 @@ public sealed class WebhookRouteTests : IAsyncLifetime
         }
 
         Assert.Equal(0, Account.Bytes);
-        (await _app.SendAsync($"POST /hooks/{url.Segments[^1]}", "1", Sign("1"))).Is(202);
+        (await _app.SendAsync($"POST {hook}", "1", Sign("1"))).Is(202);
         slow.ForEach(one => one.Socket.Dispose());
     }
 
@@ -188,6 +206,14 @@ public sealed class WebhookRouteTests : IAsyncLifetime
     {
         var tokens = _app.Application.Services.GetRequiredService<IIridiumTokens>();
         return $"Authorization: Bearer {(await tokens.CreateAsync("test", roles, tenant)).Secret}";
+    }
+
+    private async Task<string> CreateLinkAsync()
+    {
+        IridiumClient client = _app.Client.ForTenant("acme");
+        await client.DeployAsync("bell", new ProgramSource("def ring(): pass", "bell.py"));
+        await client.GetProgram("bell").StartAsync();
+        return $"{await client.GetProgram("bell").CreateLinkAsync("ring", [])}"[_app.Api.Length..];
     }
 
     /// <returns>The path below the API's prefix.</returns>

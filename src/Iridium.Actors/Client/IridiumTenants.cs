@@ -137,8 +137,9 @@ internal sealed class IridiumTenants(ClientContext context) : IIridiumTenants
 
     public async Task<SecretRotation> RotateSecretsAsync(CancellationToken cancellationToken = default)
     {
-        var keys = SecretKeys.Require(context.Options.Secrets);
+        SecretKeys.Require(context.Options.Secrets);
         (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        var keys = new SecretKeys(context.Options.Secrets, await store.GetLinkKeyAsync().ConfigureAwait(false));
         return await store.Secrets.RotateAsync(keys, cancellationToken).ConfigureAwait(false);
     }
 

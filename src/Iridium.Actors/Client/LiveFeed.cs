@@ -11,19 +11,28 @@ namespace Iridium.Actors.Client;
 /// <summary>The outcome of one evaluation, which all followers of its expression share.</summary>
 /// <param name="Hash">The same for equal outcomes, so that a follower need not keep the one that it has seen.</param>
 /// <param name="Result">Null if the evaluation has failed.</param>
+/// <param name="Json">One line of UTF-8. Parsed, it could take ten times as much memory.</param>
 /// <param name="Error">Why there is no <paramref name="Json"/>; otherwise null.</param>
-internal sealed record LiveValue(UInt128 Hash, Returned? Result, JsonElement Json, Exception? Error = null)
+internal sealed record LiveValue(UInt128 Hash, Returned? Result, byte[] Json, Exception? Error = null)
 {
+    /// <summary>The <see cref="Json"/> as followers over HTTP get it. The first of them makes it.</summary>
+    public byte[]? Frame { get; set; }
+
     /// <summary>The memory that it takes. An error can quote any value, and so can its traceback.</summary>
     public long Bytes =>
         (Result?.Value.Length ?? 0)
-        + (Error is null ? JsonMarshal.GetRawUtf8Value(Json).Length : 6L * Error.Message.Length);
+        + Error switch
+        {
+            null => 2L * Json.Length,
+            UncaughtException raised => 4L * (raised.Message.Length + raised.Type.Length + raised.Traceback.Length),
+            LimitException limit => 4L * (limit.Message.Length + limit.Traceback.Length),
+            _ => 4L * Error.Message.Length,
+        };
 
-    public static LiveValue Of(JsonElement json, Returned? result) =>
-        new(XxHash128.HashToUInt128(JsonMarshal.GetRawUtf8Value(json)), result, json);
+    public static LiveValue Of(byte[] json, Returned? result) => new(XxHash128.HashToUInt128(json), result, json);
 
     public static LiveValue Of(Exception error) =>
-        new(XxHash128.HashToUInt128(MemoryMarshal.AsBytes(error.Message.AsSpan())), null, default, error);
+        new(XxHash128.HashToUInt128(MemoryMarshal.AsBytes(error.Message.AsSpan())), null, [], error);
 }
 
 /// <summary>
@@ -43,6 +52,9 @@ internal sealed class LiveFeed(FollowedProgram program, LiveTarget target, strin
     private readonly Lock _lock = new();
     private State _state = new(null, 0);
     private long _awaited;
+
+    /// <summary>Whether a request has started it. The host's own code takes no turns.</summary>
+    private readonly bool _isMetered = RequestMeter.Current is not null;
 
     /// <param name="Covers">The changes of the <see cref="FollowedProgram.Position"/> that precede the value.</param>
     public sealed record State(LiveValue? Value, long Covers)
@@ -116,10 +128,19 @@ internal sealed class LiveFeed(FollowedProgram program, LiveTarget target, strin
     /// <returns>False if the outcome can differ although the program has not changed.</returns>
     private async Task<bool> TryUpdateAsync(Tenant tenant, long sequence, long changes, CancellationToken stopped)
     {
+        // One commit can wake thousands of feeds, which must not crowd out the requests of other tenants.
+        using RequestTicket? ticket = _isMetered
+            ? new(context.Requests, tenant.Requests, 0) { HasPlace = false }
+            : null;
+        if (ticket is not null)
+        {
+            await ticket.TakeTurnAsync().WaitAsync(stopped).ConfigureAwait(false);
+            ticket.Measure();
+        }
         try
         {
             LiveValue? value = expression is null
-                ? LiveValue.Of(JsonSerializer.SerializeToElement(changes), result: null)
+                ? LiveValue.Of(JsonSerializer.SerializeToUtf8Bytes(changes), result: null)
                 : await EvaluateAsync(expression, sequence, stopped).ConfigureAwait(false);
             if (value is not null)
                 Publish(tenant, value, changes);
@@ -155,7 +176,10 @@ internal sealed class LiveFeed(FollowedProgram program, LiveTarget target, strin
             .ConfigureAwait(false);
         if (response.Equals(Failed.Deleted(target.Id)))
             return null;
-        var result = (Returned)response.ThrowIfFailed();
+        // An exception's attributes are converted on demand, and would then keep megabytes that nobody has counted.
+        if (response is Failed failed)
+            throw (failed with { Exception = null }).ToException();
+        var result = (Returned)response;
         if (Current.Value is { Result: { } previous } known && previous.Value.AsSpan().SequenceEqual(result.Value))
             return known;
         try
@@ -164,11 +188,11 @@ internal sealed class LiveFeed(FollowedProgram program, LiveTarget target, strin
             var json = await context
                 .ReadResultAsync<JsonElement>(target.Id.Tenant, result, stopped)
                 .ConfigureAwait(false);
-            return LiveValue.Of(json, result);
+            return LiveValue.Of(JsonMarshal.GetRawUtf8Value(json).ToArray(), result);
         }
         catch (InvalidResultException notJson)
         {
-            return new LiveValue(XxHash128.HashToUInt128(result.Value), result, default, notJson);
+            return new LiveValue(XxHash128.HashToUInt128(result.Value), result, [], notJson);
         }
     }
 
@@ -177,6 +201,9 @@ internal sealed class LiveFeed(FollowedProgram program, LiveTarget target, strin
     {
         lock (_lock)
         {
+            // Followers keep the value that they have seen, which would no longer be counted if it were replaced.
+            if (value.Hash == _state.Value?.Hash)
+                value = _state.Value;
             long growth = value.Bytes - (_state.Value?.Bytes ?? 0);
             if (!tenant.Hold(growth) && growth > 0)
             {
@@ -190,7 +217,7 @@ internal sealed class LiveFeed(FollowedProgram program, LiveTarget target, strin
             }
             // The same value again wakes the followers only if one of them still waits for its first.
             if (value.Hash == _state.Value?.Hash && _awaited <= _state.Covers)
-                _state = _state with { Value = value, Covers = changes };
+                _state = _state with { Covers = changes };
             else
                 Replace(new State(value, changes) { End = _state.End });
         }

@@ -32,9 +32,6 @@ internal sealed class Webhook(StoredSecret stored)
 
     /// <summary>When its read began, on the clock of <see cref="Node.Tenant.AnnouncedAt"/>.</summary>
     public long ReadAt { get; init; }
-
-    /// <summary>The deliveries whose bodies are arriving, the oldest first. Lock it to use it.</summary>
-    public List<(RequestTicket Ticket, CancellationTokenSource Stop)> Arriving { get; } = [];
 }
 
 /// <summary>Manages the webhooks of all tenants, and turns their deliveries into events. It is thread-safe.</summary>
@@ -44,6 +41,9 @@ internal sealed class Webhooks(ClientContext context)
 
     /// <summary>A webhook with the longest keys takes less.</summary>
     private const int EntryBytes = 8 << 10;
+
+    /// <summary>The places that an account can have taken before a webhook is no longer read for it.</summary>
+    private const int MaxLookups = 2000;
 
     /// <summary>How long activity is collected, so that a flood causes one small write in this time.</summary>
     private static readonly TimeSpan SaveDelay = TimeSpan.FromSeconds(2);
@@ -65,8 +65,9 @@ internal sealed class Webhooks(ClientContext context)
     {
         Names.ValidateLabel(name, nameof(name), "A webhook's name");
         string use = JsonSerializer.Serialize(scheme.Complete(keys));
-        SecretKeys? cipher = keys.Count > 0 ? SecretKeys.Require(context.Options.Secrets) : null;
         (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        SecretKeys? cipher =
+            keys.Count > 0 ? await GetCipherAsync(node, cancellationToken).ConfigureAwait(false) : null;
         long? maxBytes = (await node.Tenants.GetAsync(tenant).ConfigureAwait(false)).Limits.MaxStoredBytes;
         Task<StoredSecret> writing = store.Webhooks.SetAsync(tenant, name, Make, maxBytes);
         return new Webhook(await AnnounceAsync(tenant, writing).WaitAsync(cancellationToken).ConfigureAwait(false));
@@ -107,19 +108,31 @@ internal sealed class Webhooks(ClientContext context)
             return null;
         NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
         (Revisions revisions, long now) = (node.Session.Revisions, Stopwatch.GetTimestamp());
+        Webhook? known = _known.Find(path);
         if (
-            _known.Find(path) is { } known
+            known is not null
             && known.Revision == revisions.Of(known.Tenant)
             && known.ReadAt > node.Tenants[known.Tenant].AnnouncedAt
         )
             return known;
+        // Guessed URLs share one account, so a flood of them cannot keep out a webhook that this node has seen.
+        RequestBudget budget = context.Requests;
+        RequestAccount account = known is null ? budget.Anonymous : node.Tenants[known.Tenant].Requests;
+        if (!budget.TryEnter(account, MaxLookups, int.MaxValue))
+            throw new StoreUnavailableException("Too many URLs wait to be looked up.");
+        using var ticket = new RequestTicket(budget, account, maxBytes: 0);
+        ticket.Measure();
+        // The read keeps its place if the sender hangs up, because it stays in the queue.
         StoredSecret? stored = await node
-            .Session.ReadAsync(store => store.Webhooks.FindAsync(path), cancellationToken)
+            .Session.ReadAsync(store => store.Webhooks.FindAsync(path), CancellationToken.None)
             .ConfigureAwait(false);
         if (stored is null)
+        {
+            _known.Remove(path);
             return null;
-        string[]? keys =
-            stored.Ciphertext.Length == 0 ? [] : new SecretKeys(context.Options.Secrets).Decrypt(stored)?.Split('\n');
+        }
+        SecretKeys cipher = await GetCipherAsync(node, cancellationToken).ConfigureAwait(false);
+        string[]? keys = stored.Ciphertext.Length == 0 ? [] : cipher.Decrypt(stored)?.Split('\n');
         var found = new Webhook(stored)
         {
             Keys = keys,
@@ -172,6 +185,9 @@ internal sealed class Webhooks(ClientContext context)
 
     public void NoteRejection(Webhook webhook, string reason) =>
         Note(webhook, new WebhookActivity(0, 1, Excerpt.Of(reason, 300, "..."), []));
+
+    private async Task<SecretKeys> GetCipherAsync(NodeServices node, CancellationToken cancellationToken) =>
+        new(context.Options.Secrets, await node.Links.GetKeyAsync(cancellationToken).ConfigureAwait(false));
 
     /// <summary>Has all nodes drop a key at once. A node that misses this reads the change with its lease.</summary>
     private async Task<T> AnnounceAsync<T>(string tenant, Task<T> change)

@@ -92,6 +92,18 @@ internal sealed class LinkIssuer(StoreSession session, TenantRegistry tenants, C
         && link.Opens(record.Instance, record.Origin.Kind == ProgramKind.Service ? record.State.Restarts + 1 : 0)
         && (link.IsQuery || !record.State.Status.IsFinal);
 
+    /// <summary>Returns the store's key.</summary>
+    /// <remarks>A store that has gone back in time may have lost the key, and then gets another.</remarks>
+    public async ValueTask<byte[]> GetKeyAsync(CancellationToken cancellationToken)
+    {
+        long generation = session.Generation;
+        if (_keyOfGeneration is { } known && known.Item1 == generation)
+            return known.Item2;
+        byte[] key = await session.ReadAsync(store => store.GetLinkKeyAsync(), cancellationToken).ConfigureAwait(false);
+        _keyOfGeneration = new(generation, key);
+        return key;
+    }
+
     /// <remarks>The salt derives the key, because random nonces are safe for only some billions of messages.</remarks>
     private static AesGcm CipherOf(byte[] key, byte[] data) =>
         new(HMACSHA256.HashData(key, data.AsSpan(0, SaltBytes)), TagBytes);
@@ -107,15 +119,4 @@ internal sealed class LinkIssuer(StoreSession session, TenantRegistry tenants, C
 
     private Task<ProgramRecord?> FindAsync(ProgramId id, CancellationToken cancellationToken) =>
         session.ReadAsync(store => store.FindProgramAsync(id), cancellationToken);
-
-    /// <remarks>A store that has gone back in time may have lost the key, and then gets another.</remarks>
-    private async ValueTask<byte[]> GetKeyAsync(CancellationToken cancellationToken)
-    {
-        long generation = session.Generation;
-        if (_keyOfGeneration is { } known && known.Item1 == generation)
-            return known.Item2;
-        byte[] key = await session.ReadAsync(store => store.GetLinkKeyAsync(), cancellationToken).ConfigureAwait(false);
-        _keyOfGeneration = new(generation, key);
-        return key;
-    }
 }

@@ -50,6 +50,9 @@ internal sealed class RequestAccount(string tenant)
     /// <summary>Whether a response has found no room, and none of its memory has been released since.</summary>
     public bool IsFull { get; set; }
 
+    /// <summary>Its requests without a token whose bodies are arriving, the oldest first. Lock it to use it.</summary>
+    public List<(RequestTicket Ticket, CancellationTokenSource Stop)> Arriving { get; } = [];
+
     public RequestUsage Usage =>
         _usage with
         {

@@ -17,9 +17,13 @@ internal sealed class RequestTicket(RequestBudget budget, RequestAccount account
 
     private readonly Lock _lock = new();
     private long _cpuTicks;
-    private bool _isFollower;
 
     public RequestAccount Account => account;
+
+    /// <summary>False for work that the node does on behalf of requests, which have the places.</summary>
+    public bool HasPlace { get; init; } = true;
+
+    public bool IsFollower { get; private set; }
 
     /// <summary>The memory that it has reserved.</summary>
     public long Bytes { get; private set; }
@@ -39,6 +43,9 @@ internal sealed class RequestTicket(RequestBudget budget, RequestAccount account
                 return true;
             long held = ChargeFor(Bytes);
             long wanted = ChargeFor(bytes);
+            // Followers that do not read must leave room for the tenant's calls.
+            if (IsFollower && wanted > held && account.Bytes > held && account.Bytes + wanted - held > maxBytes / 4)
+                return false;
             if (wanted != held && !budget.TryResize(account, held, wanted, maxBytes))
                 return false;
             Bytes = bytes;
@@ -47,8 +54,7 @@ internal sealed class RequestTicket(RequestBudget budget, RequestAccount account
     }
 
     /// <inheritdoc cref="RequestBudget.TryFollow"/>
-    public bool TryBecomeFollower(int maxOwn, int maxTotal) =>
-        _isFollower = budget.TryFollow(account, maxOwn, maxTotal);
+    public bool TryBecomeFollower(int maxOwn, int maxTotal) => IsFollower = budget.TryFollow(account, maxOwn, maxTotal);
 
     /// <inheritdoc cref="RequestAccount.IsFull"/>
     public void NoteFull() => budget.NoteFull(account);
@@ -73,9 +79,9 @@ internal sealed class RequestTicket(RequestBudget budget, RequestAccount account
         End();
         EndTurn();
         TryResize(0);
-        if (_isFollower)
+        if (IsFollower)
             budget.Unfollow(account);
-        else
+        else if (HasPlace)
             budget.Leave(account);
         Telemetry.RecordRequest(account.Tenant, TimeSpan.FromTicks(_cpuTicks));
     }

@@ -28,7 +28,11 @@ internal sealed record StoredSecret(string Tenant, string Name, string Host, str
 /// The tenant, name, host and use are authenticated with the value. So someone who can write to the database cannot
 /// move a secret to another tenant, or have it sent elsewhere.
 /// </remarks>
-internal sealed class SecretKeys(SecretOptions options)
+/// <param name="storeKey">
+/// The key of links, from which the last key is derived. Only webhooks may rely on it: whoever can read it can already
+/// call every program, but must not learn a secret.
+/// </param>
+internal sealed class SecretKeys(SecretOptions options, byte[]? storeKey = null)
 {
     private const int NonceBytes = 12;
 
@@ -37,6 +41,7 @@ internal sealed class SecretKeys(SecretOptions options)
     private readonly byte[][] _keys =
     [
         .. options.Keys.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(Convert.FromBase64String),
+        .. storeKey is null ? [] : new[] { HMACSHA256.HashData(storeKey, "webhooks"u8) },
     ];
 
     /// <summary>The id of the key that encrypts.</summary>

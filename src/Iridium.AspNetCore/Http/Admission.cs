@@ -70,30 +70,16 @@ internal sealed class Admission(IServiceProvider services)
         }
     }
 
-    /// <summary>
-    /// Finds the tenant of a request that has no token. Until then it has a place in the account of all who have no
-    /// identity, which also pays for its reads of the store.
-    /// </summary>
+    /// <summary>Finds the tenant of a request that has no token.</summary>
     /// <remarks>
-    /// Only a rejection waits for a turn, and gives up its place first. Otherwise a flood of forged URLs would hold up
-    /// the genuine ones.
+    /// It takes no place, and only a rejection waits for a turn. Otherwise a flood of forged URLs would hold up the
+    /// genuine ones.
     /// </remarks>
     /// <exception cref="ApiProblem">The request is rejected.</exception>
     public async Task<Guest> IdentifyAsync(HttpContext context, Func<HttpContext, Task<Guest>> identify)
     {
-        RequestBudget budget = Node.Requests;
         try
         {
-            if (
-                !budget.TryEnter(
-                    budget.Anonymous,
-                    Options.MaxConcurrentRequestsPerTenant,
-                    Options.MaxConcurrentRequests
-                )
-            )
-                throw TooMany(budget.Anonymous);
-            using var ticket = new RequestTicket(budget, budget.Anonymous, Options.MaxBufferedBytes);
-            ticket.Measure();
             return await identify(context).WaitAsync(Options.RequestTimeout, context.RequestAborted);
         }
         catch (Exception outage) when (outage is IridiumException or TimeoutException)

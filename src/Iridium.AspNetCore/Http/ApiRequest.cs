@@ -179,12 +179,10 @@ internal sealed class ApiRequest : IDisposable
     }
 
     /// <param name="limit">The name of <paramref name="maxBytes"/>.</param>
-    /// <param name="stop">Takes the place of <see cref="Cancellation"/>.</param>
-    public Task<ReadOnlyMemory<byte>> ReadBytesAsync(
-        int maxBytes,
-        string limit = nameof(Options.MaxBodyBytes),
-        CancellationToken? stop = null
-    ) => RequestBody.ReadAsync(Context, Ticket, maxBytes, limit, stop ?? Cancellation, trustsLength: Guest is null);
+    public Task<ReadOnlyMemory<byte>> ReadBytesAsync(int maxBytes, string limit = nameof(Options.MaxBodyBytes)) =>
+        Guest is null
+            ? RequestBody.ReadAsync(Context, Ticket, maxBytes, limit, Cancellation)
+            : ReadFromGuestAsync(maxBytes, limit);
 
     /// <param name="limit">The name of <paramref name="maxBytes"/>.</param>
     /// <param name="whenEmpty">What an empty body stands for; null if a body is required.</param>
@@ -239,4 +237,36 @@ internal sealed class ApiRequest : IDisposable
     }
 
     public void Dispose() => _deadline.Dispose();
+
+    /// <summary>
+    /// A stranger who has a link or a webhook's URL could hold all of the tenant's places or memory with bodies that
+    /// never end. So the oldest ones give way, and one that arrives promptly gets through.
+    /// </summary>
+    private async Task<ReadOnlyMemory<byte>> ReadFromGuestAsync(int maxBytes, string limit)
+    {
+        var arriving = Ticket.Account.Arriving;
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
+        lock (arriving)
+        {
+            while (
+                arriving.Count > Options.MaxConcurrentRequestsPerTenant / 2
+                || arriving.Sum(one => one.Ticket.Bytes) > Options.MaxBufferedBytes / 4
+            )
+            {
+                CancellationTokenSource oldest = arriving[0].Stop;
+                arriving.RemoveAt(0);
+                oldest.Cancel();
+            }
+            arriving.Add((Ticket, stop));
+        }
+        try
+        {
+            return await RequestBody.ReadAsync(Context, Ticket, maxBytes, limit, stop.Token, trustsLength: false);
+        }
+        finally
+        {
+            lock (arriving)
+                arriving.Remove((Ticket, stop));
+        }
+    }
 }

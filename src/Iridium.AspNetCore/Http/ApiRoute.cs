@@ -28,7 +28,7 @@ internal sealed record ApiRoute(
     /// <summary>
     /// Not null if the route needs no token, and is open to every origin and every query parameter. It checks the
     /// <see cref="UrlSecret"/> in the path without reading the body, and throws an <c>ApiProblem</c> if that is wrong.
-    /// Anyone can have it run, so it must not cache what it does not find.
+    /// Anyone can have it run, so it must bound its reads of the store, and not cache what it does not find.
     /// </summary>
     public Func<HttpContext, Task<Guest>>? Identify { get; init; }
 
@@ -74,6 +74,9 @@ internal record Guest(string Tenant, string Name)
 {
     /// <summary>Throws an <c>ApiProblem</c> if its URL is no longer valid. A stream asks again and again.</summary>
     public virtual ValueTask RequireValidAsync() => ValueTask.CompletedTask;
+
+    /// <summary>Returns what the sender may learn of an error in a stream.</summary>
+    public virtual ApiProblem Conceal(ApiProblem problem) => problem;
 }
 
 /// <param name="Type">Its type in JSON Schema.</param>

@@ -35,11 +35,11 @@ internal static class EventStream
     ) => WriteMessagesAsync(request, open, item => Message(name, item, idOf?.Invoke(item)));
 
     public static byte[] Message<T>(string name, T value, long? id = null) =>
-        [
-            .. Encoding.UTF8.GetBytes($"event: {name}\n{(id is null ? "" : $"id: {id}\n")}data: "),
-            .. JsonSerializer.SerializeToUtf8Bytes(value, ApiJson.Options),
-            .. "\n\n"u8,
-        ];
+        Frame(name, JsonSerializer.SerializeToUtf8Bytes(value, ApiJson.Options), id);
+
+    /// <param name="json">It must have no line break.</param>
+    public static byte[] Frame(string name, byte[] json, long? id = null) =>
+        [.. Encoding.UTF8.GetBytes($"event: {name}\n{(id is null ? "" : $"id: {id}\n")}data: "), .. json, .. "\n\n"u8];
 
     /// <param name="opening">What is sent at once, so that the client gets the headers.</param>
     /// <param name="closing">What precedes the event <c>end</c>.</param>
@@ -87,7 +87,7 @@ internal static class EventStream
                     is { } problem
             )
         {
-            await SendAsync(request, Message("problem", problem.ToBody()));
+            await SendAsync(request, Message("problem", (request.Guest?.Conceal(problem) ?? problem).ToBody()));
         }
         finally
         {

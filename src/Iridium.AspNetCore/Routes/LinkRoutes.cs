@@ -80,19 +80,32 @@ internal sealed class LinkRoutes(IServiceProvider services)
         return Task.CompletedTask;
     }
 
-    /// <summary>Whoever has a link learns nothing of the tenant, the program or the node from an error.</summary>
-    private static Task WriteProblemAsync(HttpContext context, ApiProblem problem)
-    {
-        problem = problem.ToBody().Cause switch
+    /// <summary>
+    /// Whoever has a link learns nothing of the tenant, the program or the node from an error. An exception's message
+    /// can quote any part of the state.
+    /// </summary>
+    private static ApiProblem Conceal(ApiProblem problem) =>
+        problem.ToBody().Cause switch
         {
             null when problem.Status != StatusCodes.Status503ServiceUnavailable => problem,
             "ArgumentMismatch" or "PayloadTooLarge" => problem,
+            _ when problem.ToBody() is { Exception.Type: { } type } body => new(
+                body with
+                {
+                    Detail = $"The program has raised {type}.",
+                    Exception = new(type, Message: "", Traceback: null),
+                }
+            ),
             "ProgramEnded" or "ProgramNotFound" => Gone,
             "IdempotencyKeyConflict" => new(409, "link-used", "This link has already been used."),
             "CallTimeout" => new(504, "timeout", "The request did not complete in time. It may still take effect."),
             "QuotaExceeded" => ApiProblem.Overloaded(problem.Limit ?? "Quota", "This link is busy. Retry later."),
             _ => ApiProblem.Unavailable("This link cannot be used at the moment. Retry later."),
         };
+
+    private static Task WriteProblemAsync(HttpContext context, ApiProblem problem)
+    {
+        problem = Conceal(problem);
         AddHeaders(context.Response);
         if (!LinkPage.IsWantedBy(context.Request))
             return problem.WriteAsync(context.Response);
@@ -197,6 +210,8 @@ internal sealed class LinkRoutes(IServiceProvider services)
 
     private sealed record Holder(LinkContent Link, LinkIssuer Links) : Guest(Link.Tenant, "link")
     {
+        public override ApiProblem Conceal(ApiProblem problem) => LinkRoutes.Conceal(problem);
+
         public override async ValueTask RequireValidAsync()
         {
             if (!await Links.IsCurrentAsync(Link))

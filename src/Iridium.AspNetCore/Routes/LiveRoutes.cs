@@ -14,6 +14,8 @@ internal static class LiveRoutes
 {
     private const string EndedId = "end";
 
+    private const string IdPrefix = "instance-";
+
     private static readonly ApiParameter Expression = new("expression", "string", "The Python expression to follow.");
 
     private static readonly ApiParameter LastEventId = new(
@@ -51,6 +53,9 @@ internal static class LiveRoutes
             request.Context.Response.StatusCode = StatusCodes.Status204NoContent;
             return;
         }
+        // An id that no stream has sent names no instance, and so must not end this stream.
+        if (resumed?.StartsWith(IdPrefix, StringComparison.Ordinal) != true)
+            resumed = null;
         LiveQueries queries = request.Client.Context.LiveQueries;
         LiveTarget? target = await queries.FindAsync(program, request.Cancellation);
         if (link is not null && target is not null && !link.Opens(target.Instance, target.Run))
@@ -65,14 +70,17 @@ internal static class LiveRoutes
             stop => isDeleted ? AsyncEnumerable.Empty<LiveValue>() : queries.FollowAsync(target!, expression, stop),
             value =>
                 value.Error is { } error
-                    ? EventStream.Message("error", ApiProblem.From(error, showsState: link is null)!.ToBody())
-                    : EventStream.Message("value", value.Json),
+                    ? EventStream.Message("error", Describe(request, error).ToBody())
+                    : value.Frame ??= EventStream.Frame("value", value.Json),
             opening: $":\nretry: {ApiProblem.ReconnectMilliseconds}{(isDeleted ? "" : $"\nid: {id}")}\n\n",
             closing: $":\nid: {EndedId}\n\n"
         );
     }
 
-    private static string IdOf(LiveTarget target) => $"{target.Instance:x}.{target.Run}";
+    private static string IdOf(LiveTarget target) => $"{IdPrefix}{target.Instance:x}.{target.Run}";
+
+    private static ApiProblem Describe(ApiRequest request, Exception error) =>
+        request.Guest?.Conceal(ApiProblem.From(error)!) ?? ApiProblem.From(error, showsState: true)!;
 
     private static async Task FollowAsync(ApiRequest request)
     {
@@ -85,6 +93,10 @@ internal static class LiveRoutes
     /// <summary>Followers have places of their own, so that a tenant's open pages cannot keep its calls out.</summary>
     private static void TakePlace(ApiRequest request)
     {
+        // The server keeps the headers and several copies of the URL as text, and followers are many.
+        HttpRequest http = request.Context.Request;
+        int url = $"{http.Path}{http.QueryString}".Length;
+        request.Reserve(8L * url + 4L * http.Headers.Sum(one => one.Key.Length + $"{one.Value}".Length));
         IridiumApiOptions limits = request.Options;
         if (request.Ticket.TryBecomeFollower(limits.MaxFollowersPerTenant, limits.MaxFollowers))
             return;

@@ -100,39 +100,6 @@ internal sealed class WebhookRoutes(IServiceProvider services)
     private static ApiProblem Missing(ApiRequest request) =>
         ApiProblem.NotFound($"There is no webhook '{ApiRequest.Shorten(request.Segment("name"))}'.");
 
-    /// <summary>
-    /// Reads a body that nobody has vouched for yet. A stranger who knows the URL could hold all of the tenant's places
-    /// or memory with bodies that never end. So the oldest ones give way, and one that arrives promptly gets through.
-    /// </summary>
-    private static async Task<ReadOnlyMemory<byte>> ReadBodyAsync(ApiRequest request, Webhook webhook)
-    {
-        IridiumApiOptions limits = request.Options;
-        var arriving = webhook.Arriving;
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(request.Cancellation);
-        lock (arriving)
-        {
-            while (
-                arriving.Count > limits.MaxConcurrentRequestsPerTenant / 2
-                || arriving.Sum(one => one.Ticket.Bytes) > limits.MaxBufferedBytes / 4
-            )
-            {
-                CancellationTokenSource oldest = arriving[0].Stop;
-                arriving.RemoveAt(0);
-                oldest.Cancel();
-            }
-            arriving.Add((request.Ticket, stop));
-        }
-        try
-        {
-            return await request.ReadBytesAsync(limits.MaxBodyBytes, stop: stop.Token);
-        }
-        finally
-        {
-            lock (arriving)
-                arriving.Remove((request.Ticket, stop));
-        }
-    }
-
     private async Task<IEnumerable<WebhookSummary>> ReadAllAsync(ApiRequest request)
     {
         string api = await request.GetPublicUrlAsync();
@@ -175,7 +142,7 @@ internal sealed class WebhookRoutes(IServiceProvider services)
         string? id;
         try
         {
-            ReadOnlyMemory<byte> body = await ReadBodyAsync(request, webhook);
+            ReadOnlyMemory<byte> body = await request.ReadBytesAsync(request.Options.MaxBodyBytes);
             var headers = http.Headers.ToDictionary(one => one.Key.ToLowerInvariant(), one => $"{one.Value}");
             string query = http.QueryString.Value is ['?', .. var rest] ? rest : "";
             id = await Webhooks.DeliverAsync(webhook, (http.Method, query, headers, body), request.Cancellation);

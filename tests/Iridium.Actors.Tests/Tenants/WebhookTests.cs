@@ -49,6 +49,26 @@ public sealed class WebhookTests : IDisposable
     }
 
     [Fact]
+    public async Task A_node_without_keys_uses_the_key_of_its_store_until_a_rotation()
+    {
+        Webhook webhook;
+        await using (TestNode first = await StartAsync(keys: ""))
+        {
+            webhook = await SetAsync(first, Key);
+            Assert.NotNull(await DeliverAsync(first, webhook, Key));
+            Assert.Empty(_store.Search(Key));
+        }
+        await using (TestNode keyed = await StartAsync(NewKey()))
+        {
+            Assert.Null(await DeliverAsync(keyed, webhook, "wrong"));
+            Assert.Equal(new SecretRotation { Rotated = 1, Unreadable = 0 }, await keyed.Tenants.RotateSecretsAsync());
+        }
+
+        await using TestNode last = await StartAsync(keys: "");
+        await Assert.ThrowsAsync<StoreUnavailableException>(() => DeliverAsync(last, webhook, Key));
+    }
+
+    [Fact]
     public async Task A_change_applies_at_once_on_another_node()
     {
         string keys = NewKey();
