@@ -37,6 +37,9 @@ public sealed record RetryOptions
     /// <see cref="Again"/>, it requires <see cref="Call"/>, and that call is sent again at most once.
     /// </summary>
     public string? IdempotencyKey { get; init; }
+
+    /// <summary>The key of the run to retry, for the dashboard.</summary>
+    internal long? Run { get; init; }
 }
 
 /// <summary>A retry that has been committed, or that a dry run has found possible.</summary>

@@ -1,8 +1,10 @@
 using System.Text.Json;
+using Google.Protobuf;
 using Iridium.Actors.Node;
 using Iridium.Actors.Persistence;
 using Iridium.Actors.Protocol;
 using Iridium.Palladium;
+using Iridium.Palladium.Code;
 
 namespace Iridium.Actors.Client;
 
@@ -31,10 +33,15 @@ internal sealed class DraftRunner(string tenant, string name, ClientContext cont
         var id = ProgramId.Create(tenant, name, key);
         (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         Candidate candidate = await CompileAsync(source, node, store, cancellationToken).ConfigureAwait(false);
-        byte[] bound = await context
-            .BindAsync(tenant, candidate.Image, function, new JsonArguments(arguments), cancellationToken)
-            .ConfigureAwait(false);
-        ProgramRecord? program = await store.FindProgramAsync(id).WaitAsync(cancellationToken).ConfigureAwait(false);
+        Handler? handler = Handler.Parse(candidate.Template.Handlers).FirstOrDefault(one => one.Function == function);
+        byte[] bound = handler is null
+            ? await context
+                .BindAsync(tenant, candidate.Image, function, new JsonArguments(arguments), cancellationToken)
+                .ConfigureAwait(false)
+            : EventFor(handler, key, arguments, node.Clock.Now).ToByteArray();
+        ProgramRecord? program = handler is { Kind: HandlerKind.Own }
+            ? null
+            : await store.FindProgramAsync(id).WaitAsync(cancellationToken).ConfigureAwait(false);
         if (program is { State.Status.IsFinal: true })
             throw new ProgramEndedException($"'{id.Name}' has ended, so it has no state to copy. Choose another key.");
         long? bytes = CopiesPerTrial * program?.State.MemoryBytes;
@@ -64,6 +71,7 @@ internal sealed class DraftRunner(string tenant, string name, ClientContext cont
             )
             {
                 IsDraft = true,
+                IsEvent = handler is not null,
             };
         }
     }
@@ -85,6 +93,29 @@ internal sealed class DraftRunner(string tenant, string name, ClientContext cont
 
         Task<WorkerRequest> Prepare(Tenant owner) =>
             Task.FromResult<WorkerRequest>(new RunTests(code.Source, code.Host, owner.ProgramLimits));
+    }
+
+    /// <summary>Makes up an event for a handler. Its data, or the body of a webhook, is the only argument.</summary>
+    private StoredEvent EventFor(Handler handler, string subject, JsonElement arguments, DateTimeOffset now)
+    {
+        JsonElement[] given = arguments.ValueKind == JsonValueKind.Array ? [.. arguments.EnumerateArray().Take(2)] : [];
+        if (given is not [var data])
+            throw new ArgumentException(
+                $$"""{{handler.Function}}() handles events. Enter the event's data, such as {"id": 7}."""
+            );
+        string type = handler.Pattern.Replace("*", "example", StringComparison.Ordinal);
+        if (type.StartsWith(EventNames.WebhookPrefix, StringComparison.Ordinal))
+        {
+            byte[] body = JsonSerializer.SerializeToUtf8Bytes(data);
+            context.CheckSize("The body is", body.Length);
+            Dictionary<string, string> headers = new() { ["content-type"] = "application/json" };
+            string webhook = type[EventNames.WebhookPrefix.Length..];
+            return Webhooks.EventOf(webhook, "example", ("POST", "", headers, body), now);
+        }
+        var example = new IridiumEvent(type, data) { Subject = subject is "" ? null : subject };
+        StoredEvent stored = new IridiumEvents(tenant, context).ToStored(example);
+        stored.At = now;
+        return stored;
     }
 
     private async Task<Candidate> CompileAsync(

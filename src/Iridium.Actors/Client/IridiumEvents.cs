@@ -22,6 +22,17 @@ internal sealed class IridiumEvents(string tenant, ClientContext context)
 
     public async Task<string> PublishAsync(IridiumEvent published, CancellationToken cancellationToken)
     {
+        StoredEvent stored = ToStored(published);
+        NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
+        stored.At = published.Time ?? node.Clock.Now;
+        CallAdmission.TakeCall(node.Tenants[tenant]);
+        await node.Publisher.PublishAsync(tenant, stored, cancellationToken).ConfigureAwait(false);
+        return published.Id;
+    }
+
+    /// <summary>Validates an event, and converts all but its time.</summary>
+    public StoredEvent ToStored(IridiumEvent published)
+    {
         byte[]? json = IridiumEvent.ValidateAndSerialize(published);
         context.CheckSize("The event's data is", json?.Length ?? ((byte[])published.Data!).Length);
         var stored = new StoredEvent
@@ -36,12 +47,7 @@ internal sealed class IridiumEvents(string tenant, ClientContext context)
             stored.Value = DataWriter.ToBytes(context.Host.Reader.Read(HostHeap.Create(), data)).ToByteString();
         else
             stored.Json = json!.ToByteString();
-
-        NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
-        stored.At = published.Time ?? node.Clock.Now;
-        CallAdmission.TakeCall(node.Tenants[tenant]);
-        await node.Publisher.PublishAsync(tenant, stored, cancellationToken).ConfigureAwait(false);
-        return published.Id;
+        return stored;
     }
 
     public async IAsyncEnumerable<WaitingEvent> ListAsync(

@@ -17,6 +17,9 @@ internal sealed record ListedProgram(ProgramRecord Record, ProgramDescription De
 /// </param>
 internal sealed class ProgramLister(string tenant, ClientContext context, bool requiresAnswers = false)
 {
+    /// <summary>What precedes the name of a rate limit at the end of a program's detail.</summary>
+    public const string AwaitedLimit = "waiting for the rate limit ";
+
     private const string NodeFailed =
         "its node has failed or is unreachable; its counts are out of date until it is recovered";
 
@@ -153,7 +156,7 @@ internal sealed class ProgramLister(string tenant, ClientContext context, bool r
         {
             int index = Array.IndexOf(instances, instance);
             string before = descriptions[index].Detail is { } detail ? $"{detail}, " : "";
-            descriptions[index] = descriptions[index] with { Detail = $"{before}waiting for the rate limit {limit}" };
+            descriptions[index] = descriptions[index] with { Detail = before + AwaitedLimit + limit };
         }
     }
 

@@ -61,6 +61,7 @@ internal sealed class Retrier(ClientContext context, NodeServices node, ProgramS
             IdempotencyKey = options.IdempotencyKey,
             Filter = where,
             IsWaiting = options.Waiting,
+            Run = options.Run,
         };
         DateTimeOffset patience = node.Clock.Now + node.Options.Limits.CallTimeout / 2;
         for (int attempts = 0; attempts < MaxAttempts; )

@@ -20,12 +20,11 @@ internal sealed class RunLister(string tenant, ClientContext context)
             if (await store.FindProgramAsync(new ProgramId(tenant, name)).ConfigureAwait(false) is { } program)
                 waiting.Add(program);
         }
-        ProgramDescription[] programs =
-            waiting.Count == 0
-                ? []
-                : await new ProgramLister(tenant, context)
-                    .DescribeAsync(waiting, cancellationToken)
-                    .ConfigureAwait(false);
+        if (waiting.Count == 0)
+            return [.. runs];
+        ProgramDescription[] programs = await new ProgramLister(tenant, context)
+            .DescribeAsync(waiting, cancellationToken)
+            .ConfigureAwait(false);
         return [.. runs.Select(one => WithWait(one, Array.Find(programs, program => program.Id.Name == one.Program)))];
     }
 
@@ -39,6 +38,9 @@ internal sealed class RunLister(string tenant, ClientContext context)
         ProgramTask? task = program.Tasks.FirstOrDefault(one => one.Call == call);
         // A plain call has no task.
         string? place = program is { Tasks: [], WaitingAt: { } line } ? $"At {line}" : null;
-        return listed with { WaitsFor = task is null ? place : $"For {task.WaitsFor}, at {task.File}:{task.Line}" };
+        place = task is null ? place : $"For {task.WaitsFor}, at {task.File}:{task.Line}";
+        if (program.Detail?.Split(ProgramLister.AwaitedLimit) is [_, .., var limit])
+            place = $"{place ?? "Waiting"}; its instance waits for the rate limit {limit}";
+        return listed with { WaitsFor = place };
     }
 }

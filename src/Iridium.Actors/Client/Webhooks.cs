@@ -152,7 +152,7 @@ internal sealed class Webhooks(ClientContext context)
         CancellationToken cancellationToken
     )
     {
-        (string method, string query, Dictionary<string, string> headers, ReadOnlyMemory<byte> body) = request;
+        (_, _, Dictionary<string, string> headers, ReadOnlyMemory<byte> body) = request;
         NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
         DateTimeOffset now = node.Clock.Now;
         string[] keys = webhook.Keys
@@ -169,18 +169,27 @@ internal sealed class Webhooks(ClientContext context)
         string id = webhook.Scheme.IdOf(headers, body.Span);
         // A proxy can repeat the URL in a header, and for the scheme none that is the credential.
         var shown = headers.Where(one => !webhook.Scheme.Conceals(one.Key) && !one.Value.Contains(webhook.Path));
-        var data = new
-        {
-            method,
-            query,
-            headers = shown.ToDictionary(),
-            body,
-        };
-        var reader = ValueReader.For(PythonJson.Default);
-        StoredEvent stored = WebhookEvent.Of(webhook.Name, id, reader.Read(HostHeap.Create(), data), now);
+        StoredEvent stored = EventOf(webhook.Name, id, request with { Headers = shown.ToDictionary() }, now);
         await node.Publisher.PublishAsync(webhook.Tenant, stored, cancellationToken).ConfigureAwait(false);
         Note(webhook, new WebhookActivity(1, 0, null, [new(Excerpt.Of(id, 80, "..."), now, body.Length)]));
         return id;
+    }
+
+    public static StoredEvent EventOf(
+        string webhook,
+        string id,
+        (string Method, string Query, Dictionary<string, string> Headers, ReadOnlyMemory<byte> Body) request,
+        DateTimeOffset now
+    )
+    {
+        var data = new
+        {
+            request.Method,
+            request.Query,
+            request.Headers,
+            request.Body,
+        };
+        return WebhookEvent.Of(webhook, id, ValueReader.For(PythonJson.Default).Read(HostHeap.Create(), data), now);
     }
 
     public void NoteRejection(Webhook webhook, string reason) =>

@@ -1,6 +1,7 @@
 using System.Threading.RateLimiting;
 using Iridium.Actors.Diagnostics;
 using Iridium.Actors.Persistence;
+using Iridium.Actors.Protocol;
 using Iridium.Palladium;
 using Iridium.Palladium.Exchange;
 using Iridium.Palladium.Host;
@@ -37,6 +38,9 @@ internal sealed class CallPermits(
     private string? _limit;
     private bool _hasSent;
 
+    /// <summary>Whether a wildcard or a range has matched. The tenant's own server must not pause the others.</summary>
+    private bool _isAnyHost;
+
     /// <summary>The row of a call that has waited in the store, once it has started.</summary>
     private WaitingCall? _started;
 
@@ -60,7 +64,7 @@ internal sealed class CallPermits(
         {
             RateLimitRules rules = await node.Catalog.GetAsync().ConfigureAwait(false);
             if (rules.Hosts.Length > 0 && context.Charge(() => FindUrl(function)) is { } url)
-                _limit = rules.LimitOf(url);
+                _limit = rules.Match(url).Limit;
         }
         if (_limit is null || (options is { RequiresApproval: true } && !isApproved))
             return null;
@@ -96,7 +100,8 @@ internal sealed class CallPermits(
     {
         bool isAdmitted = !_hasSent && _ticket is not null;
         _hasSent = true;
-        string? limit = node.Catalog.Current.LimitOf(url);
+        (string? pattern, string? limit) = node.Catalog.Current.Match(url);
+        _isAnyHost = pattern.AsSpan().ContainsAny('*', '/');
         if (isAdmitted && limit == _limit)
             return;
         ReturnPermit();
@@ -119,7 +124,7 @@ internal sealed class CallPermits(
         if (_limit is null || duration <= TimeSpan.Zero)
             return Task.CompletedTask;
         Telemetry.RecordRateLimit(_limit, Tenant, "paused");
-        return node.PauseAsync(_limit, duration < MaxPause ? duration : MaxPause);
+        return node.PauseAsync(Tenant, new PauseLimit(_limit, duration < MaxPause ? duration : MaxPause, _isAnyHost));
     }
 
     public void Dispose()

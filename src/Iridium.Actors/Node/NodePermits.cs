@@ -93,8 +93,7 @@ internal sealed class NodePermits(
         _ = SendAsync(Keeper, ProgramId.DefaultTenant, new ReturnPermit(Self, ticket));
     }
 
-    public Task PauseAsync(string limit, TimeSpan duration) =>
-        SendAsync(Keeper, ProgramId.DefaultTenant, new PauseLimit(limit, duration));
+    public Task PauseAsync(string tenant, PauseLimit pause) => SendAsync(Keeper, tenant, pause);
 
     public IResponse List(ListPermits request)
     {

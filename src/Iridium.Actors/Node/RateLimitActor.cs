@@ -197,7 +197,7 @@ internal sealed class RateLimitActor : ReceiveActor, IWithTimers, IRateLimitHost
                 _machine!.OnWaiting(waiting.Limit, request.Program.Tenant);
                 break;
             case PauseLimit pause:
-                _machine!.OnPause(pause.Limit, pause.Duration);
+                _machine!.OnPause(pause.Limit, pause.Duration, pause.IsOfTenant ? request.Program.Tenant : null);
                 break;
         }
         Respond(request, new Done());

@@ -27,16 +27,14 @@ internal sealed class RateLimitRules(IEnumerable<StoredRateLimit> rows)
     /// <param name="tenant">The tenant whose own values to find; null for the whole limit.</param>
     public RateLimit? Find(string name, string? tenant = null) => Rows[(name, tenant)].LastOrDefault();
 
-    /// <summary>Returns the name of the limit that applies to a request; null if none does.</summary>
-    public string? LimitOf(Uri url)
+    /// <summary>Returns the limit that applies to a request, and its host that matches; nulls if none does.</summary>
+    public (string? Pattern, string? Limit) Match(Uri url)
     {
         IPAddress address = IPAddress.TryParse(url.IdnHost, out IPAddress? literal) ? literal : IPAddress.None;
         address = address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address;
-        return Array
-            .Find(Hosts, host =>
-                host.Pattern == HostPattern.Any || HostPattern.MatchesPrivate(host.Pattern, url, address)
-            )
-            .Limit;
+        return Array.Find(Hosts, host =>
+            host.Pattern == HostPattern.Any || HostPattern.MatchesPrivate(host.Pattern, url, address)
+        );
     }
 }
 

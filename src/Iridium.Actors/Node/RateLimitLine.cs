@@ -83,7 +83,12 @@ internal sealed class RateLimitLine(
         }
     }
 
-    public void Pause(TimeSpan duration) => _gate.PausedUntil = Latest(_gate.PausedUntil, host.Now + duration);
+    /// <param name="tenant">Null for all tenants.</param>
+    public void Pause(TimeSpan duration, string? tenant)
+    {
+        RateGate gate = tenant is null ? _gate : LaneOf(tenant).Gate;
+        gate.PausedUntil = Latest(gate.PausedUntil, host.Now + duration);
+    }
 
     public void NoteWaiting(string tenant) => LaneOf(tenant).HasStored = true;
 
@@ -118,7 +123,8 @@ internal sealed class RateLimitLine(
             TimeSpan due = lane.Line.Count > 0 ? opensAt : opensAt - _gate.Lookahead;
             if ((lane.Line.Count > 0 || lane.HasBacklog) && due > now && !(NextTurn < due))
                 NextTurn = due;
-            if (lane is { Places: 0, HasBacklog: false, Gate.Running: 0 } && lane.Gate.BatchEnd <= now)
+            TimeSpan mattersUntil = Latest(lane.Gate.BatchEnd, lane.Gate.PausedUntil);
+            if (lane is { Places: 0, HasBacklog: false, Gate.Running: 0 } && mattersUntil <= now)
                 _lanes.Remove(lane.Tenant);
         }
     }

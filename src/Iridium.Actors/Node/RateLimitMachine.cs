@@ -129,7 +129,8 @@ internal sealed class RateLimitMachine(long term, IRateLimitHost host)
 
     public void OnWaiting(string limit, string tenant) => LineOf(limit).NoteWaiting(tenant);
 
-    public void OnPause(string limit, TimeSpan duration) => LineOf(limit).Pause(duration);
+    public void OnPause(string limit, TimeSpan duration, string? tenant = null) =>
+        LineOf(limit).Pause(duration, tenant);
 
     public void OnSummoned(string limit, string tenant, Summoned summoned) =>
         _lines[limit].OnSummoned(tenant, summoned);

@@ -138,7 +138,10 @@ internal sealed class StepCheck(bool isDurable, long sequenceNr, long outputEnd,
         chunk.Offset >= end && chunk.Offset - end <= MaxIncrease;
 
     private static bool IsValid(ProgramRun run) =>
-        run.Key < 0 && run.Cause.CalculateSize() + run.Outcome.Length + run.Traceback.Length <= MaxText;
+        run.Key < 0
+        && run.Cause.CalculateSize() + run.Outcome.Length + run.Traceback.Length <= MaxText
+        // The row of a run that has not ended is billed once, and so must not grow.
+        && run is { EndedAt: not null } or { Outcome: "", Traceback: "" };
 
     private static bool IsShort(ProgramFailure failure) => LengthOf(failure) <= MaxText;
 

@@ -13,7 +13,7 @@ internal sealed class Tenant
     private const double SecondsPerFuel = 200e-9;
 
     /// <summary>A run's row costs more than the commit of a short call; see the benchmark <c>instances</c>.</summary>
-    private const int RunsPerSecond = 20;
+    public const int RunsPerSecond = 20;
 
     private const long HeapSteps = 256 << 20;
 

@@ -269,7 +269,9 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
             Programs = creations.Length,
             Calls = commits.Sum(commit => commit.Commit.UsedCalls),
             Fuel = commits.Sum(commit => commit.Commit.UsedFuel),
-            StoredBytes = creations.Sum(creation => (long)StoredBytes.Of(creation.Entry?.Data.Length)),
+            StoredBytes =
+                creations.Sum(creation => (long)StoredBytes.Of(creation.Entry?.Data.Length))
+                + commits.Sum(commit => commit.RunBytes),
         };
         long[] checkpoints = [.. commits.Where(commit => commit.IsCheckpoint).Select(commit => commit.Instance)];
         long[] large = [.. commits.Where(commit => commit.IsLargeAppend).Select(commit => commit.Instance)];

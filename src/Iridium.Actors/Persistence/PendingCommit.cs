@@ -32,6 +32,7 @@ internal sealed class PendingCommit : TaskCompletionSource<CommitOutcome>
         Bytes += RowBytes * (commit.SettledHostCalls.Count + commit.AnsweredHostCalls.Count);
         Bytes += 2 * RowBytes * (commit.Failures.Count + commit.CallWatches.Count + commit.AcceptedEvents.Count);
         Bytes += 3 * RowBytes * commit.Runs.Count;
+        RunBytes = commit.Runs.Count == 0 ? 0 : RunTable.BytesOf(commit);
         if (commit.OriginBlobs is { } blobs)
             Bytes += blobs.Sum(blob => (long)blob.Length);
     }
@@ -47,6 +48,9 @@ internal sealed class PendingCommit : TaskCompletionSource<CommitOutcome>
 
     /// <summary>About how much it writes.</summary>
     public long Bytes { get; }
+
+    /// <inheritdoc cref="RunTable.BytesOf"/>
+    public long RunBytes { get; }
 
     /// <summary>When it was queued, on the node's monotonic clock.</summary>
     public TimeSpan QueuedAt { get; init; }
@@ -73,7 +77,7 @@ internal sealed class PendingCommit : TaskCompletionSource<CommitOutcome>
     public bool IsLargeAppend => Commit.State is null && Bytes >= 64 << 10;
 
     public bool ChangesTenant =>
-        Commit.State is not null || IsLargeAppend || Commit.UsedCalls != 0 || Commit.UsedFuel != 0;
+        Commit.State is not null || IsLargeAppend || Commit.UsedCalls != 0 || Commit.UsedFuel != 0 || RunBytes != 0;
 
     /// <summary>Whether its guard is all that it writes, so that nothing depends on the guard's success.</summary>
     public bool IsOnlyGuard => !HasAttachments && !ChangesTenant && Commit is { Labels: null, Runs.Count: 0 };

@@ -28,7 +28,8 @@ internal sealed record ReturnPermit(long Node, long Ticket) : IRateLimitRequest;
 /// <summary>Tells the keeper that calls of the tenant have begun to wait in the store.</summary>
 internal sealed record NoteWaiting(string Limit) : IRateLimitRequest;
 
-internal sealed record PauseLimit(string Limit, TimeSpan Duration) : IRateLimitRequest;
+/// <param name="IsOfTenant">Whether it holds only the calls of the request's tenant.</param>
+internal sealed record PauseLimit(string Limit, TimeSpan Duration, bool IsOfTenant) : IRateLimitRequest;
 
 /// <summary>The keeper asks for a node's <see cref="PermitList"/>.</summary>
 /// <param name="Term">Identifies this period of being the keeper. The node then accepts no permit of another.</param>

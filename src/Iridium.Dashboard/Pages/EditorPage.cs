@@ -174,12 +174,12 @@ internal static class EditorPage
             H(
                 $"""
                 <form class="call" method="post" action="{visit.Link("try", target)}" data-target="trial" data-draft>
-                  <label class="grow">Instance key <input name="key" list="keys" placeholder="Any, or a new one"
+                  <label class="grow">Key or subject <input name="key" list="keys" placeholder="Any, or a new one"
                     autocomplete="off"></label>
                   <label class="grow">Function <select name="function" required></select></label>
                   <datalist id="keys">{keys}</datalist>
-                  <label class="grow whole">Arguments as JSON, separated by commas <input name="arguments"
-                    autocomplete="off" spellcheck="false"></label>
+                  <label class="grow whole">Arguments as JSON, separated by commas, or the event's data
+                    <input name="arguments" autocomplete="off" spellcheck="false"></label>
                   <button>Run</button><div class="reply" id="trial" aria-live="polite"></div></form>
                 """
             ),

@@ -68,8 +68,8 @@ internal static class EventsPage
         List<WaitingEvent> oldest = await ListAsync(visit, MaxCounted, after: 0);
         DateTimeOffset overdue = DateTimeOffset.UtcNow.AddMinutes(-1);
         WaitingEvent[] held = [.. oldest.Where(one => one.Reason != WaitingEvent.OnItsWay || one.Time < overdue)];
-        Html reasons = Each(held.CountBy(one => one.Reason).Take(ShownReasons), same =>
-            H($"<li>{same.Value:N0} because {visit.Wording.Of(same.Key)}</li>")
+        Html reasons = Each(held.CountBy(visit.Wording.Of).Take(ShownReasons), same =>
+            H($"<li>{same.Value:N0} because {same.Key}</li>")
         );
         string count = $"{(oldest.Count == MaxCounted ? "At least " : "")}{Count(held.Length, "event")}";
         Html waiting = When(
@@ -98,7 +98,7 @@ internal static class EventsPage
 
     private static Html Row(Visit visit, WaitingEvent one)
     {
-        string reason = visit.Wording.Of(one.Reason);
+        string reason = visit.Wording.Of(one);
         string deployment = one.Program.Split('/')[0];
         Html discard = DiscardButton(visit, [("id", one.Id), ("program", one.Program)], "Discard", "this event");
         return H(

@@ -31,7 +31,10 @@ internal static partial class OutputView
         );
         Html latest = When(until is not null, $"""<a class="button small" data-soft href="{Link(null)}">Latest</a>""");
         return Card(
-            "Output",
+            // Output has no mark of its call, and other runs of the instance go on while this one waits.
+            run is null
+                ? "Output"
+                : "The instance's output during this run",
             entries.IsEmpty
                 ? Empty(H($"What the program prints or logs appears here."))
                 : H($"""<div class="output" tabindex="0"><div>{entries}</div></div>"""),

@@ -3,22 +3,23 @@ using static Iridium.Dashboard.Pages.Parts;
 namespace Iridium.Dashboard.Pages;
 
 /// <summary>
-/// Retries one program's latest failure, or moves its waiting calls. The user first sees what a dry run has found.
+/// Retries a run or a program's latest failure, or moves waiting calls. The user first sees what a dry run has found.
 /// </summary>
 internal static class RetryActions
 {
-    public static Html RenderButtons(Visit visit, ProgramDescription program, bool mayMove = true)
+    /// <param name="run">The key of the run to retry; null for the latest failure.</param>
+    public static Html RenderButtons(Visit visit, ProgramDescription program, long? run = null)
     {
         bool mayRetry = visit.Can(IridiumRoles.Operate) && program is { IsDurable: true, HasEnded: false };
         bool hasFailed = program is { OpenFailures: > 0 } or { LastFailure.Type: "CancelledError", WaitingAt: null };
-        bool waits = mayMove && program is { Kind: ProgramKind.Service, WaitingAt: not null };
+        bool waits = run is null && program is { Kind: ProgramKind.Service, WaitingAt: not null };
         return H($"{Button(hasFailed, "Retry…", null)}{Button(waits, "Use new code…", 1)}");
 
         Html Button(bool applies, string label, int? move) =>
             When(
                 mayRetry && applies,
                 $"""
-                <form method="post" action="{visit.Link("try-retry", program.Id, ("move", move))}"
+                <form method="post" action="{visit.Link("try-retry", program.Id, ("move", move), ("run", ~run))}"
                   data-target="result"><button>{label}</button></form>
                 """
             );
@@ -59,6 +60,7 @@ internal static class RetryActions
             "retry",
             visit.Program.Id,
             ("key", Guid.NewGuid()),
+            ("run", visit.Number("run")),
             ("move", options.Waiting ? 1 : null),
             ("repeat", options.RepeatStep ? 1 : null)
         );
@@ -85,7 +87,13 @@ internal static class RetryActions
     }
 
     private static RetryOptions OptionsOf(Visit visit) =>
-        new() { Waiting = visit.Text("move") is not null, RepeatStep = visit.Text("repeat") is not null };
+        new()
+        {
+            Waiting = visit.Text("move") is not null,
+            RepeatStep = visit.Text("repeat") is not null,
+            // A key is negative, and the numbers in an address are not.
+            Run = ~visit.Number("run"),
+        };
 
     private static Html Rows(IEnumerable<string> lines, string label, string tone) =>
         Each(lines, line => PlanView.Row(Badge(label, tone), H($"<pre>{line}</pre>")));

@@ -1,3 +1,4 @@
+using Iridium.Actors.Node;
 using Iridium.Actors.Persistence;
 using Iridium.Palladium.Errors;
 using Iridium.Runtime.Programs;
@@ -37,6 +38,8 @@ internal static class RunsPage
                 visit.Text("from") is null ? null : Link(chosen),
                 runs.Length > PageSize ? Link(chosen, runs[^1].Number) : null
             )}
+            <p class="muted">Every event and every failure is listed. Of the calls and timers that succeed, about
+              {Tenant.RunsPerSecond} a second are. An instance keeps about {RunTable.MaxPerProgram:N0} runs.</p>
             """
         );
         return Layout.Render(visit, "Runs", "runs", content, isLive: true);
@@ -54,7 +57,7 @@ internal static class RunsPage
             throw new BadHttpRequestException("This run is no longer kept.", StatusCodes.Status404NotFound);
         (ProgramRun run, RunCause cause) = (one.Run, one.Run.Cause);
         ProgramDescription program = await visit.Program.DescribeAsync(visit.Cancellation);
-        Html retry = RetryActions.RenderButtons(visit, program, mayMove: false);
+        Html retry = RetryActions.RenderButtons(visit, program, run.Key);
         Html actions = When(run.Status == RunStatus.Failed, $"{retry}{ProgramActions.DismissButton(visit, program)}");
         Html ofEvent = When(
             cause.EventType.Length > 0,

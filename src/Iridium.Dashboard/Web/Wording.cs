@@ -51,6 +51,12 @@ internal sealed partial class Wording(bool isForOperator)
     /// <summary>Words the reason why the cluster has stalled a program or failed a job.</summary>
     public string OfCluster(string reason) => isForOperator ? reason : Unavailable;
 
+    /// <summary>Words why an event waits. A customer reads only reasons about its own code or account.</summary>
+    public string Of(WaitingEvent waiting) =>
+        isForOperator || OwnObstacle().IsMatch(waiting.Reason)
+            ? Of(waiting.Reason)
+            : "the service cannot deliver it at the moment";
+
     /// <summary>Words a text that has no kind, such as a traceback, a line of output or a job's outcome.</summary>
     /// <remarks>
     /// The customer needs these texts to fix its code. Those about limits and grants end with advice for an operator,
@@ -72,6 +78,9 @@ internal sealed partial class Wording(bool isForOperator)
     /// <summary>These two types are the failures that a node, and not the program, has caused.</summary>
     private string OfFailure(string type, string message) =>
         type is "Fault" or "Undelivered" ? OfCluster(message) : Of(message);
+
+    [GeneratedRegex(@"^(\w+\(\) |its top-level |it is (being|ending))| is suspended|\(Max(Programs|StoredBytes)\)")]
+    private static partial Regex OwnObstacle();
 
     [GeneratedRegex(@"(?=, or |[;:.] |\.?\n|\.$| \(iridium)|(?<=\(iridium[^()]*\))")]
     private static partial Regex ClauseBoundary();

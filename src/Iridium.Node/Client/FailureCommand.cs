@@ -50,7 +50,7 @@ internal static class FailureCommand
         string path = ApiPath.WithQuery("/failures", ("since", since), ("deployment", deployment));
         await session.PrintTableAsync(
             (await session.Api.GetAsync<FailureList>(path)).Items<FailureGroup>(nameof(FailureList.Items)),
-            since is null ? "Nothing has failed." : "Nothing has failed in that period.",
+            $"No run has failed{(since is null ? "" : " in that period")}. `iridium events` lists waiting events.",
             ("GROUP", row => row.Id),
             ("DEPLOYMENT", row => row.Deployment),
             ("EXCEPTION", row => row.Exception),

@@ -72,7 +72,10 @@ internal sealed class CallTrial(TryCall request, ImageCache images, CopyRunner c
     private CallTried Call(ProgramRuntime copy)
     {
         ImmutableArray<ProgramVariable> before = VariablesOf(copy);
-        CopyRunner.Call(copy, new Invoke(request.Function, request.Arguments, CallMode.Call), number: 1, request.Now);
+        var call = new Invoke(request.Function, request.Arguments, CallMode.Call);
+        if (request.IsEvent)
+            call = EventGate.Bind(call with { Event = new EventMark(Delivery: 0, IsSerial: false) });
+        CopyRunner.Call(copy, call, number: 1, request.Now);
         Settle(copy);
         var failure = _response as Failed;
         var preview = new CallPreview(copy.Execution.Current!.Machine);

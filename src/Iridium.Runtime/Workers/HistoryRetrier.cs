@@ -112,7 +112,7 @@ internal sealed class HistoryRetrier(TryRetry request, ImageCache images, CopyRu
             (true, true) => new(RetryRejection.NotRetryable, "its task was not started by a call"),
             (true, false) => new(
                 RetryRejection.NoFailure,
-                request.Order.Call is null ? "none of its calls has failed" : "it has no such call"
+                request.Order is { Call: null, Run: null } ? "none of its calls has failed" : "it has no such call"
             ),
             _ => new(
                 RetryRejection.HistoryGone,
@@ -238,6 +238,8 @@ internal sealed class HistoryRetrier(TryRetry request, ImageCache images, CopyRu
             var key = CallKey.Parse(text);
             return outcomes.LastOrDefault(ended => ended.Call is { Sender: not 0 } call && call.Key == key);
         }
+        if (request.Order.Run is { } run)
+            return outcomes.LastOrDefault(ended => ended.Call is { } call && RunLog.KeyOf(call) == run);
         // An open failure can be older than this recording, and a call that someone has cancelled must not stand in.
         bool mayBeCancelled = !request.Order.IsOfBatch && !request.PrefersUnobserved;
         RecordedItem.Ended[] failures =

@@ -27,6 +27,9 @@ internal sealed record TryRetry(RecordedHistory History, OfferedVersion? Target,
 /// <param name="Call">Its <see cref="Protocol.CallKey"/>; null for the latest failure.</param>
 internal sealed record RetryOrder(RetryMode Mode, string? Call = null)
 {
+    /// <summary>The <see cref="ProgramRun.Key"/> of the run to retry, which can also be a timer's.</summary>
+    public long? Run { get; init; }
+
     /// <summary>Whether a call that still waits is wanted, and not one that has failed.</summary>
     public bool IsWaiting { get; init; }
 

@@ -226,6 +226,9 @@ internal sealed record TryCall(
     /// a dry run, and the copy does what the program would.
     /// </summary>
     public bool IsDraft { get; init; }
+
+    /// <summary>Whether the arguments are a <see cref="StoredEvent"/>, for a handler.</summary>
+    public bool IsEvent { get; init; }
 }
 
 internal sealed record CallTried(DraftResult Result, bool IsOutOfFuel = false) : CopyResponse;

@@ -43,6 +43,27 @@ public sealed class DraftTests : IDisposable
     }
 
     [Fact]
+    public async Task A_handler_gets_an_event_whose_data_is_the_argument()
+    {
+        const string Rules = """
+            from iridium import on
+            @on("ticket.*", per="subject")
+            async def follow(event): return event.type, event.subject, event.data.customer.name
+            @on("webhook.shop")
+            def hook(event): return event.data.json()["id"]
+            """;
+        await using TestNode node = await TestNode.StartAsync(_store.Location);
+
+        DraftResult followed = await TryAsync(node, Rules, "t-7", "follow", """[{"customer": {"name": "Ada"}}]""");
+        DraftResult hooked = await TryAsync(node, Rules, "", "hook", """[{"id": 7}]""");
+        var missing = await Assert.ThrowsAsync<ArgumentException>(() => TryAsync(node, Rules, "", "follow"));
+
+        Assert.Equal((null, "('ticket.example', 't-7', 'Ada')"), (followed.Error, followed.Result));
+        Assert.Equal((null, "7"), (hooked.Error, hooked.Result));
+        Assert.Contains("the event's data", missing.Message);
+    }
+
+    [Fact]
     public async Task A_copy_reports_its_requests_and_failures_and_delivers_nothing()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location);

@@ -293,6 +293,35 @@ public sealed class RateLimitTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_429_from_a_host_that_a_wildcard_matches_pauses_only_its_tenant()
+    {
+        await using WebServer server = await WebServer.StartAsync();
+        await StartAsync(new() { Hosts = ["*.test"] }, options => options.Modules.Http.AllowedHosts = "*");
+        ProgramHandle other = await _node.DeployAsync("app", Source, tenant: "other");
+        await App.Call("get", $"http://own.test:{server.PlainPort}/busy");
+
+        await App.SendAsync("get", [$"http://b.test:{server.PlainPort}/paused"]);
+        await other.SendAsync("get", [$"http://b.test:{server.PlainPort}/free"]);
+        await AdvanceAsync(29);
+        Assert.Equal(2, server.Requests.Count);
+        await AdvanceAsync(1);
+
+        Assert.Equal(3, server.Requests.Count);
+    }
+
+    [Theory, InlineData("blocking"), InlineData("awaited")]
+    public async Task A_run_says_that_it_waits_for_the_limit(string style)
+    {
+        await StartAsync(OneASecond);
+        await App.SendAsync(style, ["x", "x"]);
+        await AdvanceAsync(0);
+
+        var run = Assert.Single(await _node.Client.Runs.ListAsync(new(10), CancellationToken.None));
+
+        Assert.Matches(@"app\.py:\d+; its instance waits for the rate limit crm$", run.WaitsFor);
+    }
+
+    [Fact]
     public async Task A_function_whose_limit_does_not_exist_runs_and_is_reported_once()
     {
         await StartAsync(limit: null);

@@ -1,4 +1,5 @@
 using Iridium.Actors.Persistence;
+using Iridium.Actors.Tests.Archives;
 using Iridium.Palladium;
 using static Iridium.Actors.Tests.TestNode;
 
@@ -113,6 +114,38 @@ public sealed class RunListTests : IAsyncLifetime
         Assert.Equal(("5", "41"), (runs[0].Run.Outcome, runs[0].Run.Cause.EventId));
         Assert.Equal(failed.Run.Outcome, runs[1].Run.Outcome);
         Assert.Equal(runs[1..], await ListAsync(new(10, Status: RunStatus.Retried)));
+        await _node.AssertIntactAsync();
+    }
+
+    [Fact]
+    public async Task The_retry_of_a_run_is_not_that_of_a_later_failure()
+    {
+        ProgramHandle app = Client.GetProgram("app");
+        await app.SendAsync("add", [1, "two"]);
+        await UntilAsync("add Failed");
+        await app.SendAsync("greet", [3]);
+        ListedRun[] runs = await UntilAsync("greet Failed", "add Failed");
+
+        RetryResult latest = await app.RetryAsync(new RetryOptions { Run = runs[0].Run.Key, DryRun = true });
+        var earlier = await Assert.ThrowsAsync<RetryRejectedException>(() =>
+            app.RetryAsync(new RetryOptions { Run = runs[1].Run.Key, DryRun = true })
+        );
+
+        Assert.Equal(("greet", RetryRejection.ProgramContinued), (latest.Function, earlier.Reason));
+    }
+
+    [Fact]
+    public async Task The_runs_of_a_program_that_an_older_release_purges_go_with_its_tombstone()
+    {
+        await Client.GetProgram("app").SendAsync("wait", []);
+        await UntilAsync("wait Waiting");
+        await _node.DisposeAsync();
+
+        _store.Execute("INSERT INTO iridium_tombstone (instance, tenant) SELECT instance, tenant FROM iridium_program");
+        _store.Execute("DELETE FROM iridium_tombstone");
+
+        await StartNodeAsync();
+        Assert.Equal(0, _store.Count("iridium_run"));
     }
 
     [Theory, InlineData(true), InlineData(false)]
@@ -132,6 +165,7 @@ public sealed class RunListTests : IAsyncLifetime
         ProgramRun run = (await UntilAsync("close Succeeded", "follow Succeeded"))[1].Run;
         Assert.Equal(("ticket.opened", "'closed'"), (run.Cause.EventType, run.Outcome));
         Assert.Equal("before\n".Length, run.OutputEnd - run.OutputStart);
+        await _node.AssertIntactAsync();
     }
 
     [Fact]
@@ -172,7 +206,7 @@ public sealed class RunListTests : IAsyncLifetime
         ProgramStore store = _node.Services.Session.Store!;
         ProgramRecord program = (await store.FindProgramAsync(Client.GetProgram("app").Id))!;
         ProgramRun ended = waiting with { Status = RunStatus.Succeeded, EndedAt = DateTimeOffset.UtcNow };
-        ProgramRun[] runs = [.. Enumerable.Range(1, 17 * 64).Select(number => ended with { Key = -number })];
+        ProgramRun[] runs = [.. Enumerable.Range(1, 5 * 256).Select(number => ended with { Key = -number })];
 
         await store.CommitAsync(new ProgramCommit(program, CommitKind.Append) { Runs = runs });
         Assert.Equal(RunTable.MaxPerProgram + 1, _store.Count("iridium_run"));

@@ -64,6 +64,46 @@ public sealed class ConsoleTests(DashboardHost host) : IClassFixture<DashboardHo
     }
 
     [Fact]
+    public async Task The_editor_runs_a_handler_with_the_data_that_was_entered()
+    {
+        using var http = new HttpClient { BaseAddress = host.Address };
+        http.DefaultRequestHeaders.Add("Iridium-Dashboard", "1");
+        await http.GetAsync("login?role=admin&tenant=drafts");
+        Dictionary<string, string> form = new()
+        {
+            ["source"] = Rules,
+            ["function"] = "greet",
+            ["arguments"] = """{"customer": {"name": "<b>Ada"}}""",
+        };
+
+        using HttpResponseMessage reply = await http.PostAsync("product/try", new FormUrlEncodedContent(form));
+
+        Assert.Contains("Welcome, &lt;b&gt;Ada", await reply.Content.ReadAsStringAsync());
+    }
+
+    [Theory]
+    [InlineData("sync() has failed; retry or dismiss that failure", true)]
+    [InlineData("its top-level code has failed: KeyError: 'node'", true)]
+    [InlineData("its node db-3 cannot reach the store", false)]
+    public void A_customer_reads_only_the_reasons_that_are_its_own(string reason, bool isShown)
+    {
+        var waiting = new WaitingEvent
+        {
+            Number = 1,
+            Id = "1",
+            Type = "ticket.created",
+            Source = "/",
+            Time = DateTimeOffset.UnixEpoch,
+            Program = "rules",
+            Handler = "sync",
+            Reason = reason,
+        };
+
+        Assert.Equal(isShown, new Iridium.Dashboard.Web.Wording(isForOperator: false).Of(waiting) == reason);
+        Assert.Equal(reason, new Iridium.Dashboard.Web.Wording(isForOperator: true).Of(waiting));
+    }
+
+    [Fact]
     public void A_plan_that_has_run_out_of_time_is_not_green()
     {
         var plan = new DeploymentPlan

@@ -381,7 +381,7 @@ internal static class StoreMigrations
             deployment {name} NOT NULL, instance BIGINT NOT NULL, key BIGINT NOT NULL, status BIGINT NOT NULL,
             started_at BIGINT NOT NULL, ended_at BIGINT, expires_at BIGINT, output_start BIGINT NOT NULL,
             output_end BIGINT, cause {bytes} NOT NULL, outcome {bytes} NOT NULL, traceback {bytes} NOT NULL,
-            UNIQUE (instance, key));
+            size BIGINT NOT NULL DEFAULT 0, UNIQUE (instance, key));
         CREATE INDEX iridium_run_tenant ON iridium_run (tenant, number);
         CREATE INDEX iridium_run_deployment ON iridium_run (tenant, deployment, number);
         CREATE INDEX iridium_run_status ON iridium_run (tenant, status, number) WHERE status <> 2;

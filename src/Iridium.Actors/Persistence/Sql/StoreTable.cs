@@ -90,9 +90,12 @@ internal sealed record StoreTable(string Name, string Size = "", string Owner = 
             ExpiresAt = "expires_at",
         },
         new("iridium_secret", "100 + 2 * #name + #host + #header + #ciphertext"),
-        new("iridium_run", "250 + 2 * #deployment + #cause + #outcome + #traceback")
+        // A batch of commits bills the ends of its runs with one statement. See RunTable.BytesOf.
+        new("iridium_run", "@size")
         {
             Since = 9,
+            BilledInserts = "WHEN (NEW.ended_at IS NULL)",
+            BillsUpdates = false,
             IsDeletedWithProgram = true,
             ExpiresAt = "expires_at",
         },
@@ -123,6 +126,8 @@ internal sealed record StoreTable(string Name, string Size = "", string Owner = 
     /// <summary>The clause that limits the trigger for inserts; null if there is no such trigger.</summary>
     private string? BilledInserts { get; init; } = "";
 
+    private bool BillsUpdates { get; init; } = true;
+
     /// <summary>Returns an expression for the size of the rows of the tenant <c>t</c>.</summary>
     public string Sum() => $"(SELECT COALESCE(SUM({SizeOf("b")}), 0) FROM {Name} b WHERE {Expand(Owner, "b")})";
 
@@ -136,19 +141,25 @@ internal sealed record StoreTable(string Name, string Size = "", string Owner = 
         string columns = string.Join(", ", Words(Size).Where(word => word[0] is '@' or '#').Select(word => word[1..]));
         List<(string Name, string Event, string When, string Statement)> triggers =
         [
-            ("delete", "DELETE", "", AddUsage("OLD", $"-{SizeOf("OLD")}")),
+            ("bill_delete", $"DELETE ON {Name}", "", AddUsage("OLD", $"-{SizeOf("OLD")}")),
         ];
-        if (columns.Length > 0)
+        if (columns.Length > 0 && BillsUpdates)
         {
             string resize = AddUsage("NEW", $"{SizeOf("NEW")} - {SizeOf("OLD")}");
-            triggers.Add(("update", $"UPDATE OF {columns}", $"WHEN ({SizeOf("NEW")} <> {SizeOf("OLD")})", resize));
+            string differs = $"WHEN ({SizeOf("NEW")} <> {SizeOf("OLD")})";
+            triggers.Add(("bill_update", $"UPDATE OF {columns} ON {Name}", differs, resize));
         }
         if (BilledInserts is not null)
-            triggers.Add(("insert", "INSERT", BilledInserts, AddUsage("NEW", SizeOf("NEW"))));
+            triggers.Add(("bill_insert", $"INSERT ON {Name}", BilledInserts, AddUsage("NEW", SizeOf("NEW"))));
+        // An older release purges a program without knowing this table. Rows that do not expire would stay billed.
+        if (IsDeletedWithProgram && Since > 1)
+            triggers.Add(
+                ("purge", "DELETE ON iridium_tombstone", "", $"DELETE FROM {Name} WHERE instance = OLD.instance")
+            );
         foreach ((string name, string change, string when, string statement) in triggers)
         {
-            string trigger = $"{Name}_bill_{name}";
-            string create = $"CREATE TRIGGER {trigger} AFTER {change} ON {Name} FOR EACH ROW {when}";
+            string trigger = $"{Name}_{name}";
+            string create = $"CREATE TRIGGER {trigger} AFTER {change} FOR EACH ROW {when}";
             if (dialect == SqlDialect.Sqlite)
             {
                 yield return $"{create}\nBEGIN\n{statement};\nEND";
