@@ -69,6 +69,21 @@ public sealed class HelpdeskTests(HelpdeskApplication application) : IClassFixtu
     }
 
     [Fact]
+    public async Task Only_an_operator_with_a_token_reaches_the_rate_limits()
+    {
+        using HttpClient company = await SignInAsync("curious"),
+            client = application.CreateClient();
+        Assert.Equal(HttpStatusCode.Forbidden, (await company.GetAsync("/iridium/rate-limits")).StatusCode);
+        Assert.Equal(HttpStatusCode.Unauthorized, (await client.GetAsync("/iridium/rate-limits")).StatusCode);
+
+        var tokens = application.Services.GetRequiredService<IIridiumTokens>();
+        IssuedToken token = await tokens.CreateAsync("operator", IridiumRoles.Admin);
+        client.DefaultRequestHeaders.Authorization = new("Bearer", token.Secret);
+
+        Assert.Contains("crm", await client.GetStringAsync("/iridium/rate-limits"));
+    }
+
+    [Fact]
     public async Task A_link_shows_the_status_of_a_ticket_without_a_sign_in()
     {
         using HttpClient company = await SignInAsync("linked"),

@@ -15,8 +15,12 @@ builder.Services.AddDbContext<HelpdeskDb>(db =>
     else
         db.UseNpgsql(postgres, npgsql => npgsql.EnableRetryOnFailure());
 });
-builder.Services.AddSingleton<CrmServer>().AddAuthorization().AddAuthentication().AddCookie();
-builder.Services.AddValidation();
+builder.Services.AddSingleton<CrmServer>().AddValidation();
+
+// begin-snippet: helpdesk-schemes
+builder.Services.AddAuthorization().AddAuthentication("Cookies").AddCookie().AddIridiumTokens();
+
+// end-snippet
 
 // begin-snippet: helpdesk-services
 builder
@@ -36,7 +40,14 @@ var app = builder.Build();
 app.UseFileServer();
 app.MapHealthChecks("/health");
 app.MapTickets();
-app.MapIridiumApi("/iridium").RequireAuthorization();
+
+// begin-snippet: helpdesk-api
+app.MapIridiumApi("/iridium")
+    .RequireAuthorization(policy =>
+        policy.AddAuthenticationSchemes("Cookies", IridiumAuthorization.TokenScheme).RequireAuthenticatedUser()
+    );
+
+// end-snippet
 
 // begin-snippet: helpdesk-console
 var console = new IridiumDashboardOptions
@@ -56,6 +67,7 @@ app.MapPost("/sign-in/{company:regex(^[a-zA-Z0-9-]+$):maxlength(64)}", async (st
     IIridiumAdmin tenant = iridium.ForTenant(company);
     if (await tenant.GetDeploymentAsync("rules") is null)
         await tenant.DeployAsync("rules", standard, new() { ExpireAfter = TimeSpan.FromDays(30) });
+    // begin-snippet: helpdesk-claims
     Claim[] claims =
     [
         new(ClaimTypes.Name, company),
@@ -63,6 +75,7 @@ app.MapPost("/sign-in/{company:regex(^[a-zA-Z0-9-]+$):maxlength(64)}", async (st
         .. "read deploy operate".Split().Select(role => new Claim(IridiumAuthorization.RoleClaim, role)),
     ];
     return Results.SignIn(new ClaimsPrincipal(new ClaimsIdentity(claims, "demo")));
+    // end-snippet
 });
 
 // A real application has migrations instead, which include the outbox's tables in the same way.
