@@ -254,7 +254,7 @@ internal sealed class PlanBuilder(Candidate candidate, long instances)
         if (_hasTriedReplay && _replayed == 0)
             warnings.Add(
                 "no call could be replayed, so changed results do not show here; the replay needs calls since "
-                    + "an instance's latest upgrade"
+                    + "an instance's latest upgrade, retry or restore"
             );
         if (_skipped.Count > 0)
             warnings.Add(Format($"{_skipped.Count:N0} of the picked instances could not be tried. {_skipped.First}"));

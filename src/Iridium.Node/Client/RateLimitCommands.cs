@@ -111,6 +111,11 @@ internal sealed class RateLimitCommands
             TenantRateLimit own = Change(Find(current, tenant)?.Own ?? current?.PerTenant, _perSecond, _concurrency);
             await session.Api.SendAsync(HttpMethod.Put, PathOf(words, session), own);
             session.Report($"The rate limit {name} is now {Format(own)} for tenant {tenant}.");
+            if (own.PerSecond > current?.PerSecond || own.Concurrency > current?.Concurrency)
+                session.Report(
+                    $"All tenants together still get only {Format(current!.PerSecond, current.Concurrency)}. To "
+                        + "change that, omit --tenant, and unset IRIDIUM_TENANT."
+                );
             return;
         }
         var limit = new RateLimit

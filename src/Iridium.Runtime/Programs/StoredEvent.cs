@@ -94,5 +94,6 @@ internal sealed partial class StoredEvent
     private string DescribeLoop(EventRoute route) =>
         $"Event loop: '{Type}' from {Source} was not delivered to {route.Function}() of '{route.Target}', because it "
         + $"has the depth {MaxDepth}. Handlers have caused each other's events that often in a row. Have one of them "
-        + "stop publishing, and dismiss this failure.";
+        + "stop publishing. Then dismiss this failure to skip the event, or deliver it after all with "
+        + $"`iridium retry {route.Target} --again`.";
 }

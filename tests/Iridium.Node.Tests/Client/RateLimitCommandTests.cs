@@ -30,6 +30,7 @@ public sealed class RateLimitCommandTests : IAsyncLifetime
         Assert.Equal(50, limit.GetProperty("perSecond").GetDouble());
         Assert.Equal(2, limit.GetProperty("tenants")[0].GetProperty("own").GetProperty("concurrency").GetInt32());
 
+        Assert.Contains("together still get only 50/s.", await RunAsync("set crm --tenant acme --per-second 60"));
         Assert.Contains("not a valid number", await FailAsync("set crm --concurrency 1.5", ExitCode.Usage));
         Assert.Contains("omit --tenant", await FailAsync("set crm --tenant acme --host a.com", ExitCode.Usage));
         Assert.Contains("perSecond must be", await FailAsync("set crm --per-second 0", ExitCode.Stopped));
