@@ -74,9 +74,7 @@ internal sealed partial class StoredEvent
                 string key = Convert.ToHexStringLower(hash, 0, 16);
                 string instance = handler.Kind == HandlerKind.Own ? EventNames.OwnKeyPrefix + key[..20] : Subject;
                 string target = instance.Length == 0 ? deployment : $"{deployment}/{instance}";
-                // An event that never reaches its handler must not hold up the subject's other events.
-                bool isSerial =
-                    handler.Kind == HandlerKind.Own || (handler.Kind == HandlerKind.Serial && Depth < MaxDepth);
+                bool isSerial = handler.Kind is HandlerKind.Own or HandlerKind.Serial;
                 return new EventRoute(target, handler.Function, isSerial, key);
             });
 

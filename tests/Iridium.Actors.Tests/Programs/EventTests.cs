@@ -405,6 +405,22 @@ public sealed class EventTests : IAsyncLifetime
         );
     }
 
+    [Theory]
+    [InlineData(false, "begin next,end next")]
+    [InlineData(true, "begin deep,end deep,begin next,end next")]
+    public async Task A_serial_handler_does_not_skip_the_event_that_has_ended_a_loop(bool again, string then)
+    {
+        ProgramHandle held = await DeployAsync("app", Sync);
+        await Client.PublishAsync(new IridiumEvent("sync", "deep") { Depth = 20 });
+        await PublishAsync("sync", "next");
+        await ReasonAsync("sync() has failed");
+        Assert.Empty(_notes);
+
+        await (again ? held.RetryAsync(new RetryOptions { Again = true }) : (Task)held.DismissFailuresAsync());
+
+        await NotesAsync(then.Split(','));
+    }
+
     [Fact]
     public async Task A_loop_ends_although_it_leads_through_a_version_whose_history_must_suit_the_previous_release()
     {
