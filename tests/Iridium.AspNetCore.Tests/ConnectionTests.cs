@@ -56,6 +56,30 @@ public sealed class ConnectionTests
     }
 
     [Fact]
+    public void Idle_connections_are_few_although_there_is_room_for_many_followers()
+    {
+        var table = new ConnectionTable(openFiles: 1_000_000, _time);
+        Connection quiet = Serve("quiet", isFinished: true);
+        Connection[] followers = [.. Enumerable.Range(0, 5000).Select(_ => Serve("noisy", isFinished: false))];
+
+        Connection[] idle = [.. Enumerable.Range(0, 5000).Select(_ => Serve("noisy", isFinished: true))];
+
+        Assert.Equal(idle[^2499..], idle.Where(one => !one.IsClosed));
+        Assert.DoesNotContain([quiet, .. followers], one => one.IsClosed);
+
+        Connection Serve(string tenant, bool isFinished)
+        {
+            var connection = new Connection();
+            table.Add(connection);
+            ConnectionTable.Entry entry = connection.Features.Get<ConnectionTable.Entry>()!;
+            entry.IsBusy = true;
+            entry.AssignTo(tenant);
+            entry.IsBusy = !isFinished;
+            return connection;
+        }
+    }
+
+    [Fact]
     public Task A_probe_gets_through_a_server_that_is_full_of_silent_connections() =>
         new TestApplication
         {

@@ -24,6 +24,11 @@ internal sealed class ConnectionTable
     private const int MaxAnonymous = 2000;
 
     /// <summary>
+    /// Between requests, Kestrel keeps a connection's latest headers, for which no request pays any more.
+    /// </summary>
+    private const int MaxIdle = 2500;
+
+    /// <summary>
     /// It covers a handshake, the headers, and the 10 seconds that a token's check waits for the store.
     /// </summary>
     private static readonly TimeSpan AnonymousLifetime = TimeSpan.FromSeconds(15);
@@ -33,6 +38,9 @@ internal sealed class ConnectionTable
     private readonly Share _anonymous;
     private readonly Share _identified;
 
+    /// <summary>Those of <see cref="_identified"/> that wait for their next request.</summary>
+    private readonly Share _idle = new(MaxIdle, entry => entry.IdleNode);
+
     /// <param name="openFiles">
     /// The process's limit. Up to half of it is left for assemblies, the store, workers and other nodes, because .NET
     /// ends the process when it cannot open a file that it needs.
@@ -41,8 +49,8 @@ internal sealed class ConnectionTable
     {
         int capacity = (int)Math.Min(MaxConnections, openFiles - Math.Min(MaxReservedFiles, openFiles / 2));
         _time = time;
-        _anonymous = new Share(Math.Min(MaxAnonymous, capacity / 2));
-        _identified = new Share(capacity - _anonymous.Capacity);
+        _anonymous = new Share(Math.Min(MaxAnonymous, capacity / 2), entry => entry.Node);
+        _identified = new Share(capacity - _anonymous.Capacity, entry => entry.Node);
     }
 
     /// <summary>The process's limit of open files. .NET has raised it as far as it can.</summary>
@@ -93,6 +101,7 @@ internal sealed class ConnectionTable
             _table = table;
             _connection = connection;
             Node = new LinkedListNode<Entry>(this);
+            IdleNode = new LinkedListNode<Entry>(this);
             _expiry = table._time.CreateTimer(
                 static late => ((Entry)late!).Close(),
                 this,
@@ -103,13 +112,28 @@ internal sealed class ConnectionTable
 
         public LinkedListNode<Entry> Node { get; }
 
+        public LinkedListNode<Entry> IdleNode { get; }
+
         /// <summary>Its address while it is anonymous, and then its tenant.</summary>
         public string Owner { get; set; } = "";
 
         public bool IsAnonymous { get; private set; } = true;
 
         /// <summary>Whether one of its admitted requests is being served.</summary>
-        public bool IsBusy { get; set; }
+        public bool IsBusy
+        {
+            get;
+            set
+            {
+                Entry? displaced;
+                lock (_table._lock)
+                {
+                    field = value;
+                    displaced = UpdateIdle();
+                }
+                displaced?.Close();
+            }
+        }
 
         /// <summary>A proxy's connection serves many tenants, and stays with the first.</summary>
         public void AssignTo(string tenant)
@@ -117,15 +141,18 @@ internal sealed class ConnectionTable
             if (!IsAnonymous)
                 return;
             Entry? displaced;
+            Entry? displacedIdle;
             lock (_table._lock)
             {
                 if (!IsAnonymous || !_table._anonymous.Remove(this))
                     return;
                 IsAnonymous = false;
                 displaced = _table._identified.Add(this, tenant);
+                displacedIdle = UpdateIdle();
             }
             _expiry.Dispose();
             displaced?.Close();
+            displacedIdle?.Close();
         }
 
         public void Close() =>
@@ -135,12 +162,23 @@ internal sealed class ConnectionTable
         {
             _expiry.Dispose();
             lock (_table._lock)
+            {
                 (IsAnonymous ? _table._anonymous : _table._identified).Remove(this);
+                _table._idle.Remove(this);
+            }
+        }
+
+        /// <returns>The idle connection that has lost its place to this one; null if there was room.</returns>
+        private Entry? UpdateIdle()
+        {
+            _table._idle.Remove(this);
+            bool isIdle = !IsBusy && !IsAnonymous && Node.List is not null;
+            return isIdle ? _table._idle.Add(this, Owner) : null;
         }
     }
 
     /// <summary>A number of places, with the connections of each owner from the oldest to the newest.</summary>
-    private sealed class Share(int capacity)
+    private sealed class Share(int capacity, Func<Entry, LinkedListNode<Entry>> nodeOf)
     {
         private readonly Dictionary<string, LinkedList<Entry>> _owners = [];
         private int _count;
@@ -160,7 +198,7 @@ internal sealed class ConnectionTable
             entry.Owner = owner;
             if (!_owners.TryGetValue(owner, out LinkedList<Entry>? own))
                 _owners.Add(owner, own = []);
-            own.AddLast(entry.Node);
+            own.AddLast(nodeOf(entry));
             _count++;
             return displaced;
         }
@@ -168,9 +206,9 @@ internal sealed class ConnectionTable
         /// <returns>False if it had already lost its place.</returns>
         public bool Remove(Entry entry)
         {
-            if (entry.Node.List is not { } own)
+            if (nodeOf(entry).List is not { } own)
                 return false;
-            own.Remove(entry.Node);
+            own.Remove(nodeOf(entry));
             if (own.Count == 0)
                 _owners.Remove(entry.Owner);
             _count--;
