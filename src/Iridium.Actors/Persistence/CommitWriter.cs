@@ -74,8 +74,15 @@ internal sealed class CommitWriter(SqlDatabase database, StoreOptions options, I
     private Task<CommitOutcome> Enqueue(ProgramCommit commit)
     {
         var pending = new PendingCommit(commit) { QueuedAt = database.Environment.Elapsed };
+        CommitQueue.Batch? batch;
+        // In two steps, commits that arrive together would share a batch although lanes are free.
         lock (_gate)
+        {
             _queue.Add(pending);
+            batch = _queue.Take();
+        }
+        if (batch is not null)
+            _ = WriteAsync(batch);
         StartBatches();
         return pending.Task;
     }
