@@ -140,6 +140,11 @@ internal sealed class ClientContext(NodeAccessor accessor, IridiumOptions option
     public async Task<bool> AnnounceAsync(string tenant, INodeRequest request, CancellationToken cancellationToken)
     {
         NodeServices node = await accessor.GetAsync(cancellationToken).ConfigureAwait(false);
+        // Another cluster holds the store, so this node cannot tell those that run the programs. Within this time, each
+        // of them reads the change with a renewal, or loses its lease.
+        if (node.Session.HasRival)
+            await Task.Delay(options.Membership.LeaseDuration, node.Environment.Time, cancellationToken)
+                .ConfigureAwait(false);
         return (await Task.WhenAll(node.Membership.View.Nodes.Select(TellAsync)).ConfigureAwait(false)).All(isTold =>
             isTold
         );

@@ -509,6 +509,7 @@ internal sealed class LeaseMachine(LeaseOptions settings, ILeaseHost host)
             IsStandalone = IsStandalone,
             Problem = Mismatch ?? _problem ?? (isCutOff ? NotRenewed : null),
             IsProblemLasting = Mismatch is not null || IsRivalAlive,
+            HasRival = _rival is not null,
             WriteProblem = _writeProblem,
             Nodes = _table.Nodes,
             Revisions = _table.Revisions,

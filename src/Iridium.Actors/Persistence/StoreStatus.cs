@@ -59,6 +59,9 @@ internal sealed record StoreStatus
     /// </summary>
     public bool IsProblemLasting { get; init; }
 
+    /// <summary>Whether this node has been denied a lease, because a node of another cluster has one.</summary>
+    public bool HasRival { get; init; }
+
     /// <summary>Why commits fail although the store answers; null if they are not known to.</summary>
     public string? WriteProblem { get; init; }
 
