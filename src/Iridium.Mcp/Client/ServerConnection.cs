@@ -34,7 +34,8 @@ internal sealed class ServerConnection(
     private readonly Lock _lock = new();
     private Task<McpClient>? _client;
 
-    /// <summary>The end of what the latest process has written to standard error.</summary>
+    /// <summary>The end of standard error, from the latest process that has written to it.</summary>
+    /// <remarks>It is read on another thread, and can arrive after the failure that it explains.</remarks>
     private volatile string _lastWords = "";
 
     /// <summary>How Iridium names itself, as a client and as a server.</summary>
@@ -152,7 +153,7 @@ internal sealed class ServerConnection(
         foreach ((string name, string value) in server.Environment)
             environment[name] = value;
         ILogger logger = loggers.CreateLogger(McpLog.Category);
-        _lastWords = "";
+        string words = "";
         var process = new StdioClientTransportOptions
         {
             Name = server.Name,
@@ -165,9 +166,8 @@ internal sealed class ServerConnection(
             StandardErrorLines = line =>
             {
                 logger.ServerWrote(server.Name, line);
-                _lastWords = string.Concat(
-                    $"{_lastWords} {Redact(line)}".EnumerateRunes().TakeLast(MaxShownCharacters)
-                );
+                words = string.Concat($"{words} {Redact(line)}".EnumerateRunes().TakeLast(MaxShownCharacters));
+                _lastWords = words;
             },
         };
         return new StdioClientTransport(process, loggers);

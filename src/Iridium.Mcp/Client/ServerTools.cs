@@ -41,7 +41,9 @@ internal sealed class ServerTools : INotebookToolProvider, IToolServer, IHostedS
     private readonly CancellationTokenSource _stopping = new();
     private readonly Lock _lock = new();
     private volatile NotebookTool[] _tools = [];
-    private volatile string? _outage = "it has not answered yet; search_tools() finds its tools when it has";
+    private volatile Exception? _outage = new TimeoutException(
+        "it has not answered yet; search_tools() finds its tools when it has"
+    );
     private HashSet<string> _warnings = [];
     private Task? _firstList;
     private Task? _start;
@@ -90,7 +92,7 @@ internal sealed class ServerTools : INotebookToolProvider, IToolServer, IHostedS
 
     public string? FindOutage(string tenant) =>
         _outage is { } cause && NamePattern.Matches(_server.Tenants, tenant)
-            ? $"The MCP server {_server.Name} is unavailable, and so are its tools: {cause}"
+            ? $"The MCP server {_server.Name} is unavailable, and so are its tools: {_connection.Explain(cause)}"
             : null;
 
     public Task WaitIfNeededAsync(string tenant, IEnumerable<string> tools)
@@ -175,9 +177,9 @@ internal sealed class ServerTools : INotebookToolProvider, IToolServer, IHostedS
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
-            _outage = _connection.Explain(failure);
+            _outage = failure;
             if (!_stopping.IsCancellationRequested)
-                _logger.ServerUnavailable(_server.Name, _outage);
+                _logger.ServerUnavailable(_server.Name, _connection.Explain(failure));
             StaleAfter(RetryDelay);
             // A server that does not even list its tools is started again.
             if (client is not null)

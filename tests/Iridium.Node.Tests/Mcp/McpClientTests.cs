@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using Akka.Hosting;
 using Iridium.Actors;
 using Iridium.Mcp;
@@ -157,13 +158,18 @@ public sealed class McpClientTests(FlawedServers servers) : IClassFixture<Flawed
     [Fact]
     public async Task The_model_is_told_why_a_server_has_not_started_but_not_its_key()
     {
-        string error = await servers.RunAsync("typo_search('x'), keyless_search('x')");
+        string[] causes = OperatingSystem.IsWindows()
+            ? ["typo is unavailable.*no-such-command"]
+            : ["typo is unavailable.*no-such-command", @"keyless is unavailable.*the key \*\*\* is wrong"];
 
-        foreach (string said in (string[])[error, await servers.Notebook.DescribeAsync()])
-        {
-            Assert.Matches("typo is unavailable.*no-such-command", said);
-            if (!OperatingSystem.IsWindows())
-                Assert.Matches(@"keyless is unavailable.*the key \*\*\* is wrong", said);
-        }
+        // What a process has written can arrive after its exit.
+        using var patience = new CancellationTokenSource(Daemon.Patience);
+        string description;
+        do description = await servers.Notebook.DescribeAsync(cancellationToken: patience.Token);
+        while (!causes.All(cause => Regex.IsMatch(description, cause)) && !patience.IsCancellationRequested);
+
+        string error = await servers.RunAsync("typo_search('x'), keyless_search('x')");
+        Assert.All(causes, cause => Assert.Matches(cause, description));
+        Assert.All(causes, cause => Assert.Matches(cause, error));
     }
 }
