@@ -79,6 +79,27 @@ public sealed class StoreOutageStories(ITestOutputHelper output) : StoreStories(
     }
 
     [Fact]
+    public async Task A_new_node_gets_no_program_that_was_moved_to_the_node_that_already_ran_it()
+    {
+        StoreNode first = (await FormOnPostgres(1))[0];
+        await first.Api.Deploy("ledger", Ledger);
+        string[] moved = [.. Enumerable.Range(0, 20).Select(number => $"ledger/moved-{number}")];
+        string[] free = [.. Enumerable.Range(0, 20).Select(number => $"ledger/free-{number}")];
+        foreach (string program in moved)
+            await OpenLedger(first.Api, program, first);
+        foreach (string program in free)
+            await first.Api.Call<int>(program, "append", "first");
+
+        await StartNode("node2");
+
+        // Programs leave in the order of their activations.
+        await Wait.Until("a program leaves", () => NodesOf(free), nodes => nodes.Contains(null));
+        Assert.All(await NodesOf(moved), node => Assert.Equal(first.Name, node));
+
+        Task<string?[]> NodesOf(string[] programs) => Task.WhenAll(programs.Select(first.Api.NodeOf));
+    }
+
+    [Fact]
     [Trait("Category", "Promise")]
     public async Task Nothing_moves_after_a_general_outage_but_a_node_that_alone_loses_the_store_gives_way()
     {

@@ -50,6 +50,12 @@ internal sealed record Activation(ProgramRecord Record, bool IsNew, Template Tem
         }
     }
 
+    /// <summary>
+    /// Whether an operator has chosen the program's node. <see cref="Record"/> does not show a move to the node that
+    /// already runs it, which keeps this activation.
+    /// </summary>
+    public bool HasPreferredNode { get; set; } = Record.PreferredNode is not null;
+
     /// <summary>The VmActor replaces it after an upgrade.</summary>
     public Template Template { get; set; } = Template;
 

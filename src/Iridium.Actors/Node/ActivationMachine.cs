@@ -284,6 +284,7 @@ internal sealed class ActivationMachine
         // A retry may have taken the row and left work in it. Only a commit reveals that, and ends this activation.
         if (request.Body is Wake && IsNamed && _row.IsClaimed)
             _row.RequireWrite();
+        _activation.HasPreferredNode |= request.Body is MoveTo;
         if (request.Body is FailuresClosed closed)
             _row.Note(closed);
         if (request.Body is CheckCall check)

@@ -128,10 +128,12 @@ internal static class PlacementPolicy
     /// <summary>Returns whether a program that is active on this node would now be placed on another one.</summary>
     public static bool BelongsOn(Peer host, ActiveProgram program, ClusterView view)
     {
-        (ProgramRecord record, _, _, _, Tenant tenant) = program.Activation;
+        if (program.Activation.HasPreferredNode)
+            return false;
+        Tenant tenant = program.Activation.Tenant;
         bool isGathered =
             CountDedicated(tenant) < SpreadPrograms && Rendezvous.HomeOf(tenant.Name, view.Hosts) == view.Self;
-        return record.PreferredNode is null && !isGathered && Rendezvous.HomeOf(program.Id, view.Hosts) == host;
+        return !isGathered && Rendezvous.HomeOf(program.Id, view.Hosts) == host;
     }
 
     /// <summary>Returns the <see cref="Needs.DedicatedPrograms"/> of a tenant's programs.</summary>

@@ -30,6 +30,9 @@ internal sealed class Rebalancer
             long? dueAt = wasHost ? now + SettleMilliseconds : null;
             _hosts = view.Leases.ToDictionary(id => id, id => _hosts.GetValueOrDefault(id, dueAt));
         }
+        // After an outage, the others can renew their leases first. They would then seem to be every program's home.
+        if (!view.IsHost(view.Self))
+            return [];
         foreach (Peer host in view.Hosts.Where(host => _hosts[host.Profile.Id] <= now))
         {
             _hosts[host.Profile.Id] = null;
