@@ -6,6 +6,9 @@ internal static class EventNames
     /// <summary>Only the node publishes types with this prefix, so that a handler can trust their signatures.</summary>
     public const string WebhookPrefix = "webhook.";
 
+    /// <summary>Only the node uses sources with this prefix. An id taken early would suppress its delivery.</summary>
+    public const string WebhookSourcePrefix = "/webhooks/";
+
     /// <summary>The key of an instance that handles one event starts with this, and no subject does.</summary>
     public const string OwnKeyPrefix = "iridium.event-";
 
@@ -33,6 +36,15 @@ internal static class EventNames
             );
         if (type.StartsWith(WebhookPrefix, StringComparison.Ordinal))
             throw new ArgumentException($"Types that start with '{WebhookPrefix}' are reserved. Choose another.");
+    }
+
+    public static void ValidateSource(string source)
+    {
+        Names.ValidateNonEmpty(source, null!, "event's source");
+        if (source.StartsWith(WebhookSourcePrefix, StringComparison.Ordinal))
+            throw new ArgumentException(
+                $"Sources that start with '{WebhookSourcePrefix}' are reserved. Choose another."
+            );
     }
 
     public static void ValidateSubject(string subject)

@@ -54,7 +54,7 @@ public sealed record IridiumEvent
         ArgumentNullException.ThrowIfNull(published);
         EventNames.ValidateType(published.Type);
         Names.ValidateNonEmpty(published.Id, null!, "event's id");
-        Names.ValidateNonEmpty(published.Source, null!, "event's source");
+        EventNames.ValidateSource(published.Source);
         if (published.Subject is not null)
             EventNames.ValidateSubject(published.Subject);
         if (published.Depth < 0)

@@ -13,7 +13,7 @@ internal static class WebhookEvent
         {
             Type = EventNames.WebhookPrefix + webhook,
             Id = id,
-            Source = $"/webhooks/{webhook}",
+            Source = EventNames.WebhookSourcePrefix + webhook,
             At = now,
             Value = DataWriter.ToBytes(new WebhookRequest((DictObject)request.Ref!)).ToByteString(),
         };
