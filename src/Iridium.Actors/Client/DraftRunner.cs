@@ -110,7 +110,7 @@ internal sealed class DraftRunner(string tenant, string name, ClientContext cont
             context.CheckSize("The body is", body.Length);
             Dictionary<string, string> headers = new() { ["content-type"] = "application/json" };
             string webhook = type[EventNames.WebhookPrefix.Length..];
-            return Webhooks.EventOf(webhook, "example", ("POST", "", headers, body), now);
+            return new ReceivedRequest("POST", "", headers, body).ToEvent(webhook, "example", now);
         }
         var example = new IridiumEvent(type, data) { Subject = subject is "" ? null : subject };
         StoredEvent stored = new IridiumEvents(tenant, context).ToStored(example);

@@ -34,6 +34,19 @@ internal sealed class Webhook(StoredSecret stored)
     public long ReadAt { get; init; }
 }
 
+/// <summary>What a sender has sent to a webhook. Its members are the keys of a <c>WebhookRequest</c>'s dict.</summary>
+/// <param name="Headers">Their names are in lower case.</param>
+internal sealed record ReceivedRequest(
+    string Method,
+    string Query,
+    Dictionary<string, string> Headers,
+    ReadOnlyMemory<byte> Body
+)
+{
+    public StoredEvent ToEvent(string webhook, string id, DateTimeOffset now) =>
+        WebhookEvent.Of(webhook, id, ValueReader.For(PythonJson.Default).Read(HostHeap.Create(), this), now);
+}
+
 /// <summary>Manages the webhooks of all tenants, and turns their deliveries into events. It is thread-safe.</summary>
 internal sealed class Webhooks(ClientContext context)
 {
@@ -144,11 +157,10 @@ internal sealed class Webhooks(ClientContext context)
     }
 
     /// <summary>Verifies a delivery, and completes when its event is committed or its id is known.</summary>
-    /// <param name="request">The names of its headers are in lower case.</param>
     /// <returns>The event's id; null if the delivery is not authentic.</returns>
     public async Task<string?> DeliverAsync(
         Webhook webhook,
-        (string Method, string Query, Dictionary<string, string> Headers, ReadOnlyMemory<byte> Body) request,
+        ReceivedRequest request,
         CancellationToken cancellationToken
     )
     {
@@ -169,27 +181,10 @@ internal sealed class Webhooks(ClientContext context)
         string id = webhook.Scheme.IdOf(headers, body.Span);
         // A proxy can repeat the URL in a header, and for the scheme none that is the credential.
         var shown = headers.Where(one => !webhook.Scheme.Conceals(one.Key) && !one.Value.Contains(webhook.Path));
-        StoredEvent stored = EventOf(webhook.Name, id, request with { Headers = shown.ToDictionary() }, now);
+        StoredEvent stored = (request with { Headers = shown.ToDictionary() }).ToEvent(webhook.Name, id, now);
         await node.Publisher.PublishAsync(webhook.Tenant, stored, cancellationToken).ConfigureAwait(false);
         Note(webhook, new WebhookActivity(1, 0, null, [new(Excerpt.Of(id, 80, "..."), now, body.Length)]));
         return id;
-    }
-
-    public static StoredEvent EventOf(
-        string webhook,
-        string id,
-        (string Method, string Query, Dictionary<string, string> Headers, ReadOnlyMemory<byte> Body) request,
-        DateTimeOffset now
-    )
-    {
-        var data = new
-        {
-            request.Method,
-            request.Query,
-            request.Headers,
-            request.Body,
-        };
-        return WebhookEvent.Of(webhook, id, ValueReader.For(PythonJson.Default).Read(HostHeap.Create(), data), now);
     }
 
     public void NoteRejection(Webhook webhook, string reason) =>

@@ -145,7 +145,7 @@ internal sealed class WebhookRoutes(IServiceProvider services)
             ReadOnlyMemory<byte> body = await request.ReadBytesAsync(request.Options.MaxBodyBytes);
             var headers = http.Headers.ToDictionary(one => one.Key.ToLowerInvariant(), one => $"{one.Value}");
             string query = http.QueryString.Value is ['?', .. var rest] ? rest : "";
-            id = await Webhooks.DeliverAsync(webhook, (http.Method, query, headers, body), request.Cancellation);
+            id = await Webhooks.DeliverAsync(webhook, new(http.Method, query, headers, body), request.Cancellation);
         }
         catch (Exception failure) when (ApiProblem.From(failure) is { } problem)
         {

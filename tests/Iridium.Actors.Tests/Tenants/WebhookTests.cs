@@ -100,7 +100,8 @@ public sealed class WebhookTests : IDisposable
         byte[] body = Encoding.UTF8.GetBytes(text);
         string signature = Convert.ToHexString(HMACSHA256.HashData(Encoding.UTF8.GetBytes(key), body));
         Webhook found = (await Of(node).FindAsync(webhook.Path, default))!;
-        return await Of(node).DeliverAsync(found, ("POST", "", new() { ["x-signature"] = signature }, body), default);
+        return await Of(node)
+            .DeliverAsync(found, new("POST", "", new() { ["x-signature"] = signature }, body), default);
     }
 
     private Task<TestNode> StartAsync(string keys, string? alias = null) =>
