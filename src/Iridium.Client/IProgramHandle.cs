@@ -118,6 +118,7 @@ public interface IProgramHandle
     /// <param name="arguments">Positional arguments that the link fixes. They are passed as JSON.</param>
     /// <param name="options">Named arguments, lifetime, and whether the link is for one use.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <exception cref="ArgumentException">The instance has no such function.</exception>
     /// <exception cref="ProgramNotFoundException">The instance does not exist. A link never creates it.</exception>
     /// <exception cref="ProgramEndedException">The instance has ended.</exception>
     /// <exception cref="ProgramRejectedException">The node needs <c>NodeOptions.PublicUrl</c>.</exception>
@@ -135,6 +136,7 @@ public interface IProgramHandle
     /// <param name="expression">As for <see cref="QueryAsync{T}"/>, of up to 4,000 bytes.</param>
     /// <param name="expiresIn">How long the link is valid, up to ten years. The default is seven days.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <exception cref="ArgumentException">The expression has a syntax error.</exception>
     Task<Uri> CreateQueryLinkAsync(
         string expression,
         TimeSpan? expiresIn = null,

@@ -254,10 +254,14 @@ public sealed class LinkTests(LinkApplication app) : IClassFixture<LinkApplicati
         string url = await Order.QueryAsync<string>("URL");
         string printed = (await Order.ReadOutputAsync(follow: true).FirstAsync(patience.Token)).Text.Trim();
 
-        string fix = First.Replace("print(link(approve))", "seen.append(link(approve))").Replace("raise KeyError", "");
+        string fix = First
+            .Replace("print(link(approve))", "seen.append(link(approve))")
+            .Replace("raise KeyError", "link(approve, 7, by='ada')");
         await Client.DeployAsync("order", new ProgramSource(fix, "order.py"));
+        RetryResult plan = await Order.RetryAsync(new RetryOptions { DryRun = true });
         await Order.RetryAsync();
 
+        Assert.Contains("iridium.link(approve(7, by='ada'))", plan.Next.AsEnumerable());
         Assert.Equal(url, await Order.QueryAsync<string>("URL"));
         Assert.Contains(printed, await Order.QueryAsync<string>("str(seen)"));
         (await PostAsync(PathOf(url))).Is(202);
@@ -353,6 +357,11 @@ public sealed class LinkTests(LinkApplication app) : IClassFixture<LinkApplicati
     [InlineData(IridiumRoles.Admin, """ "expression": "seen", "function": "approve" """, 400)]
     [InlineData(IridiumRoles.Admin, """ "expression": "seen", "once": true """, 400)]
     [InlineData(IridiumRoles.Admin, """ "expression": "" """, 400)]
+    [InlineData(IridiumRoles.Read, """ "expression": "seen[" """, 400)]
+    [InlineData(IridiumRoles.Read, """ "expression": "seen = 1" """, 400)]
+    [InlineData(IridiumRoles.Call, """ "function": "approve" """, 200)]
+    [InlineData(IridiumRoles.Call, """ "function": "aprove" """, 400)]
+    [InlineData(IridiumRoles.Call, """ "function": "x\"] if 0 else seen[\"" """, 400)]
     [InlineData(IridiumRoles.Admin, """ "function": "approve", "arguments": 5 """, 400)]
     public async Task A_link_gives_no_more_than_its_maker_may_do(IridiumRoles role, string what, int status)
     {

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using System.Text.Json;
 using Iridium.Actors.Node;
 using Iridium.Client.Http;
 
@@ -38,7 +39,9 @@ internal sealed class LinkCalls(ClientContext context)
             Expression = request.Expression ?? "",
         };
         NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
-        return await node.Links.IssueAsync(id, link, lifetime, apiUrl, cancellationToken).ConfigureAwait(false);
+        string url = await node.Links.IssueAsync(id, link, lifetime, apiUrl, cancellationToken).ConfigureAwait(false);
+        await RejectMistypedAsync(link, cancellationToken).ConfigureAwait(false);
+        return url;
     }
 
     /// <summary>Sends a link's call. All uses of a link for one use have the same idempotency key.</summary>
@@ -64,5 +67,21 @@ internal sealed class LinkCalls(ClientContext context)
             : BitConverter.ToInt64(HMACSHA256.HashData(retry, arguments.Utf8));
         var program = new ProgramHandle(link.ProgramId, context) { Link = link.ToUse(nonce, isForm) };
         return program.SendAsync(link.Function, [arguments], new() { IdempotencyKey = key }, cancellationToken);
+    }
+
+    /// <summary>
+    /// Asks the instance, so that a mistake reaches the link's maker and not its user. An expression may raise any
+    /// other exception, because the state that it needs can come later.
+    /// </summary>
+    private async Task RejectMistypedAsync(LinkContent link, CancellationToken cancellationToken)
+    {
+        string probe = link.IsQuery ? link.Expression : $"globals()[{JsonSerializer.Serialize(link.Function)}] is None";
+        IResponse response = await new ProgramHandle(link.ProgramId, context)
+            .EvaluateAsync(new Query(probe), link.Instance, cancellationToken)
+            .ConfigureAwait(false);
+        if (link.IsQuery && response is Failed { Type: "SyntaxError" } invalid)
+            throw new ArgumentException($"The link's expression is invalid. {invalid.Message}");
+        if (!link.IsQuery && response is Failed { Type: "KeyError" })
+            throw new ArgumentException($"'{link.Program}' has no function {link.Function}(). Check its spelling.");
     }
 }

@@ -45,6 +45,10 @@ internal sealed class CallPreview(Machine machine)
                 $"send {given[1].String}.{given[2].String}",
                 Arguments(passed)
             ),
+            "iridium.link" when given.Count > 3 && given[3].Ref is TupleObject { Count: 2 } passed => (
+                function,
+                $"{given[1].String}.{given[2].String}({Arguments(passed)})".TrimStart('.')
+            ),
             _ => (function, Join(given.Items.ToArray().Select(Of))),
         };
     }

@@ -226,6 +226,7 @@ public sealed class VirtualTimeTests
                 url = link(other.approve, 7, by="ada", once=True, expires=60)
                 later = link(other.approve, 8, expires=60)
                 with pytest.raises(ValueError): testing.click(url, by="eve")
+                with pytest.raises(ValueError, match="multiple values"): testing.click(url, order=9)
                 testing.click(url, note="fine")
                 with pytest.raises(ValueError): testing.click(url)
                 testing.advance(60)
@@ -234,6 +235,7 @@ public sealed class VirtualTimeTests
             def test_instance():
                 order = instance("other", "7")
                 url = order.ask()
+                with pytest.raises(ValueError, match="unexpected keyword"): testing.click(url, name="bob")
                 testing.click(url, by="bob")
                 assert order.state() == [[7, "bob", ""]]
                 end(order, delete=True)

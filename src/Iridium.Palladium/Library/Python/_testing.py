@@ -98,17 +98,25 @@ def advance(seconds):
 def click(url, posted):
     """iridium.testing.click."""
     from _host import ask, imported
+    from inspect import signature
     program, function = ask("iridium.testing.find_link", url)
     arguments, named = ask("iridium.testing.arguments")
     for name in posted:
         if name in named:
             raise ValueError(f"the link has fixed the argument {name!r}")
+    module, _, name = function.rpartition(":")
+    target = getattr(imported(module or program.partition("/")[0]), name, None)
+    # As on a node, a decorator may supply arguments, and so its function is not checked.
+    if callable(target) and not hasattr(target, "__wrapped__"):
+        try:
+            signature(target).bind(*arguments, **named, **posted)
+        except TypeError as mismatch:
+            raise ValueError(f"the arguments do not fit {name}(): {mismatch}") from None
     ask("iridium.testing.use_link", url)
     if program:
         ask("iridium.send", None, program, function, (arguments, named | posted), None, None)
     else:
-        module, _, name = function.partition(":")
-        _fire(getattr(imported(module), name), arguments, named | posted, 0, "Allow")
+        _fire(target, arguments, named | posted, 0, "Allow")
 
 
 def _fire(function, arguments, named, schedule, overlap):
