@@ -1,8 +1,11 @@
 using System.Net.ServerSentEvents;
 using System.Net.Sockets;
 using System.Text;
+using System.Threading.Channels;
 using Iridium.Actors.Delivery;
 using Iridium.Actors.Node;
+using Microsoft.Extensions.Time.Testing;
+using Channel = System.Threading.Channels.Channel;
 
 namespace Iridium.AspNetCore.Tests;
 
@@ -90,6 +93,32 @@ public sealed class LiveRouteTests(SecuredApplication app) : IClassFixture<Secur
         await dial.CallAsync<object>("turn", []);
 
         Assert.Equal(await SkipToAsync(first, "value [2,"), await SkipToAsync(second, "value [2,"));
+    }
+
+    [Fact]
+    public async Task A_program_that_keeps_changing_is_evaluated_ten_times_a_second()
+    {
+        var time = new ObservedTime();
+        ClientContext real = app.Client.Context;
+        var accessor = new NodeAccessor(real.Options, new NodeEnvironment(time, Random.Shared));
+        var target = new LiveTarget(ProgramId.Parse("default", "dial"), Instance: 1, Run: 1, Sequence: 0);
+        var program = new FollowedProgram(target.Id, target.Sequence);
+        using var feed = new LiveFeed(program, target, null, new(accessor, real.Options, real.Host, real.Tools));
+        using var patience = new CancellationTokenSource(TestApplication.Patience);
+        DateTimeOffset end = time.GetUtcNow().AddSeconds(1);
+        int evaluations = 0;
+
+        for (feed.Start(real.Node.Current!); time.GetUtcNow() < end; evaluations++)
+        {
+            TimeSpan pause = await time.Timers.Reader.ReadAsync(patience.Token);
+            long changes = program.Position.Changes;
+            program.Invalidate();
+            program.Invalidate();
+            Assert.Equal(changes, feed.Current.Covers);
+            time.Advance(pause);
+        }
+
+        Assert.Equal(10, evaluations);
     }
 
     [Fact]
@@ -205,6 +234,32 @@ public sealed class LiveRouteTests(SecuredApplication app) : IClassFixture<Secur
         });
 
     [Fact]
+    public Task One_link_leaves_places_for_other_pages() =>
+        new TestApplication
+        {
+            Services = services => services.Configure<IridiumApiOptions>(options => options.MaxFollowersPerTenant = 12),
+        }.RunAsync(async small =>
+        {
+            await small.Client.GetProgram("cart").CallAsync<int>("add", ["tea"]);
+            string link = $"{await small.Client.GetProgram("cart").CreateQueryLinkAsync("1")}"[small.Api.Length..];
+            List<OpenStream> streams = [];
+            while (streams.Count < 11)
+            {
+                streams.Add(await OpenStream.OpenAsync(small, link));
+                Assert.Equal("value 1", await streams[^1].NextAsync());
+            }
+
+            using HttpResponseMessage refused = await small.Http.GetAsync(
+                small.Api + link,
+                HttpCompletionOption.ResponseHeadersRead
+            );
+            Assert.Equal(429, (int)refused.StatusCode);
+            using OpenStream other = await OpenStream.OpenAsync(small, "/live/cart?expression=2");
+            Assert.Equal("value 2", await other.NextAsync());
+            streams.ForEach(stream => stream.Dispose());
+        });
+
+    [Fact]
     public Task Followers_that_do_not_read_hold_up_neither_results_nor_other_followers() =>
         new TestApplication
         {
@@ -241,5 +296,18 @@ public sealed class LiveRouteTests(SecuredApplication app) : IClassFixture<Secur
         ProgramHandle dial = app.Client.GetProgram(name);
         await dial.CallAsync<object>("turn", []);
         return dial;
+    }
+
+    /// <summary>Reports the delay of each timer once it is set, so that a test never advances too early.</summary>
+    private sealed class ObservedTime : FakeTimeProvider
+    {
+        public Channel<TimeSpan> Timers { get; } = Channel.CreateUnbounded<TimeSpan>();
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+        {
+            ITimer timer = base.CreateTimer(callback, state, dueTime, period);
+            Timers.Writer.TryWrite(dueTime);
+            return timer;
+        }
     }
 }

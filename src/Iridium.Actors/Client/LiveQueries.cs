@@ -87,6 +87,15 @@ internal sealed class LiveQueries(ClientContext context)
         }
     }
 
+    public int CountFollowers(LiveTarget target, string? expression)
+    {
+        lock (_programs)
+        {
+            FollowedProgram? program = _programs.GetValueOrDefault(target.Instance);
+            return program?.Feeds.GetValueOrDefault((expression, target.Run))?.Followers ?? 0;
+        }
+    }
+
     private LiveFeed Enter(NodeServices node, LiveTarget target, string? expression)
     {
         lock (_programs)

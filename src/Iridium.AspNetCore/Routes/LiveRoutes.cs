@@ -16,6 +16,9 @@ internal static class LiveRoutes
 
     private const string IdPrefix = "instance-";
 
+    /// <summary>An expression of an instance is popular once it has this many followers on the node.</summary>
+    private const int PopularFollowers = 10;
+
     private static readonly ApiParameter Expression = new("expression", "string", "The Python expression to follow.");
 
     private static readonly ApiParameter LastEventId = new(
@@ -64,7 +67,7 @@ internal static class LiveRoutes
             throw new ProgramNotFoundException($"There is no program '{program}'.");
         string id = resumed ?? IdOf(target!);
         bool isDeleted = target is null || IdOf(target) != id;
-        TakePlace(request);
+        TakePlace(request, isPopular: !isDeleted && queries.CountFollowers(target!, expression) >= PopularFollowers);
         await EventStream.WriteMessagesAsync(
             request,
             stop => isDeleted ? AsyncEnumerable.Empty<LiveValue>() : queries.FollowAsync(target!, expression, stop),
@@ -91,17 +94,21 @@ internal static class LiveRoutes
     }
 
     /// <summary>Followers have places of their own, so that a tenant's open pages cannot keep its calls out.</summary>
-    private static void TakePlace(ApiRequest request)
+    /// <param name="isPopular">
+    /// Whether it must leave the last tenth of them. Whoever has one link could otherwise lock out every other page.
+    /// </param>
+    private static void TakePlace(ApiRequest request, bool isPopular)
     {
         // The server keeps the headers and several copies of the URL as text, and followers are many.
         HttpRequest http = request.Context.Request;
         int url = $"{http.Path}{http.QueryString}".Length;
         request.Reserve(8L * url + 4L * http.Headers.Sum(one => one.Key.Length + $"{one.Value}".Length));
         IridiumApiOptions limits = request.Options;
-        if (request.Ticket.TryBecomeFollower(limits.MaxFollowersPerTenant, limits.MaxFollowers))
+        int places = limits.MaxFollowersPerTenant - (isPopular ? limits.MaxFollowersPerTenant / 10 : 0);
+        if (request.Ticket.TryBecomeFollower(places, limits.MaxFollowers))
             return;
         throw ApiProblem.Overloaded(
-            request.Ticket.Account.Followers >= limits.MaxFollowersPerTenant
+            request.Ticket.Account.Followers >= places
                 ? nameof(limits.MaxFollowersPerTenant)
                 : nameof(limits.MaxFollowers),
             "Too many live queries are open on this node. Close some, or retry later."
