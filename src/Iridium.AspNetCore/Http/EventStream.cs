@@ -19,9 +19,12 @@ internal static class EventStream
 {
     private const int HeartbeatMilliseconds = 10_000;
 
+    /// <summary>It is still twice as often as proxies need by default.</summary>
+    private const int RareHeartbeatMilliseconds = 30_000;
+
     /// <summary>
-    /// Heartbeats are most of what idle followers cost (benchmark <c>live</c>). A tenant with more than this many gets
-    /// every third, which is still twice as often as proxies need by default.
+    /// Heartbeats are most of what idle followers cost (benchmark <c>live</c>), so a tenant with more than this many
+    /// gets rare ones.
     /// </summary>
     private const int ManyFollowers = 1000;
 
@@ -103,7 +106,9 @@ internal static class EventStream
         while (true)
         {
             request.RemoveDeadline();
-            await WaitForHeartbeatAsync(next, isRare: request.Ticket.Account.Followers > ManyFollowers);
+            // WaitAsync with a timeout would capture a stack trace for each heartbeat.
+            using (var due = new CancellationTokenSource(TimeToHeartbeat(request)))
+                await ((Task)next).WaitAsync(due.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             request.RenewDeadline();
             if (request.Guest is { } guest)
                 await guest.RequireValidAsync();
@@ -116,14 +121,18 @@ internal static class EventStream
     }
 
     /// <summary>
-    /// Waits for a task or the next heartbeat. Those fall on whole seconds, so that many streams wake a thread once.
-    /// <c>WaitAsync</c> with a timeout would capture a stack trace for each.
+    /// Heartbeats fall on whole seconds, so that many streams wake a thread once. Rare ones are spread over their
+    /// period, because streams that began together would each take a buffer of the server in the same second.
     /// </summary>
-    private static async Task WaitForHeartbeatAsync(Task next, bool isRare)
+    private static TimeSpan TimeToHeartbeat(ApiRequest request)
     {
-        int pause = isRare ? 3 * HeartbeatMilliseconds : HeartbeatMilliseconds;
-        using var due = new CancellationTokenSource(pause - (int)(Environment.TickCount64 % 1000));
-        await next.WaitAsync(due.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        long now = Environment.TickCount64;
+        long offset = 1000L * request.GetHashCode();
+        return TimeSpan.FromMilliseconds(
+            request.Ticket.Account.Followers > ManyFollowers
+                ? RareHeartbeatMilliseconds - (now + offset) % RareHeartbeatMilliseconds
+                : HeartbeatMilliseconds - now % 1000
+        );
     }
 
     /// <summary>A stream must not outlive its token, whether that is one of Iridium's or a JWT.</summary>

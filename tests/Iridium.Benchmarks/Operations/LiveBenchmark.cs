@@ -68,12 +68,12 @@ internal sealed class LiveBenchmark : IBenchmark
         using ToolService node = await StartAsync(store, "node1");
         var parallel = new ParallelOptions { MaxDegreeOfParallelism = 16 };
         await Parallel.ForAsync(0, programs, parallel, async (key, _) => await AddAsync(node, key));
-        (double aloneMegabytes, double aloneCpu) = await ObserveAsync(node, IdleTime / 6);
+        (double aloneMegabytes, double aloneCpu) = await ObserveAsync(node, options);
         var followers = new Follower[10 * programs];
         await Parallel.ForAsync(0, followers.Length, parallel, async (index, _) =>
             followers[index] = await Follower.OpenAsync(node, index / 10)
         );
-        (double megabytes, double cpu) = await ObserveAsync(node, IdleTime);
+        (double megabytes, double cpu) = await ObserveAsync(node, options);
         // The figures mean nothing if the node has dropped its followers.
         await Parallel.ForAsync(0, programs, parallel, async (key, _) => await AddAsync(node, key));
         await Task.WhenAll(followers.Select(follower => follower.ReadValueAsync()));
@@ -81,8 +81,10 @@ internal sealed class LiveBenchmark : IBenchmark
         string name = $"idle: {followers.Length:N0} followers of {programs:N0} programs";
         return
         [
-            new Figure($"{name}, memory", megabytes, "MB of PSS", "no followers", aloneMegabytes, 0, "200 more"),
-            new Figure($"{name}, CPU", cpu, "% of a core", "no followers", aloneCpu, 0, "2 more"),
+            new Figure($"{name}, the node's memory", megabytes, "MB of PSS", "no followers", aloneMegabytes, 0),
+            new Figure($"{name}, their memory", megabytes - aloneMegabytes, "MB of PSS", null, null, 0, "200"),
+            new Figure($"{name}, the node's CPU", cpu, "% of a core", "no followers", aloneCpu, 0),
+            new Figure($"{name}, their CPU", cpu - aloneCpu, "% of a core", null, null, 0, "2"),
         ];
     }
 
@@ -137,10 +139,18 @@ internal sealed class LiveBenchmark : IBenchmark
     private static async Task AddAsync(ToolService node, int key) =>
         (await node.Client.PostAsync($"/api/call/counter/{key}/add", null)).EnsureSuccessStatusCode();
 
-    /// <summary>Measures the node's own process, once its programs have been passivated.</summary>
-    private static async Task<(double Megabytes, double CpuPercent)> ObserveAsync(ToolService node, TimeSpan duration)
+    /// <summary>Measures the node's own process, once it has been idle for as long as the measurement takes.</summary>
+    /// <remarks>
+    /// Until then, programs are passivated, and .NET optimizes the code that the calls and the first keep-alive
+    /// comments have run. That takes several times the CPU of an idle node.
+    /// </remarks>
+    private static async Task<(double Megabytes, double CpuPercent)> ObserveAsync(
+        ToolService node,
+        BenchmarkOptions options
+    )
     {
-        await Task.Delay(TimeSpan.FromSeconds(5));
+        TimeSpan duration = IdleTime * Math.Min(1, options.Scale);
+        await Task.Delay(duration);
         double before = ProcessTree.CpuMilliseconds(node.Process.Id);
         await Task.Delay(duration);
         double used = ProcessTree.CpuMilliseconds(node.Process.Id) - before;
