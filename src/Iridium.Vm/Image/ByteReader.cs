@@ -83,7 +83,7 @@ internal class ByteReader(ReadOnlyMemory<byte> bytes)
         });
     }
 
-    public ImageException Invalid(string what) => new(ImageErrorKind.Data, _at, $"The data has {what}.");
+    public ImageException Invalid(string what) => new($"The data has {what}.");
 
     /// <summary>Reads bytes that have no length prefix.</summary>
     public ReadOnlySpan<byte> Take(long count)

@@ -88,9 +88,9 @@ internal static class ImageFormat
         if (length == 0)
             return (whole, ProgramFiles.Empty);
         if (length > bytes.Length - HeaderBytes)
-            throw new ImageException(ImageErrorKind.TooShort, 0, "The image is shorter than its file section.");
+            throw new ImageException("The image is shorter than its file section.");
         if (baseLength > MaxBaseBytes)
-            throw new ImageException(ImageErrorKind.TooLong, 0, "The initial state in the image is too large.");
+            throw new ImageException("The initial state in the image is too large.");
         var from = new ByteReader(whole[^(int)length..^(int)baseLength]);
         var bundles = new List<FileBundle>();
         for (long total = 0; !from.IsAtEnd; )

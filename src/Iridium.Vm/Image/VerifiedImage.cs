@@ -19,20 +19,13 @@ public class VerifiedImage
     /// <summary>The decoded form that an engine keeps here, so that all machines of the image share it.</summary>
     internal object? Decoded;
 
-    private protected VerifiedImage(
-        int version,
-        byte[][] data,
-        byte[][] code,
-        int codeStart,
-        ImmutableArray<ImageError> findings
-    )
+    internal VerifiedImage(int version, byte[][] data, byte[][] code, int codeStart)
     {
         Version = version;
         _data = data;
         _code = code;
         CodeStart = codeStart;
         CodeEnd = codeStart + LengthOf(code);
-        Warnings = findings;
     }
 
     /// <summary>The image version, from byte 4 of the header.</summary>
@@ -49,12 +42,6 @@ public class VerifiedImage
 
     /// <summary>The address after the last instruction. A program that reaches it has run off its end.</summary>
     public int CodeEnd { get; }
-
-    /// <summary>
-    /// The defects for which a version 1 image would be rejected. A version 0 image is accepted for compatibility and
-    /// faults only if it executes a defect. The host can show these as warnings.
-    /// </summary>
-    internal ImmutableArray<ImageError> Warnings { get; }
 
     /// <summary>
     /// The SHA-256 hash of the version, data, code start, code and files. It ties a snapshot to its program.
@@ -96,15 +83,8 @@ public class VerifiedImage
                 $"The code has {code.Length} bytes, which is not a multiple of 4.",
                 nameof(code)
             );
-        return new VerifiedImage(version, [readOnlyData.ToArray()], [code.ToArray()], codeStart: 0, []);
+        return new VerifiedImage(version, [readOnlyData.ToArray()], [code.ToArray()], codeStart: 0);
     }
-
-    internal static VerifiedImage Create(
-        int version,
-        ReadOnlySpan<byte> data,
-        ReadOnlySpan<byte> code,
-        ImmutableArray<ImageError> findings
-    ) => new(version, [data.ToArray()], [code.ToArray()], ImageFormat.HeaderBytes + data.Length, findings);
 
     private protected static int LengthOf(byte[][] parts) => parts.Sum(part => part.Length);
 

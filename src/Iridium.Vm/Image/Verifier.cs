@@ -8,13 +8,13 @@ namespace Iridium.Vm.Image;
 /// <summary>The result of verifying an image.</summary>
 public sealed record VerificationResult
 {
-    internal VerificationResult(VerifiedImage? image, ImageError? error) => (Image, Error) = (image, error);
+    internal VerificationResult(VerifiedImage? image, ImageException? error) => (Image, Error) = (image, error);
 
     /// <summary>The verified image, or null if it was rejected.</summary>
     public VerifiedImage? Image { get; init; }
 
     /// <summary>The reason for the rejection.</summary>
-    internal ImageError? Error { get; init; }
+    internal ImageException? Error { get; init; }
 
     /// <summary>Whether the image is valid, so that <see cref="Image"/> is available.</summary>
     [MemberNotNullWhen(true, nameof(Image))]
@@ -28,14 +28,11 @@ public sealed record VerificationResult
 /// <summary>
 /// Validates untrusted images in one pass, with time and memory linear in the image size. For a version 1 image, it
 /// proves that every instruction is known, registers exist, direct targets are instructions, and strings end within the
-/// read-only section. In a version 0 image the same defects are only warnings, and they fault when executed. An
+/// read-only section. In a version 0 image the same defects are accepted, and they fault when executed. An
 /// accepted image can fail only with a named fault.
 /// </summary>
 public static class Verifier
 {
-    /// <summary>A few warnings are enough to show what is wrong. Thousands would only waste memory.</summary>
-    private const int MaxWarnings = 16;
-
     /// <summary>Verifies an image.</summary>
     /// <param name="image">The untrusted image bytes.</param>
     /// <param name="limits">Supplies the maximum image size.</param>
@@ -48,161 +45,83 @@ public static class Verifier
         try
         {
             (ReadOnlyMemory<byte> code, ProgramFiles files) = ImageFormat.Detach(image);
-            return Verify(code, files, limits, library);
+            return new VerificationResult(Load(code.Span, files, limits ?? Limits.Default, library), null);
         }
-        catch (ImageException wrong)
+        catch (ImageException invalid)
         {
-            return new VerificationResult(
-                null,
-                new ImageError(wrong.Reason, ImageFormat.FilesLengthOffset, wrong.Message)
-            );
+            return new VerificationResult(null, invalid);
         }
     }
 
     /// <summary>Verifies an image without a file section, and gives it files that are already in memory.</summary>
-    internal static VerificationResult Verify(
-        ReadOnlyMemory<byte> image,
+    /// <exception cref="ImageException">The image is invalid.</exception>
+    internal static VerifiedImage Load(
+        ReadOnlySpan<byte> image,
         ProgramFiles files,
-        Limits? limits,
+        Limits limits,
         IImageLoader? library
     )
     {
-        ReadOnlySpan<byte> bytes = image.Span;
-        if (CheckHeader(bytes, limits ?? Limits.Default) is { } reject)
-            return new VerificationResult(null, reject);
-        int version = bytes[ImageFormat.VersionOffset];
-        int dataLength = (int)BinaryPrimitives.ReadUInt32LittleEndian(bytes[ImageFormat.ReadOnlyLengthOffset..]);
-        ReadOnlySpan<byte> data = bytes.Slice(ImageFormat.HeaderBytes, dataLength);
-        ReadOnlySpan<byte> code = bytes[(ImageFormat.HeaderBytes + dataLength)..];
+        if (FindHeaderDefect(image, limits) is { } defect)
+            throw new ImageException(defect);
+        int version = image[ImageFormat.VersionOffset];
+        int codeStart =
+            ImageFormat.HeaderBytes + BinaryPrimitives.ReadInt32LittleEndian(image[ImageFormat.ReadOnlyLengthOffset..]);
+        ReadOnlySpan<byte> data = image[ImageFormat.HeaderBytes..codeStart];
+        ReadOnlySpan<byte> code = image[codeStart..];
         if (version == InstructionSet.ValueVersion)
-            return VerifyValues(files, data, code, library);
-        ImmutableArray<ImageError> findings = CheckCode(version, data, code, ImageFormat.HeaderBytes + dataLength);
-        return version > 0 && findings.Length > 0
-            ? new VerificationResult(null, findings[0])
-            : new VerificationResult(VerifiedImage.Create(version, data, code, findings), null);
-    }
-
-    private static VerificationResult VerifyValues(
-        ProgramFiles files,
-        ReadOnlySpan<byte> data,
-        ReadOnlySpan<byte> code,
-        IImageLoader? library
-    )
-    {
-        if (library is null)
-            return new VerificationResult(
-                null,
-                new ImageError(
-                    ImageErrorKind.Version,
-                    ImageFormat.VersionOffset,
+            return library?.Load(data, code, files)
+                ?? throw new ImageException(
                     "The image has version 2, which requires a library. Pass one to the verifier."
-                )
-            );
-        try
-        {
-            return new VerificationResult(library.Load(data, code, files), null);
-        }
-        catch (ImageException wrong)
-        {
-            int start = ImageFormat.HeaderBytes + (wrong.IsInCode ? data.Length : 0);
-            return new VerificationResult(null, new ImageError(wrong.Reason, start + wrong.Offset, wrong.Message));
-        }
+                );
+        if (version > 0)
+            CheckCode(version, data, code, codeStart);
+        return new VerifiedImage(version, [data.ToArray()], [code.ToArray()], codeStart);
     }
 
-    private static ImageError? CheckHeader(ReadOnlySpan<byte> image, Limits limits)
+    private static string? FindHeaderDefect(ReadOnlySpan<byte> image, Limits limits)
     {
         if (!image.StartsWith(ImageFormat.Magic[..Math.Min(image.Length, ImageFormat.Magic.Length)]) || image.IsEmpty)
-            return new(
-                ImageErrorKind.Magic,
-                0,
-                "This is not an Iridium image: it does not start with the bytes 'EPIE'."
-            );
+            return "This is not an Iridium image: it does not start with the bytes 'EPIE'.";
         if (image.Length < ImageFormat.HeaderBytes)
-            return new(
-                ImageErrorKind.TooShort,
-                image.Length,
-                $"The image is truncated: it has {image.Length} bytes, but its header alone takes "
-                    + $"{ImageFormat.HeaderBytes}."
-            );
+            return $"The image is truncated: it has {image.Length} bytes, but its header alone takes "
+                + $"{ImageFormat.HeaderBytes}.";
         if (image.Length > limits.ImageBytes)
-            return new(
-                ImageErrorKind.TooLong,
-                limits.ImageBytes,
-                $"The image has {image.Length} bytes; the limit is {limits.ImageBytes}."
-            );
+            return $"The image has {image.Length} bytes; the limit is {limits.ImageBytes}.";
         int version = image[ImageFormat.VersionOffset];
         if (version > InstructionSet.ValueVersion)
-            return new(
-                ImageErrorKind.Version,
-                ImageFormat.VersionOffset,
-                $"The image has version {version}; this machine runs versions 0 to {InstructionSet.ValueVersion}."
-            );
+            return $"The image has version {version}; this machine runs versions 0 to {InstructionSet.ValueVersion}.";
         const int Reserved = ImageFormat.VersionOffset + 1;
         int dirty = image[Reserved..ImageFormat.ReadOnlyLengthOffset].IndexOfAnyExcept((byte)0);
         if (dirty >= 0)
-            return new(
-                ImageErrorKind.Reserved,
-                Reserved + dirty,
-                $"Byte {Reserved + dirty} of the header is reserved and must be zero."
-            );
+            return $"Byte {Reserved + dirty} of the header is reserved and must be zero.";
         uint dataLength = BinaryPrimitives.ReadUInt32LittleEndian(image[ImageFormat.ReadOnlyLengthOffset..]);
         int rest = image.Length - ImageFormat.HeaderBytes;
         if (dataLength > rest)
-            return new(
-                ImageErrorKind.ReadOnlyLength,
-                ImageFormat.ReadOnlyLengthOffset,
-                $"The read-only section should have {dataLength} bytes, but only {rest} follow the header."
-            );
+            return $"The read-only section should have {dataLength} bytes, but only {rest} follow the header.";
         return (rest - (int)dataLength) % InstructionSet.WordBytes == 0
             ? null
-            : new(
-                ImageErrorKind.CodeLength,
-                image.Length,
-                $"The code has {rest - (int)dataLength} bytes, which is not a whole number of 4-byte instructions."
-            );
+            : $"The code has {rest - (int)dataLength} bytes, which is not a whole number of 4-byte instructions.";
     }
 
-    private static ImmutableArray<ImageError> CheckCode(
-        int version,
-        ReadOnlySpan<byte> data,
-        ReadOnlySpan<byte> code,
-        int codeStart
-    )
+    private static void CheckCode(int version, ReadOnlySpan<byte> data, ReadOnlySpan<byte> code, int codeStart)
     {
-        var findings = ImmutableArray.CreateBuilder<ImageError>();
         bool[] starts = new bool[code.Length / InstructionSet.WordBytes + 1];
-        int at = 0;
-        for (; at < code.Length; at += Words(code, at, version) * InstructionSet.WordBytes)
+        for (int at = 0; at < code.Length; at += LengthOf(code[at], version))
             starts[at / InstructionSet.WordBytes] = true;
         starts[^1] = true;
         int lastNul = data.LastIndexOf((byte)0);
-        for (at = 0; at < code.Length && findings.Count < MaxWarnings; )
+        for (int at = 0; at < code.Length; at += LengthOf(code[at], version))
         {
-            int words = Words(code, at, version);
-            int length = words * InstructionSet.WordBytes;
-            if (at + length > code.Length)
-            {
-                findings.Add(
-                    new(
-                        ImageErrorKind.TruncatedInstruction,
-                        codeStart + at,
-                        $"The instruction at {codeStart + at} takes {length} bytes, but only {code.Length - at} remain."
-                    )
-                );
-                break;
-            }
-            ReadOnlySpan<byte> one = code.Slice(at, length);
-            if (CheckInstruction(version, one, codeStart + at, starts, codeStart, lastNul) is { } wrong)
-                findings.Add(wrong);
-            at += length;
+            if (FindDefect(version, code[at..], codeStart + at, starts, codeStart, lastNul) is { } defect)
+                throw new ImageException(defect);
         }
-        return findings.ToImmutable();
     }
 
-    private static int Words(ReadOnlySpan<byte> code, int at, int version) =>
-        InstructionSet.Find(code[at], version)?.Form.Words ?? 1;
+    private static int LengthOf(byte opcode, int version) =>
+        (InstructionSet.Find(opcode, version)?.Form.Words ?? 1) * InstructionSet.WordBytes;
 
-    private static ImageError? CheckInstruction(
+    private static string? FindDefect(
         int version,
         ReadOnlySpan<byte> bytes,
         int address,
@@ -212,35 +131,21 @@ public static class Verifier
     )
     {
         if (InstructionSet.Find(bytes[0], version) is not { } row)
-            return new(
-                ImageErrorKind.UnknownInstruction,
-                address,
-                $"The instruction at {address} has opcode {bytes[0]}, which version {version} does not have."
-            );
+            return $"The instruction at {address} has opcode {bytes[0]}, which version {version} does not have.";
+        if (LengthOf(bytes[0], version) is var length && length > bytes.Length)
+            return $"The instruction at {address} takes {length} bytes, but only {bytes.Length} remain.";
         foreach (Operand operand in row.Form.Operands)
         {
             long value = operand.Read(bytes);
             switch (operand.Kind)
             {
                 case OperandKind.Register or OperandKind.FloatRegister when value > operand.Maximum:
-                    return new(
-                        ImageErrorKind.Register,
-                        address,
-                        $"{row.Name} at {address} names register {value}; there are $0 to ${operand.Maximum}."
-                    );
+                    return $"{row.Name} at {address} names register {value}; there are $0 to ${operand.Maximum}.";
                 case OperandKind.CodeAddress when !IsInstruction(value - codeStart, starts):
-                    return new(
-                        ImageErrorKind.Target,
-                        address,
-                        $"{row.Name} at {address} goes to {value}, where no instruction starts."
-                    );
+                    return $"{row.Name} at {address} goes to {value}, where no instruction starts.";
                 case OperandKind.DataOffset when value > lastNul:
-                    return new(
-                        ImageErrorKind.String,
-                        address,
-                        $"{row.Name} at {address} prints the string at {value}, which is not terminated within "
-                            + $"the data."
-                    );
+                    return $"{row.Name} at {address} prints the string at {value}, which is not terminated within "
+                        + $"the data.";
             }
         }
         return null;

@@ -83,8 +83,6 @@ internal sealed class HeapTransfer(ValueMachine source, ValueMachine roots, Relo
             return;
         if ((replacement as ClassObject)?.Layout != item.Class.Layout)
             throw new ImageException(
-                ImageErrorKind.Data,
-                0,
                 $"it holds an object of the class {item.Class.QualifiedName}, whose built-in base type has changed."
             );
     }

@@ -60,14 +60,8 @@ internal sealed class ImageLinker(Relocation start, Func<int, string> nameOfGlob
     {
         while (_uncopied.TryDequeue(out (FunctionBody Old, FunctionBuilder New) next))
             Copy(next.Old, next.New);
-        VerificationResult result = Verifier.Verify(_image.ToBytes(), start.To.Files, Limits.Default, From.Library);
-        return new Relocation(
-            From,
-            result.Image ?? throw new ImageException(result.Error!.Kind, 0, result.Error.Message),
-            _functions,
-            _globals,
-            _modules
-        );
+        VerifiedImage linked = Verifier.Load(_image.ToBytes(), start.To.Files, Limits.Default, From.Library);
+        return new Relocation(From, linked, _functions, _globals, _modules);
     }
 
     private void Copy(FunctionBody old, FunctionBuilder copy)
@@ -77,7 +71,7 @@ internal sealed class ImageLinker(Relocation start, Func<int, string> nameOfGlob
         // Any number of functions can share one long line.
         _retainedCharacters += source.Lines.Source?.Length ?? 0;
         if (_retainedCharacters > Limits.MaxImageBytes)
-            throw new ImageException(ImageErrorKind.TooLong, 0, "the source of its old code is too large to keep.");
+            throw new ImageException("the source of its old code is too large to keep.");
         copy.CopyFrom(
             old,
             code with

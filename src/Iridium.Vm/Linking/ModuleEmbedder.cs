@@ -134,7 +134,6 @@ internal sealed class ModuleEmbedder
         }
         foreach ((string name, int function) in old.Prelude.Names)
             image.AddPrelude(name, functions[function]);
-        VerificationResult result = Verifier.Verify(image.ToBytes(), old.Files, Limits.Default, old.Library);
-        return result.Image ?? throw new ImageException(result.Error!.Kind, 0, result.Error.Message);
+        return Verifier.Load(image.ToBytes(), old.Files, Limits.Default, old.Library);
     }
 }

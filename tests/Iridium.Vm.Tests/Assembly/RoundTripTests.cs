@@ -35,7 +35,7 @@ public sealed class RoundTripTests
         Check.One(Config.QuickThrowOnFailure.WithMaxTest(500), Prop.ForAll(images.ToArbitrary(), image =>
             {
                 byte[] code = [.. image.Words.SelectMany(word => word)];
-                VerifiedImage verified = VerifiedImage.Create(image.Version, image.Data, code, []);
+                VerifiedImage verified = Unchecked(image.Version, image.Data, code);
                 AssemblyResult again = Assembler.Assemble(Disassembler.ToText(verified));
                 Assert.True(again.Succeeded, again.ErrorText());
                 Assert.Equal(verified.ToBytes(), again.Image);
@@ -79,7 +79,7 @@ public sealed class RoundTripTests
                 Assert.True(first.Succeeded, first.ErrorText());
                 Assert.Equal(ImageFormat.HeaderBytes + 4 * row.Form.Words, first.Image.Length);
                 Assert.Equal((byte)row.Opcode, first.Image[ImageFormat.HeaderBytes]);
-                var image = VerifiedImage.Create(row.Version, [], first.Image[ImageFormat.HeaderBytes..], []);
+                VerifiedImage image = Unchecked(row.Version, [], first.Image[ImageFormat.HeaderBytes..]);
                 Assert.StartsWith(row.Name.ToLowerInvariant(), Disassembler.ToText(image, image.CodeStart));
                 Assert.Equal(first.Image, Assembler.Assemble(Disassembler.ToText(image)).Image);
             }
@@ -108,4 +108,7 @@ public sealed class RoundTripTests
             1,
             Assembler.Assemble(".version #2 .data .code start: int $0 #1 top: jump #((@top - @start) / 8)").Image?[^1]
         );
+
+    private static VerifiedImage Unchecked(int version, byte[] data, byte[] code) =>
+        new(version, [data], [code], ImageFormat.HeaderBytes + data.Length);
 }

@@ -84,7 +84,7 @@ public sealed class ByteLevelTests
     public void A_wrong_magic_is_crash_1()
     {
         VerificationResult verification = Verifier.Verify(new byte[100]);
-        Assert.Equal(ImageErrorKind.Magic, verification.Error!.Kind);
+        Assert.StartsWith("This is not an Iridium image", verification.ErrorText());
         Assert.Equal(new RunResult(Stop.Crashed, Fault.Image, 1, 0), RunResult.InvalidImage);
     }
 }

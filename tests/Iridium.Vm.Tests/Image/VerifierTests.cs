@@ -9,7 +9,7 @@ public sealed class VerifierTests
 {
     private static readonly byte[] Halt = ImageFormat.Compose(0, [], [5, 0, 0, 0]);
 
-    private static ImageErrorKind? Reason(byte[] image) => Verifier.Verify(image).Error?.Kind;
+    private static string Reason(byte[] image) => Verifier.Verify(image).ErrorText();
 
     private static byte[] With(byte[] image, int at, byte value)
     {
@@ -29,17 +29,17 @@ public sealed class VerifierTests
     [Fact]
     public void Each_part_of_the_header_is_verified()
     {
-        Assert.Equal(ImageErrorKind.Magic, Reason([]));
-        Assert.Equal(ImageErrorKind.Magic, Reason([1, 2, 3]));
-        Assert.Equal(ImageErrorKind.Magic, Reason(With(Halt, 3, 0)));
-        Assert.Equal(ImageErrorKind.TooShort, Reason([.. "EP"u8]));
-        Assert.Equal(ImageErrorKind.TooShort, Reason(Halt[..67]));
-        Assert.Equal(ImageErrorKind.Version, Reason(With(Halt, 4, 2)));
-        Assert.Equal(ImageErrorKind.Reserved, Reason(With(Halt, 5, 1)));
-        Assert.Equal(ImageErrorKind.Reserved, Reason(With(Halt, 63, 1)));
-        Assert.Equal(ImageErrorKind.ReadOnlyLength, Reason(With(Halt, 64, 5)));
-        Assert.Equal(ImageErrorKind.ReadOnlyLength, Reason(With(Halt, 67, 255)));
-        Assert.Equal(ImageErrorKind.CodeLength, Reason(With(Halt, 64, 1)));
+        Assert.Contains("not an Iridium image", Reason([]));
+        Assert.Contains("not an Iridium image", Reason([1, 2, 3]));
+        Assert.Contains("not an Iridium image", Reason(With(Halt, 3, 0)));
+        Assert.Contains("truncated", Reason([.. "EP"u8]));
+        Assert.Contains("truncated", Reason(Halt[..67]));
+        Assert.Contains("has version 2", Reason(With(Halt, 4, 2)));
+        Assert.Contains("reserved", Reason(With(Halt, 5, 1)));
+        Assert.Contains("reserved", Reason(With(Halt, 63, 1)));
+        Assert.Contains("read-only section should have", Reason(With(Halt, 64, 5)));
+        Assert.Contains("read-only section should have", Reason(With(Halt, 67, 255)));
+        Assert.Contains("not a whole number", Reason(With(Halt, 64, 1)));
     }
 
     [Fact]
@@ -48,30 +48,26 @@ public sealed class VerifierTests
         Limits limits = Limits.Default with { ImageBytes = Halt.Length };
         Assert.True(Verifier.Verify(Halt, limits).Accepted);
         byte[] longer = ImageFormat.Compose(0, [1], [5, 0, 0, 0]);
-        Assert.Equal(ImageErrorKind.TooLong, Verifier.Verify(longer, limits).Error!.Kind);
+        Assert.EndsWith("the limit is 72.", Verifier.Verify(longer, limits).ErrorText());
     }
 
     [Theory]
-    [InlineData(ImageErrorKind.UnknownInstruction, 150, 0, 0, 0)]
-    [InlineData(ImageErrorKind.Register, 18, 32, 0, 0)]
-    [InlineData(ImageErrorKind.Target, 20, 0, 70, 0)]
-    [InlineData(ImageErrorKind.Target, 20, 0, 76, 0)]
-    [InlineData(ImageErrorKind.Target, 61, 0, 0, 64)]
-    [InlineData(ImageErrorKind.String, 21, 0, 0, 0)]
-    [InlineData(ImageErrorKind.TruncatedInstruction, 51, 0, 0, 0)]
-    internal void Version_1_must_be_free_of_defects_and_version_0_keeps_its_meaning(
-        ImageErrorKind reason,
-        params int[] word
-    )
+    [InlineData("has opcode 150", 150, 0, 0, 0)]
+    [InlineData("names register 32", 18, 32, 0, 0)]
+    [InlineData("where no instruction starts", 20, 0, 70, 0)]
+    [InlineData("where no instruction starts", 20, 0, 76, 0)]
+    [InlineData("where no instruction starts", 61, 0, 0, 64)]
+    [InlineData("not terminated", 21, 0, 0, 0)]
+    [InlineData("but only 4 remain", 51, 0, 0, 0)]
+    internal void Version_1_must_be_free_of_defects_and_version_0_keeps_its_meaning(string reason, params int[] word)
     {
         byte[] code = [.. word.Select(part => (byte)part)];
         VerificationResult judged = Verifier.Verify(ImageFormat.Compose(1, [], code));
-        Assert.Equal((reason, 68), (judged.Error!.Kind, judged.Error.Address));
+        Assert.Contains(reason, judged.Error!.Message);
         Assert.Contains("68", judged.Error.Message);
         if (InstructionSet.Find(code[0], 0) is null)
             return;
-        VerifiedImage admitted = Verifier.Verify(ImageFormat.Compose(0, [], code)).Image!;
-        Assert.Equal(reason, Assert.Single(admitted.Warnings).Kind);
+        Assert.True(Verifier.Verify(ImageFormat.Compose(0, [], code)).Accepted);
     }
 
     [Fact]
@@ -83,7 +79,7 @@ public sealed class VerifierTests
     {
         // LOADI32 at 68, its constant at 72, GOTO 72 at 76.
         byte[] image = ImageFormat.Compose(1, [], [51, 0, 0, 0, 0, 0, 0, 0, 61, 0, 0, 72]);
-        Assert.Equal(ImageErrorKind.Target, Reason(image));
+        Assert.Contains("where no instruction starts", Reason(image));
     }
 
     /// <summary>

@@ -135,7 +135,8 @@ public sealed partial class GoldenProgram
             case "version":
                 return machine.Image.Version == Number();
             case "finding":
-                return machine.Image.Warnings.Any(finding => finding.Kind.ToString() == words[1]);
+                byte[] strict = ImageFormat.Compose(1, machine.Image.ReadOnlyData.Span, machine.Image.Code.Span);
+                return Verifier.Verify(strict).ErrorText().Contains(expectation["finding ".Length..]);
             case "data":
                 return machine.Image.ReadOnlyData.Span.SequenceEqual(Bytes(1));
             case "prints":

@@ -36,7 +36,7 @@ internal sealed class FunctionVerifier(Value[] constants, int globals, FunctionB
         bool isConsistent =
             parametersFit && constantsExist && (head.Defaults < 0 || constants[head.Defaults].Ref is TupleObject);
         if (!isConsistent)
-            throw Invalid(ImageErrorKind.Data, head, 0, "has inconsistent parameters");
+            throw Invalid(head, 0, "has inconsistent parameters");
         UsedConstants = Math.Max(UsedConstants, Math.Max(head.Documentation, head.Defaults) + 1);
         foreach ((_, byte register) in head.Variables)
             CheckRegister(head, 0, register);
@@ -44,11 +44,11 @@ internal sealed class FunctionVerifier(Value[] constants, int globals, FunctionB
         {
             bool coversCode = range.First >= 0 && range.First <= range.End && range.End <= head.Length;
             if (!coversCode || (uint)range.Handler >= (uint)head.Length)
-                throw Invalid(ImageErrorKind.Target, head, 0, "has a handler outside of its code");
+                throw Invalid(head, 0, "has a handler outside of its code");
             CheckRegister(head, range.Handler, range.Register);
         }
         if (head.Length == 0)
-            throw Invalid(ImageErrorKind.CodeLength, head, 0, "has no code");
+            throw Invalid(head, 0, "has no code");
         int caches = 0;
         for (int index = 0; index < head.Length; index++)
         {
@@ -57,19 +57,14 @@ internal sealed class FunctionVerifier(Value[] constants, int globals, FunctionB
                 caches++;
         }
         if ((Opcode)code[^InstructionBytes] is not (Opcode.Return or Opcode.Jump or Opcode.Raise or Opcode.Reraise))
-            throw Invalid(ImageErrorKind.Target, head, head.Length - 1, "runs past the end of the function");
+            throw Invalid(head, head.Length - 1, "runs past the end of the function");
         return caches;
     }
 
     private void Verify(FunctionCode head, int index, ReadOnlySpan<byte> bytes)
     {
         if (InstructionSet.Find(bytes[0], version: 2) is not { } row)
-            throw Invalid(
-                ImageErrorKind.UnknownInstruction,
-                head,
-                index,
-                $"has opcode {bytes[0]}, which version 2 does not have"
-            );
+            throw Invalid(head, index, $"has opcode {bytes[0]}, which version 2 does not have");
         for (int place = 0; place < row.Form.Operands.Count; place++)
         {
             Operand operand = row.Form.Operands[place];
@@ -86,19 +81,14 @@ internal sealed class FunctionVerifier(Value[] constants, int globals, FunctionB
                 case OperandKind.Constant
                     when (ulong)value >= (ulong)constants.Length
                         || row.Opcode != Opcode.Const && constants[value].String is null:
-                    throw Invalid(
-                        ImageErrorKind.Data,
-                        head,
-                        index,
-                        $"names constant {value}, which is missing or not a string"
-                    );
+                    throw Invalid(head, index, $"names constant {value}, which is missing or not a string");
                 case OperandKind.Global when (ulong)value >= (ulong)globals:
-                    throw Invalid(ImageErrorKind.Data, head, index, $"names global {value} of {globals}");
+                    throw Invalid(head, index, $"names global {value} of {globals}");
                 case OperandKind.Function:
                     CheckFunction(head, index, value);
                     break;
                 case OperandKind.Instruction when (ulong)value >= (ulong)head.Length:
-                    throw Invalid(ImageErrorKind.Target, head, index, $"goes to {value} of {head.Length} instructions");
+                    throw Invalid(head, index, $"goes to {value} of {head.Length} instructions");
             }
             NoteUse(operand.Kind, (int)value + 1);
         }
@@ -110,12 +100,7 @@ internal sealed class FunctionVerifier(Value[] constants, int globals, FunctionB
             row.Form.Operands.Count > 2 ? ReadD(bytes) : 0
         );
         if (count < 0 || first + count > head.Registers)
-            throw Invalid(
-                ImageErrorKind.Register,
-                head,
-                index,
-                $"needs {count} registers from {first} on, of {head.Registers}"
-            );
+            throw Invalid(head, index, $"needs {count} registers from {first} on, of {head.Registers}");
     }
 
     private void NoteUse(OperandKind kind, int count)
@@ -149,7 +134,7 @@ internal sealed class FunctionVerifier(Value[] constants, int globals, FunctionB
     private static void CheckRegister(FunctionCode head, int index, int register)
     {
         if (register >= head.Registers)
-            throw Invalid(ImageErrorKind.Register, head, index, $"names register {register} of {head.Registers}");
+            throw Invalid(head, index, $"names register {register} of {head.Registers}");
     }
 
     private void CheckNames(FunctionCode head, int index, long constant, int count)
@@ -160,26 +145,17 @@ internal sealed class FunctionVerifier(Value[] constants, int globals, FunctionB
             && names.Count <= count
             && names.Items.ToArray().All(name => name.String is not null);
         if (!isValid)
-            throw Invalid(
-                ImageErrorKind.Data,
-                head,
-                index,
-                $"names its arguments by constant {constant}, which is invalid"
-            );
+            throw Invalid(head, index, $"names its arguments by constant {constant}, which is invalid");
     }
 
     private void CheckFunction(FunctionCode head, int index, long number)
     {
         if ((ulong)number >= (ulong)functions.Length)
-            throw Invalid(ImageErrorKind.Data, head, index, $"names function {number} of {functions.Length}");
+            throw Invalid(head, index, $"names function {number} of {functions.Length}");
         foreach (byte register in functions[number].Code.Captures)
             CheckRegister(head, index, register);
     }
 
-    private static ImageException Invalid(ImageErrorKind reason, FunctionCode head, int index, string what) =>
-        new(
-            reason,
-            (head.Start + index) * InstructionBytes,
-            $"Instruction {index} of function {head.QualifiedName} {what}."
-        );
+    private static ImageException Invalid(FunctionCode head, int index, string what) =>
+        new($"Instruction {index} of function {head.QualifiedName} {what}.");
 }

@@ -53,7 +53,7 @@ internal sealed class ImageLoader
         int length =
             rest < 0 ? -1 : BinaryPrimitives.ReadInt32LittleEndian(image.AsSpan(ImageFormat.ReadOnlyLengthOffset));
         if (length < 0 || length > rest)
-            throw new ImageException(ImageErrorKind.TooShort, 0, "A unit of code is truncated.");
+            throw new ImageException("A unit of code is truncated.");
         var from = new ImageReader(image.AsMemory(ImageFormat.HeaderBytes, length)) { InternForUnit = intern };
         return new ImageLoader(from).Read(image.AsSpan(ImageFormat.HeaderBytes + length));
     }
@@ -71,8 +71,6 @@ internal sealed class ImageLoader
             throw _from.Invalid("trailing bytes");
         if ((long)length * InstructionBytes != code.Length)
             throw new ImageException(
-                ImageErrorKind.CodeLength,
-                0,
                 $"The functions have {length} instructions together, and the code has {code.Length} bytes."
             );
         foreach (ModuleCode module in _modules)

@@ -11,8 +11,7 @@ internal sealed class PythonImage(ProgramCode program)
         InstructionSet.ValueVersion,
         program.Data,
         [program.Prelude.Code, program.CodeAfterPrelude],
-        ImageFormat.HeaderBytes + LengthOf(program.Data),
-        []
+        ImageFormat.HeaderBytes + LengthOf(program.Data)
     ),
         IMachineFactory
 {

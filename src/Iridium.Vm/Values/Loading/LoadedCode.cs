@@ -59,7 +59,7 @@ internal sealed unsafe class LoadedCode
         ImageContents contents = ImageLoader.ReadUnit(image, text => Intern(text, own, isModule));
         ModuleCode module = contents.Modules[0];
         if (isModule ? _modules.Exists(other => other.Source.Name == module.Name) : contents.Globals.Length > 0)
-            throw new ImageException(ImageErrorKind.Data, 0, "A unit of code has variables that exist already.");
+            throw new ImageException("A unit of code has variables that exist already.");
         if (isModule && _program.Files.TryGetValue(module.File, out ReadOnlyMemory<byte> source))
             contents.Modules[0] = module with { SourceBytes = source };
         var place = new UnitPlace(
