@@ -106,8 +106,7 @@ internal sealed class HeapTransfer(ValueMachine source, ValueMachine roots, Relo
                 TupleObject tuple => new TupleObject(tuple.Items),
                 BytesObject bytes => new BytesObject([.. bytes.Bytes]),
                 BigIntegerObject big => new BigIntegerObject(big.Number),
-                ComplexObject complex => new ComplexObject(complex.Number),
-                _ => SetObject.CopyOf(Heap.Unlimited(), (SetObject)item, isFrozen: true),
+                _ => new ComplexObject(((ComplexObject)item).Number),
             };
     }
 }

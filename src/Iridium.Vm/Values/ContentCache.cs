@@ -43,7 +43,7 @@ internal sealed class ContentCache
 
     private sealed class Facts
     {
-        /// <summary>A program has two seeds: its own, and that of its constant sets.</summary>
+        /// <summary>A table that another heap has made keeps that heap's seed.</summary>
         public SeededHash? Hashes { get; set; }
 
         public bool? IsAscii { get; set; }

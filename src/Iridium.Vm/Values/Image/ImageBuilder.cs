@@ -53,7 +53,7 @@ internal sealed class ImageBuilder
     }
 
     /// <summary>Returns the index of a constant. Equal strings and numbers share an index.</summary>
-    /// <param name="value">None, a number, a string, bytes, <c>...</c>, or a tuple or frozenset of those.</param>
+    /// <param name="value">None, a number, a string, bytes, <c>...</c>, or a tuple of those.</param>
     public int Constant(Value value)
     {
         if (value.Ref is HeapObject)

@@ -10,9 +10,6 @@ internal sealed class ImageReader(ReadOnlyMemory<byte> bytes) : ByteReader(bytes
     /// <summary>The maximum nesting of tuple constants.</summary>
     private const int MaxDepth = 100;
 
-    /// <summary>One heap for all sets of the image, with work in proportion to its size.</summary>
-    private readonly Heap _heap = new(new Meter(long.MaxValue / 4, maxWork: 100_000 + bytes.Length));
-
     private int _itemsLeft = bytes.Length;
 
     /// <summary>For a <see cref="CodeUnit"/>, chooses the object for each string; otherwise null.</summary>
@@ -59,12 +56,6 @@ internal sealed class ImageReader(ReadOnlyMemory<byte> bytes) : ByteReader(bytes
                 return new BytesObject(Bytes().ToArray());
             case ConstantKind.Tuple:
                 return new TupleObject(Constants(depth));
-            case ConstantKind.FrozenSet:
-                var set = new SetObject(_heap, isFrozen: true);
-                foreach (Value item in Constants(depth))
-                    if (item.Ref is SetObject || !TryAdd(set, item))
-                        throw Invalid("a member that cannot be hashed");
-                return set;
             default:
                 throw Invalid($"a constant of unknown kind {(byte)kind}");
         }
@@ -139,18 +130,6 @@ internal sealed class ImageReader(ReadOnlyMemory<byte> bytes) : ByteReader(bytes
         while (items.Count < items.Capacity)
             items.Add(read(this));
         return items.MoveToImmutable();
-    }
-
-    private bool TryAdd(SetObject set, Value item)
-    {
-        try
-        {
-            return set.TryAdd(_heap, item);
-        }
-        catch (WorkLimitException)
-        {
-            throw Invalid("sets with too many colliding members");
-        }
     }
 
     private Value[] Constants(int depth)

@@ -38,12 +38,6 @@ internal sealed class ImageWriter : ByteWriter
                 foreach (Value item in items)
                     Constant(item);
                 break;
-            case ConstantKind.FrozenSet:
-                var set = (SetObject)value.Ref!;
-                Number(set.Count);
-                foreach (int index in set.Indexes)
-                    Constant(set.KeyAt(index));
-                break;
         }
     }
 
@@ -126,7 +120,6 @@ internal sealed class ImageWriter : ByteWriter
             ComplexObject => ConstantKind.Complex,
             BytesObject => ConstantKind.Bytes,
             TupleObject => ConstantKind.Tuple,
-            SetObject { IsFrozen: true } => ConstantKind.FrozenSet,
             SingletonObject => ConstantKind.Ellipsis,
             HeapObject or null => throw new ArgumentException($"{value} cannot be a constant.", nameof(value)),
             _ when value.IsInteger => ConstantKind.Integer,
@@ -150,5 +143,4 @@ internal enum ConstantKind : byte
     String,
     Bytes,
     Tuple,
-    FrozenSet,
 }

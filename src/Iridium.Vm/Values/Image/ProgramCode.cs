@@ -348,14 +348,11 @@ internal sealed unsafe class ProgramCode
             foreach (string name in ImageStrings.NamesIn(function.Code))
                 yield return name;
         }
-        foreach (HeapObject constant in ConstantObjects)
+        foreach (TupleObject tuple in ConstantObjects.OfType<TupleObject>())
         {
-            for (int index = 0; constant is TupleObject tuple && index < tuple.Count; index++)
+            for (int index = 0; index < tuple.Count; index++)
                 if (tuple[index].String is { } item)
                     yield return item;
-            for (int index = 0; constant is SetObject set && index < set.End; index++)
-                if (set.KeyAt(index).String is { } member)
-                    yield return member;
         }
         foreach (GlobalCode global in Globals)
             yield return global.Name;
