@@ -21,11 +21,11 @@ internal sealed class CallScope(PythonMachine machine)
         // If the image lacks the module, the program can still load it at run time.
         if (!_isInImage && program.Loaded is null)
             return;
-        if (!program.ModulesByName.TryGetValue(Module, out int module) || !program.Modules[module].IsLibrary)
+        if (!program.HasLibraryModule(Module))
             return;
-        int topLevel = program.SlotOf(module, "top_level");
-        int variables = program.SlotOf(module, "variables");
-        int flag = program.SlotOf(module, "is_in_call");
+        int topLevel = program.SlotInLibrary(Module, "top_level");
+        int variables = program.SlotInLibrary(Module, "variables");
+        int flag = program.SlotInLibrary(Module, "is_in_call");
         bool hasSlots = topLevel >= 0 && variables >= 0 && flag >= 0;
         if (!hasSlots || !values.Globals[topLevel].IsBound)
             return;

@@ -353,10 +353,7 @@ internal sealed class ProgramLoop
             _machine.Begin(Values.Prelude.Get(TasksModule.Entry), [function, .. arguments]);
     }
 
-    private int SlotOf(string module, string name) =>
-        Values.Program.ModulesByName.TryGetValue(module, out int number) && Values.Program.Modules[number].IsLibrary
-            ? Values.Program.SlotOf(number, name)
-            : -1;
+    private int SlotOf(string module, string name) => Values.Program.SlotInLibrary(module, name);
 
     private Value Variable(string module, string name) =>
         SlotOf(module, name) is >= 0 and var slot ? Values.Globals[slot] : default;

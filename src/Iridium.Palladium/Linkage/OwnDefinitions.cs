@@ -10,8 +10,6 @@ namespace Iridium.Palladium.Linkage;
 /// </summary>
 internal static class OwnDefinitions
 {
-    private const int InstructionBytes = 2 * InstructionSet.WordBytes;
-
     private static readonly ConditionalWeakTable<ProgramCode, Binding[]> Bindings = [];
 
     /// <summary>The kinds of statements that bind a module variable.</summary>
@@ -78,15 +76,12 @@ internal static class OwnDefinitions
         var bindings = new Binding[program.Globals.Length];
         foreach (FunctionBody function in program.Functions)
         {
-            ReadOnlySpan<byte> code = program.BytesOf(function.Code);
-            for (int at = InstructionBytes; at < code.Length; at += InstructionBytes)
+            EncodedInstruction[] code = EncodedInstruction.AllOf(function);
+            for (int index = 1; index < code.Length; index++)
             {
-                if ((Opcode)code[at] != Opcode.Setglobal)
-                    continue;
-                bool isImport = (Opcode)code[at - InstructionBytes] is Opcode.Import or Opcode.Importfrom;
-                bindings[BinaryPrimitives.ReadInt32BigEndian(code[(at + InstructionSet.WordBytes)..])] |= isImport
-                    ? Binding.Imported
-                    : Binding.Defined;
+                bool isImport = code[index - 1].Opcode is Opcode.Import or Opcode.Importfrom;
+                if (code[index].Opcode == Opcode.Setglobal)
+                    bindings[code[index].D] |= isImport ? Binding.Imported : Binding.Defined;
             }
         }
         return bindings;

@@ -45,7 +45,7 @@ internal sealed class CachedPropertyReview(
             : null;
 
     private bool IsOwnObject(HeapObject item) =>
-        item is not ClassObject && !item.Class.IsBuiltIn && !ClassChanges.IsOfLibrary(machine, item.Class);
+        item is not ClassObject && !item.Class.IsBuiltIn && !machine.Program.HasLibraryModule(item.Class.Module);
 
     private bool IsHeld(IEnumerable<HeapObject> objects, string name)
     {

@@ -21,7 +21,7 @@ internal sealed class ClassChanges
         _runner = runner;
         foreach ((ClassObject old, ClassObject fresh) in heaps.Definitions.Classes)
         {
-            bool mayHaveChanged = !heaps.Link.HasSameCode && !IsOfLibrary(heaps.Live, old);
+            bool mayHaveChanged = !heaps.Link.HasSameCode && !heaps.Live.Program.HasLibraryModule(old.Module);
             if (!mayHaveChanged || transfer.CopyOf(fresh) is not ClassObject type)
                 continue;
             string[] fields =
@@ -59,7 +59,7 @@ internal sealed class ClassChanges
             int target = heaps.Link.Working.Globals[slot];
             if (heaps.Live.Globals[slot].Ref is not ClassObject { IsBuiltIn: false } type)
                 continue;
-            if (IsOfLibrary(heaps.Live, type) || heaps.Link.Old.Has(slot, SlotUse.Rebound))
+            if (heaps.Live.Program.HasLibraryModule(type.Module) || heaps.Link.Old.Has(slot, SlotUse.Rebound))
                 continue;
             bool survives =
                 heaps.Definitions.Find(type) is not null
@@ -117,10 +117,6 @@ internal sealed class ClassChanges
         }
         return null;
     }
-
-    public static bool IsOfLibrary(ValueMachine machine, ClassObject type) =>
-        machine.Program.ModulesByName.TryGetValue(type.Module, out int module)
-        && machine.Program.Modules[module].IsLibrary;
 
     public static bool Provides(ClassObject type, string name) =>
         type.Mro.Any(one =>

@@ -156,7 +156,7 @@ internal sealed class ClassMerger(HeapMerge heaps, ReportBuilder report, Upgrade
     private void MergeAttributes(ClassObject old, ClassObject? initial, ClassObject type)
     {
         var heap = Heap.Unlimited();
-        bool isLibrary = ClassChanges.IsOfLibrary(heaps.Live, old);
+        bool isLibrary = heaps.Live.Program.HasLibraryModule(old.Module);
         foreach ((string name, Value live) in runner.Named(old.Attributes))
         {
             bool isMadeByClass =

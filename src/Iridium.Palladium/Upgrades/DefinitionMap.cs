@@ -157,10 +157,7 @@ internal sealed class DefinitionMap
         string? module = item is FunctionObject function
             ? from.Program.Modules[function.Code.Module].Name
             : (item as ClassObject)?.Module;
-        bool isLibrary =
-            module is not null
-            && from.Program.ModulesByName.TryGetValue(module, out int number)
-            && from.Program.Modules[number].IsLibrary;
+        bool isLibrary = module is not null && from.Program.HasLibraryModule(module);
         if (facts.Has(slot, SlotUse.Rebound))
             return facts.Has(slot, SlotUse.Defined)
                 && ((item as FunctionObject)?.Name ?? (item as ClassObject)?.Name) == global.Name;

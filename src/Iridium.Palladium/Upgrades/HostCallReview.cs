@@ -83,12 +83,9 @@ internal sealed class HostCallReview(ValueMachine machine, ProgramCode before, U
             int target = instruction.A;
             if (instruction.Opcode == Opcode.Callv)
             {
-                ReadOnlySpan<Value> keywords =
-                    instruction.D < 0 ? [] : ((TupleObject)ConstantOf(instruction).Ref!).Items;
+                string[] keywords = machine.Program.KeywordsOf(instruction);
                 int positional = instruction.B - keywords.Length;
-                bool hasKnownNames = keywords
-                    .ToArray()
-                    .All(one => change.After.Contains(one.String) || !change.Before.Contains(one.String));
+                bool hasKnownNames = keywords.All(name => change.After.Contains(name) || !change.Before.Contains(name));
                 if (hasKnownNames && positional <= change.Unmoved)
                     open.Remove(target);
                 if (hasKnownNames && positional - 1 <= change.Unmoved && IsAwaitedCall(loaded[target]))
@@ -102,7 +99,7 @@ internal sealed class HostCallReview(ValueMachine machine, ProgramCode before, U
             )
                 open.Remove(target);
             string? attribute = instruction.Opcode is Opcode.Getattr or Opcode.Method or Opcode.Importfrom
-                ? ConstantOf(instruction).String
+                ? machine.Program.Constants[instruction.D].String
                 : null;
             loaded[target] =
                 instruction.Opcode == Opcode.Getglobal ? machine.Globals[instruction.D]
@@ -119,8 +116,6 @@ internal sealed class HostCallReview(ValueMachine machine, ProgramCode before, U
         }
         return open.Count == 0 ? null : open.Values.Min();
     }
-
-    private Value ConstantOf(EncodedInstruction instruction) => machine.Program.Constants[instruction.D];
 
     private static bool IsAwaitedCall(Value callee) =>
         callee.Ref is NativeFunction { Name: "call" } or FunctionObject { Code.Name: "to_thread" };

@@ -24,7 +24,7 @@ internal sealed class OldCodeReview(ValueMachine machine, HeapMerge heaps, Repor
     private ILookup<string, Operand> Methods =>
         field ??= (
             from pair in heaps.Definitions.Classes
-            where !ClassChanges.IsOfLibrary(heaps.Live, pair.From)
+            where !heaps.Live.Program.HasLibraryModule(pair.From.Module)
             from member in Runner.Named(pair.From.Attributes)
             where member.Value.Ref is FunctionObject && member.Name.Length <= StateShape.MaxNameLength
             select new Operand(member.Name, pair.To.FindUserMember(member.Name), member.Value, Self: 1, pair.From.Name)
@@ -34,7 +34,7 @@ internal sealed class OldCodeReview(ValueMachine machine, HeapMerge heaps, Repor
     private ILookup<string, string> LostAttributes =>
         field ??= (
             from pair in heaps.Definitions.Classes
-            where !heaps.Link.HasSameCode && !ClassChanges.IsOfLibrary(heaps.Live, pair.From)
+            where !heaps.Link.HasSameCode && !heaps.Live.Program.HasLibraryModule(pair.From.Module)
             from name in AttributesOf(pair.From, heaps.Link.Old).Except(AttributesOf(pair.To, heaps.Link.New))
             where !ClassChanges.Provides(pair.To, name)
             select (Attribute: name, Class: pair.From.Name)
@@ -110,15 +110,7 @@ internal sealed class OldCodeReview(ValueMachine machine, HeapMerge heaps, Repor
                 (result, problem) = Load(loaded[instruction.B], name);
             else if (instruction.Opcode == Opcode.Callv)
             {
-                string[] keywords =
-                    instruction.D < 0
-                        ? []
-                        :
-                        [
-                            .. ((TupleObject)machine.Program.Constants[instruction.D].Ref!)
-                                .Items.ToArray()
-                                .Select(one => one.String!),
-                        ];
+                string[] keywords = machine.Program.KeywordsOf(instruction);
                 Operand callee = loaded[instruction.A];
                 int positional = instruction.B - keywords.Length;
                 bool isTimerCall = callee.Value.Ref is NativeFunction && callee.Name is "send" or "schedule";

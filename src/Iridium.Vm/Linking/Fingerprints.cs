@@ -33,16 +33,15 @@ internal sealed class Fingerprints(ProgramCode program, Func<int, string> nameOf
         to.Function(code with { Module = 0, Documentation = -1, Defaults = -1, Positions = [] });
         foreach (int constant in (ReadOnlySpan<int>)[code.Documentation, code.Defaults])
             to.Constant(constant < 0 ? Value.None : program.Constants[constant]);
-        for (int index = 0; index < code.Length; index++)
+        EncodedInstruction[] instructions = EncodedInstruction.AllOf(program.Functions[number]);
+        foreach ((int index, EncodedInstruction instruction) in instructions.Index())
         {
-            var instruction = EncodedInstruction.At(program, code, index);
             to.Raw([(byte)instruction.Opcode, instruction.A, instruction.B, instruction.C]);
             switch (instruction.KindOfD)
             {
                 case var _
                     when instruction.Opcode == Opcode.Int
-                        && index + 1 < code.Length
-                        && StoresLineNumber(EncodedInstruction.At(program, code, index + 1)):
+                        && StoresLineNumber(instructions.ElementAtOrDefault(index + 1)):
                     break;
                 case OperandKind.Constant:
                     to.Constant(program.Constants[instruction.D]);

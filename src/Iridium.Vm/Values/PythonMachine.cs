@@ -91,7 +91,7 @@ internal sealed class PythonMachine : Machine
     internal override byte[] TakeSnapshot() => ValueSnapshot.Take(this);
 
     internal override bool IsInstructionStart(int address) =>
-        (address - Image.CodeStart) % PythonImage.InstructionBytes == 0;
+        (address - Image.CodeStart) % EncodedInstruction.Bytes == 0;
 
     internal override Func<string> WatchRegisters()
     {

@@ -12,7 +12,7 @@ internal static class PythonViews
         public ProgramCode? Values => (image as PythonImage)?.Program;
 
         /// <summary>Returns the byte address of a value instruction.</summary>
-        public int AddressOf(int instruction) => image.CodeStart + instruction * PythonImage.InstructionBytes;
+        public int AddressOf(int instruction) => image.CodeStart + instruction * EncodedInstruction.Bytes;
     }
 
     extension(HostRequest request)

@@ -59,7 +59,7 @@ public sealed class VerifierTests
     [InlineData("where no instruction starts", 61, 0, 0, 64)]
     [InlineData("not terminated", 21, 0, 0, 0)]
     [InlineData("but only 4 remain", 51, 0, 0, 0)]
-    internal void Version_1_must_be_free_of_defects_and_version_0_keeps_its_meaning(string reason, params int[] word)
+    public void Version_1_must_be_free_of_defects_and_version_0_keeps_its_meaning(string reason, params int[] word)
     {
         byte[] code = [.. word.Select(part => (byte)part)];
         VerificationResult judged = Verifier.Verify(ImageFormat.Compose(1, [], code));

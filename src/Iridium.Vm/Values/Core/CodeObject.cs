@@ -145,7 +145,7 @@ internal sealed class CodeObject : LibraryObject
         [
             .. Enumerable
                 .Range(0, Math.Min(body.Length, body.Code.Variables.Length))
-                .Select(index => EncodedInstruction.At(body.Program, body.Code, index))
+                .Select(index => EncodedInstruction.At(body, index))
                 .TakeWhile(instruction => instruction.Opcode == Isa.Opcode.Cell)
                 .Select(instruction => instruction.A),
         ];

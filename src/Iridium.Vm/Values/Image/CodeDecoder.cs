@@ -6,13 +6,11 @@ namespace Iridium.Vm.Values;
 /// <summary>Decodes a function's verified code into interpreter operations on its first call.</summary>
 internal static class CodeDecoder
 {
-    private const int InstructionBytes = 2 * InstructionSet.WordBytes;
-
     public static void Decode(ReadOnlySpan<byte> code, Span<Op> ops, int firstCache)
     {
         for (int index = 0; index < ops.Length; index++)
         {
-            ops[index] = Decode(code.Slice(index * InstructionBytes, InstructionBytes), index);
+            ops[index] = Decode(code.Slice(index * EncodedInstruction.Bytes, EncodedInstruction.Bytes), index);
             if (HasCache(ops[index].Plain))
                 ops[index].E = firstCache++;
         }

@@ -6,7 +6,8 @@ namespace Iridium.Vm.Values;
 /// <summary>A value instruction as an image stores it.</summary>
 internal readonly record struct EncodedInstruction(Opcode Opcode, byte A, byte B, byte C, int D)
 {
-    private const int Bytes = 2 * InstructionSet.WordBytes;
+    /// <summary>Each value instruction takes two words.</summary>
+    public const int Bytes = 2 * InstructionSet.WordBytes;
 
     private static readonly OperandKind?[] Kinds =
     [
@@ -24,21 +25,18 @@ internal readonly record struct EncodedInstruction(Opcode Opcode, byte A, byte B
     /// <summary>What operand D refers to; null if the instruction has none.</summary>
     public OperandKind? KindOfD => Opcode == Opcode.Callv && D == -1 ? null : Kinds[(byte)Opcode];
 
-    public static EncodedInstruction At(ProgramCode program, FunctionCode function, int index) =>
-        Of(program.BytesOf(function).Slice(index * Bytes, Bytes));
+    public static EncodedInstruction At(FunctionBody function, int index) =>
+        Of(function.Program.BytesOf(function.Code)[(index * Bytes)..]);
 
     /// <summary>Reads the instruction at the start of some code.</summary>
-    public static EncodedInstruction Of(ReadOnlySpan<byte> bytes)
-    {
-        return new EncodedInstruction(
-            (Opcode)bytes[0],
-            bytes[1],
-            bytes[2],
-            bytes[3],
-            BinaryPrimitives.ReadInt32BigEndian(bytes[InstructionSet.WordBytes..])
-        );
-    }
+    public static EncodedInstruction Of(ReadOnlySpan<byte> bytes) =>
+        new((Opcode)bytes[0], bytes[1], bytes[2], bytes[3], BinaryPrimitives.ReadInt32BigEndian(bytes[4..]));
 
-    public static EncodedInstruction[] AllOf(FunctionBody function) =>
-        [.. Enumerable.Range(0, function.Code.Length).Select(index => At(function.Program, function.Code, index))];
+    public static EncodedInstruction[] AllOf(FunctionBody function)
+    {
+        var all = new EncodedInstruction[function.Length];
+        for (int index = 0; index < all.Length; index++)
+            all[index] = At(function, index);
+        return all;
+    }
 }

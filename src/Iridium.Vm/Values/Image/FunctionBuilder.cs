@@ -13,8 +13,6 @@ internal readonly record struct CodeLabel(int Number);
 /// </remarks>
 internal sealed class FunctionBuilder
 {
-    private const int InstructionBytes = 2 * InstructionSet.WordBytes;
-
     private readonly List<byte> _bytes = [];
     private readonly List<int> _labels = [];
     private readonly List<(int Instruction, CodeLabel Label)> _jumps = [];
@@ -28,7 +26,7 @@ internal sealed class FunctionBuilder
     public int Number { get; }
 
     /// <summary>The number of instructions emitted so far.</summary>
-    public int Length => _bytes.Count / InstructionBytes;
+    public int Length => _bytes.Count / EncodedInstruction.Bytes;
 
     internal FunctionCode Code => _code ?? throw new InvalidOperationException($"Function {Number} was not finished.");
 
@@ -37,7 +35,7 @@ internal sealed class FunctionBuilder
     /// <summary>Emits an instruction. <see cref="InstructionSet"/> defines the operands.</summary>
     public void Emit(Opcode opcode, int a = 0, int b = 0, int c = 0, int d = 0)
     {
-        Span<byte> bytes = stackalloc byte[InstructionBytes];
+        Span<byte> bytes = stackalloc byte[EncodedInstruction.Bytes];
         bytes[0] = (byte)opcode;
         bytes[1] = checked((byte)a);
         bytes[2] = checked((byte)b);
@@ -92,7 +90,10 @@ internal sealed class FunctionBuilder
     {
         Span<byte> bytes = System.Runtime.InteropServices.CollectionsMarshal.AsSpan(_bytes);
         foreach ((int instruction, CodeLabel label) in _jumps)
-            BinaryPrimitives.WriteInt32BigEndian(bytes[(instruction * InstructionBytes + 4)..], AddressOf(label));
+            BinaryPrimitives.WriteInt32BigEndian(
+                bytes[(instruction * EncodedInstruction.Bytes + 4)..],
+                AddressOf(label)
+            );
         var handlers = new List<HandlerRange>();
         foreach (var handler in _handlers)
         {

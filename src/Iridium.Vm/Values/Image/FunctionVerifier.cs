@@ -9,8 +9,6 @@ namespace Iridium.Vm.Values;
 /// </summary>
 internal sealed class FunctionVerifier(Value[] constants, int globals, FunctionBody[] functions)
 {
-    private const int InstructionBytes = 2 * InstructionSet.WordBytes;
-
     /// <summary>How many leading constants the functions that have been verified depend on.</summary>
     public int UsedConstants { get; private set; }
 
@@ -52,11 +50,14 @@ internal sealed class FunctionVerifier(Value[] constants, int globals, FunctionB
         int caches = 0;
         for (int index = 0; index < head.Length; index++)
         {
-            Verify(head, index, code.Slice(index * InstructionBytes, InstructionBytes));
-            if (CodeDecoder.HasCache((Opcode)code[index * InstructionBytes]))
+            Verify(head, index, code.Slice(index * EncodedInstruction.Bytes, EncodedInstruction.Bytes));
+            if (CodeDecoder.HasCache((Opcode)code[index * EncodedInstruction.Bytes]))
                 caches++;
         }
-        if ((Opcode)code[^InstructionBytes] is not (Opcode.Return or Opcode.Jump or Opcode.Raise or Opcode.Reraise))
+        if (
+            (Opcode)code[^EncodedInstruction.Bytes]
+            is not (Opcode.Return or Opcode.Jump or Opcode.Raise or Opcode.Reraise)
+        )
             throw Invalid(head, head.Length - 1, "runs past the end of the function");
         return caches;
     }
@@ -92,13 +93,7 @@ internal sealed class FunctionVerifier(Value[] constants, int globals, FunctionB
             }
             NoteUse(operand.Kind, (int)value + 1);
         }
-        (int first, long count) = Span(
-            row.Opcode,
-            bytes[1],
-            bytes[2],
-            bytes[3],
-            row.Form.Operands.Count > 2 ? ReadD(bytes) : 0
-        );
+        (int first, long count) = RegistersOf(EncodedInstruction.Of(bytes));
         if (count < 0 || first + count > head.Registers)
             throw Invalid(head, index, $"needs {count} registers from {first} on, of {head.Registers}");
     }
@@ -114,8 +109,10 @@ internal sealed class FunctionVerifier(Value[] constants, int globals, FunctionB
     }
 
     /// <summary>Returns the register range that an instruction uses implicitly.</summary>
-    private static (int First, long Count) Span(Opcode opcode, int a, int b, int c, int d) =>
-        opcode switch
+    private static (int First, long Count) RegistersOf(EncodedInstruction instruction)
+    {
+        (Opcode opcode, byte a, byte b, byte c, int d) = instruction;
+        return opcode switch
         {
             Opcode.Callv => (a, 1 + b + (c != 0 ? 1 : 0)),
             Opcode.Callx => (a, 3),
@@ -127,9 +124,7 @@ internal sealed class FunctionVerifier(Value[] constants, int globals, FunctionB
             Opcode.Unpackx => (a, (d & 0xFFFF) + ((long)d >> 16) + 1),
             _ => (0, 0),
         };
-
-    private static int ReadD(ReadOnlySpan<byte> bytes) =>
-        System.Buffers.Binary.BinaryPrimitives.ReadInt32BigEndian(bytes[4..]);
+    }
 
     private static void CheckRegister(FunctionCode head, int index, int register)
     {

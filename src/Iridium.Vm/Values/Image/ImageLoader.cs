@@ -10,8 +10,6 @@ namespace Iridium.Vm.Values;
 /// </summary>
 internal sealed class ImageLoader
 {
-    private const int InstructionBytes = 2 * InstructionSet.WordBytes;
-
     private readonly ImageReader _from;
     private Value[] _constants = [];
     private GlobalCode[] _globals = [];
@@ -69,7 +67,7 @@ internal sealed class ImageLoader
             own = ReadRetained(own);
         if (!_from.IsAtEnd)
             throw _from.Invalid("trailing bytes");
-        if ((long)length * InstructionBytes != code.Length)
+        if ((long)length * EncodedInstruction.Bytes != code.Length)
             throw new ImageException(
                 $"The functions have {length} instructions together, and the code has {code.Length} bytes."
             );
@@ -206,7 +204,7 @@ internal sealed class ImageLoader
             ConstantBytes = BytesOfConstants(verifier.UsedConstants).ToArray(),
             FunctionBytes = _from.All[_preludeHeaders.Start.._preludeHeaders.End].ToArray(),
             NameBytes = _from.All[_preludeNames.Start.._preludeNames.End].ToArray(),
-            Code = code[..((functions[^1].Code.Start + functions[^1].Length) * InstructionBytes)].ToArray(),
+            Code = code[..((functions[^1].Code.Start + functions[^1].Length) * EncodedInstruction.Bytes)].ToArray(),
         };
         prelude.Publish();
         return prelude;
@@ -225,7 +223,10 @@ internal sealed class ImageLoader
             function.FirstCache = firstCache;
             firstCache += verifier.Verify(
                 function,
-                code.Slice(function.Code.Start * InstructionBytes, function.Code.Length * InstructionBytes)
+                code.Slice(
+                    function.Code.Start * EncodedInstruction.Bytes,
+                    function.Code.Length * EncodedInstruction.Bytes
+                )
             );
         }
         return firstCache;

@@ -10,8 +10,6 @@ namespace Iridium.Vm.Values;
 /// </summary>
 internal sealed unsafe class ProgramCode
 {
-    private const int InstructionBytes = 2 * InstructionSet.WordBytes;
-
     /// <summary>
     /// The instructions that follow the prelude. It is pinned, so that frames can hold plain pointers into it.
     /// </summary>
@@ -59,7 +57,7 @@ internal sealed unsafe class ProgramCode
         Caches = image.Caches;
         Own = image.Own;
         CodeAfterPrelude = image.Code;
-        _ops = GC.AllocateArray<Op>(image.Code.Length / InstructionBytes + 1, pinned: true);
+        _ops = GC.AllocateArray<Op>(image.Code.Length / EncodedInstruction.Bytes + 1, pinned: true);
         _firstOp = (Op*)Unsafe.AsPointer(ref MemoryMarshal.GetArrayDataReference(_ops));
         _functionOf = new int[_ops.Length];
         _functionOf[^1] = functions.Length - 1;
@@ -125,7 +123,7 @@ internal sealed unsafe class ProgramCode
     /// <summary>The number of instructions of the image.</summary>
     public int Length => PreludeLength + _ops.Length - 1;
 
-    private int PreludeLength => Prelude.Code.Length / InstructionBytes;
+    private int PreludeLength => Prelude.Code.Length / EncodedInstruction.Bytes;
 
     /// <summary>The strings that are not the prelude's.</summary>
     private ImageStrings Strings => Base._strings ??= Base.CollectStrings();
@@ -170,6 +168,18 @@ internal sealed unsafe class ProgramCode
     public int SlotOf(int module, string name) =>
         (uint)module < (uint)_slots.Length ? _slots[module].GetValueOrDefault(name, -1) : -1;
 
+    /// <summary>Like <see cref="SlotOf"/>, for a module of the library, which a program's own can hide.</summary>
+    public int SlotInLibrary(string module, string name) =>
+        ModulesByName.TryGetValue(module, out int number) && Modules[number].IsLibrary ? SlotOf(number, name) : -1;
+
+    public bool HasLibraryModule(string name) =>
+        ModulesByName.TryGetValue(name, out int number) && Modules[number].IsLibrary;
+
+    /// <summary>Returns the names of the keyword arguments of a CALLV.</summary>
+    [Bounded("A call has at most 255 arguments.")]
+    public string[] KeywordsOf(EncodedInstruction call) =>
+        call.D < 0 ? [] : Array.ConvertAll(((TupleObject)Constants[call.D].Ref!).Items.ToArray(), name => name.String!);
+
     /// <summary>The number of inline caches.</summary>
     public int Caches { get; }
 
@@ -181,10 +191,10 @@ internal sealed unsafe class ProgramCode
     {
         if (function.Unit is { } unit)
             return unit.BytesOf(function);
-        int length = function.Length * InstructionBytes;
+        int length = function.Length * EncodedInstruction.Bytes;
         return function.Start < PreludeLength
-            ? Prelude.Code.AsSpan(function.Start * InstructionBytes, length)
-            : CodeAfterPrelude.AsSpan((function.Start - PreludeLength) * InstructionBytes, length);
+            ? Prelude.Code.AsSpan(function.Start * EncodedInstruction.Bytes, length)
+            : CodeAfterPrelude.AsSpan((function.Start - PreludeLength) * EncodedInstruction.Bytes, length);
     }
 
     /// <summary>Returns the index in the image of an instruction that is not a unit's, or of the end.</summary>

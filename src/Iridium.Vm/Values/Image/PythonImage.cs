@@ -15,9 +15,6 @@ internal sealed class PythonImage(ProgramCode program)
     ),
         IMachineFactory
 {
-    /// <summary>Each value instruction takes two words.</summary>
-    public const int InstructionBytes = 2 * InstructionSet.WordBytes;
-
     public ProgramCode Program { get; } = program;
 
     /// <summary>Null if the image has none.</summary>

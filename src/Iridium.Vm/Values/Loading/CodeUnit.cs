@@ -16,8 +16,6 @@ namespace Iridium.Vm.Values;
 /// </remarks>
 internal sealed unsafe class CodeUnit
 {
-    private const int InstructionBytes = 2 * InstructionSet.WordBytes;
-
     private readonly byte[] _code;
 
     /// <summary>Pinned, so that frames can hold plain pointers into it.</summary>
@@ -48,7 +46,7 @@ internal sealed unsafe class CodeUnit
                 .Range(0, contents.Constants.Length)
                 .Where(index => contents.Constants[index].Ref is HeapObject && !keywordNames.Contains(index)),
         ];
-        _ops = GC.AllocateArray<Op>(_code.Length / InstructionBytes, pinned: true);
+        _ops = GC.AllocateArray<Op>(_code.Length / EncodedInstruction.Bytes, pinned: true);
         Ops = (Op*)Unsafe.AsPointer(ref MemoryMarshal.GetArrayDataReference(_ops));
         _functionOf = new int[_ops.Length];
         Functions = Array.ConvertAll(contents.Functions, Shift);
@@ -97,7 +95,7 @@ internal sealed unsafe class CodeUnit
     public FunctionBody FunctionAt(Op* op) => Functions[_functionOf[op - Ops]];
 
     public ReadOnlySpan<byte> BytesOf(FunctionCode function) =>
-        _code.AsSpan(function.Start * InstructionBytes, function.Length * InstructionBytes);
+        _code.AsSpan(function.Start * EncodedInstruction.Bytes, function.Length * EncodedInstruction.Bytes);
 
     /// <summary>
     /// Visits the constants that are objects. A snapshot's objects replace those of the unit's image.
@@ -118,7 +116,7 @@ internal sealed unsafe class CodeUnit
     private HashSet<int> ShiftOperands()
     {
         var keywordNames = new HashSet<int>();
-        for (int at = 0; at < _code.Length; at += InstructionBytes)
+        for (int at = 0; at < _code.Length; at += EncodedInstruction.Bytes)
         {
             var instruction = EncodedInstruction.Of(_code.AsSpan(at));
             int shift = instruction.KindOfD switch
