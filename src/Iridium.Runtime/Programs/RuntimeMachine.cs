@@ -122,7 +122,7 @@ internal sealed class RuntimeMachine
         };
         if (!state.Machine.IsEmpty)
         {
-            RestoreResult restored = Snapshot.Restore(state.Machine.Span, image, machineLimits);
+            RestoreResult restored = Snapshot.Restore(state.Machine.Memory, image, machineLimits);
             return new RuntimeMachine(
                 restored.Machine ?? throw new InvalidDataException(restored.ToText()),
                 limits,

@@ -113,7 +113,7 @@ internal sealed class AssemblyRun
     }
 
     private void Report(Span span, DiagnosticKind kind, string message, string? hint = null) =>
-        _diagnostics.Add(Diagnostic.At(span, kind, message, hint));
+        _diagnostics.Add(span, kind, message, hint);
 
     private void Place(Statement statement)
     {

@@ -19,6 +19,9 @@ internal sealed class DiagnosticList : IReadOnlyCollection<Diagnostic>
             _diagnostics.Add(diagnostic);
     }
 
+    public void Add(Span span, DiagnosticKind kind, string message, string? hint = null) =>
+        Add(Diagnostic.At(span, kind, message, hint));
+
     public IEnumerator<Diagnostic> GetEnumerator() => _diagnostics.GetEnumerator();
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();

@@ -13,7 +13,7 @@ internal sealed class Encoder(Scope scope, DiagnosticList diagnostics)
     public void Require(int version) => Version = Math.Max(Version, version);
 
     private void Report(Span span, DiagnosticKind kind, string message, string? hint = null) =>
-        diagnostics.Add(Diagnostic.At(span, kind, message, hint));
+        diagnostics.Add(span, kind, message, hint);
 
     /// <summary>
     /// Selects the instruction for a statement. It is usually the named one, but a jump to a label becomes a direct

@@ -48,11 +48,17 @@ internal sealed class Lexer(AssemblySource file, DiagnosticList diagnostics)
         _tokens.Add(new(kind, text, new Span(file, start, _at)));
 
     private void Report(int start, string message, string? hint = null) =>
-        diagnostics.Add(Diagnostic.At(new Span(file, start, _at), DiagnosticKind.Syntax, message, hint));
+        diagnostics.Add(new Span(file, start, _at), DiagnosticKind.Syntax, message, hint);
 
     private void SkipComment()
     {
         while (_at < _text.Length && !IsLineEnd(Current))
+            _at++;
+    }
+
+    private void SkipWord()
+    {
+        while (IsWordPart(Current))
             _at++;
     }
 
@@ -61,15 +67,13 @@ internal sealed class Lexer(AssemblySource file, DiagnosticList diagnostics)
         int start = _at;
         bool number = char.IsAsciiDigit(Current);
         bool hexadecimal = number && Current == '0' && _at + 1 < _text.Length && _text[_at + 1] is 'x' or 'X';
-        while (IsWordPart(Current))
-            _at++;
+        SkipWord();
         if (number && !hexadecimal)
         {
             if (Current == '.' && _at + 1 < _text.Length && char.IsAsciiDigit(_text[_at + 1]))
             {
                 _at++;
-                while (IsWordPart(Current))
-                    _at++;
+                SkipWord();
             }
             // The sign of an exponent, as in 1.5e-3. The word must be a number up to the e.
             bool exponent =
@@ -84,8 +88,7 @@ internal sealed class Lexer(AssemblySource file, DiagnosticList diagnostics)
             if (exponent && Current is '+' or '-' && isDigitNext)
             {
                 _at++;
-                while (IsWordPart(Current))
-                    _at++;
+                SkipWord();
             }
         }
         string word = _text[start.._at];
@@ -115,8 +118,7 @@ internal sealed class Lexer(AssemblySource file, DiagnosticList diagnostics)
     private void ScanDirective()
     {
         int start = _at++;
-        while (IsWordPart(Current))
-            _at++;
+        SkipWord();
         Add(TokenKind.Directive, _text[start.._at], start);
     }
 

@@ -38,7 +38,7 @@ internal sealed class Parser(IReadOnlyList<Token> tokens, IEnumerable<string> ma
     private bool AtOperand => Current.Kind == TokenKind.String || Current.Is("$") || Current.Is("#") || Current.Is("@");
 
     private void Report(Span span, string message, string? hint = null, DiagnosticKind kind = DiagnosticKind.Syntax) =>
-        diagnostics.Add(Diagnostic.At(span, kind, message, hint));
+        diagnostics.Add(span, kind, message, hint);
 
     private void ParseStatement()
     {

@@ -44,7 +44,7 @@ internal sealed class Preprocessor(SourceResolver? resolver, DiagnosticList diag
     }
 
     private void Report(Span span, DiagnosticKind kind, string message, string? hint = null) =>
-        diagnostics.Add(Diagnostic.At(span, kind, message, hint));
+        diagnostics.Add(span, kind, message, hint);
 
     private void Expand(List<Token> tokens, int depth)
     {

@@ -66,21 +66,13 @@ internal sealed class Scope(DiagnosticList diagnostics, Scope? earlier = null)
     public Number? Evaluate(Expression expression, bool report)
     {
         if (_depth == MaxNesting)
-        {
-            if (report)
-                diagnostics.Add(
-                    Diagnostic.At(expression.Span, DiagnosticKind.Syntax, "constants are nested too deeply")
-                );
-            return null;
-        }
+            return Fail(report, expression.Span, DiagnosticKind.Syntax, "constants are nested too deeply");
         _depth++;
         Number? value = EvaluateInside(expression, report);
         _depth--;
-        if (value is not { IsTooLarge: true })
-            return value;
-        if (report)
-            diagnostics.Add(Diagnostic.At(expression.Span, DiagnosticKind.Range, "this number is too large"));
-        return null;
+        return value is { IsTooLarge: true }
+            ? Fail(report, expression.Span, DiagnosticKind.Range, "this number is too large")
+            : value;
     }
 
     private Number? EvaluateInside(Expression expression, bool report)
@@ -119,12 +111,10 @@ internal sealed class Scope(DiagnosticList diagnostics, Scope? earlier = null)
     {
         if (!_definitions.TryAdd(name, definition))
             diagnostics.Add(
-                Diagnostic.At(
-                    span,
-                    DiagnosticKind.SymbolAlreadyDeclared,
-                    $"symbol '{name}' is already declared",
-                    "give one of them another name"
-                )
+                span,
+                DiagnosticKind.SymbolAlreadyDeclared,
+                $"symbol '{name}' is already declared",
+                "give one of them another name"
             );
     }
 
@@ -139,12 +129,10 @@ internal sealed class Scope(DiagnosticList diagnostics, Scope? earlier = null)
         {
             string prefix = label ? "@" : "#";
             diagnostics.Add(
-                Diagnostic.At(
-                    span,
-                    DiagnosticKind.UnknownSymbol,
-                    label ? $"there is no label '{name}'" : $"there is no constant '{name}'",
-                    Spelling.DidYouMean(diagnostics, name, Names, prefix)
-                )
+                span,
+                DiagnosticKind.UnknownSymbol,
+                label ? $"there is no label '{name}'" : $"there is no constant '{name}'",
+                Spelling.DidYouMean(diagnostics, name, Names, prefix)
             );
         }
         return null;
@@ -157,30 +145,26 @@ internal sealed class Scope(DiagnosticList diagnostics, Scope? earlier = null)
         if (definition.Kind == SymbolKind.Data)
             return Number.OfWhole(definition.Place);
         if (definition.IsBeingEvaluated)
-        {
-            if (report)
-                diagnostics.Add(
-                    Diagnostic.At(span, DiagnosticKind.Syntax, $"constant '{name}' is defined in terms of itself")
-                );
-            return null;
-        }
+            return Fail(report, span, DiagnosticKind.Syntax, $"constant '{name}' is defined in terms of itself");
         definition.IsBeingEvaluated = true;
         Number? value = Evaluate(definition.Expression!, report);
         definition.IsBeingEvaluated = false;
         return value;
     }
 
-    private Number? InvalidOperation(Span span, bool report)
+    private Number? InvalidOperation(Span span, bool report) =>
+        Fail(
+            report,
+            span,
+            DiagnosticKind.Range,
+            "this has no value",
+            "division by zero, a negative shift, or a bitwise operation on a float"
+        );
+
+    private Number? Fail(bool report, Span span, DiagnosticKind kind, string message, string? hint = null)
     {
         if (report)
-            diagnostics.Add(
-                Diagnostic.At(
-                    span,
-                    DiagnosticKind.Range,
-                    "this has no value",
-                    "division by zero, a negative shift, or a bitwise operation on a float"
-                )
-            );
+            diagnostics.Add(span, kind, message, hint);
         return null;
     }
 }

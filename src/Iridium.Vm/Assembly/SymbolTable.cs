@@ -41,7 +41,4 @@ internal sealed record SymbolTable(ImmutableArray<Symbol> Symbols)
 
     /// <summary>Returns the symbol with a name, or null.</summary>
     public Symbol? Find(string name) => Symbols.FirstOrDefault(symbol => symbol.Name == name);
-
-    /// <summary>Formats the table with one line per symbol.</summary>
-    public string ToText() => string.Join('\n', Symbols.Select(symbol => symbol.ToText()));
 }

@@ -118,7 +118,7 @@ internal sealed record CrashReport
         );
         if (!StackTop.IsEmpty)
             text.Append(", top first: ").AppendJoin(' ', StackTop);
-        text.Append('\n').Append(RegisterText(Registers, FloatRegisters));
+        text.Append('\n').Append(RegisterText(Registers.AsSpan(), FloatRegisters.AsSpan()));
         foreach (VmEvent happened in Events)
             text.Append("  ").Append(happened.ToText()).Append('\n');
         return text.ToString();
@@ -138,7 +138,4 @@ internal sealed record CrashReport
             return "  all registers are 0\n";
         return string.Concat(shown.Chunk(8).Select(line => $"  {string.Join(' ', line)}\n"));
     }
-
-    private static string RegisterText(ImmutableArray<int> registers, ImmutableArray<double> floats) =>
-        RegisterText(registers.AsSpan(), floats.AsSpan());
 }

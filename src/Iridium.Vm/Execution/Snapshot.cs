@@ -119,18 +119,15 @@ internal static class Snapshot
         return bytes;
     }
 
-    /// <summary>Restores a machine like the span overload, but without copying the snapshot first.</summary>
-    public static RestoreResult Restore(byte[] bytes, VerifiedImage image, Limits? limits = null) =>
-        image is IMachineFactory factory ? factory.Restore(bytes, limits) : Restore(bytes.AsSpan(), image, limits);
-
     /// <summary>Restores a machine from a snapshot.</summary>
-    /// <param name="bytes">The snapshot, which is treated as untrusted.</param>
+    /// <param name="snapshot">The snapshot, which is treated as untrusted.</param>
     /// <param name="image">The image that the snapshot was taken from.</param>
     /// <param name="limits">The limits of the new machine.</param>
-    public static RestoreResult Restore(ReadOnlySpan<byte> bytes, VerifiedImage image, Limits? limits = null)
+    public static RestoreResult Restore(ReadOnlyMemory<byte> snapshot, VerifiedImage image, Limits? limits = null)
     {
         if (image is IMachineFactory factory)
-            return factory.Restore(bytes.ToArray(), limits);
+            return factory.Restore(snapshot, limits);
+        ReadOnlySpan<byte> bytes = snapshot.Span;
         var machine = new AssemblyMachine(image, limits)
         {
             Id = bytes.Length >= FixedBytes ? new Guid(bytes.Slice(40, 16)) : default,

@@ -5,7 +5,7 @@ using Iridium.Vm.Isa;
 
 namespace Iridium.Vm.Interactive;
 
-/// <summary>Formats the instruction table for docs/assembly.md and for REPL help.</summary>
+/// <summary>Formats the instruction table for docs/assembly.md .</summary>
 internal static class Reference
 {
     /// <summary>Formats the faults and instructions as Markdown tables.</summary>
@@ -37,10 +37,4 @@ internal static class Reference
         }
         return text.ToString();
     }
-
-    /// <summary>
-    /// Returns the syntax and description of an instruction, or null if there is no such instruction.
-    /// </summary>
-    public static string? HelpFor(string name) =>
-        InstructionSet.Find(name) is { } row ? $"{row.Syntax}    {row.Effect}" : null;
 }

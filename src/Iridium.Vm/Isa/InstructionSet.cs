@@ -3,31 +3,12 @@ using System.Collections.Frozen;
 namespace Iridium.Vm.Isa;
 
 /// <summary>One row of the instruction table.</summary>
-internal sealed class Instruction
+/// <param name="Name">The uppercase mnemonic. Sources can use any case.</param>
+/// <param name="Form">The operands and their encoding.</param>
+/// <param name="Version">The first image version that has the instruction.</param>
+/// <param name="Effect">A description for the reference and for help.</param>
+internal sealed record Instruction(Opcode Opcode, string Name, OperandForm Form, int Version, string Effect)
 {
-    internal Instruction(Opcode opcode, string name, OperandForm form, int version, string effect)
-    {
-        Opcode = opcode;
-        Name = name;
-        Form = form;
-        Version = version;
-        Effect = effect;
-    }
-
-    /// <summary>The uppercase mnemonic. Sources can use any case.</summary>
-    public string Name { get; }
-
-    /// <summary>The first image version that has the instruction.</summary>
-    public int Version { get; }
-
-    /// <summary>A description for the reference and for help.</summary>
-    public string Effect { get; }
-
-    internal Opcode Opcode { get; }
-
-    /// <summary>The operands and their encoding.</summary>
-    internal OperandForm Form { get; }
-
     /// <summary>The assembly syntax, for example <c>ADD $r1 $r2 $r3</c>.</summary>
     public string Syntax => string.Join(' ', Form.Operands.Select(Written).Prepend(Name));
 
@@ -41,7 +22,7 @@ internal sealed class Instruction
 }
 
 /// <summary>
-/// The instruction table: the single source for the assembler, disassembler, verifier, decoder, help and reference
+/// The instruction table: the single source for the assembler, disassembler, verifier, decoder, help and
 /// reference. A test takes every row through all of them. In the descriptions, "addr" is the address of the instruction
 /// itself.
 /// </summary>

@@ -1,3 +1,5 @@
+using static Iridium.Vm.Isa.Operand;
+
 namespace Iridium.Vm.Isa;
 
 /// <summary>The kind of an operand, which determines how it is written, validated and printed.</summary>
@@ -52,8 +54,8 @@ internal sealed record Operand(OperandKind Kind, string Name, int Offset, int By
     internal static Operand Float(int offset, string name) =>
         new(OperandKind.FloatRegister, name, offset, 1, 0, InstructionSet.RegisterCount - 1);
 
-    internal static Operand Unsigned(int offset, int bytes, string name) =>
-        new(OperandKind.Number, name, offset, bytes, 0, (1L << (8 * bytes)) - 1);
+    internal static Operand Unsigned(int offset, int bytes, string name, OperandKind kind = OperandKind.Number) =>
+        new(kind, name, offset, bytes, 0, (1L << (8 * bytes)) - 1);
 
     internal static Operand Signed(int offset, int bytes, string name) =>
         new(OperandKind.Number, name, offset, bytes, -(1L << (8 * bytes - 1)), (1L << (8 * bytes - 1)) - 1);
@@ -83,135 +85,100 @@ internal sealed record Operand(OperandKind Kind, string Name, int Offset, int By
 /// The byte layout of an instruction: the opcode in byte 0, then the operands, with unused bytes zero. Most forms take
 /// one four-byte word. Forms with wide constants add extension words.
 /// </summary>
-internal sealed class OperandForm
+/// <param name="words">The length in four-byte words, including the opcode's word.</param>
+internal sealed class OperandForm(string name, int words, params Operand[] operands)
 {
-    internal OperandForm(string name, int words, params Operand[] operands)
-    {
-        Name = name;
-        Words = words;
-        Operands = operands;
-    }
+    public string Name => name;
 
-    public string Name { get; }
+    public int Words => words;
 
-    /// <summary>The length in four-byte words, including the opcode's word.</summary>
-    public int Words { get; }
-
-    public IReadOnlyList<Operand> Operands { get; }
+    public IReadOnlyList<Operand> Operands => operands;
 
     public static readonly OperandForm None = new("-", 1);
-    public static readonly OperandForm R = new("r", 1, Operand.Register(1, "r"));
-    public static readonly OperandForm F = new("f", 1, Operand.Float(1, "f"));
-    public static readonly OperandForm RR = new("r1, r2", 1, Operand.Register(1, "r1"), Operand.Register(2, "r2"));
-    public static readonly OperandForm FF = new("f1, f2", 1, Operand.Float(1, "f1"), Operand.Float(2, "f2"));
-    public static readonly OperandForm RF = new("r, f", 1, Operand.Register(1, "r"), Operand.Float(2, "f"));
-    public static readonly OperandForm FR = new("f, r", 1, Operand.Float(1, "f"), Operand.Register(2, "r"));
+    public static readonly OperandForm R = new("r", 1, Register(1, "r"));
+    public static readonly OperandForm F = new("f", 1, Float(1, "f"));
+    public static readonly OperandForm RR = new("r1, r2", 1, Register(1, "r1"), Register(2, "r2"));
+    public static readonly OperandForm FF = new("f1, f2", 1, Float(1, "f1"), Float(2, "f2"));
+    public static readonly OperandForm RF = new("r, f", 1, Register(1, "r"), Float(2, "f"));
+    public static readonly OperandForm FR = new("f, r", 1, Float(1, "f"), Register(2, "r"));
 
     public static readonly OperandForm RRR = new(
         "r1, r2, r3",
         1,
-        Operand.Register(1, "r1"),
-        Operand.Register(2, "r2"),
-        Operand.Register(3, "r3")
+        Register(1, "r1"),
+        Register(2, "r2"),
+        Register(3, "r3")
     );
 
-    public static readonly OperandForm FFF = new(
-        "f1, f2, f3",
-        1,
-        Operand.Float(1, "f1"),
-        Operand.Float(2, "f2"),
-        Operand.Float(3, "f3")
-    );
+    public static readonly OperandForm FFF = new("f1, f2, f3", 1, Float(1, "f1"), Float(2, "f2"), Float(3, "f3"));
 
     public static readonly OperandForm RegisterNumber16 = new(
         "r, imm16 (b2 b3)",
         1,
-        Operand.Register(1, "r"),
-        Operand.Unsigned(2, 2, "imm16")
+        Register(1, "r"),
+        Unsigned(2, 2, "imm16")
     );
 
     public static readonly OperandForm FloatNumber16 = new(
         "f, imm16 (b2 b3)",
         1,
-        Operand.Float(1, "f"),
-        Operand.Unsigned(2, 2, "imm16") with
-        {
-            Kind = OperandKind.WholeFloat,
-        }
+        Float(1, "f"),
+        Unsigned(2, 2, "imm16", OperandKind.WholeFloat)
     );
 
-    public static readonly OperandForm Number16 = new("imm16 (b1 b2)", 1, Operand.Unsigned(1, 2, "imm16"));
+    public static readonly OperandForm Number16 = new("imm16 (b1 b2)", 1, Unsigned(1, 2, "imm16"));
 
     public static readonly OperandForm Target16 = new(
         "imm16 (b1 b2)",
         1,
-        Operand.Unsigned(1, 2, "target") with
-        {
-            Kind = OperandKind.CodeAddress,
-        }
+        Unsigned(1, 2, "target", OperandKind.CodeAddress)
     );
 
     public static readonly OperandForm String16 = new(
         "imm16 (b1 b2)",
         1,
-        Operand.Unsigned(1, 2, "text") with
-        {
-            Kind = OperandKind.DataOffset,
-        }
+        Unsigned(1, 2, "text", OperandKind.DataOffset)
     );
 
-    public static readonly OperandForm RegisterBits = new(
-        "r, bits (b2)",
-        1,
-        Operand.Register(1, "r"),
-        Operand.Unsigned(2, 1, "bits")
-    );
+    public static readonly OperandForm RegisterBits = new("r, bits (b2)", 1, Register(1, "r"), Unsigned(2, 1, "bits"));
 
     public static readonly OperandForm Target24 = new(
         "imm24 (b1 b2 b3)",
         1,
-        Operand.Unsigned(1, 3, "target") with
-        {
-            Kind = OperandKind.CodeAddress,
-        }
+        Unsigned(1, 3, "target", OperandKind.CodeAddress)
     );
 
-    public static readonly OperandForm RegisterSlot = new(
-        "r, s16 (b2 b3)",
-        1,
-        Operand.Register(1, "r"),
-        Operand.Signed(2, 2, "slot")
-    );
+    public static readonly OperandForm RegisterSlot = new("r, s16 (b2 b3)", 1, Register(1, "r"), Signed(2, 2, "slot"));
 
     public static readonly OperandForm RegisterRegisterOffset = new(
         "r1, r2, offset (b3)",
         1,
-        Operand.Register(1, "r1"),
-        Operand.Register(2, "r2"),
-        Operand.Unsigned(3, 1, "offset")
+        Register(1, "r1"),
+        Register(2, "r2"),
+        Unsigned(3, 1, "offset")
     );
 
     public static readonly OperandForm RegisterFloatOffset = new(
         "r, f, offset (b3)",
         1,
-        Operand.Register(1, "r"),
-        Operand.Float(2, "f"),
-        Operand.Unsigned(3, 1, "offset")
+        Register(1, "r"),
+        Float(2, "f"),
+        Unsigned(3, 1, "offset")
     );
 
     public static readonly OperandForm RegisterRegisterSigned8 = new(
         "r1, r2, s8 (b3)",
         1,
-        Operand.Register(1, "r1"),
-        Operand.Register(2, "r2"),
-        Operand.Signed(3, 1, "s8")
+        Register(1, "r1"),
+        Register(2, "r2"),
+        Signed(3, 1, "s8")
     );
 
     public static readonly OperandForm RegisterNumber32 = new(
         "r, imm32 (word 1)",
         2,
-        Operand.Register(1, "r"),
-        Operand.Signed(4, 4, "imm32") with
+        Register(1, "r"),
+        Signed(4, 4, "imm32") with
         {
             Maximum = uint.MaxValue,
         }
@@ -220,7 +187,7 @@ internal sealed class OperandForm
     public static readonly OperandForm FloatNumber64 = new(
         "f, imm64 (words 1, 2)",
         3,
-        Operand.Float(1, "f"),
+        Float(1, "f"),
         new Operand(OperandKind.Float, "imm64", 4, 8, long.MinValue, long.MaxValue)
     );
 }

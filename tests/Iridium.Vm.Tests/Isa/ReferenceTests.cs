@@ -42,10 +42,10 @@ public sealed class ReferenceTests
     }
 
     [Fact]
-    public void Help_knows_every_instruction_in_any_case()
+    public void Every_instruction_is_found_in_any_case()
     {
-        Assert.Equal("ADD $r1 $r2 $r3    r3 = r1 + r2", Reference.HelpFor("add"));
-        Assert.All(InstructionSet.Table, row => Assert.NotNull(Reference.HelpFor(row.Name.ToLowerInvariant())));
-        Assert.Null(Reference.HelpFor("nothing"));
+        Assert.Equal("ADD $r1 $r2 $r3", InstructionSet.Find("add")!.Syntax);
+        Assert.All(InstructionSet.Table, row => Assert.Same(row, InstructionSet.Find(row.Name.ToLowerInvariant())));
+        Assert.Null(InstructionSet.Find("nothing"));
     }
 }
