@@ -65,15 +65,8 @@ internal sealed class ModuleNames
                 // Such as `K, V = TypeVar("K"), TypeVar("V")`.
                 case Statement.Assignment { Targets: [Expression.Tuple names], Value: Expression.Tuple values } both
                     when names.Items.Length == values.Items.Length:
-                    Bind([
-                        .. names.Items.Zip(values.Items, (name, value) =>
-                            both with
-                            {
-                                Targets = [name],
-                                Value = value,
-                            }
-                        ),
-                    ]);
+                    foreach ((Expression name, Expression value) in names.Items.Zip(values.Items))
+                        Bind([both with { Targets = [name], Value = value }]);
                     break;
                 case Statement.Annotation { Target: Expression.Name target, Value: not null }:
                     Define(target.Id, statement);
@@ -106,6 +99,6 @@ internal sealed class ModuleNames
         if (import.Names.IsEmpty)
             StarImports.Add(module);
         foreach (ImportedName name in import.Names)
-            Symbols[name.Alias ?? name.Name] = new Symbol.Imported($"{module}.{name.Name}");
+            Symbols[name.BoundName] = new Symbol.Imported($"{module}.{name.Name}");
     }
 }

@@ -137,13 +137,11 @@ internal sealed class VersionFacts
     {
         if (code.Retained is not null || code.Module >= _program.Own.Modules)
             return null;
-        ImmutableArray<Statement> body = _sources[code.Module]?.Body
-            ?? LibrarySources.Find(_program.Modules[code.Module].Name)?.Tree.Body
-            ?? [];
+        ImmutableArray<Statement> body = BodyOf(code.Module);
         Statement? found = null;
         foreach (string name in code.QualifiedName.Split('.').Where(part => part != "<locals>"))
         {
-            Statement[] named = [.. Flatten(body).Where(statement => NameOf(statement) == name)];
+            Statement[] named = [.. Statement.AllIn(body).Where(statement => NameOf(statement) == name)];
             found = named.LastOrDefault(statement =>
                 (statement as Statement.Function)?.Signature.Parameters.Length == code.Parameters.Length
             ) ?? named.LastOrDefault();
@@ -165,7 +163,8 @@ internal sealed class VersionFacts
     {
         if (_sources.ElementAtOrDefault(module) is not { } source)
             return (0, -1);
-        Statement? found = Flatten(source.Body, includesBlocks: true)
+        Statement? found = Statement
+            .AllIn(source.Body)
             .LastOrDefault(statement => LinesOf(statement) is var (first, last) && first <= line && line <= last);
         return found is Statement.Assignment or Statement.Annotation or Statement.Augmentation or Statement.If
             ? LinesOf(found)
@@ -175,10 +174,7 @@ internal sealed class VersionFacts
             (
                 source.Source.LineOf(statement.Span.Start),
                 source.Source.LineOf(
-                    Math.Max(
-                        statement.Span.Start,
-                        Flatten([statement], includesBlocks: true).Max(inner => inner.Span.End) - 1
-                    )
+                    Math.Max(statement.Span.Start, Statement.AllIn([statement]).Max(inner => inner.Span.End) - 1)
                 )
             );
     }
@@ -200,38 +196,10 @@ internal sealed class VersionFacts
     private static string? NameOf(Statement statement) =>
         (statement as Statement.Function)?.Name ?? (statement as Statement.Class)?.Name;
 
-    /// <summary>Lists the statements of one scope, including those in its blocks.</summary>
-    /// <param name="body">The scope's statements.</param>
-    /// <param name="includesBlocks">Whether a statement with blocks is listed too, before their contents.</param>
-    private static IEnumerable<Statement> Flatten(IEnumerable<Statement> body, bool includesBlocks = false) =>
-        body.SelectMany(statement =>
-            BlocksOf(statement) is not { } inner ? [statement]
-            : includesBlocks ? Flatten(inner, true).Prepend(statement)
-            : Flatten(inner)
-        );
-
-    private static IEnumerable<Statement>? BlocksOf(Statement statement) =>
-        statement switch
-        {
-            Statement.If branches => [.. branches.Branches.SelectMany(branch => branch.Body), .. branches.Else],
-            Statement.Try guarded =>
-            [
-                .. guarded.Body,
-                .. guarded.Handlers.SelectMany(handler => handler.Body),
-                .. guarded.Else,
-                .. guarded.Finally,
-            ],
-            Statement.With with => with.Body,
-            Statement.For loop => loop.Body.Concat(loop.Else),
-            Statement.While loop => loop.Body.Concat(loop.Else),
-            Statement.Match match => match.Cases.SelectMany(one => one.Body),
-            _ => null,
-        };
-
     private static bool IsFinal(Expression hint) =>
         hint switch
         {
-            Expression.Name { Id: "Final" } or Expression.Attribute { Id: "Final" } => true,
+            { LastName: "Final" } => true,
             Expression.Subscript subscript => IsFinal(subscript.Value),
             Expression.Constant { Value: string text } => text.Split('[')[0].Split('.')[^1] == "Final",
             _ => false,
@@ -241,6 +209,9 @@ internal sealed class VersionFacts
         _program.SlotOf(_program.ModulesByName.GetValueOrDefault(module, -1), name);
 
     private string TextOf(EncodedInstruction instruction) => _program.Constants[instruction.D].String ?? "";
+
+    private ImmutableArray<Statement> BodyOf(int module) =>
+        _sources[module]?.Body ?? LibrarySources.Find(_program.Modules[module].Name)?.Tree.Body ?? [];
 
     private void Note(int slot, SlotUse use)
     {
@@ -278,11 +249,7 @@ internal sealed class VersionFacts
                 NoteImport(instruction.D, imported, previous.Opcode == Opcode.Importfrom ? TextOf(previous) : null);
             previous = instruction;
         }
-        foreach (
-            Statement statement in Flatten(
-                _sources[module]?.Body ?? LibrarySources.Find(_program.Modules[module].Name)?.Tree.Body ?? []
-            )
-        )
+        foreach (Statement statement in Statement.AllIn(BodyOf(module)))
         {
             if (NameOf(statement) is { } name)
                 Note(_program.SlotOf(module, name), SlotUse.Defined);

@@ -100,7 +100,7 @@ internal sealed class CellAnalysis
         [
             needed.Select(pair => new object?[] { pair.Key, pair.Value }).ToArray(),
             calls
-                .Where(call => !IsBound(CalleeOf(call)) && !IsUnpacked(call.Call.Arguments))
+                .Where(call => !IsBound(CalleeOf(call)) && !call.Call.Arguments.Any(one => one.IsUnpacked))
                 .Select(Describe)
                 .ToArray(),
             _names.Globals.Concat(functionsReflect ? [AnyName] : []).ToArray(),
@@ -112,9 +112,6 @@ internal sealed class CellAnalysis
         found.Call.Function is Expression.Name name && found.Scope.Find(name.Id) is null;
 
     private static string CalleeOf(FoundCall found) => ((Expression.Name)found.Call.Function).Id;
-
-    private static bool IsUnpacked(ImmutableArray<Argument> arguments) =>
-        arguments.Any(argument => argument.Kind is ArgumentKind.Star or ArgumentKind.DoubleStar);
 
     private static bool IsGlobal(string name, Scope scope) => scope.Find(name) is null && !scope.IsClassName(name);
 
@@ -174,9 +171,7 @@ internal sealed class CellAnalysis
         }
         foreach ((Expression.Call call, Scope scope) in _names.Calls)
         {
-            string function = call.Function is Expression.Attribute member
-                ? member.Id
-                : ((Expression.Name)call.Function).Id;
+            string function = call.Function.LastName!;
             if (!Combinators.Contains(function) && ArgumentOfRun(call) is null)
                 continue;
             int count = function == "gather" ? call.Arguments.Length : 1;
@@ -218,8 +213,7 @@ internal sealed class CellAnalysis
         {
             Expression.Starred starred => [starred.Value],
             Expression.Conditional choice => [choice.Then, choice.Else],
-            Expression.List list => list.Items,
-            Expression.Tuple tuple => tuple.Items,
+            Expression.Sequence sequence => sequence.Items,
             Expression.Set set => set.Items,
             Expression.Dict dict => dict.Items.Select(item => item.Value),
             _ => [],

@@ -15,9 +15,7 @@ internal sealed partial class FunctionCompiler
         // If the target is the top temporary, use it for the callee so that the result needs no move.
         int callee = target == _top - 1 && !IsVariable(target) ? target : Temporary();
         _top = callee + 1;
-        bool plain =
-            call.Arguments.Length <= ChunkLength
-            && call.Arguments.All(argument => argument.Kind is ArgumentKind.Positional or ArgumentKind.Keyword);
+        bool plain = call.Arguments.Length <= ChunkLength && call.Arguments.All(argument => !argument.IsUnpacked);
         if (IsSuperWithoutArguments(call))
             CallSuper(call, callee);
         else if (plain && call.Function is Expression.Attribute method)
@@ -110,8 +108,8 @@ internal sealed partial class FunctionCompiler
     {
         int positional = Temporary();
         int named = Temporary();
-        Argument[] keywords = [.. arguments.Where(IsNamed)];
-        Argument[] others = [.. arguments.Where(argument => !IsNamed(argument))];
+        Argument[] keywords = [.. arguments.Where(argument => argument.IsNamed)];
+        Argument[] others = [.. arguments.Where(argument => !argument.IsNamed)];
         if (others is [{ Kind: ArgumentKind.Star } only] && keywords.Any(one => one.Value is not Expression.Name))
         {
             // CPython evaluates a lone starred argument before the keywords, but iterates it after them.
@@ -167,16 +165,11 @@ internal sealed partial class FunctionCompiler
         && _scope.Find(name.Id) is { IsDeclaredNonlocal: false } variable
         && (variable.Owner.UseOf(variable.Name) & (kind | NameUse.Bound)) == kind;
 
-    private static bool IsNamed(Argument argument) => argument.Kind is ArgumentKind.Keyword or ArgumentKind.DoubleStar;
-
     /// <summary>Creates a list or a dict from the first few plain arguments, and then adds the others.</summary>
     private void Collect(Argument[] arguments, Opcode display, int target)
     {
         const int MaxLeading = 4;
-        Argument[] leading =
-        [
-            .. arguments.Take(MaxLeading).TakeWhile(one => one.Kind is ArgumentKind.Positional or ArgumentKind.Keyword),
-        ];
+        Argument[] leading = [.. arguments.Take(MaxLeading).TakeWhile(one => !one.IsUnpacked)];
         int first = _top;
         foreach (Argument argument in leading)
         {

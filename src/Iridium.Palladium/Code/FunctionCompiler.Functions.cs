@@ -331,7 +331,7 @@ internal sealed partial class FunctionCompiler
         FunctionBuilder code = Image.NewFunction();
         Emit(Opcode.Function, Temporary(), NoRegister, NoRegister, code.Number);
         LoadConstant(type.Name, Temporary());
-        bool plain = arguments.All(item => item.Kind is ArgumentKind.Positional or ArgumentKind.Keyword);
+        bool plain = arguments.All(item => !item.IsUnpacked);
         if (plain)
         {
             int names = EvaluateArguments(arguments);
@@ -365,8 +365,8 @@ internal sealed partial class FunctionCompiler
         Move(body + 1, callee + 2);
         Emit(Opcode.List, callee + 1, body, d: 2);
         _top = callee + 3;
-        AddUnpacked([.. arguments.Where(argument => !IsNamed(argument))], callee + 1);
-        CollectKeywords([.. arguments.Where(IsNamed)], callee + 2);
+        AddUnpacked([.. arguments.Where(argument => !argument.IsNamed)], callee + 1);
+        CollectKeywords([.. arguments.Where(argument => argument.IsNamed)], callee + 2);
         At(type.Header);
         Emit(Opcode.Callx, callee);
     }
@@ -389,7 +389,7 @@ internal sealed partial class FunctionCompiler
             LoadConstant(documentation, value);
             Store("__doc__", value);
         }
-        if (HasAnnotations(type.Body))
+        if (type.Body.Any(IsOrHasAnnotation))
             BuildAnnotations();
         _top = value;
         Write(type.Body);
@@ -410,21 +410,6 @@ internal sealed partial class FunctionCompiler
         _top = value;
     }
 
-    /// <summary>Whether a class body has annotations, including in nested blocks.</summary>
-    private static bool HasAnnotations(ImmutableArray<Statement> body) =>
-        body.Any(statement =>
-            statement switch
-            {
-                Statement.Annotation { IsSimple: true } => true,
-                Statement.If branches => branches.Branches.Any(branch => HasAnnotations(branch.Body))
-                    || HasAnnotations(branches.Else),
-                Statement.Try guarded => HasAnnotations(guarded.Body)
-                    || guarded.Handlers.Any(handler => HasAnnotations(handler.Body))
-                    || HasAnnotations(guarded.Else)
-                    || HasAnnotations(guarded.Finally),
-                Statement.With with => HasAnnotations(with.Body),
-                Statement.For loop => HasAnnotations(loop.Body),
-                _ => false,
-            }
-        );
+    private static bool IsOrHasAnnotation(Statement statement) =>
+        statement is Statement.Annotation { IsSimple: true } || statement.Nested().Any(IsOrHasAnnotation);
 }

@@ -169,11 +169,8 @@ internal sealed partial class FunctionCompiler
                 At(subscript.Span);
                 Emit(Opcode.Setitem, container, index, value);
                 break;
-            case Expression.Tuple tuple:
-                Unpack(tuple.Items, tuple.Span, value);
-                break;
-            case Expression.List list:
-                Unpack(list.Items, list.Span, value);
+            case Expression.Sequence targets:
+                Unpack(targets.Items, targets.Span, value);
                 break;
         }
         _top = top;
@@ -299,12 +296,8 @@ internal sealed partial class FunctionCompiler
                 At(subscript.Span);
                 Emit(Opcode.Delitem, container, index);
                 break;
-            case Expression.Tuple tuple:
-                foreach (Expression item in tuple.Items)
-                    Delete(item);
-                break;
-            case Expression.List list:
-                foreach (Expression item in list.Items)
+            case Expression.Sequence targets:
+                foreach (Expression item in targets.Items)
                     Delete(item);
                 break;
         }
@@ -513,7 +506,7 @@ internal sealed partial class FunctionCompiler
                 LoadPlaceholder($"{source}.{name.Name}", value);
             else
                 Emit(Opcode.Importfrom, value, module, d: StringConstant(name.Name));
-            Store(name.Alias ?? name.Name, value);
+            Store(name.BoundName, value);
         }
     }
 }

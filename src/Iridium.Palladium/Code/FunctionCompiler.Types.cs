@@ -173,14 +173,8 @@ internal sealed partial class FunctionCompiler
         Emit(Opcode.Callv, generic, 1, 0, -1);
         Store(TypingNames.GenericBase, generic);
         _top = generic;
-        var argument = new Argument(
-            ArgumentKind.Positional,
-            null,
-            new Expression.Name(TypingNames.GenericBase, type.Header),
-            type.Header
-        );
-        int bases = arguments.Count(item => item.Kind is ArgumentKind.Positional or ArgumentKind.Star);
-        return arguments.Insert(bases, argument);
+        int bases = arguments.Count(item => !item.IsNamed);
+        return arguments.Insert(bases, Argument.Positional(new Expression.Name(TypingNames.GenericBase, type.Header)));
     }
 
     private void Write(Statement.TypeAlias alias)

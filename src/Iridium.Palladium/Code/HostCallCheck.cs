@@ -82,7 +82,7 @@ internal sealed class HostCallCheck(SourceModule module, Func<string, SourceModu
     /// <summary>Returns the message that Python would raise at run time, or null.</summary>
     private string? ErrorOf(Statement.Function function, ImmutableArray<Argument> arguments)
     {
-        if (arguments.Any(argument => argument.Kind is ArgumentKind.Star or ArgumentKind.DoubleStar))
+        if (arguments.Any(argument => argument.IsUnpacked))
             return null;
         ImmutableArray<Parameter> parameters = function.Signature.Parameters;
         Parameter[] named = [.. parameters.Where(parameter => parameter.Kind != ParameterKind.Star)];

@@ -121,14 +121,7 @@ internal static class HostModule
     {
         Span span = function.Header;
         var arguments = ImmutableArray.CreateBuilder<Argument>();
-        arguments.Add(
-            new Argument(
-                ArgumentKind.Positional,
-                null,
-                new Expression.Constant($"{module}.{function.Name}", span),
-                span
-            )
-        );
+        arguments.Add(Argument.Positional(new Expression.Constant($"{module}.{function.Name}", span)));
         // The arguments of an async call are stored, which an ellipsis cannot be. As keywords, omitted ones can be left
         // out.
         bool usesKeywords =

@@ -131,7 +131,7 @@ internal sealed class LibraryCheck
                 .. _module.Names.Reads.Where(read => IsCalled(read.Scope)).Select(read => read.Name),
             ];
             _own.NamesUsedFrom(source)
-                .UnionWith(from.Names.Where(part => used.Contains(part.Alias ?? part.Name)).Select(part => part.Name));
+                .UnionWith(from.Names.Where(part => used.Contains(part.BoundName)).Select(part => part.Name));
         }
         foreach (GlobalUse use in _module.Names.GlobalUses)
         {
@@ -182,7 +182,7 @@ internal sealed class LibraryCheck
                 if (IsAvailable(imported.Module) || MayComeFromHook(imported.Module))
                     continue;
                 _missingModules.Add(imported.Module);
-                string bound = imported.Alias ?? imported.Module.Split('.')[0];
+                string bound = imported.BoundName;
                 Report(
                     import,
                     imported,
@@ -225,7 +225,7 @@ internal sealed class LibraryCheck
             Report(
                 import,
                 part,
-                part.Alias ?? part.Name,
+                part.BoundName,
                 isThere ? part.Span : from.Span,
                 unused,
                 isThere ? SourceErrorKind.ImportError : SourceErrorKind.ModuleNotFoundError,

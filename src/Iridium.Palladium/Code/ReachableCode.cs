@@ -210,7 +210,7 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
                 : statement.Statement,
         ];
 
-        bool IsNeeded(ImportedName name) => reached.Names.Contains(name.Alias ?? name.Name);
+        bool IsNeeded(ImportedName name) => reached.Names.Contains(name.BoundName);
     }
 
     private Reached Of(SourceModule module)
@@ -339,7 +339,7 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
             Add(module, found, found.IsHostProvided ? NamesReadBy(module) : null);
         foreach (ImportedName part in from.Names)
         {
-            string bound = part.Alias ?? part.Name;
+            string bound = part.BoundName;
             if (!isWanted(bound))
                 continue;
             if (found is not null)

@@ -18,7 +18,7 @@ internal static class ShapedModule
     public static Module Of(Module script, ProgramShape shape)
     {
         ImmutableArray<Statement> body = script.Body;
-        if (shape.Entry.Length > 0 && body.Any(Returns))
+        if (shape.Entry.Length > 0 && Statement.AllIn(body).Any(statement => statement is Statement.Return))
             body = [Wrap(body, shape.Entry)];
         if (shape.Prelude.Length > 0)
             body = [new Statement.ImportFrom(Prelude, 0, [], NoSpan), .. body];
@@ -64,22 +64,4 @@ internal static class ShapedModule
             Span = NoSpan,
         };
     }
-
-    /// <summary>Whether a statement contains a <c>return</c> outside any function.</summary>
-    private static bool Returns(Statement statement) =>
-        statement switch
-        {
-            Statement.Return => true,
-            Statement.If branches => branches.Branches.Any(branch => branch.Body.Any(Returns))
-                || branches.Else.Any(Returns),
-            Statement.While loop => loop.Body.Any(Returns) || loop.Else.Any(Returns),
-            Statement.For loop => loop.Body.Any(Returns) || loop.Else.Any(Returns),
-            Statement.With with => with.Body.Any(Returns),
-            Statement.Match match => match.Cases.Any(one => one.Body.Any(Returns)),
-            Statement.Try attempt => attempt.Body.Any(Returns)
-                || attempt.Handlers.Any(handler => handler.Body.Any(Returns))
-                || attempt.Else.Any(Returns)
-                || attempt.Finally.Any(Returns),
-            _ => false,
-        };
 }

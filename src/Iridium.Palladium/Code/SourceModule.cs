@@ -249,12 +249,7 @@ internal sealed class SourceModule
         {
             if (assignment.Targets is not [Expression.Name { Id: "__all__" }])
                 continue;
-            ImmutableArray<Expression> items = assignment.Value switch
-            {
-                Expression.List list => list.Items,
-                Expression.Tuple tuple => tuple.Items,
-                _ => [],
-            };
+            ImmutableArray<Expression> items = (assignment.Value as Expression.Sequence)?.Items ?? [];
             return [.. items.OfType<Expression.Constant>().Select(item => item.Value).OfType<string>()];
         }
         return

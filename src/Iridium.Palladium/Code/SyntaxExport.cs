@@ -267,10 +267,10 @@ internal sealed class SyntaxExport(SourceText source, Heap heap)
     private static (string, object?[]) Of(string name, params ReadOnlySpan<object?> fields) => (name, fields.ToArray());
 
     private static IEnumerable<Argument> Positional(ImmutableArray<Argument> arguments) =>
-        arguments.Where(argument => argument.Kind is ArgumentKind.Positional or ArgumentKind.Star);
+        arguments.Where(argument => !argument.IsNamed);
 
     private static IEnumerable<Argument> Keywords(ImmutableArray<Argument> arguments) =>
-        arguments.Where(argument => argument.Kind is ArgumentKind.Keyword or ArgumentKind.DoubleStar);
+        arguments.Where(argument => argument.IsNamed);
 
     /// <summary>Converts a constant, a list of fields, or a node, which becomes a later entry.</summary>
     public Value ValueOf(object? field)

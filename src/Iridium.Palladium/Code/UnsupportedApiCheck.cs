@@ -150,7 +150,7 @@ internal sealed class UnsupportedApiCheck(
 
     private void CheckEncoding(Expression.Call call)
     {
-        string function = (call.Function as Expression.Attribute)?.Id ?? ((Expression.Name)call.Function).Id;
+        string function = call.Function.LastName!;
         int place = function switch
         {
             "encode"

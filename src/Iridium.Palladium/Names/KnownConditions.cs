@@ -18,9 +18,8 @@ internal static class KnownConditions
             Expression.Unary("not", var operand, _) => !ValueOf(operand),
             Expression.Boolean(var isAnd, var operands, _) when operands.Any(operand => ValueOf(operand) == !isAnd) =>
                 !isAnd,
-            Expression.Name { Id: "PY2" or "TYPE_CHECKING" } or Expression.Attribute { Id: "PY2" or "TYPE_CHECKING" } =>
-                false,
-            Expression.Name { Id: "PY3" } or Expression.Attribute { Id: "PY3" } => true,
+            { LastName: "PY2" or "TYPE_CHECKING" } => false,
+            { LastName: "PY3" } => true,
             Expression.Call(Expression.Attribute(var text, "startswith", _), [var start], _)
                 when IsOtherSystem(text, start.Value) => false,
             Expression.Comparison(var left, [("==" or "!=", var right) step], _) when IsOtherSystem(left, right) =>

@@ -104,11 +104,8 @@ internal sealed partial class NameCollector
                 NoteGuards(boolean);
                 Visit(boolean.Operands);
                 break;
-            case Expression.List list:
-                Visit(list.Items);
-                break;
-            case Expression.Tuple tuple:
-                Visit(tuple.Items);
+            case Expression.Sequence sequence:
+                Visit(sequence.Items);
                 break;
             case Expression.Set set:
                 Visit(set.Items);
@@ -225,12 +222,8 @@ internal sealed partial class NameCollector
             case Expression.Starred starred:
                 Bind(starred.Value, use);
                 break;
-            case Expression.List list:
-                foreach (Expression item in list.Items)
-                    Bind(item, use);
-                break;
-            case Expression.Tuple tuple:
-                foreach (Expression item in tuple.Items)
+            case Expression.Sequence targets:
+                foreach (Expression item in targets.Items)
                     Bind(item, use);
                 break;
             default:

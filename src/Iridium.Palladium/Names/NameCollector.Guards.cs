@@ -72,7 +72,7 @@ internal sealed partial class NameCollector
     {
         foreach (WithItem item in with.Items)
         {
-            if (item.Context is Expression.Call call && LastName(call.Function) is "suppress")
+            if (item.Context is Expression.Call call && call.Function.LastName is "suppress")
                 Guards.AddHandled(with.Body, call.Arguments.Select(argument => argument.Value));
         }
     }

@@ -45,7 +45,7 @@ internal sealed partial class NameCollector
         table.HasStarImport |= import is Statement.ImportFrom { Names.IsEmpty: true };
         if (import is Statement.ImportFrom { Module: "types", Level: 0 } types)
             foreach (ImportedName name in types.Names)
-                _importedTypes[name.Alias ?? name.Name] = name.Name;
+                _importedTypes[name.BoundName] = name.Name;
         if (import is Statement.ImportFrom from && from.Names.Any(name => name.Name == nameof(WebhookRequest)))
             Require(WebhookRequest.PythonModule, "parse");
         if (import is not Statement.Import modules)
@@ -70,7 +70,7 @@ internal sealed partial class NameCollector
             case ("isinstance" or "issubclass", [_, { Value: var wanted }]):
                 // These two are the most common, and a single method covers them.
                 foreach (Expression type in wanted is Expression.Tuple several ? several.Items : [wanted])
-                    if (LastName(type) is not ("Callable" or "Iterable"))
+                    if (type.LastName is not ("Callable" or "Iterable"))
                         NoteClass(type);
                 break;
             case ("vars", [var owner]):
@@ -85,12 +85,9 @@ internal sealed partial class NameCollector
 
     private void NoteClass(Expression type)
     {
-        if (LastName(type is Expression.Subscript generic ? generic.Value : type) is { } name)
+        if ((type is Expression.Subscript generic ? generic.Value : type).LastName is { } name)
             table.UsedAsClasses.Add(name);
     }
-
-    private static string? LastName(Expression named) =>
-        (named as Expression.Name)?.Id ?? (named as Expression.Attribute)?.Id;
 
     /// <summary>Includes an optional attribute in the image.</summary>
     /// <param name="owner">The object, or null for the module itself.</param>
@@ -113,7 +110,7 @@ internal sealed partial class NameCollector
     /// <summary>Imports by name, webhooks and rare encodings need library code that is not in every image.</summary>
     private void NoteLookupByName(Expression.Call call)
     {
-        switch (LastName(call.Function), call.Arguments)
+        switch (call.Function.LastName, call.Arguments)
         {
             case (
                 "import_module"

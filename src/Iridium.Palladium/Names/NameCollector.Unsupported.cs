@@ -38,7 +38,7 @@ internal sealed partial class NameCollector
                 Reject($"overriding __next__ of {iterator.Id}", "store an instance in an attribute", next.Header);
         }
         if (parent is Expression.Name { Id: "super" or "reversed" or "filter" } name && IsBuiltIn(name.Id))
-            Reject($"deriving from {LastName(parent)}", "store an instance in an attribute", parent.Span);
+            Reject($"deriving from {parent.LastName}", "store an instance in an attribute", parent.Span);
     }
 
     private static Statement.Function? MethodOf(Statement.Class type, string name) =>
@@ -47,7 +47,7 @@ internal sealed partial class NameCollector
     private void CheckMetaclass(Statement.Class type)
     {
         bool isMetaclass = type.Arguments.Any(parent =>
-            parent.Kind == ArgumentKind.Positional && LastName(parent.Value) is "type" or "ABCMeta"
+            parent.Kind == ArgumentKind.Positional && parent.Value.LastName is "type" or "ABCMeta"
         );
         if (isMetaclass && MethodOf(type, "mro") is { } order)
             Reject("mro() in a metaclass", "reorder the bases", order.Header);

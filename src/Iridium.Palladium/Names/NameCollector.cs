@@ -121,7 +121,7 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors, b
                 foreach (ImportedName name in import.Names)
                 {
                     bool isKnown = import is { Level: 0, Module.Length: < MaxLibraryModuleLength };
-                    Bind(name.Alias ?? name.Name, name.Span, source: isKnown ? $"{import.Module}.{name.Name}" : null);
+                    Bind(name.BoundName, name.Span, source: isKnown ? $"{import.Module}.{name.Name}" : null);
                 }
                 break;
             case Statement.TypeAlias alias:
@@ -189,26 +189,15 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors, b
     /// <summary>Records the name at the start of <c>name.method(…)</c> or <c>name.field</c>.</summary>
     private void NoteChange(Expression expression)
     {
-        while (true)
-        {
-            switch (expression)
-            {
-                case Expression.Call call:
-                    expression = call.Function;
-                    continue;
-                case Expression.Attribute attribute:
-                    expression = attribute.Value;
-                    continue;
-                case Expression.Subscript subscript:
-                    expression = subscript.Value;
-                    continue;
-                case Expression.Name name:
-                    _topLevel.Changes.Add(name.Id);
-                    return;
-                default:
-                    return;
-            }
-        }
+        while (OwnerOf(expression) is { } owner)
+            expression = owner;
+        if (expression is Expression.Name name)
+            _topLevel.Changes.Add(name.Id);
+
+        static Expression? OwnerOf(Expression part) =>
+            (part as Expression.Call)?.Function
+            ?? (part as Expression.Attribute)?.Value
+            ?? (part as Expression.Subscript)?.Value;
     }
 
     private void VisitLoop(ImmutableArray<Statement> body)
@@ -289,8 +278,7 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors, b
 
     private void VisitFunction(Statement.Function function)
     {
-        foreach (Expression decorator in function.Decorators)
-            Visit(decorator);
+        Visit(function.Decorators);
         NoteGuards(function);
         VisitDefaults(function.Signature.Parameters);
         Bind(function.Name, function.Header, source: function);
@@ -385,8 +373,7 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors, b
 
     private void VisitClass(Statement.Class type)
     {
-        foreach (Expression decorator in type.Decorators)
-            Visit(decorator);
+        Visit(type.Decorators);
         Bind(type.Name, type.Header, source: type);
         Scope outer = _scope;
         OpenTypeParameters(type.TypeParameters);

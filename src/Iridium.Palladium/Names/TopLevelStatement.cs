@@ -24,11 +24,9 @@ internal sealed class TopLevelStatement(Statement statement)
 
     /// <summary>If this is an <c>import</c>, its modules by the names that they bind.</summary>
     public ILookup<string, ImportedModule> ImportedModules =>
-        field ??= ((statement as Statement.Import)?.Modules ?? []).ToLookup(module =>
-            module.Alias ?? module.Module.Split('.')[0]
-        );
+        field ??= ((statement as Statement.Import)?.Modules ?? []).ToLookup(module => module.BoundName);
 
     /// <summary>If this is a <c>from … import</c>, its parts by the names that they bind.</summary>
     public ILookup<string, ImportedName> ImportedNames =>
-        field ??= ((statement as Statement.ImportFrom)?.Names ?? []).ToLookup(name => name.Alias ?? name.Name);
+        field ??= ((statement as Statement.ImportFrom)?.Names ?? []).ToLookup(name => name.BoundName);
 }

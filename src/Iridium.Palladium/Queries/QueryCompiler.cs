@@ -186,7 +186,7 @@ internal sealed class QueryCompiler
 
         IEnumerable<string> NamesOf(Statement statement) =>
             statement is Statement.ImportFrom import
-                ? import.Names.Select(name => name.Alias ?? name.Name)
+                ? import.Names.Select(name => name.BoundName)
                 : bySpan[statement.Span].SelectMany(one => one.Binds.Count > 0 ? one.Binds : one.Changes);
 
         IEnumerable<string> ModulesOf(Statement import) =>

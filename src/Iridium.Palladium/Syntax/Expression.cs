@@ -6,6 +6,9 @@ namespace Iridium.Palladium.Syntax;
 /// <summary>An expression node. The tree's height is at most <see cref="Parser.MaxHeight"/>.</summary>
 internal abstract record Expression(Span Span)
 {
+    /// <summary>The identifier that a name or a dotted name ends with; null for any other expression.</summary>
+    public string? LastName => (this as Name)?.Id ?? (this as Attribute)?.Id;
+
     /// <summary>
     /// A number (<c>long</c>, <c>BigInteger</c>, <c>double</c>, <c>Complex</c>), a <c>string</c>, a <c>byte[]</c>, a
     /// <c>bool</c>, <see cref="Syntax.Ellipsis"/>, or null for None.
@@ -42,9 +45,12 @@ internal abstract record Expression(Span Span)
 
     public sealed record Lambda(ImmutableArray<Parameter> Parameters, Expression Body, Span Span) : Expression(Span);
 
-    public sealed record List(ImmutableArray<Expression> Items, Span Span) : Expression(Span);
+    /// <summary>A list or a tuple. As a target, either unpacks a value.</summary>
+    public abstract record Sequence(ImmutableArray<Expression> Items, Span Span) : Expression(Span);
 
-    public sealed record Tuple(ImmutableArray<Expression> Items, Span Span) : Expression(Span);
+    public sealed record List(ImmutableArray<Expression> Items, Span Span) : Sequence(Items, Span);
+
+    public sealed record Tuple(ImmutableArray<Expression> Items, Span Span) : Sequence(Items, Span);
 
     public sealed record Set(ImmutableArray<Expression> Items, Span Span) : Expression(Span);
 
@@ -128,7 +134,14 @@ internal enum ArgumentKind
 }
 
 /// <param name="Name">The keyword, or null.</param>
-internal sealed record Argument(ArgumentKind Kind, string? Name, Expression Value, Span Span);
+internal sealed record Argument(ArgumentKind Kind, string? Name, Expression Value, Span Span)
+{
+    public bool IsUnpacked => Kind is ArgumentKind.Star or ArgumentKind.DoubleStar;
+
+    public bool IsNamed => Kind is ArgumentKind.Keyword or ArgumentKind.DoubleStar;
+
+    public static Argument Positional(Expression value) => new(ArgumentKind.Positional, null, value, value.Span);
+}
 
 internal enum ParameterKind
 {

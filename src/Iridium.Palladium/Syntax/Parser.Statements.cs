@@ -197,7 +197,7 @@ internal sealed partial class Parser
         bool parenthesized = _tokens[first].Is("(");
         Take(":");
         Expression type = ParseExpression();
-        if (target is Expression.List or Expression.Tuple)
+        if (target is Expression.Sequence)
             Fail(target.Span, ErrorMessages.OnlySingleTarget(Targets.Describe(target)));
         else if (target is not (Expression.Name or Expression.Attribute or Expression.Subscript))
             Fail(target.Span, ErrorMessages.AnnotationTarget);
@@ -249,12 +249,7 @@ internal sealed partial class Parser
 
     private void CheckStars(Expression target)
     {
-        ImmutableArray<Expression> items = target switch
-        {
-            Expression.List list => list.Items,
-            Expression.Tuple tuple => tuple.Items,
-            _ => [],
-        };
+        ImmutableArray<Expression> items = (target as Expression.Sequence)?.Items ?? [];
         if (items.Count(item => item is Expression.Starred) > 1)
             Fail(target.Span, ErrorMessages.ManyStarredTargets);
         foreach (Expression item in items)

@@ -5,6 +5,29 @@ namespace Iridium.Palladium.Syntax;
 
 internal abstract record Statement(Span Span)
 {
+    /// <summary>Returns the statements in its blocks. The body of a function or class is another scope.</summary>
+    public IEnumerable<Statement> Nested() =>
+        this switch
+        {
+            If branches => branches.Branches.SelectMany(branch => branch.Body).Concat(branches.Else),
+            Try guarded =>
+            [
+                .. guarded.Body,
+                .. guarded.Handlers.SelectMany(handler => handler.Body),
+                .. guarded.Else,
+                .. guarded.Finally,
+            ],
+            With with => with.Body,
+            For loop => loop.Body.Concat(loop.Else),
+            While loop => loop.Body.Concat(loop.Else),
+            Match match => match.Cases.SelectMany(one => one.Body),
+            _ => [],
+        };
+
+    /// <summary>Lists the statements of one scope, each before those in its blocks.</summary>
+    public static IEnumerable<Statement> AllIn(IEnumerable<Statement> body) =>
+        body.SelectMany(statement => AllIn(statement.Nested()).Prepend(statement));
+
     /// <summary>An expression statement, whose value is discarded.</summary>
     public sealed record Evaluation(Expression Value, Span Span) : Statement(Span);
 
@@ -126,9 +149,15 @@ internal sealed record WithItem(Expression Context, Expression? Target);
 
 /// <param name="Module">The dotted module name.</param>
 /// <param name="Alias">The name after <c>as</c>, or null to bind the first component of the module name.</param>
-internal sealed record ImportedModule(string Module, string? Alias, Span Span);
+internal sealed record ImportedModule(string Module, string? Alias, Span Span)
+{
+    public string BoundName => Alias ?? Module.Split('.')[0];
+}
 
-internal sealed record ImportedName(string Name, string? Alias, Span Span);
+internal sealed record ImportedName(string Name, string? Alias, Span Span)
+{
+    public string BoundName => Alias ?? Name;
+}
 
 /// <param name="Returns">The annotation after <c>-&gt;</c>, or null.</param>
 internal sealed record Signature(ImmutableArray<Parameter> Parameters, Expression? Returns)

@@ -4,32 +4,16 @@ namespace Iridium.Palladium.Syntax;
 internal static class Targets
 {
     /// <summary>Returns the first part that cannot be assigned to, or null. Starred parts are checked too.</summary>
-    public static Expression? FindInvalid(Expression target, bool stars = true)
-    {
-        switch (target)
+    public static Expression? FindInvalid(Expression target, bool stars = true) =>
+        target switch
         {
-            case Expression.Name or Expression.Attribute or Expression.Subscript:
-                return null;
-            case Expression.Starred starred when stars:
-                return FindInvalid(starred.Value);
-            case Expression.List list:
-                return FindInvalid(list.Items, stars);
-            case Expression.Tuple tuple:
-                return FindInvalid(tuple.Items, stars);
-            default:
-                return target;
-        }
-    }
-
-    private static Expression? FindInvalid(IEnumerable<Expression> items, bool stars)
-    {
-        foreach (Expression item in items)
-        {
-            if (FindInvalid(item, stars) is { } invalid)
-                return invalid;
-        }
-        return null;
-    }
+            Expression.Name or Expression.Attribute or Expression.Subscript => null,
+            Expression.Starred starred when stars => FindInvalid(starred.Value),
+            Expression.Sequence targets => targets
+                .Items.Select(item => FindInvalid(item, stars))
+                .FirstOrDefault(part => part is not null),
+            _ => target,
+        };
 
     /// <summary>Whether a <c>=</c> after this expression might have been meant as <c>==</c>.</summary>
     public static bool IsComparable(Expression expression) =>
@@ -41,8 +25,7 @@ internal static class Targets
                 or Expression.Lambda
                 or Expression.Named
                 or Expression.Unary { Operator: "not" }
-                or Expression.List
-                or Expression.Tuple
+                or Expression.Sequence
                 or Expression.Constant { Value: null or bool }
                 or Expression.Comprehension { Kind: ComprehensionKind.Generator }
             );

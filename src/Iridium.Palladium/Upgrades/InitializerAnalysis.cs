@@ -180,8 +180,7 @@ internal sealed class InitializerAnalysis
                 .Ref is PropertyObject
                 ? OfMethod(Mangle(name, method), 0)
                 : [Mangle(name, method)],
-            Expression.Tuple tuple => tuple.Items.SelectMany(item => Assigned(item, method)),
-            Expression.List list => list.Items.SelectMany(item => Assigned(item, method)),
+            Expression.Sequence targets => targets.Items.SelectMany(item => Assigned(item, method)),
             Expression.Starred starred => Assigned(starred.Value, method),
             _ => [],
         };
@@ -208,9 +207,7 @@ internal sealed class InitializerAnalysis
             (Expression.Attribute { Id: var name } member, [{ Value: Expression.Name first }, ..])
                 when first.Id == method.Self => OfMethod(
                 name,
-                Array.FindIndex(_type.Mro, one =>
-                    one.Name == ((member.Value as Expression.Name)?.Id ?? (member.Value as Expression.Attribute)?.Id)
-                )
+                Array.FindIndex(_type.Mro, one => one.Name == member.Value.LastName)
             ),
             _ => [],
         };

@@ -55,14 +55,6 @@ internal sealed class ScheduleSites(ProgramCode old, ProgramCode current, Upgrad
         );
     }
 
-    private static string? LastNameOf(Expression expression) =>
-        expression switch
-        {
-            Expression.Name name => name.Id,
-            Expression.Attribute attribute => attribute.Id,
-            _ => null,
-        };
-
     private IEnumerable<Site> FindSkipped(ProgramCode program, HashSet<(string File, int Line)> ran)
     {
         foreach (ModuleCode module in program.Modules.Take(program.Own.Modules))
@@ -75,7 +67,7 @@ internal sealed class ScheduleSites(ProgramCode old, ProgramCode current, Upgrad
             HashSet<string> functions = [.. parsed.Tree.Body.OfType<Statement.Function>().Select(one => one.Name)];
             foreach (Expression.Call call in parsed.Names.Calls.Select(found => found.Call))
             {
-                if (LastNameOf(call.Function) != "schedule" || call.Arguments is not [{ Value: var target }, ..])
+                if (call.Function.LastName != "schedule" || call.Arguments is not [{ Value: var target }, ..])
                     continue;
                 if (ran.Contains((module.File, source.LineOf(call.Span.Start))))
                     continue;
@@ -83,7 +75,7 @@ internal sealed class ScheduleSites(ProgramCode old, ProgramCode current, Upgrad
                 runner.Charge(call.Span.End - call.Span.Start);
                 yield return new Site(
                     module.Source[call.Span.Start..call.Span.End],
-                    isVariable ? null : LastNameOf(target),
+                    isVariable ? null : target.LastName,
                     call.Arguments.FirstOrDefault(argument => argument.Name == "name")?.Value
                 );
             }

@@ -207,3 +207,26 @@ def keeps_its_variable():
 
 
 print(keeps_its_variable())
+
+
+# A class keeps the types of variables in every kind of block
+class InWhile:
+    while True:
+        first: int = 1
+        break
+
+
+class InMatch:
+    match 1:
+        case 1:
+            second: int = 2
+
+
+class InElse:
+    for _ in ():
+        pass
+    else:
+        third: int = 3
+
+
+print(InWhile.__annotations__, InMatch.__annotations__, InElse.__annotations__)
