@@ -160,16 +160,10 @@ internal sealed partial class FunctionCompiler
         Emit(Opcode.Callv, callee, 1, 0, -1);
         Move(target, callee);
         var compiler = new FunctionCompiler(_module, code, scope);
-        var frame = new FrameCode
+        WriteLater(compiler, compiler.NewCode(GeneratorParameter), () =>
         {
-            Parameters = [GeneratorParameter],
-            Positional = 1,
-            Captures = CapturesOf(scope),
-        };
-        _module.Pending.Enqueue(() => compiler.WriteFunction(frame, () =>
-            {
-                compiler.WriteClause(comprehension, 0, iterator: 0, () => compiler.YieldElement(comprehension.Element));
-                compiler.ReturnNone();
-            }));
+            compiler.WriteClause(comprehension, 0, iterator: 0, () => compiler.YieldElement(comprehension.Element));
+            compiler.ReturnNone();
+        });
     }
 }

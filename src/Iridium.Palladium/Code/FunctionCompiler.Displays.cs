@@ -13,15 +13,21 @@ internal sealed partial class FunctionCompiler
     /// </summary>
     private const int ChunkLength = 32;
 
+    /// <returns>The first of the consecutive temporaries that hold the values.</returns>
+    private int EvaluateAll(ImmutableArray<Expression> items)
+    {
+        int first = Temporaries(items.Length);
+        for (int i = 0; i < items.Length; i++)
+            Evaluate(items[i], first + i);
+        return first;
+    }
+
     private void EvaluateItems(ImmutableArray<Expression> items, Opcode opcode, int target)
     {
         bool starred = items.Any(item => item is Expression.Starred);
         if (!starred && items.Length <= ChunkLength)
         {
-            int first = items.IsEmpty ? target : Temporaries(items.Length);
-            for (int i = 0; i < items.Length; i++)
-                Evaluate(items[i], first + i);
-            Emit(opcode, target, first, d: items.Length);
+            Emit(opcode, target, items.IsEmpty ? target : EvaluateAll(items), d: items.Length);
             return;
         }
         int collected = Scratch(target);

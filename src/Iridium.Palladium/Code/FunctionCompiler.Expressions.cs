@@ -386,17 +386,12 @@ internal sealed partial class FunctionCompiler
             case Expression.Boolean boolean:
                 BranchBoolean(boolean, target, when);
                 break;
-            case Expression.Comparison { Steps.Length: > 1 } comparison:
+            case Expression.Comparison comparison:
                 CodeLabel end = _code.NewLabel();
                 int result = Temporary();
                 Compare(comparison, result, end);
                 _code.Mark(end);
                 _code.Emit(when ? Opcode.Jumpt : Opcode.Jumpf, target, result);
-                break;
-            case Expression.Comparison comparison:
-                int value = Temporary();
-                Compare(comparison, value, default);
-                _code.Emit(when ? Opcode.Jumpt : Opcode.Jumpf, target, value);
                 break;
             case Expression.Constant { Value: bool truth }:
                 if (truth == when)

@@ -19,24 +19,23 @@ internal sealed partial class FunctionCompiler
     {
         FunctionBuilder code = module.Image.NewFunction();
         var compiler = new FunctionCompiler(module, code, module.Names.Module);
-        FrameCode frame = module.Names.FindsGlobalsByName
-            ? new FrameCode { Parameters = [ValueMachine.GlobalsVariable, ValueMachine.LocalsVariable], Positional = 2 }
-            : new FrameCode { Docstring = module.Module.HostMethods is { } all ? compiler.StringConstant(all) : -1 };
+        FunctionCode frame = module.Names.FindsGlobalsByName
+            ? compiler.NewCode(ValueMachine.GlobalsVariable, ValueMachine.LocalsVariable)
+            : compiler.NewCode() with
+            {
+                Documentation = module.Module.HostMethods is { } all ? compiler.StringConstant(all) : -1,
+            };
         compiler.WriteFunction(frame, () =>
         {
             if (DocstringOf(body) is { } documentation)
-            {
-                int text = compiler.Temporary();
-                compiler.LoadConstant(documentation, text);
-                compiler.Store("__doc__", text);
-                compiler._top = text;
-            }
+                compiler.StoreConstant("__doc__", documentation);
             if (compiler.StoresAnnotations)
                 compiler.BuildAnnotations();
             compiler.Write(body);
             compiler.FinishAccumulators();
             compiler.ReturnNone();
         });
+        module.CompilePending();
         return code.Number;
     }
 
@@ -54,7 +53,7 @@ internal sealed partial class FunctionCompiler
                 .. from parameter in parameters where parameter.Default is not null select parameter.Default,
             ];
             Constants.TryEvaluate(new Expression.Tuple(defaults, function.Header), out Value constant);
-            FrameCode frame = compiler.FrameOf(parameters, compiler._frame) with
+            FunctionCode frame = compiler.NewCode(parameters) with
             {
                 Defaults = defaults.IsEmpty ? -1 : module.Image.Constant(constant),
             };
@@ -64,6 +63,7 @@ internal sealed partial class FunctionCompiler
                 compiler.ReturnNone();
             });
         }
+        module.CompilePending();
     }
 
     private static string? DocstringOf(ImmutableArray<Statement> body) =>
@@ -108,8 +108,10 @@ internal sealed partial class FunctionCompiler
         _top = result;
     }
 
+    private void Return(Expression result) => Emit(Opcode.Return, Operand(result));
+
     /// <summary>Assigns registers to variables, emits the body and completes the function.</summary>
-    private void WriteFunction(FrameCode frame, Action writeBody)
+    private void WriteFunction(FunctionCode frame, Action writeBody)
     {
         foreach (string parameter in frame.Parameters)
         {
@@ -132,7 +134,10 @@ internal sealed partial class FunctionCompiler
                 Emit(Opcode.Cell, _registers[variable]);
         }
         writeBody();
-        Finish(frame);
+
+        // The first call analyzes liveness, with a pass over the whole function for each level of loops.
+        _module.Errors.Source.Spend((long)_code.Length * _maxLoops / 32);
+        _code.Finish(frame with { Registers = _maxRegisters, Variables = NamedRegisters() });
     }
 
     private void AddVariable(Variable variable, bool bound)
@@ -143,10 +148,9 @@ internal sealed partial class FunctionCompiler
             Bind(register, variable.Name);
     }
 
-    private void Finish(FrameCode frame)
+    /// <summary>Describes this function, as far as that is known before its code is generated.</summary>
+    private FunctionCode NewCode(params ReadOnlySpan<string> positional)
     {
-        // The first call analyzes liveness, with a pass over the whole function for each level of loops.
-        _module.Errors.Source.Spend((long)_code.Length * _maxLoops / 32);
         FunctionKind kind = _frame.Kind switch
         {
             ScopeKind.Class => FunctionKind.ClassBody,
@@ -157,25 +161,16 @@ internal sealed partial class FunctionCompiler
             kind |= FunctionKind.Generator;
         if (_frame.IsAsync)
             kind |= FunctionKind.Coroutine;
-        _code.Finish(
-            new FunctionCode
-            {
-                Name = _frame.Name,
-                QualifiedName = _frame.QualifiedName,
-                Module = _module.Number,
-                Kind = kind,
-                Registers = _maxRegisters,
-                Parameters = frame.Parameters,
-                PositionalOnly = frame.PositionalOnly,
-                Positional = frame.Positional,
-                TakesRest = frame.TakesRest,
-                TakesKeywords = frame.TakesKeywords,
-                Captures = frame.Captures,
-                Documentation = frame.Docstring,
-                Defaults = frame.Defaults,
-                Variables = NamedRegisters(),
-            }
-        );
+        return new FunctionCode
+        {
+            Name = _frame.Name,
+            QualifiedName = _frame.QualifiedName,
+            Module = _module.Number,
+            Kind = kind,
+            Registers = 0,
+            Parameters = [.. positional],
+            Positional = positional.Length,
+        };
     }
 
     /// <remarks>Not LINQ: over value types it cannot be precompiled, and every new process would wait for it.</remarks>
@@ -192,31 +187,28 @@ internal sealed partial class FunctionCompiler
         return named.DrainToImmutable();
     }
 
-    /// <summary>Returns this frame's registers for the cells that a nested function captures.</summary>
-    private ImmutableArray<byte> CapturesOf(Scope scope) =>
-        [.. scope.Captured.Select(variable => (byte)_registers[variable])];
-
-    private FrameCode FrameOf(ImmutableArray<Parameter> parameters, Scope scope)
+    private FunctionCode NewCode(ImmutableArray<Parameter> parameters)
     {
         int Count(ParameterKind kind) => parameters.Count(parameter => parameter.Kind == kind);
-        int positionalOnly = Count(ParameterKind.PositionalOnly);
-        return new FrameCode
+        return NewCode() with
         {
-            Parameters = [.. parameters.Select(parameter => scope.Mangle(parameter.Name))],
-            PositionalOnly = positionalOnly,
-            Positional = positionalOnly + Count(ParameterKind.Positional),
+            Parameters = [.. parameters.Select(parameter => _frame.Mangle(parameter.Name))],
+            PositionalOnly = Count(ParameterKind.PositionalOnly),
+            Positional = Count(ParameterKind.PositionalOnly) + Count(ParameterKind.Positional),
             TakesRest = Count(ParameterKind.Star) > 0,
             TakesKeywords = Count(ParameterKind.DoubleStar) > 0,
-            Captures = CapturesOf(scope),
         };
     }
 
+    /// <summary>Queues a nested function, which captures cells from this frame's registers.</summary>
+    private void WriteLater(FunctionCompiler nested, FunctionCode frame, Action writeBody)
+    {
+        frame = frame with { Captures = [.. nested._frame.Captured.Select(variable => (byte)_registers[variable])] };
+        _module.Pending.Enqueue(() => nested.WriteFunction(frame, writeBody));
+    }
+
     private void EvaluateLambda(Expression.Lambda lambda, int target) =>
-        MakeFunction(lambda, lambda.Parameters, target, documentation: null, compiler =>
-        {
-            int result = compiler.Operand(lambda.Body);
-            compiler.Emit(Opcode.Return, result);
-        });
+        MakeFunction(lambda, lambda.Parameters, target, documentation: null, compiler => compiler.Return(lambda.Body));
 
     /// <summary>Emits the creation of a function and its defaults. The body is compiled later.</summary>
     private void MakeFunction(
@@ -233,12 +225,11 @@ internal sealed partial class FunctionCompiler
         FunctionBuilder code = Image.NewFunction();
         Emit(Opcode.Function, target, defaults, keywordDefaults, code.Number);
         _top = top;
-        FrameCode frame = FrameOf(parameters, scope) with
-        {
-            Docstring = documentation is null ? -1 : StringConstant(documentation),
-        };
         var compiler = new FunctionCompiler(_module, code, scope);
-        _module.Pending.Enqueue(() => compiler.WriteFunction(frame, () => writeBody(compiler)));
+        int docstring = documentation is null ? -1 : StringConstant(documentation);
+        WriteLater(compiler, compiler.NewCode(parameters) with { Documentation = docstring }, () =>
+            writeBody(compiler)
+        );
     }
 
     /// <returns>The registers with the tuple of positional defaults and the dict of keyword-only defaults.</returns>
@@ -348,13 +339,7 @@ internal sealed partial class FunctionCompiler
         Store(type.Name, result);
         _top = result - type.Decorators.Length;
         var compiler = new FunctionCompiler(_module, code, scope);
-        var frame = new FrameCode
-        {
-            Parameters = [NamespaceParameter],
-            Positional = 1,
-            Captures = CapturesOf(scope),
-        };
-        _module.Pending.Enqueue(() => compiler.WriteFunction(frame, () => compiler.WriteClassBody(type)));
+        WriteLater(compiler, compiler.NewCode(NamespaceParameter), () => compiler.WriteClassBody(type));
     }
 
     /// <summary><c>class A(*bases, **options)</c>.</summary>
@@ -402,8 +387,12 @@ internal sealed partial class FunctionCompiler
     /// <summary>Library classes omit these details, which would otherwise be in every snapshot.</summary>
     private void StoreDetail(string name, Value constant)
     {
-        if (_module.Module.IsLibrary)
-            return;
+        if (!_module.Module.IsLibrary)
+            StoreConstant(name, constant);
+    }
+
+    private void StoreConstant(string name, Value constant)
+    {
         int value = Temporary();
         LoadConstant(constant, value);
         Store(name, value);

@@ -11,6 +11,8 @@ namespace Iridium.Palladium.Code;
 /// </summary>
 internal sealed partial class FunctionCompiler
 {
+    private readonly record struct Captured(string Name, int Register);
+
     private void Write(Statement.Match match)
     {
         int subject = Temporary();
@@ -22,7 +24,7 @@ internal sealed partial class FunctionCompiler
             int top = _top;
             CodeLabel next = _code.NewLabel();
             RegisterSet before = _bound;
-            var captured = new List<(string Name, int Register)>();
+            var captured = new List<Captured>();
             Match(branch.Pattern, subject, next, captured);
             foreach ((string name, int register) in captured)
                 Store(name, register);
@@ -43,7 +45,7 @@ internal sealed partial class FunctionCompiler
     /// <summary>
     /// Emits a match that falls through on success and jumps on failure. Captures remain in allocated temporaries.
     /// </summary>
-    private void Match(Pattern pattern, int value, CodeLabel fails, List<(string Name, int Register)> captured)
+    private void Match(Pattern pattern, int value, CodeLabel fails, List<Captured> captured)
     {
         if (_isOutOfRegisters)
             return;
@@ -53,15 +55,12 @@ internal sealed partial class FunctionCompiler
             case Pattern.Value constant:
                 MatchValue(constant, value, fails);
                 break;
-            case Pattern.Capture { Name: { } name }:
-                captured.Add((name, value));
-                break;
-            case Pattern.Star { Name: { } name }:
-                captured.Add((name, value));
+            case Pattern.Capture or Pattern.Star when pattern.OwnName() is { } name:
+                captured.Add(new(name, value));
                 break;
             case Pattern.As named:
                 Match(named.Inner, value, fails, captured);
-                captured.Add((named.Name, value));
+                captured.Add(new(named.Name, value));
                 break;
             case Pattern.Or or:
                 MatchAny(or, value, fails, captured);
@@ -90,7 +89,7 @@ internal sealed partial class FunctionCompiler
     }
 
     /// <summary>All alternatives bind the same names, and each moves them to the same registers.</summary>
-    private void MatchAny(Pattern.Or or, int value, CodeLabel fails, List<(string Name, int Register)> captured)
+    private void MatchAny(Pattern.Or or, int value, CodeLabel fails, List<Captured> captured)
     {
         var names = new List<string>();
         or.CollectNames(names);
@@ -101,7 +100,7 @@ internal sealed partial class FunctionCompiler
             int top = _top;
             bool last = i == or.Alternatives.Length - 1;
             CodeLabel next = last ? fails : _code.NewLabel();
-            var own = new List<(string Name, int Register)>();
+            var own = new List<Captured>();
             Match(or.Alternatives[i], value, next, own);
             foreach ((string name, int register) in own)
                 Move(first + names.IndexOf(name), register);
@@ -114,7 +113,7 @@ internal sealed partial class FunctionCompiler
         }
         _code.Mark(fits);
         for (int i = 0; i < names.Count; i++)
-            captured.Add((names[i], first + i));
+            captured.Add(new(names[i], first + i));
     }
 
     /// <summary>Calls a library function that returns the parts of a matching value, or None.</summary>
@@ -139,19 +138,9 @@ internal sealed partial class FunctionCompiler
         return callee;
     }
 
-    private void MatchSequence(
-        Pattern.Sequence sequence,
-        int value,
-        CodeLabel fails,
-        List<(string Name, int Register)> captured
-    )
+    private void MatchSequence(Pattern.Sequence sequence, int value, CodeLabel fails, List<Captured> captured)
     {
-        int star = -1;
-        for (int i = 0; i < sequence.Items.Length; i++)
-        {
-            if (sequence.Items[i] is Pattern.Star)
-                star = i;
-        }
+        int star = Array.FindIndex([.. sequence.Items], item => item is Pattern.Star);
         int count = sequence.Items.Length;
         int parts = EmitDestructuring(
             "_match_sequence",
@@ -193,12 +182,7 @@ internal sealed partial class FunctionCompiler
         _top = length;
     }
 
-    private void MatchMapping(
-        Pattern.Mapping mapping,
-        int value,
-        CodeLabel fails,
-        List<(string Name, int Register)> captured
-    )
+    private void MatchMapping(Pattern.Mapping mapping, int value, CodeLabel fails, List<Captured> captured)
     {
         int count = mapping.Items.Length;
         ImmutableArray<Expression> keys = [.. mapping.Items.Select(item => item.Key)];
@@ -218,10 +202,10 @@ internal sealed partial class FunctionCompiler
         for (int i = 0; i < count; i++)
             Match(mapping.Items[i].Value, first + i, fails, captured);
         if (mapping.Rest is not null)
-            captured.Add((mapping.Rest, first + count));
+            captured.Add(new(mapping.Rest, first + count));
     }
 
-    private void MatchClass(Pattern.Class type, int value, CodeLabel fails, List<(string Name, int Register)> captured)
+    private void MatchClass(Pattern.Class type, int value, CodeLabel fails, List<Captured> captured)
     {
         ImmutableArray<Pattern> items = [.. type.Positional, .. type.Keywords.Select(keyword => keyword.Value)];
         Value[] names = [.. type.Keywords.Select(keyword => (Value)keyword.Name)];

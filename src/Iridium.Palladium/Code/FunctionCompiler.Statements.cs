@@ -140,9 +140,7 @@ internal sealed partial class FunctionCompiler
             && !targets.Items.Concat(values.Items).Any(item => item is Expression.Starred);
         if (!plain)
             return false;
-        int first = Temporaries(count);
-        for (int i = 0; i < count; i++)
-            Evaluate(values.Items[i], first + i);
+        int first = EvaluateAll(values.Items);
         for (int i = 0; i < count; i++)
             Assign(targets.Items[i], first + i);
         return true;
@@ -179,12 +177,7 @@ internal sealed partial class FunctionCompiler
     private void Unpack(ImmutableArray<Expression> targets, Span span, int value)
     {
         int first = Temporaries(Math.Max(1, targets.Length));
-        int star = -1;
-        for (int i = 0; i < targets.Length; i++)
-        {
-            if (targets[i] is Expression.Starred)
-                star = i;
-        }
+        int star = Array.FindIndex([.. targets], target => target is Expression.Starred);
         At(span);
         if (star < 0)
             Emit(Opcode.Unpack, first, value, d: targets.Length);

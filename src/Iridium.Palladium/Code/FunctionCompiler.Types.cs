@@ -32,7 +32,7 @@ internal sealed partial class FunctionCompiler
         [
             .. from name in _module.Names[signature].Uses.Keys
             where (_module.Names[signature].UseOf(name) & NameUse.Parameter) != 0 && !_module.AnnotationsAreStrings
-            select new Parameter(ParameterKind.Positional, name, null, new Expression.Name(name, header), header),
+            select Passing(name, header),
         ];
         MakeFunction(signature, ofClass, types, documentation: null, compiler =>
         {
@@ -130,18 +130,11 @@ internal sealed partial class FunctionCompiler
 
     /// <summary>With the namespace in its first register, a function resolves names as the class body does.</summary>
     private ImmutableArray<Parameter> NamespaceIfInClass(Span span) =>
-        _frame.Kind != ScopeKind.Class
-            ? []
-            :
-            [
-                new Parameter(
-                    ParameterKind.Positional,
-                    NamespaceParameter,
-                    null,
-                    new Expression.Name(NamespaceParameter, span),
-                    span
-                ),
-            ];
+        _frame.Kind == ScopeKind.Class ? [Passing(NamespaceParameter, span)] : [];
+
+    /// <summary>Returns the parameter <c>name=name</c>.</summary>
+    private static Parameter Passing(string name, Span span) =>
+        new(ParameterKind.Positional, name, null, new Expression.Name(name, span), span);
 
     /// <summary>Stores the type parameters of a function or class in <c>__type_params__</c>.</summary>
     private void KeepTypeParameters(TypeParameterList? parameters, int target)
@@ -184,10 +177,8 @@ internal sealed partial class FunctionCompiler
         int callee = ImportTyping(TypingNames.Alias);
         LoadConstant(alias.Name.Id, Temporary());
         MakeFunction(alias, NamespaceIfInClass(alias.Span), Temporary(), documentation: null, compiler =>
-        {
-            int type = compiler.Operand(alias.Value);
-            compiler.Emit(Opcode.Return, type);
-        });
+            compiler.Return(alias.Value)
+        );
         Evaluate(new Expression.Tuple(NamesOf(alias.TypeParameters), alias.Span), Temporary());
         Emit(Opcode.Callv, callee, 3, 0, Image.Constant(new TupleObject("type_params")));
         _scope = outer;

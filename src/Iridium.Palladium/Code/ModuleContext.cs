@@ -29,6 +29,12 @@ internal sealed record ModuleContext(
     /// </summary>
     public Queue<Action> Pending { get; } = new();
 
+    public void CompilePending()
+    {
+        while (Pending.TryDequeue(out Action? next))
+            next();
+    }
+
     /// <summary>Whether <c>from __future__ import annotations</c> keeps annotations as strings.</summary>
     public bool AnnotationsAreStrings { get; } =
         Module.Names.Imports.Exists(import =>

@@ -303,27 +303,17 @@ internal sealed class ProgramCompiler
         for (int i = 0; i < _found.Count; i++)
         {
             SourceModule module = _found[i];
-            int main = 0;
-            Write(
-                new ModuleContext(image, i == 0 ? 0 : i + 1, module, StarNames)
-                {
-                    AccumulatesGlobals = true,
-                    UnusedImports = _unused,
-                    Placeholders = _findings.GetValueOrDefault(module)?.Placeholders ?? [],
-                    IsSubmodule = IsSubmodule,
-                    IsInternal = name => LibrarySources.IsInternal(name, _modules.GetValueOrDefault),
-                    ExplainsAsserts = _tests.Length > 0 && !module.IsLibrary,
-                },
-                context => main = FunctionCompiler.WriteModule(context, _reachable.StatementsOf(module))
-            );
-            SourceText source = module.Errors.Source;
-            image.AddModule(
-                new ModuleCode(module.Name, source.Name, main, module.IsLibrary ? null : source.Text)
-                {
-                    IsPackage = module.IsPackage,
-                    IsLibrary = module.IsLibrary,
-                }
-            );
+            var context = new ModuleContext(image, i == 0 ? 0 : i + 1, module, StarNames)
+            {
+                AccumulatesGlobals = true,
+                UnusedImports = _unused,
+                Placeholders = _findings.GetValueOrDefault(module)?.Placeholders ?? [],
+                IsSubmodule = IsSubmodule,
+                IsInternal = name => LibrarySources.IsInternal(name, _modules.GetValueOrDefault),
+                ExplainsAsserts = _tests.Length > 0 && !module.IsLibrary,
+            };
+            int main = FunctionCompiler.WriteModule(context, _reachable.StatementsOf(module));
+            image.AddModule(module.ToCode(main, includesSource: !module.IsLibrary));
             if (i == 0)
                 image.AddModule(PreludeModule(main));
         }
@@ -338,16 +328,8 @@ internal sealed class ProgramCompiler
     {
         var image = new ImageBuilder();
         foreach (SourceModule part in LibrarySources.Prelude)
-            Write(new ModuleContext(image, 1, part, _ => []) { IsPrelude = true }, FunctionCompiler.WritePrelude);
+            FunctionCompiler.WritePrelude(new ModuleContext(image, 1, part, _ => []) { IsPrelude = true });
         return image;
-    }
-
-    /// <summary>Compiles a module and then each function found in it.</summary>
-    public static void Write(ModuleContext context, Action<ModuleContext> write)
-    {
-        write(context);
-        while (context.Pending.TryDequeue(out Action? next))
-            next();
     }
 
     /// <summary>Whether a name in a package refers only to a submodule.</summary>

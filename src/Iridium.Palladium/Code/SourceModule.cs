@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Iridium.Palladium.Errors;
 using Iridium.Palladium.Names;
 using Iridium.Palladium.Syntax;
+using Iridium.Vm.Values;
 using Module = Iridium.Palladium.Syntax.Module;
 
 namespace Iridium.Palladium.Code;
@@ -154,8 +155,7 @@ internal sealed class SourceModule
     {
         var errors = new ErrorList(new SourceText(stub.Text, stub.File));
         Module tree = HostModule.Of(Parser.Parse(errors), name, errors.Source.Text);
-        NameTable names = NameTable.Build(tree, errors);
-        return new SourceModule(name, tree, names, errors)
+        return new SourceModule(name, tree, NameTable.Build(tree, errors), errors)
         {
             IsPackage = stub.IsPackage,
             IsHostProvided = true,
@@ -205,6 +205,15 @@ internal sealed class SourceModule
     /// <returns>Null if the dots go beyond the top-level package.</returns>
     public string? Resolve(Statement.ImportFrom import) => Resolve(import, Name, IsPackage);
 
+    /// <summary>Returns the module's entry in an image.</summary>
+    /// <param name="main">The index of the function with its top-level code.</param>
+    public ModuleCode ToCode(int main, bool includesSource) =>
+        new(Name, Errors.Source.Name, main, includesSource ? Errors.Source.Text : null)
+        {
+            IsPackage = IsPackage,
+            IsLibrary = IsLibrary,
+        };
+
     /// <inheritdoc cref="Resolve(Statement.ImportFrom)"/>
     public static string? Resolve(Statement.ImportFrom import, string importer, bool isPackage)
     {
@@ -226,7 +235,7 @@ internal sealed class SourceModule
     {
         bool isPackage =
             package.Module == LibrarySources.NativePackage
-            || LibrarySources.KindOf(package.Module).HasFlag(Vm.Values.ModuleKind.Package);
+            || LibrarySources.KindOf(package.Module).HasFlag(ModuleKind.Package);
         if (IsLibrary || !isPackage)
             return [];
         if (_parts.TryGetValue(package.Module, out string[]? known))

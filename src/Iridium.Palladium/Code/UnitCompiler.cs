@@ -94,20 +94,13 @@ internal static class UnitCompiler
                 IsInternal = name => LibrarySources.IsInternal(name, LibrarySources.Find),
                 Placeholders = module.IsLibrary || module.Names.FindsGlobalsByName ? [] : Placeholders.FindAll(module),
             };
-            ProgramCompiler.Write(context, _ => main = FunctionCompiler.WriteModule(context, body));
+            main = FunctionCompiler.WriteModule(context, body);
         }
         // Some limits are detected only during code generation.
         if (module.Errors.Count > 0)
             return new CompiledUnit(null, module.Errors.First, budget?.Steps ?? 0);
-        SourceText source = module.Errors.Source;
         // A module's source stays in the program's files.
-        image.AddModule(
-            new ModuleCode(module.Name, source.Name, main, module.Names.FindsGlobalsByName ? source.Text : null)
-            {
-                IsPackage = module.IsPackage,
-                IsLibrary = module.IsLibrary,
-            }
-        );
+        image.AddModule(module.ToCode(main, includesSource: module.Names.FindsGlobalsByName));
         return new CompiledUnit(image.ToBytes(), null, budget?.Steps ?? 0);
     }
 }

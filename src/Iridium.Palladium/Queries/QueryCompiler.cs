@@ -70,11 +70,9 @@ internal sealed class QueryCompiler
         AddLibrary(query.After(ImportsFor(query, _program.Modules[main])));
 
         var evaluation = (Statement.Evaluation)written[0];
-        int function = Write(
-            ContextOf(query, _modules) with
-            {
-                GlobalsNumber = main,
-            },
+        ModuleContext context = ContextOf(query, _modules) with { GlobalsNumber = main };
+        int function = FunctionCompiler.WriteModule(
+            context,
             [.. query.Tree.Body[..^1], new Statement.Return(evaluation.Value, evaluation.Span)]
         );
         ThrowIfInvalid(query);
@@ -142,14 +140,8 @@ internal sealed class QueryCompiler
             SourceModule module in _found.Where(module => !_program.ModulesByName.ContainsKey(module.Name)).ToArray()
         )
         {
-            int function = Write(ContextOf(module, _modules++), _reachable.StatementsOf(module));
-            _image.AddModule(
-                new ModuleCode(module.Name, module.Errors.Source.Name, function, null)
-                {
-                    IsPackage = module.IsPackage,
-                    IsLibrary = true,
-                }
-            );
+            int function = FunctionCompiler.WriteModule(ContextOf(module, _modules++), _reachable.StatementsOf(module));
+            _image.AddModule(module.ToCode(function, includesSource: false));
         }
         foreach (SourceModule module in _found.ToArray())
             Supplement(module);
@@ -182,7 +174,7 @@ internal sealed class QueryCompiler
                 Supplement(dependency);
         }
         if (isInImage && missing.Length > 0)
-            _supplements.Add(Write(ContextOf(module, number), [.. missing]));
+            _supplements.Add(FunctionCompiler.WriteModule(ContextOf(module, number), [.. missing]));
 
         IEnumerable<string> NamesOf(Statement statement) =>
             statement is Statement.ImportFrom import
@@ -214,11 +206,4 @@ internal sealed class QueryCompiler
                 && LibrarySources.Find(package)?.Names.Binding[name].All(one => one.Imports.Count > 0) != false,
             IsInternal = name => LibrarySources.IsInternal(name, LibrarySources.Find),
         };
-
-    private static int Write(ModuleContext context, ImmutableArray<Statement> body)
-    {
-        int function = 0;
-        ProgramCompiler.Write(context, module => function = FunctionCompiler.WriteModule(module, body));
-        return function;
-    }
 }
