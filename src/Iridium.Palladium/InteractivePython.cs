@@ -190,15 +190,10 @@ internal sealed class InteractivePython
         );
         if (input.Errors.Count > 0)
             return [.. input.Errors.Sorted()];
-        IReadOnlySet<object> unused = LibraryCheck.Run(
-            input,
-            new Findings(input, isImported: false) { IsAtPrompt = true },
-            LibrarySources.Find,
-            new UserDefinedNames([input], () => null),
-            allowsPrograms: true
-        );
+        var findings = new Findings(input, isImported: false) { IsAtPrompt = true };
+        var check = new LibraryCheck(input, findings, LibrarySources.Find, new UserDefinedNames([input], () => null));
         // An import that this input does not use is meant for a later one.
-        foreach (object missing in unused)
+        foreach (object missing in check.Run())
         {
             if (missing is ImportedModule module)
                 input.Errors.Add(

@@ -77,9 +77,8 @@ public sealed class PythonScript
         HostInterface host,
         ProgramFiles files,
         CancellationToken cancellationToken
-    )
-    {
-        return Compile(
+    ) =>
+        Compile(
             main.Text,
             main.File,
             name => host.Find(name) ?? find(name),
@@ -88,7 +87,6 @@ public sealed class PythonScript
             files,
             cancellationToken
         );
-    }
 
     /// <param name="tests">The test modules, if the source is only a test driver.</param>
     /// <inheritdoc cref="Compile(string, string, Func{string, PythonModule}, HostFunctions, ProgramShape, ProgramFiles, CancellationToken)"/>
@@ -126,23 +124,7 @@ public sealed class PythonScript
         {
             // No source may make this method throw, so even a bug of the compiler is reported as an error.
             string message = $"the compiler failed with {bug.GetType().Name}: {bug.Message}";
-            made = new Compilation(
-                null,
-                [
-                    new SourceError
-                    {
-                        Kind = SourceErrorKind.SyntaxError,
-                        File = file,
-                        Line = 1,
-                        Column = 1,
-                        Length = 1,
-                        LineText = "",
-                        Message = message,
-                        Hint = "please report this",
-                    },
-                ],
-                []
-            );
+            made = new Compilation(null, [ErrorList.OfWholeFile(file, message, "please report this")], []);
         }
         if (made.Image is { } image)
             made = made with { Image = ImageFormat.Attach(image, files ?? ProgramFiles.Empty) };
@@ -195,16 +177,14 @@ public sealed class PythonScript
         return program;
     }
 
-    private PythonProgram Prepare(Limits? limits, PythonHost? host)
-    {
-        return new PythonProgram(
+    private PythonProgram Prepare(Limits? limits, PythonHost? host) =>
+        new(
             Verified,
             Path.GetFileNameWithoutExtension(File),
             limits ?? Limits.Default,
             host ?? PythonHost.Default,
             Host
         );
-    }
 
     private VerifiedImage Verify()
     {

@@ -300,7 +300,7 @@ internal sealed class VersionFacts
                 case Opcode.Setglobal or Opcode.Delglobal:
                     Note(instruction.D, SlotUse.Rebound);
                     if (isMigration)
-                        (_assignedBy.GetValueOrDefault(owner) ?? (_assignedBy[owner] = [])).Add(instruction.D);
+                        _assignedBy.GetOrAdd(owner, _ => []).Add(instruction.D);
                     break;
                 case Opcode.Setattr when !_program.Modules[owner.Module].IsLibrary:
                     AssignedAttributes.Add(TextOf(instruction));

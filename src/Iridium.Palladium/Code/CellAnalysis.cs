@@ -150,16 +150,8 @@ internal sealed class CellAnalysis
         }
     }
 
-    private void AddValue(string name, Expression value, Scope scope)
-    {
-        (Scope?, string) variable = (scope.Find(name)?.Owner, name);
-        if (!_values.TryGetValue(variable, out List<(Expression, Scope)>? values))
-        {
-            values = [];
-            _values[variable] = values;
-        }
-        values.Add((value, scope));
-    }
+    private void AddValue(string name, Expression value, Scope scope) =>
+        _values.GetOrAdd((scope.Find(name)?.Owner, name), _ => []).Add((value, scope));
 
     private void CollectAwaited()
     {

@@ -44,8 +44,11 @@ internal static class Constants
             case Expression.Binary or Expression.Unary when Fold(expression, depth: 0) is { } number:
                 value = Value.Of(number);
                 return true;
-            case Expression.Tuple tuple
-                when depth < MaxTupleDepth && TryEvaluate(tuple.Items, depth + 1, out Value[]? items):
+            case Expression.Tuple tuple when depth < MaxTupleDepth:
+                var items = new Value[tuple.Items.Length];
+                for (int i = 0; i < items.Length; i++)
+                    if (!TryEvaluate(tuple.Items[i], out items[i], depth + 1))
+                        return false;
                 value = new TupleObject(items);
                 return true;
             default:
@@ -59,23 +62,6 @@ internal static class Constants
         bool known = TryEvaluate(expression, out Value value) && value.IsInteger;
         number = known ? (int)value.Bits : 0;
         return known && number == value.Bits;
-    }
-
-    private static bool TryEvaluate(
-        ImmutableArray<Expression> items,
-        int depth,
-        [NotNullWhen(true)] out Value[]? values
-    )
-    {
-        values = null;
-        var found = new Value[items.Length];
-        for (int i = 0; i < found.Length; i++)
-        {
-            if (!TryEvaluate(items[i], out found[i], depth))
-                return false;
-        }
-        values = found;
-        return true;
     }
 
     /// <summary>

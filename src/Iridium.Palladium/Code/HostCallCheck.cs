@@ -30,11 +30,7 @@ internal sealed class HostCallCheck(SourceModule module, Func<string, SourceModu
             path.Push(attribute.Id);
         if (callee is not Expression.Name name || found.Scope.Find(name.Id) is not null)
             return null;
-        if (!_fullNames.TryGetValue(name.Id, out string? start))
-        {
-            start = FullNameOf(module, name.Id, MaxStarImports);
-            _fullNames[name.Id] = start;
-        }
+        string? start = _fullNames.GetOrAdd(name.Id, id => FullNameOf(module, id, MaxStarImports));
         return start is null ? null : Find(string.Join('.', path.Prepend(start)));
     }
 

@@ -98,11 +98,7 @@ internal sealed class Origins(SourceModule module, Func<string, bool> isOfLibrar
         // Record the origin as unknown while computing it, which breaks cycles.
         if (!_known.TryAdd(variable, null))
             return _known[variable];
-        if (!_variables.TryGetValue(name, out ILookup<object, FoundBinding>? places))
-        {
-            places = all.ToLookup(binding => VariableOf(name, binding.Scope));
-            _variables[name] = places;
-        }
+        var places = _variables.GetOrAdd(name, _ => all.ToLookup(binding => VariableOf(name, binding.Scope)));
         string? agreed = null;
         foreach (FoundBinding binding in places[variable])
         {
@@ -147,14 +143,7 @@ internal sealed class Origins(SourceModule module, Func<string, bool> isOfLibrar
     {
         var all = new Dictionary<string, List<FoundBinding>>();
         foreach (FoundBinding binding in bindings)
-        {
-            if (!all.TryGetValue(binding.Name, out List<FoundBinding>? same))
-            {
-                same = [];
-                all[binding.Name] = same;
-            }
-            same.Add(binding);
-        }
+            all.GetOrAdd(binding.Name, _ => []).Add(binding);
         return all;
     }
 }

@@ -116,7 +116,7 @@ internal sealed class ProgramCompiler
                 IsAlwaysImported = hasTests || required.Contains(module.Name),
             };
             compiler._unused.UnionWith(
-                LibraryCheck.Run(module, findings, compiler.Find, own, allowsPrograms, hasTests, missingGrants)
+                new LibraryCheck(module, findings, compiler.Find, own, allowsPrograms, hasTests, missingGrants).Run()
             );
             HandlerReader.Check(module, findings, maySubscribe: !isImported || tests is not null, () => find("host"));
             if (hasTests)

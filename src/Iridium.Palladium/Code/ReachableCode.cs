@@ -213,15 +213,7 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
         bool IsNeeded(ImportedName name) => reached.Names.Contains(name.BoundName);
     }
 
-    private Reached Of(SourceModule module)
-    {
-        if (!_reached.TryGetValue(module, out Reached? reached))
-        {
-            reached = new Reached();
-            _reached[module] = reached;
-        }
-        return reached;
-    }
+    private Reached Of(SourceModule module) => _reached.GetOrAdd(module, _ => new Reached());
 
     /// <param name="module">The module that defines the members.</param>
     /// <param name="members">The members to include, or null for all.</param>

@@ -20,7 +20,7 @@ internal sealed class UserDefinedNames(IReadOnlyList<SourceModule> modules, Func
     /// <summary>
     /// Returns the names that the modules checked so far use from a module. Importers are checked before their imports.
     /// </summary>
-    public HashSet<string> NamesUsedFrom(string module) => _wanted.GetValueOrDefault(module) ?? (_wanted[module] = []);
+    public HashSet<string> NamesUsedFrom(string module) => _wanted.GetOrAdd(module, _ => []);
 
     /// <summary>The attributes that the checked modules access on any object.</summary>
     public HashSet<string> UsedMembers { get; } = [];

@@ -28,11 +28,10 @@ internal sealed class CompileBudget(CancellationToken cancellationToken)
     private readonly TimeSpan _started = ThreadBackstop.ThreadTime;
     private long _characters;
     private int _modules;
-    private long _steps;
     private long _nextCheck;
 
     /// <summary>The steps that have been spent.</summary>
-    public long Steps => _steps;
+    public long Steps { get; private set; }
 
     private long CharacterLimit { get; init; } = MaxCharacters;
 
@@ -80,8 +79,8 @@ internal sealed class CompileBudget(CancellationToken cancellationToken)
             throw new ProgramTooLargeException(file, $"it has more than {MaxModules} modules");
         // Reading takes time even where there is no token, as in a comment.
         if (IsReplayed)
-            _steps += text.Length / CharactersPerStep;
-        if (IsReplayed && _steps > StepLimit)
+            Steps += text.Length / CharactersPerStep;
+        if (IsReplayed && Steps > StepLimit)
             throw new ProgramTooLargeException(file, $"compiling it takes more than {StepLimit} steps");
         return new SourceText(text, file) { Budget = this };
     }
@@ -94,12 +93,12 @@ internal sealed class CompileBudget(CancellationToken cancellationToken)
             RuntimeHelpers.EnsureSufficientExecutionStack();
         else if (!RuntimeHelpers.TryEnsureSufficientExecutionStack())
             throw new ProgramTooLargeException(source.Name, "it is too deeply nested");
-        _steps += steps;
-        if (_steps < _nextCheck)
+        Steps += steps;
+        if (Steps < _nextCheck)
             return;
-        _nextCheck = _steps + CheckInterval;
+        _nextCheck = Steps + CheckInterval;
         cancellationToken.ThrowIfCancellationRequested();
-        if (_steps > StepLimit)
+        if (Steps > StepLimit)
             throw new ProgramTooLargeException(source.Name, $"compiling it takes more than {StepLimit} steps");
         if (!IsReplayed && ThreadBackstop.ThreadTime - _started > MaxTime)
             throw new ProgramTooLargeException(source.Name, $"compiling it takes more than {MaxTime.TotalSeconds} s");
@@ -112,15 +111,9 @@ internal sealed class CompileBudget(CancellationToken cancellationToken)
 internal sealed class ProgramTooLargeException(string file, string reason) : Exception(reason)
 {
     public SourceError ToError() =>
-        new()
-        {
-            Kind = SourceErrorKind.SyntaxError,
-            File = file,
-            Line = 1,
-            Column = 1,
-            Length = 1,
-            LineText = "",
-            Message = $"the program is too large: {Message}",
-            Hint = "split it into several programs, or pass large data as an argument",
-        };
+        ErrorList.OfWholeFile(
+            file,
+            $"the program is too large: {Message}",
+            "split it into several programs, or pass large data as an argument"
+        );
 }

@@ -41,6 +41,20 @@ internal sealed class ErrorList(SourceText source)
     public void Add(Span span, string message, string? hint = null) =>
         Add(SourceErrorKind.SyntaxError, span, message, hint);
 
+    /// <summary>Returns an error that has no place of its own in a file.</summary>
+    public static SourceError OfWholeFile(string file, string message, string hint) =>
+        new()
+        {
+            Kind = SourceErrorKind.SyntaxError,
+            File = file,
+            Line = 1,
+            Column = 1,
+            Length = 1,
+            LineText = "",
+            Message = message,
+            Hint = hint,
+        };
+
     /// <summary>Returns the errors in source order, one per mistake.</summary>
     public SourceError[] Sorted()
     {

@@ -1,3 +1,5 @@
+using System.Globalization;
+
 namespace Iridium.Palladium.Errors;
 
 /// <summary>
@@ -277,15 +279,15 @@ internal static class ErrorMessages
     private static bool IsVisible(int character) =>
         character > 32
         && !char.IsControl((char)Math.Min(character, char.MaxValue))
-        && System.Globalization.CharUnicodeInfo.GetUnicodeCategory(character)
+        && CharUnicodeInfo.GetUnicodeCategory(character)
             is not (
-                System.Globalization.UnicodeCategory.Format
-                or System.Globalization.UnicodeCategory.Control
-                or System.Globalization.UnicodeCategory.SpaceSeparator
-                or System.Globalization.UnicodeCategory.LineSeparator
-                or System.Globalization.UnicodeCategory.ParagraphSeparator
-                or System.Globalization.UnicodeCategory.Surrogate
-                or System.Globalization.UnicodeCategory.PrivateUse
-                or System.Globalization.UnicodeCategory.OtherNotAssigned
+                UnicodeCategory.Format
+                or UnicodeCategory.Control
+                or UnicodeCategory.SpaceSeparator
+                or UnicodeCategory.LineSeparator
+                or UnicodeCategory.ParagraphSeparator
+                or UnicodeCategory.Surrogate
+                or UnicodeCategory.PrivateUse
+                or UnicodeCategory.OtherNotAssigned
             );
 }

@@ -190,12 +190,7 @@ internal sealed class ExceptionReader(ValueMachine values, Func<string, ClassObj
             return ProgramsModule.HostError;
         foreach (string name in names)
         {
-            if (!_classes.TryGetValue(name, out ClassObject? type))
-            {
-                type = Find(name);
-                _classes[name] = type;
-            }
-            if (type is not null && IsCompatible(type, names))
+            if (_classes.GetOrAdd(name, Find) is { } type && IsCompatible(type, names))
                 return type;
         }
         return ProgramsModule.HostError;

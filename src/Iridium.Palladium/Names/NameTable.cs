@@ -4,22 +4,15 @@ using Iridium.Palladium.Syntax;
 namespace Iridium.Palladium.Names;
 
 /// <summary>The scopes of a module and the resolution of its names.</summary>
-internal sealed class NameTable
+internal sealed class NameTable(Scope module, Guards guards)
 {
     private readonly Dictionary<object, Scope> _scopes = new(ReferenceEqualityComparer.Instance);
 
     private readonly Dictionary<string, HashSet<string>> _membersOf = [];
-    private ILookup<string, TopLevelStatement>? _binding;
 
-    private NameTable(Scope module, Guards guards)
-    {
-        Module = module;
-        Guards = guards;
-    }
+    public Scope Module { get; } = module;
 
-    public Scope Module { get; }
-
-    public Guards Guards { get; }
+    public Guards Guards { get; } = guards;
 
     /// <summary>
     /// The names that are written out in calls of <c>import_module</c>, <c>find_spec</c> and <c>__import__</c>.
@@ -93,7 +86,7 @@ internal sealed class NameTable
 
     /// <summary>The top-level statements that bind each module variable, including imports.</summary>
     public ILookup<string, TopLevelStatement> Binding =>
-        _binding ??= (from statement in TopLevel from name in statement.Binds select (name, statement)).ToLookup(
+        field ??= (from statement in TopLevel from name in statement.Binds select (name, statement)).ToLookup(
             pair => pair.name,
             pair => pair.statement
         );
@@ -165,15 +158,7 @@ internal sealed class NameTable
     /// <summary>Whether the module is prepared for an import to fail.</summary>
     public bool IsOptional(FoundImport import) => Guards.Handles(SourceErrorKind.ImportError, import.Statement.Span);
 
-    internal void UseMember(string name, string member)
-    {
-        if (!_membersOf.TryGetValue(name, out HashSet<string>? members))
-        {
-            members = [];
-            _membersOf[name] = members;
-        }
-        members.Add(member);
-    }
+    internal void UseMember(string name, string member) => _membersOf.GetOrAdd(name, _ => []).Add(member);
 
     internal Scope Open(object node, ScopeKind kind, string name, Scope parent, string? className)
     {

@@ -177,61 +177,33 @@ internal sealed partial class SignatureReader
             ? only.Value
             : null;
 
-    private TypeHint Read(ModuleNames module, Symbol? symbol, ImmutableArray<Expression> arguments, int depth) =>
-        symbol switch
+    private TypeHint Read(ModuleNames module, Symbol? symbol, ImmutableArray<Expression> arguments, int depth)
+    {
+        return symbol switch
         {
             Symbol.Imported(var path) when Scalars.TryGetValue(path, out ScalarKind kind) => new TypeHint.Scalar(kind),
             Symbol.Imported(var path) => ReadGeneric(module, TypingName(path), arguments, depth),
-            Symbol.Defined(var owner, Statement.Class type) => ReadClass(
-                owner,
-                type,
-                ReadAll(module, arguments, depth),
-                depth
-            )
-                is { } found
+            Symbol.Defined(var owner, Statement.Class type) => ReadClass(owner, type, All(), depth) is { } found
                 ? new TypeHint.Class(found)
                 : TypeHint.Any,
-            Symbol.Defined(var owner, Statement.TypeAlias alias) => ReadAlias(
-                owner,
-                alias.Value,
-                alias.TypeParameters,
-                ReadAll(module, arguments, depth),
-                depth
-            ),
-            Symbol.Defined(var owner, Statement.Annotation alias) => ReadAlias(
-                owner,
-                alias.Value,
-                null,
-                ReadAll(module, arguments, depth),
-                depth
-            ),
+            Symbol.Defined(var owner, Statement.TypeAlias alias) => Alias(owner, alias.Value, alias.TypeParameters),
+            Symbol.Defined(var owner, Statement.Annotation alias) => Alias(owner, alias.Value),
             Symbol.Defined(
                 var owner,
                 Statement.Assignment { Value: Expression.Call { Arguments: [_, var wrapped] } call }
             ) when NameOf(owner, call.Function, depth) == "NewType" => Read(owner, wrapped.Value, depth),
-            Symbol.Defined(var owner, Statement.Assignment alias) => ReadAlias(
-                owner,
-                alias.Value,
-                null,
-                ReadAll(module, arguments, depth),
-                depth
-            ),
+            Symbol.Defined(var owner, Statement.Assignment alias) => Alias(owner, alias.Value),
             _ => TypeHint.Any,
         };
 
+        TypeHint Alias(ModuleNames owner, Expression? value, TypeParameterList? parameters = null) =>
+            With(Bind(owner, parameters, value is null ? [] : [value], All(), depth), () => Read(owner, value, depth));
+
+        ImmutableArray<TypeHint> All() => ReadAll(module, arguments, depth);
+    }
+
     private ImmutableArray<TypeHint> ReadAll(ModuleNames module, ImmutableArray<Expression> hints, int depth) =>
         [.. hints.Select(hint => Read(module, hint, depth))];
-
-    private TypeHint ReadAlias(
-        ModuleNames module,
-        Expression? value,
-        TypeParameterList? parameters,
-        ImmutableArray<TypeHint> arguments,
-        int depth
-    ) =>
-        With(Bind(module, parameters, value is null ? [] : [value], arguments, depth), () =>
-            Read(module, value, depth)
-        );
 
     private T With<T>(Dictionary<string, TypeHint> bindings, Func<T> read)
     {
@@ -319,7 +291,7 @@ internal sealed partial class SignatureReader
     private TypeHint ReadGeneric(ModuleNames module, string name, ImmutableArray<Expression> arguments, int depth)
     {
         TypeHint At(int index) => Read(module, arguments.ElementAtOrDefault(index), depth);
-        ImmutableArray<TypeHint> All() => [.. arguments.Select(argument => Read(module, argument, depth))];
+        ImmutableArray<TypeHint> All() => ReadAll(module, arguments, depth);
         return name switch
         {
             "list" or "List" or "Sequence" or "MutableSequence" or "Iterator" or "Generator" => new TypeHint.Collection(
@@ -458,11 +430,7 @@ internal sealed partial class SignatureReader
     {
         if (_specializations >= MaxSpecializations)
             arguments = [];
-        if (!_classes.TryGetValue(type, out List<Specialization>? known))
-        {
-            known = [];
-            _classes[type] = known;
-        }
+        List<Specialization> known = _classes.GetOrAdd(type, _ => []);
         if (known.Find(one => AreSame(one.Arguments, arguments)) is { } found)
             return found.Hint;
         HashSet<string?> bases = [];
