@@ -4,16 +4,8 @@ using Iridium.Palladium.Signatures;
 namespace Iridium.Palladium;
 
 /// <summary>A function of a <see cref="PythonInterface"/>.</summary>
-internal sealed class PythonFunction
+internal sealed class PythonFunction(FunctionSignature definition, SchemaWriter schemas)
 {
-    private readonly SchemaWriter _schemas;
-
-    internal PythonFunction(FunctionSignature definition, SchemaWriter schemas)
-    {
-        Definition = definition;
-        _schemas = schemas;
-    }
-
     /// <summary>The function's name.</summary>
     public string Name => Definition.Name;
 
@@ -25,13 +17,13 @@ internal sealed class PythonFunction
     /// <summary>The function's docstring, if it has one.</summary>
     public string? Documentation => Definition.Documentation;
 
-    internal FunctionSignature Definition { get; }
+    internal FunctionSignature Definition { get; } = definition;
 
     /// <summary>
     /// Returns the JSON Schema (draft 2020-12) of an object that holds the function's arguments by name.
     /// </summary>
-    public JsonObject GetArgumentsSchema() => _schemas.WriteArguments(Definition);
+    public JsonObject GetArgumentsSchema() => schemas.WriteArguments(Definition);
 
     /// <summary>Returns the JSON Schema (draft 2020-12) of the function's result.</summary>
-    public JsonObject GetResultSchema() => _schemas.Write(Definition.Result);
+    public JsonObject GetResultSchema() => schemas.Write(Definition.Result);
 }

@@ -23,53 +23,31 @@ internal sealed class PythonInterface
 
     private PythonInterface(
         string? documentation,
-        ImmutableArray<PythonModule> modules,
         ImmutableArray<FunctionSignature> functions,
         ImmutableArray<ClassHint> classes
     )
     {
         _schemas = new SchemaWriter(classes);
         Documentation = documentation;
-        Modules = modules;
         Functions = [.. functions.Select(function => new PythonFunction(function, _schemas))];
         _byName = Functions.ToDictionary(function => function.Name);
     }
 
     /// <summary>An interface without functions, whose <see cref="Bind"/> passes JSON on unchecked.</summary>
-    public static PythonInterface Empty { get; } = new(null, [], [], []);
+    public static PythonInterface Empty { get; } = new(null, [], []);
 
     /// <summary>The main module's docstring, if it has one.</summary>
     public string? Documentation { get; }
 
-    /// <summary>The program's own source files, the main module first.</summary>
-    public ImmutableArray<PythonModule> Modules { get; }
-
     /// <summary>The functions whose names do not start with an underscore, in source order.</summary>
     public ImmutableArray<PythonFunction> Functions { get; }
 
-    /// <summary>
-    /// Reads the interface of a compiled program. An assembly program has the <see cref="Empty"/> interface.
-    /// </summary>
-    /// <param name="image">The value of <see cref="PythonScript.Image"/>.</param>
-    /// <exception cref="ArgumentException">The bytes are not a valid image.</exception>
-    public static PythonInterface Read(ReadOnlyMemory<byte> image)
-    {
-        VerificationResult result = Verifier.Verify(image, Vm.Isa.Limits.Default, StandardLibrary.Instance);
-        if (result.Image is null)
-            throw new ArgumentException($"The image is invalid: {result.Error?.Message}", nameof(image));
-        return Of(result.Image);
-    }
-
-    internal static PythonInterface Of(VerifiedImage image)
+    /// <summary>Reads the interface of a compiled program. That of an assembly program is empty.</summary>
+    public static PythonInterface Of(VerifiedImage image)
     {
         var reader = new SignatureReader(OwnModulesOf(image));
         ImmutableArray<FunctionSignature> functions = reader.ReadFunctions();
-        return new PythonInterface(
-            reader.Documentation,
-            [.. SourcesOf(image).Select(one => one.Module)],
-            functions,
-            [.. reader.Classes]
-        );
+        return new PythonInterface(reader.Documentation, functions, [.. reader.Classes]);
     }
 
     /// <summary>Returns the program's own modules with their names, the main module first.</summary>

@@ -14,7 +14,7 @@ namespace Iridium.Palladium;
 /// <remarks>
 /// The compiled program is a short driver that imports the file. The library's <c>_testing.py</c> does the rest.
 /// </remarks>
-internal sealed class PythonTests
+internal sealed class PythonTests(PythonScript script, PythonModule source)
 {
     /// <summary>The module that holds the fixtures shared by a folder.</summary>
     internal const string ConftestModule = "conftest";
@@ -22,17 +22,8 @@ internal sealed class PythonTests
     /// <summary>The test name reported for a file that skips itself.</summary>
     private const string AllTests = "*";
 
-    private readonly PythonScript _script;
-    private readonly PythonModule _source;
-
-    private PythonTests(PythonScript script, PythonModule source)
-    {
-        _script = script;
-        _source = source;
-    }
-
     /// <summary>All compile errors. If there are any, no test can run.</summary>
-    public ImmutableArray<SourceError> Errors => _script.Errors;
+    public ImmutableArray<SourceError> Errors => script.Errors;
 
     /// <inheritdoc cref="PythonScript.Compile(string, string, Func{string, PythonModule}, HostFunctions, ProgramShape, Iridium.Vm.Image.ProgramFiles, CancellationToken)"/>
     public static PythonTests Compile(
@@ -99,7 +90,7 @@ internal sealed class PythonTests
         return name.Length == 0 || char.IsDigit(name[0]) || Words.Keyword(name) is not null ? "_" + name : name;
     }
 
-    internal ImmutableArray<SourceError> Warnings => _script.Warnings;
+    internal ImmutableArray<SourceError> Warnings => script.Warnings;
 
     /// <summary>Runs the tests in file order.</summary>
     /// <param name="limits">The resource limits for each test.</param>
@@ -123,14 +114,8 @@ internal sealed class PythonTests
     )
     {
         // The fuel limit applies to one test, not to discovering all of them.
-        PythonProgram all = Start(
-            limits with
-            {
-                Fuel = Math.Max(limits.Fuel, Limits.Default.Fuel),
-            },
-            host,
-            cancellationToken
-        );
+        Limits forDiscovery = limits with { Fuel = Math.Max(limits.Fuel, Limits.Default.Fuel) };
+        PythonProgram all = Start(forDiscovery, host, cancellationToken);
         if (all.Call<string?>("load", cancellationToken) is { } reason)
         {
             yield return new TestOutcome(AllTests, null, null, "") { Skipped = reason };
@@ -159,7 +144,7 @@ internal sealed class PythonTests
     private List<string> FindDeclaredTests() =>
         [
             .. SourceModule
-                .Read("", new SourceText(_source.Text, _source.File))
+                .Read("", new SourceText(source.Text, source.File))
                 .Names.Scopes.Where(scope =>
                     scope.Parent?.Kind == ScopeKind.Module
                     && scope.Name.StartsWith(scope.Kind == ScopeKind.Class ? "Test" : "test", StringComparison.Ordinal)
@@ -170,18 +155,16 @@ internal sealed class PythonTests
 
     private PythonProgram Start(Limits limits, PythonHost host, CancellationToken cancellationToken)
     {
-        if (host.Simulation is not { } simulate || !Errors.IsEmpty)
-            return _script.Start(limits, host, cancellationToken);
-        if (!host.IsAlwaysSimulated && !UsesPrograms)
-            return _script.Start(limits, host, cancellationToken);
-        TimeProvider time = simulate(_script.Verified, limits, text => host.Output?.Invoke(text), cancellationToken);
+        if (host.Simulation is not { } simulate || !Errors.IsEmpty || !(host.IsAlwaysSimulated || UsesPrograms))
+            return script.Start(limits, host, cancellationToken);
+        TimeProvider time = simulate(script.Verified, limits, text => host.Output?.Invoke(text), cancellationToken);
         // The time limit would count virtual time. Fuel still bounds the test.
-        return _script.Start(limits with { Time = TimeSpan.MaxValue }, host with { Time = time }, cancellationToken);
+        return script.Start(limits with { Time = TimeSpan.MaxValue }, host with { Time = time }, cancellationToken);
     }
 
     private bool UsesPrograms =>
-        PythonListing.Imports(_script.Verified, "iridium")
-        || PythonListing.Imports(_script.Verified, Library.Modules.Programs.TestingModule.Name);
+        PythonListing.Imports(script.Verified, "iridium")
+        || PythonListing.Imports(script.Verified, Library.Modules.Programs.TestingModule.Name);
 
     private TestOutcome Run(
         string name,
@@ -195,15 +178,8 @@ internal sealed class PythonTests
         var output = new StringBuilder();
         try
         {
-            PythonProgram program = Start(
-                limits,
-                host with
-                {
-                    Output = text => output.Append(text),
-                    Errors = null,
-                },
-                cancellationToken
-            );
+            PythonHost capturing = host with { Output = text => output.Append(text), Errors = null };
+            PythonProgram program = Start(limits, capturing, cancellationToken);
             string? reason = program.Call<string?>("load", cancellationToken)
                 ?? program.Call<string?>("run", cancellationToken, path, number);
             return new TestOutcome(name, null, null, output.ToString()) { Skipped = reason };

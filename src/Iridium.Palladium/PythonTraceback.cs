@@ -65,30 +65,32 @@ internal static class PythonTraceback
         }
     }
 
-    /// <summary>Describes an exception that ended a task.</summary>
+    /// <summary>Describes an exception that ended a call or a task.</summary>
     /// <param name="messages">The program's own text for each exception of the chain.</param>
+    /// <param name="hasFrames">Whether the machine's frames are those that the exception passed through.</param>
     /// <param name="hasCaller">Whether someone receives the exception itself.</param>
     internal static UncaughtException Describe(
         ValueMachine values,
         ExceptionObject exception,
         Value messages,
         Exception? cause,
-        bool hasCaller
+        bool hasFrames,
+        bool hasCaller = true
     ) =>
         new(
             exception.Class.Name,
-            MessageOf(values, exception, messages, 0, hasFrames: false),
-            Of(values, exception, messages, hasFrames: false),
+            MessageOf(values, exception, messages, 0, hasFrames),
+            Of(values, exception, messages, hasFrames),
             cause
         )
         {
-            ReadAttributes = Exchange.ExceptionReader.AttributesOf,
-            Serialized = hasCaller ? Serialize(values, exception, messages, hasFrames: false) : null,
+            ReadAttributes = ExceptionReader.AttributesOf,
+            Serialized = hasCaller ? Serialize(values, exception, messages, hasFrames) : null,
             FollowsTimeout = FollowsTimeout(exception),
         };
 
     /// <inheritdoc cref="UncaughtException.FollowsTimeout"/>
-    internal static bool FollowsTimeout(ExceptionObject exception)
+    private static bool FollowsTimeout(ExceptionObject exception)
     {
         for (int number = 0; number < MaxCalls && (exception.Cause ?? exception.Context) is { } earlier; number++)
         {
@@ -101,7 +103,7 @@ internal static class PythonTraceback
 
     /// <summary>Serializes an exception for a caller, with the traceback of each exception in it.</summary>
     /// <param name="hasFrames">Whether the machine's frames are those that the exception passed through.</param>
-    internal static byte[] Serialize(ValueMachine values, ExceptionObject exception, Value messages, bool hasFrames) =>
+    private static byte[] Serialize(ValueMachine values, ExceptionObject exception, Value messages, bool hasFrames) =>
         ExceptionWriter.ToBytes(exception, messages, (one, text) =>
         {
             string message = string.IsNullOrEmpty(text) ? one.Class.Name : $"{one.Class.Name}: {Truncate(text)}";

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Iridium.Palladium;
 
 /// <summary>
@@ -11,15 +13,7 @@ public sealed record RetryPolicy
     public int MaxAttempts
     {
         get;
-        init =>
-            field =
-                value >= 1
-                    ? value
-                    : throw new ArgumentOutOfRangeException(
-                        nameof(MaxAttempts),
-                        value,
-                        "There must be at least one attempt."
-                    );
+        init => field = AtLeast(value, 1);
     } = 3;
 
     /// <summary>The delay before the second attempt. The default is one second.</summary>
@@ -27,15 +21,7 @@ public sealed record RetryPolicy
     public TimeSpan InitialDelay
     {
         get;
-        init =>
-            field =
-                value >= TimeSpan.Zero
-                    ? value
-                    : throw new ArgumentOutOfRangeException(
-                        nameof(InitialDelay),
-                        value,
-                        "The delay must not be negative."
-                    );
+        init => field = AtLeast(value, TimeSpan.Zero);
     } = TimeSpan.FromSeconds(1);
 
     /// <summary>How many times longer each delay is than the one before. The default is 2.</summary>
@@ -43,15 +29,7 @@ public sealed record RetryPolicy
     public double BackoffFactor
     {
         get;
-        init =>
-            field =
-                value >= 1
-                    ? value
-                    : throw new ArgumentOutOfRangeException(
-                        nameof(BackoffFactor),
-                        value,
-                        "The factor must be at least 1."
-                    );
+        init => field = AtLeast(value, 1);
     } = 2;
 
     /// <summary>The longest delay, unless <see cref="InitialDelay"/> is longer. The default is one hour.</summary>
@@ -59,11 +37,7 @@ public sealed record RetryPolicy
     public TimeSpan MaxDelay
     {
         get;
-        init =>
-            field =
-                value >= TimeSpan.Zero
-                    ? value
-                    : throw new ArgumentOutOfRangeException(nameof(MaxDelay), value, "The delay must not be negative.");
+        init => field = AtLeast(value, TimeSpan.Zero);
     } = TimeSpan.FromHours(1);
 
     /// <summary>
@@ -83,5 +57,12 @@ public sealed record RetryPolicy
             : TimeSpan.FromSeconds(
                 Math.Min(InitialDelay.TotalSeconds * Math.Pow(BackoffFactor, failedAttempts - 1), longest)
             );
+    }
+
+    private static T AtLeast<T>(T value, T minimum, [CallerMemberName] string property = "")
+        where T : IComparable<T>
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(value, minimum, property);
+        return value;
     }
 }

@@ -64,26 +64,18 @@ internal sealed class StandardLibrary : ILibrary
     /// <summary>The shared library. Pass it to the verifier to load a Python image.</summary>
     public static StandardLibrary Instance { get; } = new();
 
-    internal IReadOnlyDictionary<string, Value> BuiltIns { get; }
+    public IReadOnlyDictionary<string, Value> BuiltIns { get; }
 
-    IReadOnlyDictionary<string, Value> ILibrary.BuiltIns => BuiltIns;
+    public IReadOnlyDictionary<ClassObject, IReadOnlyDictionary<string, Value>> Members { get; }
 
-    internal IReadOnlyDictionary<ClassObject, IReadOnlyDictionary<string, Value>> Members { get; }
-
-    IReadOnlyDictionary<ClassObject, IReadOnlyDictionary<string, Value>> ILibrary.Members => Members;
-
-    internal IReadOnlyDictionary<string, IReadOnlyDictionary<string, Value>> Modules { get; }
-
-    IReadOnlyDictionary<string, IReadOnlyDictionary<string, Value>> ILibrary.Modules => Modules;
+    public IReadOnlyDictionary<string, IReadOnlyDictionary<string, Value>> Modules { get; }
 
     ModuleKind ILibrary.FindSource(ProgramFiles files, string name) => ModuleFiles.KindOf(files, name);
 
     byte[] ILibrary.CompileModule(ValueMachine machine, string name) => RuntimeCompiler.CompileModule(machine, name);
 
-    bool ILibrary.IsInternalModule(string name) => IsInternalModule(name);
-
     /// <inheritdoc cref="ILibrary.IsInternalModule"/>
-    internal bool IsInternalModule(string name) =>
+    public bool IsInternalModule(string name) =>
         name
             is ['_', not '_', ..]
                 and not ("_ast" or "_collections" or "_heapq" or "_notebook" or "_operator" or "_string" or "_thread");

@@ -60,7 +60,7 @@ public sealed class PythonInterfaceTests
     {
         PythonScript script = Compile(source);
         Assert.Empty(script.Errors);
-        return script.Start().Call<T>("f", PythonInterface.Read(script.Image).Bind("f", JsonElement.Parse(arguments)));
+        return script.Start().Call<T>("f", PythonInterface.Of(script.Verified).Bind("f", JsonElement.Parse(arguments)));
     }
 
     [Theory]
@@ -142,19 +142,18 @@ public sealed class PythonInterfaceTests
     [Fact]
     public void Functions_are_described_by_their_hints_and_docstrings()
     {
-        PythonInterface shop = PythonInterface.Read(
-            Compile(
-                """"
-                def add(item: Item,
-                        count: int = 1, note: str | None = None) -> Size:
-                    """Adds an item.
+        Vm.Image.VerifiedImage image = Compile(
+            """"
+            def add(item: Item,
+                    count: int = 1, note: str | None = None) -> Size:
+                """Adds an item.
 
-                    Twice if asked.
-                    """
-                def _private(): pass
-                """"
-            ).Image
-        );
+                Twice if asked.
+                """
+            def _private(): pass
+            """"
+        ).Verified;
+        var shop = PythonInterface.Of(image);
 
         PythonFunction add = Assert.Single(shop.Functions);
         Assert.Equal("add(item: Item, count: int = 1, note: str | None = None) -> Size", add.Signature);
@@ -164,7 +163,7 @@ public sealed class PythonInterfaceTests
             add.GetArgumentsSchema().ToJsonString()
         );
         Assert.Equal("""{"type":"string","enum":["s","l"]}""", shop.GetClassSchemas()["Size"]!.ToJsonString());
-        Assert.Equal(["shop.py", "models.py"], shop.Modules.Select(module => module.File));
+        Assert.Equal(["shop.py", "models.py"], PythonInterface.SourcesOf(image).Select(source => source.Module.File));
     }
 
     [Fact]
@@ -173,7 +172,7 @@ public sealed class PythonInterfaceTests
         string aliases = string.Concat(
             Enumerable.Range(1, 60).Select(n => $"type A{n} = tuple[A{n - 1}, A{n - 1}, A{n - 1}, A{n - 1}]\n")
         );
-        PythonInterface read = PythonInterface.Read(Compile($"type A0 = int\n{aliases}def f(x: A60): pass").Image);
+        PythonInterface read = PythonInterface.Of(Compile($"type A0 = int\n{aliases}def f(x: A60): pass").Verified);
         Assert.Throws<ArgumentException>(() => read.Bind("f", JsonElement.Parse("[1]")));
     }
 }

@@ -92,7 +92,7 @@ public sealed class RoundTripTests
         PythonScript script = PythonScript.Compile(source, "shop.py");
         Assert.Empty(script.Errors);
         PythonProgram program = script.Start();
-        var signatures = PythonInterface.Read(script.Image);
+        var signatures = PythonInterface.Of(script.Verified);
 
         Assert.All(cases.Index(), one =>
         {

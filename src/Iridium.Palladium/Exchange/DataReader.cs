@@ -7,7 +7,12 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Exchange;
 
 /// <summary>Deserializes the output of <see cref="DataWriter"/> into values.</summary>
-internal sealed class DataReader : IFieldVisitor
+internal sealed class DataReader(
+    Heap heap,
+    ReadOnlyMemory<byte> data,
+    Func<string, ClassObject?>? find = null,
+    ProgramCode? image = null
+) : IFieldVisitor
 {
     /// <summary>
     /// Two bytes of data can stand for an object of a hundred, and colliding keys take quadratic time.
@@ -19,10 +24,7 @@ internal sealed class DataReader : IFieldVisitor
     private const int FreeClasses = 8,
         ClassFuel = 256;
 
-    private readonly Heap _heap;
-    private readonly ByteReader _from;
-    private readonly Func<string, ClassObject?> _find;
-    private readonly ProgramCode? _image;
+    private readonly ByteReader _from = new(data);
     private Dictionary<string, ClassObject?>? _classes;
     private ListObject? _zoneOwners;
 
@@ -35,17 +37,9 @@ internal sealed class DataReader : IFieldVisitor
     /// <summary>The error for the first value that has no public form.</summary>
     private InvalidCastException? _rejection;
 
-    private DataReader(Heap heap, ReadOnlyMemory<byte> bytes, Func<string, ClassObject?> find, ProgramCode? image)
-    {
-        _heap = heap;
-        _from = new ByteReader(bytes);
-        _find = find;
-        _image = image;
-    }
-
     public bool IsReading => true;
 
-    public Meter Meter => _heap.Meter;
+    public Meter Meter => heap.Meter;
 
     /// <param name="heap">The receiving program's heap.</param>
     /// <param name="bytes">The serialized data, possibly from another node.</param>
@@ -60,12 +54,12 @@ internal sealed class DataReader : IFieldVisitor
         ReadOnlyMemory<byte> bytes,
         Func<string, ClassObject?>? find = null,
         ProgramCode? image = null
-    ) => new DataReader(heap, bytes, find ?? (_ => null), image).ReadAll();
+    ) => new DataReader(heap, bytes, find, image).ReadAll();
 
     /// <summary>Deserializes data so that the keys of its dicts are also attributes, as they are in JSON.</summary>
     /// <exception cref="InvalidDataException">The data is corrupt.</exception>
     public static Value ToRecords(Heap heap, ReadOnlyMemory<byte> bytes) =>
-        new DataReader(heap, bytes, _ => null, image: null) { _hasOnlyRecords = true }.ReadAll();
+        new DataReader(heap, bytes) { _hasOnlyRecords = true }.ReadAll();
 
     private Value ReadAll()
     {
@@ -100,7 +94,7 @@ internal sealed class DataReader : IFieldVisitor
         var heap = new Heap(new Meter(MaxHostBytes + 2L * bytes.Length, MaxHostWork + bytes.Length / 8));
         try
         {
-            var reader = new DataReader(heap, bytes, _ => null, image: null) { _isPublic = isPublic };
+            var reader = new DataReader(heap, bytes) { _isPublic = isPublic };
             Value value = reader.ReadAll();
             return reader._rejection is null ? value : throw reader._rejection;
         }
@@ -120,7 +114,7 @@ internal sealed class DataReader : IFieldVisitor
     /// <returns>The name of a positional argument is null.</returns>
     public static List<(string? Name, byte[] Data)> SplitArguments(byte[] bytes)
     {
-        var reader = new DataReader(HostHeap.Create(), bytes, _ => null, image: null);
+        var reader = new DataReader(HostHeap.Create(), bytes);
         List<(string?, byte[])> arguments = [];
         ReadCount();
         foreach (bool areNamed in (bool[])[false, true])
@@ -144,15 +138,15 @@ internal sealed class DataReader : IFieldVisitor
         if (_classes.TryGetValue(name, out ClassObject? known))
             return known;
         if (_classes.Count >= FreeClasses)
-            _heap.Meter.Work(ClassFuel);
-        return _classes[name] = _find(name);
+            Meter.Work(ClassFuel);
+        return _classes[name] = find?.Invoke(name);
     }
 
     private Value Read()
     {
         // The bytes may come from another node, and nothing survives a stack overflow.
-        using Meter.NestingScope scope = _heap.Meter.Nest(1);
-        _heap.Meter.Work(1);
+        using Meter.NestingScope scope = Meter.Nest(1);
+        Meter.Work(1);
         var tag = (DataTag)_from.Byte();
         switch (tag)
         {
@@ -167,26 +161,24 @@ internal sealed class DataReader : IFieldVisitor
             case DataTag.Integer:
                 return _from.Signed();
             case DataTag.BigInteger:
-                return Value.Of(new BigInteger(_heap.Meter.Copy(_from.Bytes())));
+                return Value.Of(new BigInteger(Meter.Copy(_from.Bytes())));
             case DataTag.Float:
                 return _from.Float();
             case DataTag.Complex:
-                return _heap.Meter.TakeObject(new ComplexObject(new Complex(_from.Float(), _from.Float())));
+                return Meter.TakeObject(new ComplexObject(new Complex(_from.Float(), _from.Float())));
             case DataTag.String:
-                string text = _from.Text();
-                _heap.Meter.Take(32 + 2L * text.Length);
-                return text;
+                return ReadString();
             case DataTag.Bytes:
                 byte[] bytes = _from.Bytes().ToArray();
-                _heap.Meter.Take(32 + bytes.Length);
+                Meter.Take(32 + bytes.Length);
                 return new BytesObject(bytes);
             case DataTag.ByteArray:
-                return new ByteArrayObject(_heap.Meter, _from.Bytes());
+                return new ByteArrayObject(Meter, _from.Bytes());
             case DataTag.List:
                 int count = _from.Count();
-                var list = new ListObject(_heap.Meter, count);
+                var list = new ListObject(Meter, count);
                 for (; count > 0; count--)
-                    list.Add(_heap, Read());
+                    list.Add(heap, Read());
                 return list;
             case DataTag.Tuple:
                 return ReadTuple();
@@ -199,7 +191,7 @@ internal sealed class DataReader : IFieldVisitor
             case DataTag.Instance:
                 return ReadInstance();
             case DataTag.Zone:
-                return ReadZone() is { } zone ? _heap.Meter.TakeObject(zone) : default(Value);
+                return ReadZone() is { } zone ? Meter.TakeObject(zone) : default(Value);
             case DataTag.Member:
                 ClassObject? type = FindClass(_from.Text());
                 string name = _from.Text();
@@ -216,7 +208,7 @@ internal sealed class DataReader : IFieldVisitor
     private TupleObject ReadTuple()
     {
         int count = _from.Count();
-        _heap.Meter.Take(TupleObject.BytesFor(count));
+        Meter.Take(TupleObject.BytesFor(count));
         var items = new Value[count];
         foreach (ref Value item in items.AsSpan())
             item = Read();
@@ -225,10 +217,10 @@ internal sealed class DataReader : IFieldVisitor
 
     private DictObject ReadDict(ClassObject type)
     {
-        var dict = new DictObject(_heap, type);
+        var dict = new DictObject(heap, type);
         int count = _from.Count();
         for (int index = 0; index < count; index++)
-            if (!dict.TrySet(_heap, Read(), Read()))
+            if (!dict.TrySet(heap, Read(), Read()))
                 throw _from.Invalid("a key that is not plain, hashable data");
         if (_isPublic && dict.Count < count)
             _rejection ??= PublicForm.EqualKeys();
@@ -237,9 +229,9 @@ internal sealed class DataReader : IFieldVisitor
 
     private SetObject ReadSet(bool isFrozen)
     {
-        var set = new SetObject(_heap, isFrozen);
+        var set = new SetObject(heap, isFrozen);
         for (int count = _from.Count(); count > 0; count--)
-            if (!set.TryAdd(_heap, Read()))
+            if (!set.TryAdd(heap, Read()))
                 throw _from.Invalid("a key that is not plain, hashable data");
         return set;
     }
@@ -250,20 +242,20 @@ internal sealed class DataReader : IFieldVisitor
         LibraryObject item = DataTypes.Find(name)?.Create!()
             ?? throw _from.Invalid($"a {name}, which this library does not have");
         long emptyBytes = item.Bytes;
-        _heap.Meter.Take(emptyBytes);
+        Meter.Take(emptyBytes);
         item.VisitFields(this);
         if (item.Bytes > emptyBytes)
-            _heap.Meter.Take(item.Bytes - emptyBytes);
+            Meter.Take(item.Bytes - emptyBytes);
         return item;
     }
 
     private ZoneObject? ReadZone()
     {
-        _zoneOwners ??= new ListObject(_heap.Meter);
+        _zoneOwners ??= new ListObject(Meter);
         int number = _from.Number(_zoneOwners.Count, "the number of a zone");
         if (number == _zoneOwners.Count)
-            _zoneOwners.Add(_heap, ReadHidden());
-        _heap.Meter.Loop(Classes.Of(_zoneOwners[number]).Mro.Length);
+            _zoneOwners.Add(heap, ReadHidden());
+        Meter.Loop(Classes.Of(_zoneOwners[number]).Mro.Length);
         return ZoneData.Rebuild(
             _zoneOwners[number],
             Read().Ref as ListObject ?? throw _from.Invalid("a zone without results")
@@ -285,37 +277,37 @@ internal sealed class DataReader : IFieldVisitor
         string name = _from.Text();
         ClassObject? type = FindClass(name);
         int count = _from.Count();
-        _heap.Meter.Loop(type?.Mro.Length ?? 0);
+        Meter.Loop(type?.Mro.Length ?? 0);
         // The sender chooses the name, which here may stand for a type whose objects have another representation, such
         // as list.
         bool hasPlainLayout = type?.Layout == Classes.Object || type?.Layout == ZoneObject.BaseType;
         if (type is not { IsBuiltIn: false } || !hasPlainLayout)
             return ReadRecord(name, count);
-        _heap.Meter.Take(InstanceObject.BytesFor(type));
+        Meter.Take(InstanceObject.BytesFor(type));
         var instance = new InstanceObject(type);
         for (; count > 0; count--)
         {
-            string attribute = ReadName();
+            string attribute = ReadString();
             // Names in shapes are not metered, so only the image's own strings may be stored there.
-            string? own = _image?.FindString(attribute);
+            string? own = image?.FindString(attribute);
             if (own is null)
-                instance.ToDictionary(_heap);
-            instance.SetAttribute(_heap, own ?? attribute, Read());
+                instance.ToDictionary(heap);
+            instance.SetAttribute(heap, own ?? attribute, Read());
         }
         return instance;
     }
 
     private Value ReadRecord(string className, int count)
     {
-        var record = new DictObject(_heap, Classes.Record);
+        var record = new DictObject(heap, Classes.Record);
         DictObject? hidden = null;
         for (; count > 0; count--)
         {
-            string name = ReadName();
+            string name = ReadString();
             if (!_isPublic || PublicForm.IsPublic(name))
-                record.Set(_heap, name, Read());
+                record.Set(heap, name, Read());
             else
-                (hidden ??= new DictObject(_heap)).Set(_heap, name, ReadHidden());
+                (hidden ??= new DictObject(heap)).Set(heap, name, ReadHidden());
         }
         if (className == "UUID" && PublicForm.UuidText(record.Get("int")) is { } uuid)
             return uuid;
@@ -323,7 +315,7 @@ internal sealed class DataReader : IFieldVisitor
             return record;
         if (PublicForm.FractionText(className, hidden.Get) is { } fraction)
         {
-            _heap.Meter.Work((long)fraction.Length * fraction.Length / 256);
+            Meter.Work((long)fraction.Length * fraction.Length / 256);
             return fraction;
         }
         if (record.Count > 0)
@@ -332,12 +324,12 @@ internal sealed class DataReader : IFieldVisitor
         return Value.None;
     }
 
-    // Do not intern the name: a program chooses it, and it would never be freed.
-    private string ReadName()
+    // Do not intern it: a program chooses it, and it would never be freed.
+    private string ReadString()
     {
-        string name = _from.Text();
-        _heap.Meter.Take(32 + 2L * name.Length);
-        return name;
+        string text = _from.Text();
+        Meter.Take(32 + 2L * text.Length);
+        return text;
     }
 
     public int ValidateLength(int length, int used) =>
@@ -363,7 +355,7 @@ internal sealed class DataReader : IFieldVisitor
     public void Visit([NotNullIfNotNull(nameof(field))] ref Value[]? field)
     {
         int count = _from.Count() - 1;
-        field = count < 0 ? null : _heap.Meter.Scratch<Value>(count);
+        field = count < 0 ? null : Meter.Scratch<Value>(count);
         foreach (ref Value item in field.AsSpan())
             item = Read();
     }

@@ -10,12 +10,12 @@ namespace Iridium.Palladium.Exchange;
 /// Serializes plain data: the arguments and results of calls between programs on any node. Shared objects are written
 /// once per occurrence, and cycles are rejected.
 /// </summary>
-internal sealed class DataWriter : IFieldVisitor
+/// <param name="serialized">The objects whose bytes are a value that has been serialized before.</param>
+internal sealed class DataWriter(int maxBytes, IReadOnlySet<object>? serialized) : IFieldVisitor
 {
     private const int MaxDepth = 64;
 
     private readonly ByteWriter _to = new(capacity: 32);
-    private readonly int _maxBytes;
     private int _depth;
 
     /// <summary>
@@ -29,11 +29,6 @@ internal sealed class DataWriter : IFieldVisitor
     /// </summary>
     private long _skipped;
 
-    /// <summary>The objects whose bytes are a value that has been serialized before.</summary>
-    private IReadOnlySet<object>? _serialized;
-
-    private DataWriter(int maxBytes) => _maxBytes = maxBytes;
-
     public bool IsReading => false;
 
     /// <param name="value">
@@ -46,7 +41,7 @@ internal sealed class DataWriter : IFieldVisitor
     /// </exception>
     public static byte[] ToBytes(Value value, int maxBytes = int.MaxValue, IReadOnlySet<object>? serialized = null)
     {
-        var writer = new DataWriter(maxBytes) { _serialized = serialized };
+        var writer = new DataWriter(maxBytes, serialized);
         writer.Visit(ref value);
         writer.CheckLength();
         return writer._to.ToBytes();
@@ -71,7 +66,9 @@ internal sealed class DataWriter : IFieldVisitor
 
     public int ValidateLength(int length, int used) => length;
 
-    public void Visit(ref Value field)
+    public void Visit(ref Value field) => WriteNested(field);
+
+    private void WriteNested(Value field)
     {
         if (_depth == MaxDepth)
             throw new ProgramError(
@@ -87,8 +84,8 @@ internal sealed class DataWriter : IFieldVisitor
     /// <param name="more">The least number of bytes that will be written next.</param>
     private void CheckLength(long more = 0)
     {
-        if (_to.Length + more + _skipped / 16 > _maxBytes)
-            throw new ProgramError(ErrorKind.ValueError, $"data is larger than {_maxBytes} bytes");
+        if (_to.Length + more + _skipped / 16 > maxBytes)
+            throw new ProgramError(ErrorKind.ValueError, $"data is larger than {maxBytes} bytes");
     }
 
     private void Write(Value value)
@@ -112,7 +109,7 @@ internal sealed class DataWriter : IFieldVisitor
                 _to.Float(number.Real);
                 _to.Float(number.Imaginary);
                 break;
-            case BytesObject part when _serialized?.Contains(part) == true:
+            case BytesObject part when serialized?.Contains(part) == true:
                 _to.Raw(part.Bytes);
                 break;
             case BytesObject bytes:
@@ -182,10 +179,7 @@ internal sealed class DataWriter : IFieldVisitor
         Tag(tag);
         _to.Number(items.Length);
         foreach (Value item in items)
-        {
-            Value field = item;
-            Visit(ref field);
-        }
+            WriteNested(item);
     }
 
     private void WriteTable(DataTag tag, HashTable table)
@@ -195,8 +189,7 @@ internal sealed class DataWriter : IFieldVisitor
         _skipped += table.End - table.Count;
         foreach (int index in table.Indexes)
         {
-            Value key = table.KeyAt(index);
-            Visit(ref key);
+            WriteNested(table.KeyAt(index));
             if (table is DictObject dict)
                 Visit(ref dict.ItemAt(index));
         }
@@ -241,19 +234,18 @@ internal sealed class DataWriter : IFieldVisitor
         if (content.IsBound && instance.GetAttribute("_name_").String is { } member)
         {
             StartMember(instance.Class, member);
-            Visit(ref content);
-            return;
+            WriteNested(content);
         }
-        if (instance.Payload.IsBound)
-        {
+        else if (instance.Payload.IsBound)
             Write(instance.Payload);
-            return;
-        }
-        if (content.IsBound)
-        {
-            Visit(ref content);
-            return;
-        }
+        else if (content.IsBound)
+            WriteNested(content);
+        else
+            WriteAttributes(instance);
+    }
+
+    private void WriteAttributes(InstanceObject instance)
+    {
         Tag(DataTag.Instance);
         _to.Text(PublicForm.NameOf(instance.Class));
         (string Name, Value Value)[] members = [.. instance.ListAttributes()];
@@ -262,8 +254,7 @@ internal sealed class DataWriter : IFieldVisitor
         foreach ((string name, Value value) in members)
         {
             _to.Text(name);
-            Value field = value;
-            Visit(ref field);
+            WriteNested(value);
         }
     }
 
@@ -277,11 +268,7 @@ internal sealed class DataWriter : IFieldVisitor
 
     public void Visit(ref bool field) => _to.Byte(field ? (byte)1 : (byte)0);
 
-    public void Visit([NotNullIfNotNull(nameof(field))] ref string? field)
-    {
-        Value value = field is null ? default : (Value)field;
-        Visit(ref value);
-    }
+    public void Visit([NotNullIfNotNull(nameof(field))] ref string? field) => WriteNested(new Value(field, 0));
 
     public void Visit([NotNullIfNotNull(nameof(field))] ref byte[]? field)
     {

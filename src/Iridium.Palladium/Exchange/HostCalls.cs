@@ -95,7 +95,7 @@ internal sealed class HostCalls(
             given,
             maxBytes,
             (error, messages, hasCaller) =>
-                PythonTraceback.Describe(machine.Values, error, messages, CauseOf(error), hasCaller)
+                PythonTraceback.Describe(machine.Values, error, messages, CauseOf(error), hasFrames: false, hasCaller)
         );
         return read is LoopRequest.StartFunction start
             ? start with
@@ -125,9 +125,7 @@ internal sealed class HostCalls(
         // The program's fuel pays when it receives the result, which a replay does too, and not for this copy.
         if (call is { IsCompletedSuccessfully: true, Result: CallData data })
             return new HostResultData(data.Bytes, "", "");
-        HostResultData converted = context.Charge(() =>
-            DataOf(ReplyFrom(call, result => functions.Reader.Read(new Heap(new Meter(heapBytes)), result), out _))
-        );
+        HostResultData converted = context.Charge(() => DataOf(call, functions, heapBytes));
         return converted with { Retry = (call.Exception?.InnerException as HostException)?.Retry };
     }
 
@@ -165,13 +163,7 @@ internal sealed class HostCalls(
                 result,
                 new ContractComparison(signature, functions.ContractOf(name)).FormerNames
             );
-        return DataOf(
-            ReplyFrom(
-                Task.FromResult(result),
-                value => functions.Reader.Read(new Heap(new Meter(heapBytes)), value),
-                out _
-            )
-        );
+        return DataOf(Task.FromResult(result), functions, heapBytes);
     }
 
     /// <summary>Returns the context of the next call of a program that runs alone.</summary>
@@ -206,12 +198,8 @@ internal sealed class HostCalls(
         catch (ProgramError unsendable)
         {
             var error = HostResultData.Of(unsendable.Raised);
-            return new HostCallRequest.Invalid(
-                error with
-                {
-                    Message = $"{name[(name.LastIndexOf('.') + 1)..]}(): {error.Message}",
-                }
-            );
+            string function = name[(name.LastIndexOf('.') + 1)..];
+            return new HostCallRequest.Invalid(error with { Message = $"{function}(): {error.Message}" });
         }
     }
 
@@ -432,6 +420,9 @@ internal sealed class HostCalls(
             return new HostResultData(null, ProgramsModule.HostError.Name, wrong.Message);
         }
     }
+
+    private static HostResultData DataOf(Task<object?> call, HostFunctions functions, int heapBytes) =>
+        DataOf(ReplyFrom(call, result => functions.Reader.Read(new Heap(new Meter(heapBytes)), result), out _));
 
     /// <summary>Converts a stored outcome to a reply.</summary>
     public HostReply ReplyFrom(HostResultData data) =>

@@ -501,26 +501,18 @@ internal sealed class PythonCalls(
     /// <summary>Returns the failure of a call that ended with an uncaught exception.</summary>
     public PythonException Failure()
     {
+        ExceptionObject uncaught = Values.Exceptions.Uncaught!;
+
         // A request for far too much memory raises a MemoryError, which counts as the limit if it is not caught.
-        if (Values.Exceptions.Uncaught!.IsMemoryLimit)
-            return AbortFor(Values.Exceptions.Uncaught);
-        string text = PythonTraceback.MessageOf(machine);
-        return new UncaughtException(
-            Values.Exceptions.Uncaught.Class.Name,
-            text,
-            PythonTraceback.Of(machine)!,
-            Host.CauseOf(Values.Exceptions.Uncaught)
-        )
-        {
-            FollowsTimeout = PythonTraceback.FollowsTimeout(Values.Exceptions.Uncaught),
-            ReadAttributes = ExceptionReader.AttributesOf,
-            Serialized = PythonTraceback.Serialize(
-                Values,
-                Values.Exceptions.Uncaught,
-                Values.Exceptions.Report,
-                hasFrames: true
-            ),
-        };
+        if (uncaught.IsMemoryLimit)
+            return AbortFor(uncaught);
+        return PythonTraceback.Describe(
+            Values,
+            uncaught,
+            Values.Exceptions.Report,
+            Host.CauseOf(uncaught),
+            hasFrames: true
+        );
     }
 
     /// <summary>

@@ -219,12 +219,8 @@ internal sealed class ValueWriter(JsonSerializerOptions options, bool followsSch
                 return text;
             case BigIntegerObject big:
                 return big.Number;
-            case ListObject list:
-                return ToObjects(list.Items, walk);
-            case TupleObject tuple:
-                return ToObjects(tuple.Items, walk);
-            case DequeObject deque:
-                return ToObjects(deque.ToArray(Meter.Unlimited()), walk);
+            case ListObject or TupleObject or DequeObject when TryGetItems(value, out ReadOnlySpan<Value> elements):
+                return ToObjects(elements, walk);
             case BytesObject bytes:
                 return bytes.Bytes.ToArray();
             case DateTimeObject { Offset: { } offset } time:
@@ -316,11 +312,8 @@ internal sealed class ValueWriter(JsonSerializerOptions options, bool followsSch
             case BytesObject bytes:
                 json.WriteBase64StringValue(bytes.Bytes);
                 break;
-            case DateTimeObject time:
-                json.WriteStringValue(IsoText.Of(time, 'T', "auto"));
-                break;
             case DayObject day:
-                json.WriteStringValue(day.Text);
+                json.WriteStringValue(TextOf(day));
                 break;
             case TimeObject time:
                 string clock = new TimeOnly(time.Microseconds * TimeSpan.TicksPerMicrosecond).ToString(
@@ -423,7 +416,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options, bool followsSch
             string text => text,
             BigIntegerObject big => DigitsOf(big, walk),
             DecimalObject number => TextOf(walk.ChargeDigits(number)),
-            DayObject day => day is DateTimeObject time ? IsoText.Of(time, 'T', "auto") : day.Text,
+            DayObject day => TextOf(day),
             InstanceObject instance when !HasContent(instance) && walk.PublicText(instance) is { } text => text,
             HeapObject => throw new InvalidCastException(
                 $"A key that is a {Classes.Of(key).FullName} has no .NET equivalent: use a str or an int."
@@ -560,6 +553,9 @@ internal sealed class ValueWriter(JsonSerializerOptions options, bool followsSch
         new(checked((long)duration.Total * TimeSpan.TicksPerMicrosecond));
 
     private static string TextOf(DecimalObject number) => DecimalText.Of(Heap.Unlimited(), number);
+
+    private static string TextOf(DayObject day) =>
+        day is DateTimeObject time ? IsoText.Of(time, 'T', "auto") : day.Text;
 
     private static string Describe(Value value) =>
         value.Ref is HeapObject ? $"A {Classes.Of(value).FullName}" : value.ToString();

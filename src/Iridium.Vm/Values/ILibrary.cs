@@ -9,52 +9,52 @@ namespace Iridium.Vm.Values;
 internal interface ILibrary : IImageLoader
 {
     /// <summary>The functions, types and exceptions that need no import.</summary>
-    internal IReadOnlyDictionary<string, Value> BuiltIns { get; }
+    IReadOnlyDictionary<string, Value> BuiltIns { get; }
 
     /// <summary>
     /// The members of built-in types. <c>__new__</c> receives the class as its first argument and creates an object.
     /// </summary>
-    internal IReadOnlyDictionary<ClassObject, IReadOnlyDictionary<string, Value>> Members { get; }
+    IReadOnlyDictionary<ClassObject, IReadOnlyDictionary<string, Value>> Members { get; }
 
     /// <summary>The members of each native module.</summary>
-    internal IReadOnlyDictionary<string, IReadOnlyDictionary<string, Value>> Modules { get; }
+    IReadOnlyDictionary<string, IReadOnlyDictionary<string, Value>> Modules { get; }
 
     /// <summary>
     /// Whether a library module of that name would be for the library's own use, and hidden from programs.
     /// </summary>
-    internal bool IsInternalModule(string name) => Intrinsics.IsHidden(name);
+    bool IsInternalModule(string name) => Intrinsics.IsHidden(name);
 
     /// <summary>Whether a host can copy the objects of a library type, with all their fields.</summary>
-    internal bool IsData(ClassObject type) => false;
+    bool IsData(ClassObject type) => false;
 
     /// <summary>
     /// Returns a note to append to an AttributeError if CPython has the attribute but the library does not; otherwise
     /// null.
     /// </summary>
-    internal string? NoteOnAttribute(Value target, string name) => null;
+    string? NoteOnAttribute(Value target, string name) => null;
 
     /// <summary>Returns the key under which a host's record has a field that has been renamed, or null.</summary>
-    internal string? FindRenamedField(ValueMachine machine, DictObject record, string name) => null;
+    string? FindRenamedField(ValueMachine machine, DictObject record, string name) => null;
 
     /// <summary>
     /// Returns a note to append to a ModuleNotFoundError if the program's files have the module in a form that cannot
     /// run; otherwise null.
     /// </summary>
-    internal string? NoteOnModule(ProgramFiles files, string name) => null;
+    string? NoteOnModule(ProgramFiles files, string name) => null;
 
     /// <summary>
     /// Returns a note to append to a TypeError if CPython's function accepts the keyword but the library's does not;
     /// otherwise null.
     /// </summary>
-    internal string? NoteOnKeyword(string qualifiedName, string keyword) => null;
+    string? NoteOnKeyword(string qualifiedName, string keyword) => null;
 
     /// <summary>Tells whether the library or a program's files have the source of a module.</summary>
-    internal ModuleKind FindSource(ProgramFiles files, string name) => ModuleKind.Missing;
+    ModuleKind FindSource(ProgramFiles files, string name) => ModuleKind.Missing;
 
     /// <summary>Compiles a module that <see cref="FindSource"/> has found, and charges the machine for that.</summary>
     /// <returns>The image of a <see cref="CodeUnit"/>.</returns>
     /// <exception cref="ProgramError">The source has an error, or is too large.</exception>
-    internal byte[] CompileModule(ValueMachine machine, string name) => throw new NotSupportedException();
+    byte[] CompileModule(ValueMachine machine, string name) => throw new NotSupportedException();
 
     [Bounded("The limit on the size of an image bounds it, and no program is running yet.")]
     VerifiedImage IImageLoader.Load(ReadOnlySpan<byte> data, ReadOnlySpan<byte> code, ProgramFiles files)

@@ -201,7 +201,7 @@ public sealed class HostExchangeTests
         Assert.InRange(described.GetClassSchemas().ToJsonString().Length, 0, 5_000_000);
     }
 
-    private static PythonInterface Describe(string source) => PythonInterface.Read(PythonScript.Compile(source).Image!);
+    private static PythonInterface Describe(string source) => PythonInterface.Of(PythonScript.Compile(source).Verified);
 
     private static PythonProgram Start(string source) =>
         PythonScript.Compile(Header + source, host: Functions).Start(Small);
