@@ -83,12 +83,11 @@ internal sealed class Baseline
     /// state.
     /// </summary>
     public bool IsUnchanged(Value live, Value initial, int slot = -1) =>
-        _structure.AreEqual(live, initial, (left, right) => Definitions.Decide(left, right)
-            ?? (
-                _owners.TryGetValue(right, out int owner) && owner != slot && _live.Globals[owner].Ref == left ? true
-                : Structure.IsOfAsyncio(left) ? false
-                : null
-            ));
+        _structure.AreEqual(live, initial, (left, right) =>
+            Definitions.Decide(left, right)
+            ?? DecideByOwner(_owners, _live, slot, left, right)
+            ?? (Structure.IsOfAsyncio(left) ? false : null)
+        );
 
     /// <summary>
     /// Whether what a definition carries, such as a cache or a decorator's counter, is as it was defined.
@@ -97,9 +96,18 @@ internal sealed class Baseline
         _structure.AreEqual(live, initial, (left, right) =>
             left == live.Ref
                 ? null
-                : Definitions.Decide(left, right)
-                    ?? (_owners.TryGetValue(right, out int owner) && _live.Globals[owner].Ref == left ? true : null)
+                : Definitions.Decide(left, right) ?? DecideByOwner(_owners, _live, slot: -1, left, right)
         );
+
+    /// <summary>Takes two objects for equal if each is the value of one variable, other than a given one.</summary>
+    /// <param name="owners">The first slot that each object of the right machine is bound to.</param>
+    private static bool? DecideByOwner(
+        Dictionary<HeapObject, int> owners,
+        ValueMachine ofLeft,
+        int slot,
+        HeapObject left,
+        HeapObject right
+    ) => owners.TryGetValue(right, out int owner) && owner != slot && ofLeft.Globals[owner].Ref == left ? true : null;
 
     /// <summary>
     /// If the code cannot run to its end, the names that it has not bound by then stay unbound, and so are state.
@@ -146,16 +154,10 @@ internal sealed class Baseline
                 if (!other.Globals[slot].IsBound)
                     continue;
                 bool isReproduced = _structure.AreEqual(Values.Globals[slot], other.Globals[slot], (left, right) =>
-                    definitions.Decide(left, right)
-                    ?? (
-                        owners.TryGetValue(right, out int owner) && owner != slot && Values.Globals[owner].Ref == left
-                            ? true
-                            : null
-                    )
+                    definitions.Decide(left, right) ?? DecideByOwner(owners, Values, slot, left, right)
                 );
-                if (isReproduced)
-                    continue;
-                found.Add(slot);
+                if (!isReproduced)
+                    found.Add(slot);
             }
         }
         return found;

@@ -24,13 +24,9 @@ internal sealed class ClassChanges
             bool mayHaveChanged = !heaps.Link.HasSameCode && !heaps.Live.Program.HasLibraryModule(old.Module);
             if (!mayHaveChanged || transfer.CopyOf(fresh) is not ClassObject type)
                 continue;
-            string[] fields =
-            [
-                .. ObjectRepair
-                    .FieldsOf(fresh, runner)
-                    .Select(one => one.Name)
-                    .Except(ObjectRepair.FieldsOf(old, runner).Select(one => one.Name)),
-            ];
+            string[] before = [.. ObjectRepair.FieldsOf(old, runner).Select(one => one.Name)];
+            string[] after = [.. ObjectRepair.FieldsOf(fresh, runner).Select(one => one.Name)];
+            string[] fields = [.. after.Except(before)];
             if (fields.Length > 0)
                 NewFields[type] = fields;
             string[] attributes =
@@ -43,12 +39,7 @@ internal sealed class ClassChanges
             ];
             if (fields.Length + attributes.Length > 0)
                 _required[type] = [.. fields.Union(attributes)];
-            string? dropped = ObjectRepair
-                .FieldsOf(old, runner)
-                .Select(one => one.Name)
-                .Except(ObjectRepair.FieldsOf(fresh, runner).Select(one => one.Name))
-                .FirstOrDefault();
-            if (dropped is not null)
+            if (before.Except(after).FirstOrDefault() is { } dropped)
                 DroppedFields[type] = Excerpt.Of(dropped);
             NoteRemovedWithin(old, isNew: true, heaps, transfer);
         }

@@ -40,35 +40,15 @@ internal sealed class ClassMerger(HeapMerge heaps, ReportBuilder report, Upgrade
                     continue;
                 if (heaps.Definitions.Find(flag) is not null)
                     continue;
-                if (
-                    (flag.GetAttribute("_name_").String ?? $"{flag.GetAttribute("_value_").Bits}")
-                    is not { Length: <= MaxFlagName } names
-                )
+                string names = flag.GetAttribute("_name_").String ?? $"{flag.GetAttribute("_value_").Bits}";
+                if (names.Length > MaxFlagName)
                     continue;
                 runner.Charge(names.Length);
-                long?[] bits =
-                [
-                    .. names
-                        .Split('|')
-                        .Select(name =>
-                            long.TryParse(name, out long rest) ? rest
-                            : (DefinitionMap.MembersOf(type)!.Get(name).Ref as InstanceObject)?.GetAttribute("_value_")
-                                is { IsInteger: true } value
-                                ? value.Bits
-                            : (long?)null
-                        ),
-                ];
-                if (!bits.Contains(null))
-                    heaps.Definitions.Add(
-                        flag,
-                        runner.Call(
-                            fresh,
-                            UpgradeStep.TopLevel,
-                            $"{type.Name}()",
-                            type,
-                            bits.Aggregate(0L, (all, bit) => all | bit!.Value)
-                        )
-                    );
+                long?[] bits = Array.ConvertAll(names.Split('|'), name => BitsOf(type, name));
+                if (bits.Contains(null))
+                    continue;
+                long combined = bits.Aggregate(0L, (all, bit) => all | bit!.Value);
+                heaps.Definitions.Add(flag, runner.Call(fresh, UpgradeStep.TopLevel, $"{type.Name}()", type, combined));
             }
         }
     }
@@ -126,6 +106,15 @@ internal sealed class ClassMerger(HeapMerge heaps, ReportBuilder report, Upgrade
         string[] names = [.. fields.Items.ToArray().Select(field => field.String ?? "")];
         runner.Charge(names.Sum(name => 4L + name.Length / 4));
         return names;
+    }
+
+    /// <param name="name">A member of a flag, or the number for the bits that have no name.</param>
+    private static long? BitsOf(ClassObject flag, string name)
+    {
+        if (long.TryParse(name, out long unnamed))
+            return unnamed;
+        var member = DefinitionMap.MembersOf(flag)!.Get(name).Ref as InstanceObject;
+        return member?.GetAttribute("_value_") is { IsInteger: true } value ? value.Bits : null;
     }
 
     /// <summary>

@@ -28,20 +28,11 @@ internal sealed class HeapMerge
         Link = link;
         Structure = structure;
         _freshObjects = [.. Baseline.ObjectsOf(fresh)];
-        Definitions = new DefinitionMap(
-            live,
-            link.Old,
-            slot => fresh.Globals[link.Working.Globals[slot]],
-            _freshObjects,
-            structure.Runner
-        );
-        _initialDefinitions = new DefinitionMap(
-            baseline.Values,
-            link.Old,
-            slot => fresh.Globals[link.Working.Globals[slot]],
-            _freshObjects,
-            structure.Runner
-        );
+        Definitions = MapFrom(live);
+        _initialDefinitions = MapFrom(baseline.Values);
+
+        DefinitionMap MapFrom(ValueMachine old) =>
+            new(old, link.Old, slot => fresh.Globals[link.Working.Globals[slot]], _freshObjects, structure.Runner);
     }
 
     public ValueMachine Live { get; }

@@ -10,22 +10,12 @@ namespace Iridium.Palladium.Upgrades;
 /// Finds the attributes that a class's <c>__init__</c> sets on every path, including through the methods and setters of
 /// <c>self</c>.
 /// </summary>
-internal sealed class InitializerAnalysis
+internal sealed class InitializerAnalysis(ClassObject type, VersionFacts facts, UpgradeRunner runner)
 {
     private const int MaxDepth = 20;
 
-    private readonly ClassObject _type;
-    private readonly VersionFacts _facts;
-    private readonly UpgradeRunner _runner;
     private readonly Dictionary<(int, string), ImmutableHashSet<string>> _known = [];
     private int _depth;
-
-    private InitializerAnalysis(ClassObject type, VersionFacts facts, UpgradeRunner runner)
-    {
-        _type = type;
-        _facts = facts;
-        _runner = runner;
-    }
 
     public static ImmutableHashSet<string> AttributesSetBy(
         ClassObject type,
@@ -56,7 +46,7 @@ internal sealed class InitializerAnalysis
     {
         if (left is null || right is null)
             return left ?? right;
-        _runner.Charge(2L * right.Count);
+        runner.Charge(2L * right.Count);
         return left.Intersect(right);
     }
 
@@ -64,7 +54,7 @@ internal sealed class InitializerAnalysis
     private void Enter()
     {
         RuntimeHelpers.EnsureSufficientExecutionStack();
-        _runner.Charge(8 + _type.Mro.Length / 4);
+        runner.Charge(8 + type.Mro.Length / 4);
     }
 
     /// <param name="name">The method's name.</param>
@@ -75,10 +65,10 @@ internal sealed class InitializerAnalysis
         int owner =
             start < 0
                 ? -1
-                : Array.FindIndex(_type.Mro, Math.Min(start, _type.Mro.Length), one =>
+                : Array.FindIndex(type.Mro, Math.Min(start, type.Mro.Length), one =>
                     one.Attributes?.Contains(name) == true
                 );
-        object? member = owner < 0 ? null : _type.Mro[owner].Attributes!.Get(name).Ref;
+        object? member = owner < 0 ? null : type.Mro[owner].Attributes!.Get(name).Ref;
         if (
             _depth > MaxDepth
             || (member is PropertyObject property ? property.Setter.Ref : member) is not FunctionObject function
@@ -88,26 +78,26 @@ internal sealed class InitializerAnalysis
             return _known[(owner, name)];
         function = CallSignature.Unwrap(function);
         // Finding the definition scans the module's statements.
-        _runner.Charge((function.Body.Program.Modules[function.Code.Module].Source?.Length ?? 0) / 256);
+        runner.Charge((function.Body.Program.Modules[function.Code.Module].Source?.Length ?? 0) / 256);
         _depth++;
         ImmutableHashSet<string> result = [];
         if (function.Body.Program.Modules[function.Code.Module].Name == "dataclasses")
             result = OfMethod("__post_init__", 0)
                 .Union(
                     ObjectRepair
-                        .FieldsOf(_type.Mro[owner], _runner)
+                        .FieldsOf(type.Mro[owner], runner)
                         .Where(one => one.Field.GetAttribute("init").Bits != 0)
                         .Select(one => one.Name)
                 );
         else if (
-            _facts.FindDefinition(function.Code) is { IsAsync: false, Signature.Parameters: [var self, ..] } definition
+            facts.FindDefinition(function.Code) is { IsAsync: false, Signature.Parameters: [var self, ..] } definition
         )
         {
             var method = new Method(self.Name, owner);
             result = Meet(After(definition.Body, [], method), method.Returned) ?? [];
         }
         _depth--;
-        _runner.Charge(result.Count);
+        runner.Charge(result.Count);
         return _known[(owner, name)] = result;
     }
 
@@ -175,11 +165,10 @@ internal sealed class InitializerAnalysis
         Enter();
         return target switch
         {
-            Expression.Attribute { Value: Expression.Name owner, Id: var name } when owner.Id == method.Self => _type
-                .FindUserMember(Mangle(name, method))
-                .Ref is PropertyObject
-                ? OfMethod(Mangle(name, method), 0)
-                : [Mangle(name, method)],
+            Expression.Attribute { Value: Expression.Name owner, Id: var name } when owner.Id == method.Self =>
+                type.FindUserMember(Mangle(name, method)).Ref is PropertyObject
+                    ? OfMethod(Mangle(name, method), 0)
+                    : [Mangle(name, method)],
             Expression.Sequence targets => targets.Items.SelectMany(item => Assigned(item, method)),
             Expression.Starred starred => Assigned(starred.Value, method),
             _ => [],
@@ -207,14 +196,14 @@ internal sealed class InitializerAnalysis
             (Expression.Attribute { Id: var name } member, [{ Value: Expression.Name first }, ..])
                 when first.Id == method.Self => OfMethod(
                 name,
-                Array.FindIndex(_type.Mro, one => one.Name == member.Value.LastName)
+                Array.FindIndex(type.Mro, one => one.Name == member.Value.LastName)
             ),
             _ => [],
         };
 
     private string Mangle(string name, Method method) =>
         name.StartsWith("__", StringComparison.Ordinal) && !name.EndsWith("__", StringComparison.Ordinal)
-            ? $"_{_type.Mro[method.Owner].Name.TrimStart('_')}{name}"
+            ? $"_{type.Mro[method.Owner].Name.TrimStart('_')}{name}"
             : name;
 
     private sealed record Method(string Self, int Owner)

@@ -65,23 +65,14 @@ internal sealed class MigrationRunner(
         var variables = new DictObject(heap);
         var read = new SetObject(heap);
         foreach ((string key, Value value) in before)
-            variables.Set(
-                heap,
-                key.StartsWith(prefix, StringComparison.Ordinal) && key.IndexOf('.', prefix.Length) < 0
-                    ? key[prefix.Length..]
-                    : key,
-                value
-            );
+        {
+            bool isOwn = key.StartsWith(prefix, StringComparison.Ordinal) && key.IndexOf('.', prefix.Length) < 0;
+            variables.Set(heap, isOwn ? key[prefix.Length..] : key, value);
+        }
         Value[] globals = [.. values.Globals];
         runner.BeginStep();
-        Value old = runner.Call(
-            machine,
-            UpgradeStep.Migration,
-            what,
-            values.Prelude.Get("track_reads"),
-            variables,
-            read
-        );
+        Value track = values.Prelude.Get("track_reads");
+        Value old = runner.Call(machine, UpgradeStep.Migration, what, track, variables, read);
         Value migration = values.Globals[values.Program.SlotOf(module, name)];
         Value result = runner.Call(machine, UpgradeStep.Migration, what, migration, old);
         if (result.Ref is GeneratorObject)

@@ -44,12 +44,7 @@ internal sealed class ObjectRepair(PythonMachine machine, UpgradeRunner runner)
                 Value value = field.GetAttribute("default");
                 Value factory = field.GetAttribute("default_factory");
                 if (!IsMissing(factory))
-                    value = runner.Call(
-                        machine,
-                        UpgradeStep.TopLevel,
-                        $"The default factory of {item.Class.Name}.{name}",
-                        factory
-                    );
+                    value = Call($"The default factory of {item.Class.Name}.{name}", factory);
                 if (IsMissing(value))
                     continue;
                 if (item is InstanceObject instance)
@@ -99,27 +94,16 @@ internal sealed class ObjectRepair(PythonMachine machine, UpgradeRunner runner)
         return false;
     }
 
-    private string Describe(Value key) =>
-        key.Ref is InstanceObject member && Structure.IsEnumMember(member)
-            ? Structure.NameOfMember(member)
-            : ValuePreview.Of(Values, key);
+    private string Describe(Value key) => Structure.DescribeKey(Values, key);
 
     private long? HashOf(Value key, bool mayRun)
     {
         bool isPlain = PlainData.TryHash(Values.Heap, key, Values.Heap.Seed, out long hash);
         runner.Charge(1 + Values.Meter.TakeDebt());
-        return isPlain ? hash
-            : mayRun
-                ? runner
-                    .Call(
-                        machine,
-                        UpgradeStep.TopLevel,
-                        $"Hashing a {Classes.Of(key).Name}",
-                        Values.Library.BuiltIns["hash"],
-                        key
-                    )
-                    .Bits
-            : null;
+        if (isPlain)
+            return hash;
+        Value function = Values.Library.BuiltIns["hash"];
+        return mayRun ? Call($"Hashing a {Classes.Of(key).Name}", function, key).Bits : null;
     }
 
     private (Value, Value)? FindEqualKeys(HashTable table)
@@ -146,15 +130,9 @@ internal sealed class ObjectRepair(PythonMachine machine, UpgradeRunner runner)
         runner.Charge(1 + Values.Meter.TakeDebt());
         return isPlain
             ? equal
-            : runner
-                .Call(
-                    machine,
-                    UpgradeStep.TopLevel,
-                    $"Comparing a {Classes.Of(left).Name}",
-                    Values.Prelude.Get("are_same_key"),
-                    left,
-                    right
-                )
-                .Bits != 0;
+            : Call($"Comparing a {Classes.Of(left).Name}", Values.Prelude.Get("are_same_key"), left, right).Bits != 0;
     }
+
+    private Value Call(string what, Value callee, params ReadOnlySpan<Value> arguments) =>
+        runner.Call(machine, UpgradeStep.TopLevel, what, callee, arguments);
 }

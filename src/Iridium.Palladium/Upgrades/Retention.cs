@@ -8,10 +8,8 @@ namespace Iridium.Palladium.Upgrades;
 /// <summary>
 /// Finds the old functions, removed variables and modules of the working image that the state still reaches.
 /// </summary>
-internal sealed class Retention
+internal sealed class Retention(ValueMachine machine, UpgradeRunner runner)
 {
-    private readonly ValueMachine _machine;
-    private readonly UpgradeRunner _runner;
     private readonly Queue<FunctionBody> _unscanned = [];
 
     /// <summary>
@@ -20,14 +18,7 @@ internal sealed class Retention
     /// </summary>
     private readonly HashSet<string> _attributes = ["__getattr__"];
 
-    public Retention(ValueMachine machine, UpgradeRunner runner)
-    {
-        _machine = machine;
-        _runner = runner;
-        Walker = new HeapWalker(machine) { OnFunction = Keep };
-    }
-
-    public HeapWalker Walker { get; }
+    public HeapWalker Walker => field ??= new HeapWalker(machine) { OnFunction = Keep };
 
     public SortedSet<int> Functions { get; } = [];
 
@@ -41,7 +32,7 @@ internal sealed class Retention
     /// <summary>The retained functions that can still run. The others only provide lines for tracebacks.</summary>
     public HashSet<FunctionBody> Runnable { get; } = [];
 
-    private ProgramCode Program => _machine.Program;
+    private ProgramCode Program => machine.Program;
 
     public void Keep(FunctionBody function, bool canRun)
     {
@@ -59,7 +50,7 @@ internal sealed class Retention
         if (slot >= Program.Own.Globals)
             Globals.Add(slot);
         KeepModule(Program.Globals[slot].Module);
-        Walker.Add(_machine.Globals[slot]);
+        Walker.Add(machine.Globals[slot]);
     }
 
     /// <summary>Follows the heap, old code and removed variables until nothing new is found.</summary>
@@ -78,12 +69,12 @@ internal sealed class Retention
                 Scan(function);
                 Walker.Walk();
             }
-            _runner.Charge((Program.Globals.Length - Program.Own.Globals) / 4);
+            runner.Charge((Program.Globals.Length - Program.Own.Globals) / 4);
             for (int slot = Program.Own.Globals; slot < Program.Globals.Length && Runnable.Count > 0; slot++)
             {
                 (string name, int module) = Program.Globals[slot];
                 bool isModuleKept = module < Program.Own.Modules || Modules.Contains(module);
-                if (_attributes.Contains(name) && _machine.Globals[slot].IsBound && isModuleKept)
+                if (_attributes.Contains(name) && machine.Globals[slot].IsBound && isModuleKept)
                     KeepGlobal(slot);
             }
         }
@@ -108,7 +99,7 @@ internal sealed class Retention
     {
         if (module < Program.Own.Modules || !Modules.Add(module))
             return;
-        if (_machine.Modules.All[module] is { } imported)
+        if (machine.Modules.All[module] is { } imported)
             Walker.Add(imported);
         if (Program.Modules[module].Name == TasksModule.LoopModule)
             KeepEventLoop();
@@ -121,7 +112,7 @@ internal sealed class Retention
             if (!Program.ModulesByName.TryGetValue(part, out int module))
                 continue;
             KeepModule(module);
-            if (_machine.Modules.All[module] is null)
+            if (machine.Modules.All[module] is null)
                 Keep(Program.Functions[Program.Modules[module].Main], canRun: true);
         }
     }

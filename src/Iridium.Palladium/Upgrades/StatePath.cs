@@ -53,7 +53,7 @@ internal static class StatePath
         parent switch
         {
             DictObject dict when IndexOf(dict.End, index => dict.ItemAt(index), child) is >= 0 and var index =>
-                $"[{Key(machine, dict.KeyAt(index))}]",
+                $"[{Structure.DescribeKey(machine, dict.KeyAt(index))}]",
             ListObject list => $"[{IndexOf(list.Count, index => list[index], child)}]",
             TupleObject tuple when IndexOf(tuple.Count, index => tuple[index], child) is >= 0 and var index => tuple
                 .Class.FindUserMember("_fields")
@@ -69,11 +69,6 @@ internal static class StatePath
             CellObject => "",
             _ => "[...]",
         };
-
-    private static string Key(ValueMachine machine, Value key) =>
-        key.Ref is InstanceObject member && Structure.IsEnumMember(member)
-            ? Structure.NameOfMember(member)
-            : ValuePreview.Of(machine, key);
 
     private static int IndexOf(int count, Func<int, Value> itemAt, HeapObject child) =>
         Enumerable.Range(0, count).FirstOrDefault(index => itemAt(index).Ref == child, -1);

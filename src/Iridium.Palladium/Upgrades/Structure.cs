@@ -1,6 +1,7 @@
 using Iridium.Palladium.Debugging;
 using Iridium.Palladium.Errors;
 using Iridium.Palladium.Library.Modules.Programs;
+using Iridium.Palladium.Tracebacks;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Upgrades;
@@ -60,6 +61,10 @@ internal sealed class Structure(ValueMachine machine, UpgradeLink link, UpgradeR
     /// </summary>
     public static string NameOfMember(HeapObject member) =>
         $"{member.Class.Name}.{Excerpt.Of(ObjectRepair.GetAttribute(member, "_name_").String ?? "")}";
+
+    /// <summary>Formats a key of a dict or set for a message.</summary>
+    public static string DescribeKey(ValueMachine machine, Value key) =>
+        key.Ref is InstanceObject member && IsEnumMember(member) ? NameOfMember(member) : ValuePreview.Of(machine, key);
 
     public static IEnumerable<(string Name, Value Value)> AttributesOf(HeapObject item) =>
         item is InstanceObject instance
@@ -194,10 +199,10 @@ internal sealed class Structure(ValueMachine machine, UpgradeLink link, UpgradeR
         );
 
     private bool AssignsCaptures(FunctionBody body) =>
-        _assignsCaptures.TryGetValue(body, out bool known)
-            ? known
-            : _assignsCaptures[body] = Array.Exists(EncodedInstruction.AllOf(body), instruction =>
+        _assignsCaptures.GetOrAdd(body, _ =>
+            Array.Exists(EncodedInstruction.AllOf(body), instruction =>
                 instruction.Opcode == Vm.Isa.Opcode.Setcell
                 && (uint)(instruction.A - body.FirstCell) < (uint)body.Code.Captures.Length
-            );
+            )
+        );
 }

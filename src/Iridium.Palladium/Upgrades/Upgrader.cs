@@ -110,19 +110,14 @@ internal sealed class Upgrader
         if (modules.AddThoseOf(fresh))
             return null;
         var structure = new Structure(Live, _link, _runner);
-        var heaps = new HeapMerge(
-            Live,
-            fresh.Values,
-            new Baseline(_request, _link, _runner, structure),
-            _link,
-            structure
-        );
-        effects.CompareTopLevels(fresh, heaps.Baseline.Machine);
+        var baseline = new Baseline(_request, _link, _runner, structure);
+        var heaps = new HeapMerge(Live, fresh.Values, baseline, _link, structure);
+        effects.CompareTopLevels(fresh, baseline.Machine);
         ScheduleChanges schedules = _request.Host.MergeSchedules(sites.MayStillSet);
         _report.Added.AddRange(schedules.Added);
         _report.Changed.AddRange(schedules.Replaced);
         _report.Removed.AddRange(schedules.Removed);
-        new WrittenFiles(Live, _runner).Review(heaps.Fresh, heaps.Baseline.Values, _report);
+        new WrittenFiles(Live, _runner).Review(heaps.Fresh, baseline.Values, _report);
         var record = new UpgradeRecord(Live);
         (int Module, string Name)[] pending = MigrationRunner.FindPending(heaps.Fresh, _link, record);
         DictObject before = ListVariables(record, isNeeded: pending.Length > 0);
@@ -145,13 +140,8 @@ internal sealed class Upgrader
         transfer.RelocatedExceptions.UnionWith(heaps.FreshObjects.OfType<ExceptionObject>());
         // A migration needs room for the old and the new form of the state.
         Vm.Isa.Limits limits = _request.Machine.Limits;
-        PythonMachine merged = transfer.Run(
-            limits with
-            {
-                HeapBytes = (int)Math.Min(int.MaxValue, 2L * limits.HeapBytes),
-            },
-            _request.Machine.Id
-        );
+        int doubled = (int)Math.Min(int.MaxValue, 2L * limits.HeapBytes);
+        PythonMachine merged = transfer.Run(limits with { HeapBytes = doubled }, _request.Machine.Id);
         var program = new MergedProgram(
             _request,
             merged,

@@ -46,13 +46,8 @@ internal sealed class ImageLinker(Relocation start, Func<int, string> nameOfGlob
         if (_modules[number] >= 0)
             return _modules[number];
         ModuleCode module = From.Modules[number];
-        return _modules[number] = _image.AddModule(
-            module with
-            {
-                Main = canBeImported ? KeepFunction(module.Main) : 0,
-                Source = null,
-            }
-        );
+        int main = canBeImported ? KeepFunction(module.Main) : 0;
+        return _modules[number] = _image.AddModule(module with { Main = main, Source = null });
     }
 
     /// <exception cref="ImageException">The linked image is too large.</exception>
@@ -72,17 +67,8 @@ internal sealed class ImageLinker(Relocation start, Func<int, string> nameOfGlob
         _retainedCharacters += source.Lines.Source?.Length ?? 0;
         if (_retainedCharacters > Limits.MaxImageBytes)
             throw new ImageException("the source of its old code is too large to keep.");
-        copy.CopyFrom(
-            old,
-            code with
-            {
-                Module = KeepModule(code.Module),
-                Retained = source,
-            },
-            KeepConstant,
-            KeepGlobal,
-            KeepFunction
-        );
+        code = code with { Module = KeepModule(code.Module), Retained = source };
+        copy.CopyFrom(old, code, KeepConstant, KeepGlobal, KeepFunction);
     }
 
     private int KeepConstant(int number) => _image.Constant(From.Constants[number]);

@@ -119,21 +119,15 @@ internal sealed class ModuleEmbedder
             image.Global(modules[global.Module], global.Name);
         foreach (FunctionBody function in _functions.Select(number => _from.Functions[number]))
         {
+            FunctionCode code = function.Code with { Module = modules[function.Code.Module] };
             image
                 .NewFunction()
-                .CopyFrom(
-                    function,
-                    function.Code with
-                    {
-                        Module = modules[function.Code.Module],
-                    },
-                    constant => image.Constant(_from.Constants[constant]),
-                    slot => globals[slot],
-                    number => functions[number]
-                );
+                .CopyFrom(function, code, ConstantOf, slot => globals[slot], number => functions[number]);
         }
         foreach ((string name, int function) in old.Prelude.Names)
             image.AddPrelude(name, functions[function]);
         return Verifier.Load(image.ToBytes(), old.Files, Limits.Default, old.Library);
+
+        int ConstantOf(int number) => image.Constant(_from.Constants[number]);
     }
 }
