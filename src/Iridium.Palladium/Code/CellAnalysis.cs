@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Iridium.Palladium.Errors;
 using Iridium.Palladium.Names;
 using Iridium.Palladium.Syntax;

@@ -1,5 +1,3 @@
-using System.Collections.Immutable;
-using System.Diagnostics.CodeAnalysis;
 using System.Numerics;
 using Iridium.Palladium.Syntax;
 using Iridium.Vm.Values;

@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
 using Iridium.Vm.Isa;
 using Iridium.Vm.Values;

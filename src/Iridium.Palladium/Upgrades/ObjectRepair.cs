@@ -1,5 +1,4 @@
 using Iridium.Palladium.Errors;
-using Iridium.Palladium.Tracebacks;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Upgrades;

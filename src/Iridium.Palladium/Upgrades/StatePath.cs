@@ -1,5 +1,4 @@
 using System.Text;
-using Iridium.Palladium.Tracebacks;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Upgrades;

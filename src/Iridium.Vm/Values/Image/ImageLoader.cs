@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using Iridium.Vm.Image;
-using Iridium.Vm.Isa;
 
 namespace Iridium.Vm.Values;
 
