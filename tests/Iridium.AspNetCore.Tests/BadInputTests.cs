@@ -94,7 +94,7 @@ public sealed class BadInputTests(TestApplication app) : IClassFixture<TestAppli
             List<Reply> replies = [];
             foreach (string segment in segments)
                 replies.Add(await app.ProbeAsync(LineWith(segment)));
-            foreach (string? body in route.Handler.Body is null ? [] : bodies)
+            foreach (string? body in route.Body is null ? [] : bodies)
                 replies.Add(await app.ProbeAsync(LineWith("nobody"), body));
             foreach (ApiParameter parameter in route.Parameters)
             {

@@ -11,19 +11,30 @@ namespace Iridium.AspNetCore.Http;
 /// The path below the prefix. <c>[/{key}]</c> stands for two routes, with and without that segment.
 /// </param>
 /// <param name="Roles">A caller needs one of them.</param>
-internal sealed record ApiRoute(
-    string Name,
-    string Method,
-    string Pattern,
-    IridiumRoles Roles,
-    string Summary,
-    ApiHandler Handler
-)
+internal sealed record ApiRoute(string Name, string Method, string Pattern, IridiumRoles Roles)
 {
+    /// <summary>The media type of a body or result whose type is <see cref="Stream"/>.</summary>
+    public const string BinaryType = "application/octet-stream";
+
     public const IridiumRoles AnyRole =
         IridiumRoles.Read | IridiumRoles.Call | IridiumRoles.Deploy | IridiumRoles.Approve | IridiumRoles.Operate;
 
     private const string OptionalKey = "[/{key}]";
+
+    public string Summary { get; private init; } = "";
+
+    public Func<ApiRequest, Task> Handler { get; private init; } = _ => Task.CompletedTask;
+
+    /// <summary>The type of the request's body; null if it has none.</summary>
+    public Type? Body { get; private init; }
+
+    /// <summary>The type of the response or of each event; null if there is no content.</summary>
+    public Type? Result { get; private init; }
+
+    /// <summary>The status of a success, unless the handler sets another.</summary>
+    public int Status { get; private init; } = StatusCodes.Status200OK;
+
+    public bool IsStream { get; private init; }
 
     /// <summary>
     /// Not null if the route needs no token, and is open to every origin and every query parameter. It checks the
@@ -36,35 +47,80 @@ internal sealed record ApiRoute(
     public Func<HttpContext, ApiProblem, Task>? WriteProblem { get; init; }
 
     /// <summary>Whether the route is closed to identities that are bound to a tenant.</summary>
-    public bool IsClusterWide { get; init; }
+    public bool IsClusterWide { get; private init; }
 
     /// <summary>Whether the route is a program's ordinary traffic, which is audited only at the debug level.</summary>
-    public bool IsTraffic { get; init; }
+    public bool IsTraffic { get; private init; }
 
     /// <summary>Whether the route compiles or replays, so that only a few of a tenant's run at once.</summary>
-    public bool IsCostly { get; init; }
+    public bool IsCostly { get; private init; }
 
     /// <summary>Whether the route responds with 202 and a job if the caller does not wait.</summary>
-    public bool StartsJob { get; init; }
+    public bool StartsJob { get; private init; }
 
     /// <summary>The query parameters and headers that the route reads. Other query parameters are rejected.</summary>
-    public ImmutableArray<ApiParameter> Parameters { get; init; } = [];
+    public ImmutableArray<ApiParameter> Parameters { get; private init; } = [];
 
-    public IEnumerable<ApiRoute> Expand() =>
-        Pattern.Contains(OptionalKey, StringComparison.Ordinal)
-            ?
-            [
-                this with
-                {
-                    Pattern = Pattern.Replace(OptionalKey, "/{key}"),
-                },
-                this with
-                {
-                    Name = $"{Name}Singleton",
-                    Pattern = Pattern.Replace(OptionalKey, ""),
-                },
-            ]
-            : [this];
+    public static ApiRoute Get(string name, string pattern, IridiumRoles roles) => new(name, "GET", pattern, roles);
+
+    public static ApiRoute Post(string name, string pattern, IridiumRoles roles) => new(name, "POST", pattern, roles);
+
+    public static ApiRoute Put(string name, string pattern, IridiumRoles roles) => new(name, "PUT", pattern, roles);
+
+    public static ApiRoute Delete(string name, string pattern, IridiumRoles roles) =>
+        new(name, "DELETE", pattern, roles);
+
+    public ApiRoute WithSummary(string summary) => this with { Summary = summary };
+
+    public ApiRoute WithParameters(params ImmutableArray<ApiParameter> all) => this with { Parameters = all };
+
+    public ApiRoute WithStatus(int status) => this with { Status = status };
+
+    public ApiRoute AsClusterWide() => this with { IsClusterWide = true };
+
+    public ApiRoute AsTraffic() => this with { IsTraffic = true };
+
+    public ApiRoute AsCostly() => this with { IsCostly = true };
+
+    public ApiRoute AsStartOfJob() => this with { StartsJob = true };
+
+    /// <summary>Documents a body that the handler reads itself.</summary>
+    public ApiRoute Accepts<TBody>() => this with { Body = typeof(TBody) };
+
+    /// <summary>Sets a handler that writes its response itself.</summary>
+    public ApiRoute Writes(Func<ApiRequest, Task> handle) => this with { Handler = handle };
+
+    public ApiRoute Writes<T>(Func<ApiRequest, Task> handle) => Writes(handle) with { Result = typeof(T) };
+
+    /// <summary>Sets a handler that writes server-sent events.</summary>
+    public ApiRoute Streams<TEvent>(Func<ApiRequest, Task> handle) => Writes<TEvent>(handle) with { IsStream = true };
+
+    /// <summary>Sets a handler whose result is sent as JSON.</summary>
+    public ApiRoute Returns<TResult>(Func<ApiRequest, Task<TResult>> handle) =>
+        Writes<TResult>(async request => await request.WriteAsync(await handle(request)));
+
+    public ApiRoute Returns<TBody, TResult>(Func<ApiRequest, TBody, Task<TResult>> handle) =>
+        Accepts<TBody>().Returns(async request => await handle(request, await request.ReadAsync<TBody>()));
+
+    /// <summary>Sets a handler whose response has no content.</summary>
+    public ApiRoute Runs(Func<ApiRequest, Task> handle) => Writes(handle).WithStatus(StatusCodes.Status204NoContent);
+
+    public ApiRoute Runs<TBody>(Func<ApiRequest, TBody, Task> handle) =>
+        Accepts<TBody>().Runs(async request => await handle(request, await request.ReadAsync<TBody>()));
+
+    public IEnumerable<ApiRoute> Expand()
+    {
+        yield return this with
+        {
+            Pattern = Pattern.Replace(OptionalKey, "/{key}"),
+        };
+        if (Pattern.Contains(OptionalKey, StringComparison.Ordinal))
+            yield return this with
+            {
+                Name = $"{Name}Singleton",
+                Pattern = Pattern.Replace(OptionalKey, ""),
+            };
+    }
 }
 
 /// <summary>The sender of a request without a token. A route derives from it to pass on what it has found.</summary>
@@ -81,41 +137,3 @@ internal record Guest(string Tenant, string Name)
 
 /// <param name="Type">Its type in JSON Schema.</param>
 internal sealed record ApiParameter(string Name, string Type, string Description, bool IsHeader = false);
-
-/// <summary>The code of a route, with the types of its request and response.</summary>
-/// <param name="Result">The type of the response or of each event; null if there is no content.</param>
-internal sealed record ApiHandler(
-    Func<ApiRequest, Task> RunAsync,
-    Type? Body,
-    Type? Result,
-    int Status = StatusCodes.Status200OK
-)
-{
-    /// <summary>The media type of a body or result whose type is <see cref="System.IO.Stream"/>.</summary>
-    public const string BinaryType = "application/octet-stream";
-
-    public bool IsBinary => Result == typeof(System.IO.Stream);
-
-    public bool IsStream { get; private init; }
-
-    public static ApiHandler Json<TResult>(Func<ApiRequest, Task<TResult>> handle) =>
-        new(async request => await request.WriteAsync(await handle(request)), null, typeof(TResult));
-
-    public static ApiHandler Json<TBody, TResult>(Func<ApiRequest, TBody, Task<TResult>> handle) =>
-        Json(async request => await handle(request, await request.ReadAsync<TBody>())) with
-        {
-            Body = typeof(TBody),
-        };
-
-    public static ApiHandler NoContent(Func<ApiRequest, Task> handle) =>
-        new(handle, null, null, StatusCodes.Status204NoContent);
-
-    public static ApiHandler NoContent<TBody>(Func<ApiRequest, TBody, Task> handle) =>
-        NoContent(async request => await handle(request, await request.ReadAsync<TBody>())) with
-        {
-            Body = typeof(TBody),
-        };
-
-    public static ApiHandler Stream<TEvent>(Func<ApiRequest, Task> handle) =>
-        new(handle, null, typeof(TEvent)) { IsStream = true };
-}

@@ -71,8 +71,8 @@ internal sealed partial class RequestPipeline(IServiceProvider services)
                 {
                     Guest = guest,
                 };
-                context.Response.StatusCode = route.Handler.Status;
-                await route.Handler.RunAsync(request);
+                context.Response.StatusCode = route.Status;
+                await route.Handler(request);
             }
             catch (Exception failure) when (!BreaksArchive(failure) && !IsForged(failure))
             {
@@ -85,7 +85,7 @@ internal sealed partial class RequestPipeline(IServiceProvider services)
         // An archive that fails midway ends with its reason. The server delivers that before it breaks the connection,
         // which aborting the request would not.
         bool BreaksArchive(Exception failure) =>
-            failure is IridiumException && route.Handler.IsBinary && context.Response.HasStarted;
+            failure is IridiumException && route.Result == typeof(Stream) && context.Response.HasStarted;
     }
 
     /// <summary>OpenTelemetry has put the path into the request's span.</summary>

@@ -12,17 +12,16 @@ internal static class ApiDocument
         var builder = new OpenApiBuilder();
         foreach (ApiRoute route in routes)
         {
-            ApiHandler handler = route.Handler;
             JsonObject operation = builder.AddOperation(
                 route.Method,
                 route.Pattern,
                 route.Name,
                 route.Parameters,
-                handler.Body is null ? null : builder.SchemaOf(handler.Body),
-                handler.Status,
-                handler.Result is null ? null : builder.SchemaOf(handler.Result),
-                handler.IsStream ? "text/event-stream" : MediaTypeOf(handler.Result),
-                MediaTypeOf(handler.Body)
+                route.Body is null ? null : builder.SchemaOf(route.Body),
+                route.Status,
+                route.Result is null ? null : builder.SchemaOf(route.Result),
+                route.IsStream ? "text/event-stream" : MediaTypeOf(route.Result),
+                MediaTypeOf(route.Body)
             );
             if (route.StartsJob)
                 operation["responses"]!["202"] = OpenApiBuilder.Response(
@@ -45,6 +44,5 @@ internal static class ApiDocument
         );
     }
 
-    private static string MediaTypeOf(Type? type) =>
-        type == typeof(Stream) ? ApiHandler.BinaryType : "application/json";
+    private static string MediaTypeOf(Type? type) => type == typeof(Stream) ? ApiRoute.BinaryType : "application/json";
 }

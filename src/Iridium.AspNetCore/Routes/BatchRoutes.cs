@@ -2,6 +2,7 @@ using System.Text.Json;
 using Iridium.AspNetCore.Http;
 using Iridium.AspNetCore.Responses;
 using Iridium.Palladium;
+using static Iridium.AspNetCore.Http.ApiRoute;
 
 namespace Iridium.AspNetCore.Routes;
 
@@ -74,46 +75,27 @@ internal static class BatchRoutes
 
     public static ApiRoute[] All =>
         [
-            new(
-                "startBatch",
-                "POST",
-                "/jobs",
-                IridiumRoles.Operate,
-                "Starts a job that calls, retries, dismisses, cancels, resumes, terminates or deletes each program "
-                    + "of a deployment that matches the filters, exactly once. To call, terminate or delete, it needs "
-                    + "the role admin.",
-                ApiHandler.Json<BatchBody, JobDescription>(StartAsync) with
-                {
-                    Status = StatusCodes.Status202Accepted,
-                }
-            )
-            {
-                Parameters = [IdempotencyKey],
-            },
-            new(
-                "previewBatch",
-                "POST",
-                "/jobs/preview",
-                IridiumRoles.Operate,
-                "Returns the count and a sample of the programs that such a job would act on, and changes nothing.",
-                ApiHandler.Json<BatchBody, BatchPreview>(PreviewAsync)
-            )
-            {
-                Parameters = [DryRun],
-                IsCostly = true,
-                IsTraffic = true,
-            },
-            new(
-                "listJobOutcomes",
-                "GET",
-                "/jobs/{id}/outcomes",
-                IridiumRoles.Read | IridiumRoles.Operate,
-                "Lists what a batch has done to each program, ordered by name.",
-                ApiHandler.Json(ListOutcomesAsync)
-            )
-            {
-                Parameters = [Status, Page.After, Page.Limit],
-            },
+            Post("startBatch", "/jobs", IridiumRoles.Operate)
+                .WithSummary(
+                    "Starts a job that calls, retries, dismisses, cancels, resumes, terminates or deletes each program "
+                        + "of a deployment that matches the filters, exactly once. To call, terminate or delete, it "
+                        + "needs the role admin."
+                )
+                .WithParameters(IdempotencyKey)
+                .WithStatus(StatusCodes.Status202Accepted)
+                .Returns<BatchBody, JobDescription>(StartAsync),
+            Post("previewBatch", "/jobs/preview", IridiumRoles.Operate)
+                .WithSummary(
+                    "Returns the count and a sample of the programs that such a job would act on, and changes nothing."
+                )
+                .WithParameters(DryRun)
+                .AsCostly()
+                .AsTraffic()
+                .Returns<BatchBody, BatchPreview>(PreviewAsync),
+            Get("listJobOutcomes", "/jobs/{id}/outcomes", IridiumRoles.Read | IridiumRoles.Operate)
+                .WithSummary("Lists what a batch has done to each program, ordered by name.")
+                .WithParameters(Status, Page.After, Page.Limit)
+                .Returns(ListOutcomesAsync),
         ];
 
     private static Task<Page<JobOutcome>> ListOutcomesAsync(ApiRequest request)

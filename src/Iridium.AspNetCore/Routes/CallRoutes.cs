@@ -3,6 +3,7 @@ using Iridium.AspNetCore.Http;
 using Iridium.AspNetCore.Responses;
 using Iridium.Client.Http;
 using Microsoft.Extensions.Options;
+using static Iridium.AspNetCore.Http.ApiRoute;
 
 namespace Iridium.AspNetCore.Routes;
 
@@ -40,70 +41,35 @@ internal sealed class CallRoutes(IServiceProvider services)
 
     public ApiRoute[] All =>
         [
-            new(
-                "call",
-                "POST",
-                "/call/{deployment}[/{key}]/{function}",
-                IridiumRoles.Call,
-                "Calls a function and returns its result. "
-                    + "The body is an object of named arguments, an array of positional ones, or empty.",
-                ApiHandler.Json(CallAsync) with
-                {
-                    Body = typeof(JsonElement),
-                }
-            )
-            {
-                Parameters = [IdempotencyKey, Timeout, Delay],
-                IsTraffic = true,
-            },
-            new(
-                "send",
-                "POST",
-                "/send/{deployment}[/{key}]/{function}",
-                IridiumRoles.Call,
-                "Queues a call, and returns its id once it is committed.",
-                ApiHandler.Json(SendAsync) with
-                {
-                    Body = typeof(JsonElement),
-                    Status = 202,
-                }
-            )
-            {
-                Parameters = [IdempotencyKey, Delay, Timeout],
-                IsTraffic = true,
-            },
-            new(
-                "getResult",
-                "GET",
-                "/calls/{id}",
-                IridiumRoles.Call,
-                "Returns a call's result, or 202 while the call is pending.",
-                new ApiHandler(GetResultAsync, null, typeof(JsonElement))
-            )
-            {
-                Parameters = [Wait],
-            },
-            new(
-                "cancel",
-                "DELETE",
-                "/calls/{id}",
-                IridiumRoles.Call | IridiumRoles.Operate,
-                "Removes a queued call, or raises CancelledError in one that has started.",
-                ApiHandler.Json(async request => new Cancellation(
+            Post("call", "/call/{deployment}[/{key}]/{function}", IridiumRoles.Call)
+                .WithSummary(
+                    "Calls a function and returns its result. "
+                        + "The body is an object of named arguments, an array of positional ones, or empty."
+                )
+                .WithParameters(IdempotencyKey, Timeout, Delay)
+                .AsTraffic()
+                .Accepts<JsonElement>()
+                .Returns(CallAsync),
+            Post("send", "/send/{deployment}[/{key}]/{function}", IridiumRoles.Call)
+                .WithSummary("Queues a call, and returns its id once it is committed.")
+                .WithParameters(IdempotencyKey, Delay, Timeout)
+                .AsTraffic()
+                .Accepts<JsonElement>()
+                .WithStatus(StatusCodes.Status202Accepted)
+                .Returns(SendAsync),
+            Get("getResult", "/calls/{id}", IridiumRoles.Call)
+                .WithSummary("Returns a call's result, or 202 while the call is pending.")
+                .WithParameters(Wait)
+                .Writes<JsonElement>(GetResultAsync),
+            Delete("cancel", "/calls/{id}", IridiumRoles.Call | IridiumRoles.Operate)
+                .WithSummary("Removes a queued call, or raises CancelledError in one that has started.")
+                .Returns(async request => new Cancellation(
                     await request.Client.CancelAsync(CallIdOf(request), request.Cancellation)
-                ))
-            ),
-            new(
-                "query",
-                "POST",
-                "/query/{deployment}[/{key}]",
-                IridiumRoles.Read,
-                "Evaluates a Python expression on a copy of the program, and returns its value.",
-                ApiHandler.Json<QueryBody, JsonElement>(QueryAsync)
-            )
-            {
-                IsTraffic = true,
-            },
+                )),
+            Post("query", "/query/{deployment}[/{key}]", IridiumRoles.Read)
+                .WithSummary("Evaluates a Python expression on a copy of the program, and returns its value.")
+                .AsTraffic()
+                .Returns<QueryBody, JsonElement>(QueryAsync),
         ];
 
     private async Task<JsonElement> CallAsync(ApiRequest request)

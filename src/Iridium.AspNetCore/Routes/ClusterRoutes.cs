@@ -3,6 +3,7 @@ using Akka.Actor;
 using Akka.Cluster;
 using Iridium.AspNetCore.Http;
 using Iridium.AspNetCore.Responses;
+using static Iridium.AspNetCore.Http.ApiRoute;
 
 namespace Iridium.AspNetCore.Routes;
 
@@ -58,76 +59,35 @@ internal sealed class ClusterRoutes(IServiceProvider services)
     public IEnumerable<ApiRoute> All =>
         new ApiRoute[]
         {
-            new(
-                "describeCluster",
-                "GET",
-                "/cluster",
-                IridiumRoles.Read,
-                "Describes this node and the members of its cluster.",
-                ApiHandler.Json(DescribeAsync)
-            ),
-            new(
-                "readClusterEvents",
-                "GET",
-                "/cluster/events",
-                IridiumRoles.Read,
-                "Streams the members' current states and their changes, as 'member' events.",
-                ApiHandler.Stream<MemberEvent>(ReadEventsAsync)
-            ),
-            new(
-                "listActors",
-                "GET",
-                "/cluster/actors",
-                IridiumRoles.Read,
-                "Lists this node's actors, parents before their children.",
-                ApiHandler.Json(ListActors)
-            )
-            {
-                Parameters = [Path, Depth],
-            },
-            new(
-                "joinCluster",
-                "POST",
-                "/cluster/join",
-                IridiumRoles.Admin,
-                "Makes this node join a cluster, or form one.",
-                ApiHandler.Json<JoinRequest, JoinResult>(JoinAsync)
-            ),
-            new(
-                "leaveCluster",
-                "POST",
-                "/cluster/leave",
-                IridiumRoles.Admin,
-                "Makes a member leave gracefully.",
-                ApiHandler.Json<NodeRequest, MemberAddress>(
+            Get("describeCluster", "/cluster", IridiumRoles.Read)
+                .WithSummary("Describes this node and the members of its cluster.")
+                .Returns(DescribeAsync),
+            Get("readClusterEvents", "/cluster/events", IridiumRoles.Read)
+                .WithSummary("Streams the members' current states and their changes, as 'member' events.")
+                .Streams<MemberEvent>(ReadEventsAsync),
+            Get("listActors", "/cluster/actors", IridiumRoles.Read)
+                .WithSummary("Lists this node's actors, parents before their children.")
+                .WithParameters(Path, Depth)
+                .Returns(ListActors),
+            Post("joinCluster", "/cluster/join", IridiumRoles.Admin)
+                .WithSummary("Makes this node join a cluster, or form one.")
+                .Returns<JoinRequest, JoinResult>(JoinAsync),
+            Post("leaveCluster", "/cluster/leave", IridiumRoles.Admin)
+                .WithSummary("Makes a member leave gracefully.")
+                .WithStatus(StatusCodes.Status202Accepted)
+                .Returns<NodeRequest, MemberAddress>(
                     (request, body) => ChangeMemberAsync(request, body.Node, Cluster.Leave)
-                ) with
-                {
-                    Status = 202,
-                }
-            ),
-            new(
-                "downMember",
-                "POST",
-                "/cluster/down",
-                IridiumRoles.Admin,
-                "Marks a member as down, so that the cluster removes it.",
-                ApiHandler.Json<NodeRequest, MemberAddress>(
+                ),
+            Post("downMember", "/cluster/down", IridiumRoles.Admin)
+                .WithSummary("Marks a member as down, so that the cluster removes it.")
+                .WithStatus(StatusCodes.Status202Accepted)
+                .Returns<NodeRequest, MemberAddress>(
                     (request, body) => ChangeMemberAsync(request, body.Node, Cluster.Down)
-                ) with
-                {
-                    Status = 202,
-                }
-            ),
-            new(
-                "drainNode",
-                "POST",
-                "/cluster/drain",
-                IridiumRoles.Admin,
-                "Moves all durable programs off a node.",
-                ApiHandler.NoContent<NodeRequest>(DrainAsync)
-            ),
-        }.Select(route => route with { IsClusterWide = true });
+                ),
+            Post("drainNode", "/cluster/drain", IridiumRoles.Admin)
+                .WithSummary("Moves all durable programs off a node.")
+                .Runs<NodeRequest>(DrainAsync),
+        }.Select(route => route.AsClusterWide());
 
     private async Task<ClusterDetails> DescribeAsync(ApiRequest request)
     {

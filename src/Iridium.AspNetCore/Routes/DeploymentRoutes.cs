@@ -6,6 +6,7 @@ using Iridium.AspNetCore.Responses;
 using Iridium.Client.Http;
 using Iridium.Palladium;
 using Iridium.Vm.Image;
+using static Iridium.AspNetCore.Http.ApiRoute;
 
 namespace Iridium.AspNetCore.Routes;
 
@@ -29,95 +30,48 @@ internal static class DeploymentRoutes
 
     public static ApiRoute[] All =>
         [
-            new(
-                "listDeployments",
-                "GET",
-                "/deployments",
-                IridiumRoles.Read | IridiumRoles.Deploy,
-                "Lists the current version of each deployment.",
-                ApiHandler.Json(request =>
+            Get("listDeployments", "/deployments", IridiumRoles.Read | IridiumRoles.Deploy)
+                .WithSummary("Lists the current version of each deployment.")
+                .WithParameters(Page.After, Page.Limit)
+                .Returns(request =>
                     Page.SkipAndTakeAsync(request, request.Client.ListDeploymentsAsync(request.Cancellation), one =>
                         one.Name
                     )
+                ),
+            Get("describeDeployment", Deployment, AnyRole)
+                .WithSummary("Describes a deployment and its functions.")
+                .Returns(DescribeAsync),
+            Get("getSource", $"{Deployment}/source", IridiumRoles.Read)
+                .WithSummary("Returns a deployment's source files, the main module first.")
+                .WithParameters(Version)
+                .AsCostly()
+                .Returns(GetSourceAsync),
+            Get("getDeploymentOpenApi", $"{Deployment}/openapi.json", AnyRole)
+                .WithSummary("Returns an OpenAPI document of a deployment's functions, for generating typed clients.")
+                .AsCostly()
+                .Writes<JsonObject>(GetOpenApiAsync),
+            Put("deploy", Deployment, IridiumRoles.Deploy)
+                .WithSummary(
+                    "Compiles and deploys source code. The status is 201 for a new version, and 200 if nothing changed."
                 )
-            )
-            {
-                Parameters = [Page.After, Page.Limit],
-            },
-            new(
-                "describeDeployment",
-                "GET",
-                Deployment,
-                ApiRoute.AnyRole,
-                "Describes a deployment and its functions.",
-                ApiHandler.Json(DescribeAsync)
-            ),
-            new(
-                "getSource",
-                "GET",
-                $"{Deployment}/source",
-                IridiumRoles.Read,
-                "Returns a deployment's source files, the main module first.",
-                ApiHandler.Json(GetSourceAsync)
-            )
-            {
-                Parameters = [Version],
-                IsCostly = true,
-            },
-            new(
-                "getDeploymentOpenApi",
-                "GET",
-                $"{Deployment}/openapi.json",
-                ApiRoute.AnyRole,
-                "Returns an OpenAPI document of a deployment's functions, for generating typed clients.",
-                new ApiHandler(GetOpenApiAsync, null, typeof(JsonObject))
-            )
-            {
-                IsCostly = true,
-            },
-            new(
-                "deploy",
-                "PUT",
-                Deployment,
-                IridiumRoles.Deploy,
-                "Compiles and deploys source code. The status is 201 for a new version, and 200 if nothing changed.",
-                ApiHandler.Json(DeployAsync) with
-                {
-                    Body = typeof(DeployRequest),
-                }
-            )
-            {
-                IsCostly = true,
-            },
-            new(
-                "planDeployment",
-                "POST",
-                $"{Deployment}/plan",
-                IridiumRoles.Deploy,
-                $"Tries source code on copies of instances, and changes nothing.{RolloutRoutes.ProgressNote}",
-                new ApiHandler(PlanAsync, typeof(DeployRequest), typeof(PlanResult))
-            )
-            {
-                IsCostly = true,
-            },
-            JobRoutes.StartingJob(
-                new(
-                    "deleteDeployment",
-                    "DELETE",
-                    Deployment,
-                    IridiumRoles.Admin,
-                    "Deletes a deployment and all its instances, and runs a job that removes their data.",
-                    ApiHandler.NoContent(DeleteAsync)
+                .AsCostly()
+                .Accepts<DeployRequest>()
+                .Returns(DeployAsync),
+            Post("planDeployment", $"{Deployment}/plan", IridiumRoles.Deploy)
+                .WithSummary(
+                    $"Tries source code on copies of instances, and changes nothing.{RolloutRoutes.ProgressNote}"
                 )
-            ),
-            new(
-                "getStubs",
-                "GET",
-                "/stubs",
-                IridiumRoles.Read | IridiumRoles.Deploy,
-                "Returns .pyi files of the modules that the tenant's programs can import.",
-                ApiHandler.Json(async request => FilesOf(await request.Client.GetStubsAsync(request.Cancellation)))
-            ),
+                .AsCostly()
+                .Accepts<DeployRequest>()
+                .Writes<PlanResult>(PlanAsync),
+            Delete("deleteDeployment", Deployment, IridiumRoles.Admin)
+                .WithSummary("Deletes a deployment and all its instances, and runs a job that removes their data.")
+                .WithParameters(JobRoutes.Wait, JobRoutes.Rate)
+                .AsStartOfJob()
+                .Runs(DeleteAsync),
+            Get("getStubs", "/stubs", IridiumRoles.Read | IridiumRoles.Deploy)
+                .WithSummary("Returns .pyi files of the modules that the tenant's programs can import.")
+                .Returns(async request => FilesOf(await request.Client.GetStubsAsync(request.Cancellation))),
         ];
 
     private static SourceFile[] FilesOf(IEnumerable<PythonModule> modules) =>

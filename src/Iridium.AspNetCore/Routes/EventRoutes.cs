@@ -1,5 +1,6 @@
 using Iridium.AspNetCore.Http;
 using Iridium.Client.Http;
+using static Iridium.AspNetCore.Http.ApiRoute;
 
 namespace Iridium.AspNetCore.Routes;
 
@@ -14,42 +15,21 @@ internal static class EventRoutes
 
     public static ApiRoute[] All =>
         [
-            new(
-                "publishEvent",
-                "POST",
-                "/events",
-                IridiumRoles.Call,
-                "Publishes a CloudEvent, and returns its id once it is committed. A repeated id is ignored.",
-                ApiHandler.Json<EventBody, Published>(PublishAsync) with
-                {
-                    Status = 202,
-                }
-            )
-            {
-                IsTraffic = true,
-            },
-            new(
-                "listEvents",
-                "GET",
-                "/events",
-                IridiumRoles.Read,
-                "Lists the events that handlers have yet to accept, the oldest first, with the reasons.",
-                ApiHandler.Json(ListAsync)
-            )
-            {
-                Parameters = [Id, Deployment, Program, Page.After, Page.Limit],
-            },
-            new(
-                "discardEvents",
-                "DELETE",
-                "/events",
-                IridiumRoles.Operate,
-                "Drops waiting events for good. It needs an id, a deployment or a program.",
-                ApiHandler.Json(DiscardAsync)
-            )
-            {
-                Parameters = [Id, Deployment, Program],
-            },
+            Post("publishEvent", "/events", IridiumRoles.Call)
+                .WithSummary(
+                    "Publishes a CloudEvent, and returns its id once it is committed. A repeated id is ignored."
+                )
+                .AsTraffic()
+                .WithStatus(StatusCodes.Status202Accepted)
+                .Returns<EventBody, Published>(PublishAsync),
+            Get("listEvents", "/events", IridiumRoles.Read)
+                .WithSummary("Lists the events that handlers have yet to accept, the oldest first, with the reasons.")
+                .WithParameters(Id, Deployment, Program, Page.After, Page.Limit)
+                .Returns(ListAsync),
+            Delete("discardEvents", "/events", IridiumRoles.Operate)
+                .WithSummary("Drops waiting events for good. It needs an id, a deployment or a program.")
+                .WithParameters(Id, Deployment, Program)
+                .Returns(DiscardAsync),
         ];
 
     private static async Task<Published> PublishAsync(ApiRequest request, EventBody body) =>

@@ -1,5 +1,6 @@
 using Iridium.AspNetCore.Http;
 using Iridium.AspNetCore.Responses;
+using static Iridium.AspNetCore.Http.ApiRoute;
 
 namespace Iridium.AspNetCore.Routes;
 
@@ -29,39 +30,18 @@ internal static class FailureRoutes
 
     public static ApiRoute[] All =>
         [
-            new(
-                "listFailures",
-                "GET",
-                "/failures",
-                IridiumRoles.Read,
-                "Lists failures in groups by deployment, exception and line, the most frequent first.",
-                ApiHandler.Json(ListAsync)
-            )
-            {
-                Parameters = [Since, Deployment],
-            },
-            new(
-                "followFailures",
-                "GET",
-                "/failures/events",
-                IridiumRoles.Read,
-                "Streams each new group of failures, as 'group' events.",
-                ApiHandler.Stream<FailureGroup>(FollowAsync)
-            )
-            {
-                Parameters = [After, LastEventId],
-            },
-            new(
-                "describeFailure",
-                "GET",
-                "/failures/{id}",
-                IridiumRoles.Read,
-                "Describes a group of failures, with its counts over time.",
-                ApiHandler.Json(DescribeAsync)
-            )
-            {
-                Parameters = [Since],
-            },
+            Get("listFailures", "/failures", IridiumRoles.Read)
+                .WithSummary("Lists failures in groups by deployment, exception and line, the most frequent first.")
+                .WithParameters(Since, Deployment)
+                .Returns(ListAsync),
+            Get("followFailures", "/failures/events", IridiumRoles.Read)
+                .WithSummary("Streams each new group of failures, as 'group' events.")
+                .WithParameters(After, LastEventId)
+                .Streams<FailureGroup>(FollowAsync),
+            Get("describeFailure", "/failures/{id}", IridiumRoles.Read)
+                .WithSummary("Describes a group of failures, with its counts over time.")
+                .WithParameters(Since)
+                .Returns(DescribeAsync),
         ];
 
     private static async Task<FailureList> ListAsync(ApiRequest request)

@@ -1,5 +1,6 @@
 using Iridium.AspNetCore.Http;
 using Iridium.AspNetCore.Responses;
+using static Iridium.AspNetCore.Http.ApiRoute;
 
 namespace Iridium.AspNetCore.Routes;
 
@@ -13,41 +14,19 @@ internal static class FileRoutes
 
     public static ApiRoute[] All =>
         [
-            new(
-                "listFiles",
-                "GET",
-                Files,
-                IridiumRoles.Read,
-                "Lists the files that have been written to a program's own file system.",
-                ApiHandler.Json(request => ProgramOf(request).ListFilesAsync(request.Cancellation))
-            ),
-            new(
-                "readFile",
-                "GET",
-                File,
-                IridiumRoles.Read,
-                "Returns the content of a program's file." + PathNote,
-                new ApiHandler(ReadAsync, null, typeof(Stream))
-            ),
-            new(
-                "writeFile",
-                "PUT",
-                File,
-                IridiumRoles.Deploy,
-                "Creates or replaces a service's file with the body." + PathNote,
-                ApiHandler.NoContent(WriteAsync) with
-                {
-                    Body = typeof(Stream),
-                }
-            ),
-            new(
-                "deleteFile",
-                "DELETE",
-                File,
-                IridiumRoles.Deploy,
-                "Removes a service's file." + PathNote,
-                ApiHandler.NoContent(DeleteAsync)
-            ),
+            Get("listFiles", Files, IridiumRoles.Read)
+                .WithSummary("Lists the files that have been written to a program's own file system.")
+                .Returns(request => ProgramOf(request).ListFilesAsync(request.Cancellation)),
+            Get("readFile", File, IridiumRoles.Read)
+                .WithSummary("Returns the content of a program's file." + PathNote)
+                .Writes<Stream>(ReadAsync),
+            Put("writeFile", File, IridiumRoles.Deploy)
+                .WithSummary("Creates or replaces a service's file with the body." + PathNote)
+                .Accepts<Stream>()
+                .Runs(WriteAsync),
+            Delete("deleteFile", File, IridiumRoles.Deploy)
+                .WithSummary("Removes a service's file." + PathNote)
+                .Runs(DeleteAsync),
         ];
 
     private static IProgramAdmin ProgramOf(ApiRequest request) =>
@@ -64,7 +43,7 @@ internal static class FileRoutes
         request.RenewDeadline();
         HttpResponse response = request.Context.Response;
         // A program chooses the content, so a browser must never interpret it.
-        response.ContentType = ApiHandler.BinaryType;
+        response.ContentType = BinaryType;
         response.Headers.XContentTypeOptions = "nosniff";
         response.ContentLength = content.Length;
         await response.Body.WriteAsync(content, request.Cancellation);

@@ -1,6 +1,7 @@
 using Iridium.AspNetCore.Access;
 using Iridium.AspNetCore.Http;
 using Iridium.AspNetCore.Responses;
+using static Iridium.AspNetCore.Http.ApiRoute;
 
 namespace Iridium.AspNetCore.Routes;
 
@@ -13,13 +14,13 @@ internal sealed class JobRoutes(IServiceProvider services)
     private const string Job = "/jobs/{id}";
     private const int MaxRate = 1_000_000;
 
-    private static readonly ApiParameter Wait = new(
+    public static readonly ApiParameter Wait = new(
         "wait",
         "boolean",
         "Whether to wait until the job has ended, which is the default. With false, the response is 202 and the job."
     );
 
-    private static readonly ApiParameter Rate = new(
+    public static readonly ApiParameter Rate = new(
         "rate",
         "integer",
         "The most programs to act on in a second. The default is 100 for an upgrade, and no limit for a deletion."
@@ -32,49 +33,27 @@ internal sealed class JobRoutes(IServiceProvider services)
 
     public ApiRoute[] All =>
         [
-            new(
-                "listJobs",
-                "GET",
-                "/jobs",
-                IridiumRoles.Read | IridiumRoles.Deploy | IridiumRoles.Operate,
-                "Lists the jobs that are running or have ended recently, the newest first.",
-                ApiHandler.Json(ListAsync)
-            )
-            {
-                Parameters = [Page.After, Page.Limit],
-            },
-            new(
-                "describeJob",
-                "GET",
-                Job,
-                IridiumRoles.Read | IridiumRoles.Deploy | IridiumRoles.Operate,
-                "Returns a job's status and progress.",
-                ApiHandler.Json(async request => (await FindAsync(request)).Job)
-            ),
-            new(
-                "setJobRate",
-                "PUT",
-                $"{Job}/rate",
-                IridiumRoles.Deploy | IridiumRoles.Operate,
-                "Changes the rate of a running job. A batch needs the role that starts it, and other jobs need deploy.",
-                ApiHandler.Json(SetRateAsync)
-            )
-            {
-                Parameters = [NewRate],
-            },
-            new(
-                "cancelJob",
-                "DELETE",
-                Job,
-                IridiumRoles.Deploy | IridiumRoles.Operate,
-                "Cancels a job. What it has done stays done. A batch needs the role that starts it, and other jobs "
-                    + "need deploy. The deletion of a deployment or a tenant cannot be cancelled.",
-                ApiHandler.NoContent(CancelAsync)
-            ),
+            Get("listJobs", "/jobs", IridiumRoles.Read | IridiumRoles.Deploy | IridiumRoles.Operate)
+                .WithSummary("Lists the jobs that are running or have ended recently, the newest first.")
+                .WithParameters(Page.After, Page.Limit)
+                .Returns(ListAsync),
+            Get("describeJob", Job, IridiumRoles.Read | IridiumRoles.Deploy | IridiumRoles.Operate)
+                .WithSummary("Returns a job's status and progress.")
+                .Returns(async request => (await FindAsync(request)).Job),
+            Put("setJobRate", $"{Job}/rate", IridiumRoles.Deploy | IridiumRoles.Operate)
+                .WithSummary(
+                    "Changes the rate of a running job. "
+                        + "A batch needs the role that starts it, and other jobs need deploy."
+                )
+                .WithParameters(NewRate)
+                .Returns(SetRateAsync),
+            Delete("cancelJob", Job, IridiumRoles.Deploy | IridiumRoles.Operate)
+                .WithSummary(
+                    "Cancels a job. What it has done stays done. A batch needs the role that starts it, and other jobs "
+                        + "need deploy. The deletion of a deployment or a tenant cannot be cancelled."
+                )
+                .Runs(CancelAsync),
         ];
-
-    /// <summary>Adds the parameters and the response of a route that starts a job.</summary>
-    public static ApiRoute StartingJob(ApiRoute route) => route with { Parameters = [Wait, Rate], StartsJob = true };
 
     /// <summary>Starts a job, and responds with it if the caller does not want to wait.</summary>
     /// <param name="start">Gets the rate that the request asks for.</param>

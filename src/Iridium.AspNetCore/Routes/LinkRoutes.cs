@@ -5,6 +5,7 @@ using Iridium.AspNetCore.Responses;
 using Iridium.Client.Http;
 using Iridium.Runtime.Programs;
 using Microsoft.AspNetCore.Http.Features;
+using static Iridium.AspNetCore.Http.ApiRoute;
 
 namespace Iridium.AspNetCore.Routes;
 
@@ -17,50 +18,35 @@ internal sealed class LinkRoutes(IServiceProvider services)
 
     public ApiRoute[] All =>
         [
-            new(
-                "createLink",
-                "POST",
-                "/links",
-                IridiumRoles.Read | IridiumRoles.Call,
-                "Returns a link to an expression of an instance (role read), or to a function (role call).",
-                ApiHandler.Json<LinkRequest, CreatedLink>(CreateAsync)
-            ),
-            new(
-                "revokeLinks",
-                "DELETE",
-                "/links",
-                IridiumRoles.Operate,
-                "Revokes all links that the tenant has made so far.",
-                ApiHandler.NoContent(request =>
-                    new IridiumTenants(Node).RevokeLinksAsync(request.Client.Tenant, request.Cancellation)
+            Post("createLink", "/links", IridiumRoles.Read | IridiumRoles.Call)
+                .WithSummary(
+                    "Returns a link to an expression of an instance (role read), or to a function (role call)."
                 )
-            ),
-            OnLink(
-                "openLink",
-                "GET",
-                "Shows a page with a button, or streams the link's expression. It changes nothing.",
-                new(OpenAsync, null, null)
-            ),
-            OnLink("checkLink", "HEAD", "Shows whether a link is valid.", new(OpenAsync, null, null)),
-            OnLink(
-                "useLink",
-                "POST",
-                "Sends the link's call, with the JSON or the form as further arguments.",
-                new(UseAsync, typeof(JsonElement), typeof(AcceptedCall), StatusCodes.Status202Accepted)
-            ) with
-            {
-                Parameters = [CallRoutes.IdempotencyKey],
-            },
-            OnLink("allowLink", "OPTIONS", "Answers a browser's preflight request.", ApiHandler.NoContent(Allow)),
+                .Returns<LinkRequest, CreatedLink>(CreateAsync),
+            Delete("revokeLinks", "/links", IridiumRoles.Operate)
+                .WithSummary("Revokes all links that the tenant has made so far.")
+                .Runs(request =>
+                    new IridiumTenants(Node).RevokeLinksAsync(request.Client.Tenant, request.Cancellation)
+                ),
+            OnLink("openLink", "GET")
+                .WithSummary("Shows a page with a button, or streams the link's expression. It changes nothing.")
+                .Writes(OpenAsync),
+            OnLink("checkLink", "HEAD").WithSummary("Shows whether a link is valid.").Writes(OpenAsync),
+            OnLink("useLink", "POST")
+                .WithSummary("Sends the link's call, with the JSON or the form as further arguments.")
+                .WithParameters(CallRoutes.IdempotencyKey)
+                .Accepts<JsonElement>()
+                .WithStatus(StatusCodes.Status202Accepted)
+                .Writes<AcceptedCall>(UseAsync),
+            OnLink("allowLink", "OPTIONS").WithSummary("Answers a browser's preflight request.").Runs(Allow),
         ];
 
-    private ApiRoute OnLink(string name, string method, string summary, ApiHandler handler) =>
-        new(name, method, "/links/{secret}", IridiumRoles.None, summary, handler)
+    private ApiRoute OnLink(string name, string method) =>
+        new ApiRoute(name, method, "/links/{secret}", IridiumRoles.None)
         {
             Identify = IdentifyAsync,
             WriteProblem = WriteProblemAsync,
-            IsTraffic = true,
-        };
+        }.AsTraffic();
 
     private static void AddHeaders(HttpResponse response)
     {

@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using Iridium.AspNetCore.Http;
 using Iridium.AspNetCore.Responses;
 using Iridium.Palladium;
+using static Iridium.AspNetCore.Http.ApiRoute;
 
 namespace Iridium.AspNetCore.Routes;
 
@@ -38,41 +39,20 @@ internal static class ListRoutes
 
     public static ApiRoute[] All =>
         [
-            new(
-                "listPrograms",
-                "GET",
-                "/programs",
-                IridiumRoles.Read,
-                "Lists named programs, by default ordered by name.",
-                ApiHandler.Json(ListAsync)
-            )
-            {
-                Parameters = [.. ProgramFilters.All, Where, Page.Limit, Total],
-            },
-            new(
-                "searchPrograms",
-                "GET",
-                "/search",
-                IridiumRoles.Read,
-                "Streams the programs that match 'where', and the search's progress, as 'update' events.",
-                ApiHandler.Stream<SearchUpdate>(StreamAsync)
-            )
-            {
-                Parameters = [.. ProgramFilters.All, Where, Show],
-            },
-            new(
-                "summarizePrograms",
-                "GET",
-                "/summary",
-                IridiumRoles.Read,
-                "Counts named programs by their status, and by the line at which they wait.",
-                ApiHandler.Json(request =>
+            Get("listPrograms", "/programs", IridiumRoles.Read)
+                .WithSummary("Lists named programs, by default ordered by name.")
+                .WithParameters([.. ProgramFilters.All, Where, Page.Limit, Total])
+                .Returns(ListAsync),
+            Get("searchPrograms", "/search", IridiumRoles.Read)
+                .WithSummary("Streams the programs that match 'where', and the search's progress, as 'update' events.")
+                .WithParameters([.. ProgramFilters.All, Where, Show])
+                .Streams<SearchUpdate>(StreamAsync),
+            Get("summarizePrograms", "/summary", IridiumRoles.Read)
+                .WithSummary("Counts named programs by their status, and by the line at which they wait.")
+                .WithParameters([.. ProgramFilters.All.Where(filter => filter.Name != "status")])
+                .Returns(request =>
                     request.Client.SummarizeProgramsAsync(ProgramFilters.Read(request), request.Cancellation)
-                )
-            )
-            {
-                Parameters = [.. ProgramFilters.All.Where(filter => filter.Name != "status")],
-            },
+                ),
         ];
 
     private static async Task<ProgramPage> ListAsync(ApiRequest request)

@@ -2,6 +2,7 @@ using System.Text.Json;
 using Iridium.AspNetCore.Http;
 using Iridium.AspNetCore.Responses;
 using Iridium.Runtime.Programs;
+using static Iridium.AspNetCore.Http.ApiRoute;
 
 namespace Iridium.AspNetCore.Routes;
 
@@ -29,17 +30,13 @@ internal static class LiveRoutes
     );
 
     public static ApiRoute Follow { get; } =
-        new(
-            "follow",
-            "GET",
-            "/live/{deployment}[/{key}]",
-            IridiumRoles.Read,
-            "Streams the value of a Python expression, at once and after each change, as 'value' and 'error' events.",
-            ApiHandler.Stream<JsonElement>(FollowAsync)
-        )
-        {
-            Parameters = [Expression, LastEventId],
-        };
+        Get("follow", "/live/{deployment}[/{key}]", IridiumRoles.Read)
+            .WithSummary(
+                "Streams the value of a Python expression, at once and after each change, as 'value' and 'error' "
+                    + "events."
+            )
+            .WithParameters(Expression, LastEventId)
+            .Streams<JsonElement>(FollowAsync);
 
     /// <param name="expression">Null to send a different number after each change.</param>
     /// <param name="link">The link that has led here, which opens only its own instance; otherwise null.</param>

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 using Iridium.AspNetCore.Http;
 using Microsoft.Extensions.Options;
+using static Iridium.AspNetCore.Http.ApiRoute;
 
 namespace Iridium.AspNetCore.Routes;
 
@@ -91,125 +92,63 @@ internal sealed class NotebookRoutes(IServiceProvider services)
 
     private static ApiRoute[] Notebooks =>
         [
-            new(
-                "listNotebooks",
-                "GET",
-                "/notebooks",
-                IridiumRoles.Read,
-                "Lists notebooks, ordered by name.",
-                ApiHandler.Json(ListAsync)
-            )
-            {
-                Parameters = [Page.After, Page.Limit],
-            },
-            new(
-                "listCells",
-                "GET",
-                $"{Notebook}/cells",
-                IridiumRoles.Read,
-                "Returns a notebook's latest 100 cells with their results, the oldest first.",
-                ApiHandler.Json(ListCellsAsync)
-            ),
-            new(
-                "describeNotebookTools",
-                "GET",
-                $"{Notebook}/tools",
-                IridiumRoles.Read | IridiumRoles.Call,
-                "Describes a notebook and its tools for a language model. The notebook need not exist.",
-                ApiHandler.Json(async request => new NotebookTools(
+            Get("listNotebooks", "/notebooks", IridiumRoles.Read)
+                .WithSummary("Lists notebooks, ordered by name.")
+                .WithParameters(Page.After, Page.Limit)
+                .Returns(ListAsync),
+            Get("listCells", $"{Notebook}/cells", IridiumRoles.Read)
+                .WithSummary("Returns a notebook's latest 100 cells with their results, the oldest first.")
+                .Returns(ListCellsAsync),
+            Get("describeNotebookTools", $"{Notebook}/tools", IridiumRoles.Read | IridiumRoles.Call)
+                .WithSummary("Describes a notebook and its tools for a language model. The notebook need not exist.")
+                .Returns(async request => new NotebookTools(
                     await NotebookOf(request).DescribeAsync(request.Cancellation)
-                ))
-            ),
-            new(
-                "deleteNotebook",
-                "DELETE",
-                Notebook,
-                IridiumRoles.Call,
-                "Removes a notebook with its cells, variables and files.",
-                ApiHandler.NoContent(DeleteAsync)
-            ),
+                )),
+            Delete("deleteNotebook", Notebook, IridiumRoles.Call)
+                .WithSummary("Removes a notebook with its cells, variables and files.")
+                .Runs(DeleteAsync),
         ];
 
     private static ApiRoute[] Files =>
         [
-            new(
-                "listNotebookFiles",
-                "GET",
-                $"{Notebook}/files",
-                IridiumRoles.Read | IridiumRoles.Call,
-                "Lists a notebook's files.",
-                ApiHandler.Json(request => NotebookOf(request).ListFilesAsync(request.Cancellation))
-            ),
-            new(
-                "readNotebookFile",
-                "GET",
-                File,
-                IridiumRoles.Read | IridiumRoles.Call,
-                "Returns the content of a notebook's file." + FileRoutes.PathNote,
-                new ApiHandler(ReadFileAsync, null, typeof(Stream))
-            ),
-            new(
-                "writeNotebookFile",
-                "PUT",
-                File,
-                IridiumRoles.Call,
-                "Creates or replaces a notebook's file with the body." + FileRoutes.PathNote,
-                ApiHandler.NoContent(WriteFileAsync) with
-                {
-                    Body = typeof(Stream),
-                }
-            ),
-            new(
-                "deleteNotebookFile",
-                "DELETE",
-                File,
-                IridiumRoles.Call,
-                "Removes a notebook's file." + FileRoutes.PathNote,
-                ApiHandler.NoContent(DeleteFileAsync)
-            ),
+            Get("listNotebookFiles", $"{Notebook}/files", IridiumRoles.Read | IridiumRoles.Call)
+                .WithSummary("Lists a notebook's files.")
+                .Returns(request => NotebookOf(request).ListFilesAsync(request.Cancellation)),
+            Get("readNotebookFile", File, IridiumRoles.Read | IridiumRoles.Call)
+                .WithSummary("Returns the content of a notebook's file." + FileRoutes.PathNote)
+                .Writes<Stream>(ReadFileAsync),
+            Put("writeNotebookFile", File, IridiumRoles.Call)
+                .WithSummary("Creates or replaces a notebook's file with the body." + FileRoutes.PathNote)
+                .Accepts<Stream>()
+                .Runs(WriteFileAsync),
+            Delete("deleteNotebookFile", File, IridiumRoles.Call)
+                .WithSummary("Removes a notebook's file." + FileRoutes.PathNote)
+                .Runs(DeleteFileAsync),
         ];
 
     private ApiRoute[] Cells =>
         [
-            new(
-                "runCell",
-                "POST",
-                $"{Notebook}/cells",
-                IridiumRoles.Call,
-                "Runs a cell, and creates the notebook if necessary. The status is 200 even if the cell fails, and 202 "
-                    + "while it runs or waits for approvals.",
-                ApiHandler.Json<CellBody, CellResponse>(RunAsync)
-            )
-            {
-                Parameters = [CallRoutes.IdempotencyKey, Timeout, WaitForApprovals],
-                IsTraffic = true,
-            },
-            new(
-                "streamCell",
-                "POST",
-                $"{Notebook}/cells/stream",
-                IridiumRoles.Call,
-                "Runs a cell, and streams its output and then its result as 'cell' events.",
-                ApiHandler.Stream<CellEvent>(StreamAsync) with
-                {
-                    Body = typeof(CellBody),
-                }
-            )
-            {
-                Parameters = [CallRoutes.IdempotencyKey, Timeout, WaitForApprovals],
-                IsTraffic = true,
-            },
-            new(
-                "getCell",
-                "GET",
-                "/cells/{id}",
-                IridiumRoles.Call,
-                "Returns a cell's result, or 202 while it runs or waits for approvals. DELETE /calls/{id} cancels it.",
-                ApiHandler.Json(WaitAsync)
-            )
-            {
-                Parameters = [Wait, WaitForApprovals],
-            },
+            Post("runCell", $"{Notebook}/cells", IridiumRoles.Call)
+                .WithSummary(
+                    "Runs a cell, and creates the notebook if necessary. The status is 200 even if the cell fails, and "
+                        + "202 while it runs or waits for approvals."
+                )
+                .WithParameters(CallRoutes.IdempotencyKey, Timeout, WaitForApprovals)
+                .AsTraffic()
+                .Returns<CellBody, CellResponse>(RunAsync),
+            Post("streamCell", $"{Notebook}/cells/stream", IridiumRoles.Call)
+                .WithSummary("Runs a cell, and streams its output and then its result as 'cell' events.")
+                .WithParameters(CallRoutes.IdempotencyKey, Timeout, WaitForApprovals)
+                .AsTraffic()
+                .Accepts<CellBody>()
+                .Streams<CellEvent>(StreamAsync),
+            Get("getCell", "/cells/{id}", IridiumRoles.Call)
+                .WithSummary(
+                    "Returns a cell's result, or 202 while it runs or waits for approvals. "
+                        + "DELETE /calls/{id} cancels it."
+                )
+                .WithParameters(Wait, WaitForApprovals)
+                .Returns(WaitAsync),
         ];
 
     private static INotebook NotebookOf(ApiRequest request) => request.Client.Notebooks.Get(request.Segment("name"));

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Iridium.AspNetCore.Http;
+using static Iridium.AspNetCore.Http.ApiRoute;
 
 namespace Iridium.AspNetCore.Routes;
 
@@ -28,47 +29,21 @@ internal static class PendingRoutes
 
     public static ApiRoute[] All =>
         [
-            new(
-                "listPendingCalls",
-                "GET",
-                "/pending",
-                IridiumRoles.Read | IridiumRoles.Approve,
-                "Lists the host calls that wait for an approval or a callback, the oldest first.",
-                ApiHandler.Json(ListAsync)
-            )
-            {
-                Parameters = [Program, Page.After, Page.Limit],
-            },
-            new(
-                "describePendingCall",
-                "GET",
-                Pending,
-                IridiumRoles.Read | IridiumRoles.Approve,
-                "Returns a pending call, with its decision if it has one.",
-                ApiHandler.Json(DescribeAsync)
-            ),
-            new(
-                "completePendingCall",
-                "POST",
-                $"{Pending}/complete",
-                IridiumRoles.Approve,
-                "Approves a call, or supplies the result of a callback. A repeat gets 409.",
-                ApiHandler.Json(CompleteAsync) with
-                {
-                    Body = typeof(PendingResult),
-                }
-            ),
-            new(
-                "failPendingCall",
-                "POST",
-                $"{Pending}/fail",
-                IridiumRoles.Approve,
-                "Rejects a call, or fails a callback. The program gets an exception with the message.",
-                ApiHandler.Json(FailAsync) with
-                {
-                    Body = typeof(PendingFailure),
-                }
-            ),
+            Get("listPendingCalls", "/pending", IridiumRoles.Read | IridiumRoles.Approve)
+                .WithSummary("Lists the host calls that wait for an approval or a callback, the oldest first.")
+                .WithParameters(Program, Page.After, Page.Limit)
+                .Returns(ListAsync),
+            Get("describePendingCall", Pending, IridiumRoles.Read | IridiumRoles.Approve)
+                .WithSummary("Returns a pending call, with its decision if it has one.")
+                .Returns(DescribeAsync),
+            Post("completePendingCall", $"{Pending}/complete", IridiumRoles.Approve)
+                .WithSummary("Approves a call, or supplies the result of a callback. A repeat gets 409.")
+                .Accepts<PendingResult>()
+                .Returns(CompleteAsync),
+            Post("failPendingCall", $"{Pending}/fail", IridiumRoles.Approve)
+                .WithSummary("Rejects a call, or fails a callback. The program gets an exception with the message.")
+                .Accepts<PendingFailure>()
+                .Returns(FailAsync),
         ];
 
     private static Task<Page<PendingCall>> ListAsync(ApiRequest request)

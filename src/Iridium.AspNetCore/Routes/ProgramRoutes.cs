@@ -1,6 +1,7 @@
 using System.Globalization;
 using Iridium.AspNetCore.Http;
 using Iridium.AspNetCore.Responses;
+using static Iridium.AspNetCore.Http.ApiRoute;
 
 namespace Iridium.AspNetCore.Routes;
 
@@ -67,142 +68,59 @@ internal sealed class ProgramRoutes
 
     public ApiRoute[] All =>
         [
-            new(
-                "listScripts",
-                "GET",
-                "/scripts",
-                IridiumRoles.Read,
-                "Lists the unnamed scripts of all nodes.",
-                ApiHandler.Json(request => request.Client.ListScriptsAsync(request.Cancellation))
-            ),
-            new(
-                "describeProgram",
-                "GET",
-                Program,
-                IridiumRoles.Read,
-                "Describes a program without activating it.",
-                ApiHandler.Json(async request => await (await FindAsync(request)).DescribeAsync(request.Cancellation))
-            ),
-            new(
-                "getVariables",
-                "GET",
-                $"{Program}/-/variables",
-                IridiumRoles.Read,
-                "Returns the variables of a program's main module. This activates it.",
-                ApiHandler.Json(async request =>
-                    await (await FindAsync(request)).GetVariablesAsync(request.Cancellation)
-                )
-            ),
-            new(
-                "getHistory",
-                "GET",
-                $"{Program}/-/history",
-                IridiumRoles.Read,
-                "Lists a durable program's calls, timers, host calls and upgrades, the latest first.",
-                ApiHandler.Json(async request => await _timelines.ReadAsync(request, await FindAsync(request)))
-            )
-            {
-                Parameters = [Page.After, Page.Limit],
-                IsCostly = true,
-            },
-            new(
-                "readOutput",
-                "GET",
-                $"{Program}/-/output",
-                IridiumRoles.Read,
-                "Streams what a program printed, as 'output' events.",
-                ApiHandler.Stream<OutputChunk>(ReadOutputAsync)
-            )
-            {
-                Parameters = [Offset, Follow, LastEventId],
-            },
-            new(
-                "writeInput",
-                "POST",
-                $"{Program}/-/input",
-                IridiumRoles.Call,
-                "Gives a script a line of input, or ends its input.",
-                ApiHandler.NoContent<ProgramInput>(WriteInputAsync)
-            )
-            {
-                IsTraffic = true,
-            },
-            new(
-                "moveProgram",
-                "POST",
-                $"{Program}/-/move",
-                IridiumRoles.Admin,
-                "Moves a durable program to a node.",
-                ApiHandler.NoContent<NodeRequest>(MoveAsync)
-            )
-            {
-                IsClusterWide = true,
-            },
-            new(
-                "resumeProgram",
-                "POST",
-                $"{Program}/-/resume",
-                IridiumRoles.Operate,
-                "Lets a faulted or suspended program run again.",
-                ApiHandler.NoContent(async request =>
+            Get("listScripts", "/scripts", IridiumRoles.Read)
+                .WithSummary("Lists the unnamed scripts of all nodes.")
+                .Returns(request => request.Client.ListScriptsAsync(request.Cancellation)),
+            Get("describeProgram", Program, IridiumRoles.Read)
+                .WithSummary("Describes a program without activating it.")
+                .Returns(async request => await (await FindAsync(request)).DescribeAsync(request.Cancellation)),
+            Get("getVariables", $"{Program}/-/variables", IridiumRoles.Read)
+                .WithSummary("Returns the variables of a program's main module. This activates it.")
+                .Returns(async request => await (await FindAsync(request)).GetVariablesAsync(request.Cancellation)),
+            Get("getHistory", $"{Program}/-/history", IridiumRoles.Read)
+                .WithSummary("Lists a durable program's calls, timers, host calls and upgrades, the latest first.")
+                .WithParameters(Page.After, Page.Limit)
+                .AsCostly()
+                .Returns(async request => await _timelines.ReadAsync(request, await FindAsync(request))),
+            Get("readOutput", $"{Program}/-/output", IridiumRoles.Read)
+                .WithSummary("Streams what a program printed, as 'output' events.")
+                .WithParameters(Offset, Follow, LastEventId)
+                .Streams<OutputChunk>(ReadOutputAsync),
+            Post("writeInput", $"{Program}/-/input", IridiumRoles.Call)
+                .WithSummary("Gives a script a line of input, or ends its input.")
+                .AsTraffic()
+                .Runs<ProgramInput>(WriteInputAsync),
+            Post("moveProgram", $"{Program}/-/move", IridiumRoles.Admin)
+                .WithSummary("Moves a durable program to a node.")
+                .AsClusterWide()
+                .Runs<NodeRequest>(MoveAsync),
+            Post("resumeProgram", $"{Program}/-/resume", IridiumRoles.Operate)
+                .WithSummary("Lets a faulted or suspended program run again.")
+                .WithParameters(Skip)
+                .Runs(async request =>
                     await (await FindAsync(request)).ResumeAsync(request.Flag(Skip), request.Cancellation)
+                ),
+            Post("dismissFailures", $"{Program}/-/dismiss", IridiumRoles.Operate)
+                .WithSummary("Marks a service's open failures as dealt with, so that it is no longer failed.")
+                .Returns(DismissAsync),
+            Post("retryCall", $"{Program}/-/retry", IridiumRoles.Operate)
+                .WithSummary(
+                    "Resumes a failed, cancelled or waiting call on the current version, without repeating its effects."
                 )
-            )
-            {
-                Parameters = [Skip],
-            },
-            new(
-                "dismissFailures",
-                "POST",
-                $"{Program}/-/dismiss",
-                IridiumRoles.Operate,
-                "Marks a service's open failures as dealt with, so that it is no longer failed.",
-                ApiHandler.Json(DismissAsync)
-            ),
-            new(
-                "retryCall",
-                "POST",
-                $"{Program}/-/retry",
-                IridiumRoles.Operate,
-                "Resumes a failed, cancelled or waiting call on the current version, without repeating its effects.",
-                ApiHandler.Json(RetryAsync) with
-                {
-                    Body = typeof(RetryRequest),
-                }
-            )
-            {
-                Parameters = [RetryKey],
-                IsCostly = true,
-            },
-            new(
-                "restoreProgram",
-                "POST",
-                $"{Program}/-/restore",
-                IridiumRoles.Admin,
-                "Returns a durable program's code and state to a point in its history.",
-                ApiHandler.Json<RestoreRequest, ProgramDescription>(RestoreAsync)
-            )
-            {
-                IsCostly = true,
-            },
-            new(
-                "terminateProgram",
-                "POST",
-                $"{Program}/-/terminate",
-                IridiumRoles.Admin,
-                "Stops a program for good, and keeps its data.",
-                ApiHandler.NoContent(async request =>
-                    await (await FindAsync(request)).TerminateAsync(request.Cancellation)
-                )
-            ),
-            new(
-                "deleteProgram",
-                "DELETE",
-                Program,
-                IridiumRoles.Admin,
-                "Deletes a program with its data, and the programs that it has started without names.",
-                ApiHandler.NoContent(DeleteAsync)
-            ),
+                .WithParameters(RetryKey)
+                .AsCostly()
+                .Accepts<RetryRequest>()
+                .Returns(RetryAsync),
+            Post("restoreProgram", $"{Program}/-/restore", IridiumRoles.Admin)
+                .WithSummary("Returns a durable program's code and state to a point in its history.")
+                .AsCostly()
+                .Returns<RestoreRequest, ProgramDescription>(RestoreAsync),
+            Post("terminateProgram", $"{Program}/-/terminate", IridiumRoles.Admin)
+                .WithSummary("Stops a program for good, and keeps its data.")
+                .Runs(async request => await (await FindAsync(request)).TerminateAsync(request.Cancellation)),
+            Delete("deleteProgram", Program, IridiumRoles.Admin)
+                .WithSummary("Deletes a program with its data, and the programs that it has started without names.")
+                .Runs(DeleteAsync),
         ];
 
     private static async Task<Dismissal> DismissAsync(ApiRequest request)

@@ -1,5 +1,6 @@
 using Iridium.AspNetCore.Http;
 using Iridium.AspNetCore.Responses;
+using static Iridium.AspNetCore.Http.ApiRoute;
 
 namespace Iridium.AspNetCore.Routes;
 
@@ -10,61 +11,27 @@ internal static class RateLimitRoutes
 
     private const string OfTenant = $"{Limit}/tenants/{{tenant}}";
 
-    public static IEnumerable<ApiRoute> All => Rows.Select(route => route with { IsClusterWide = true });
+    public static IEnumerable<ApiRoute> All => Rows.Select(route => route.AsClusterWide());
 
     private static ApiRoute[] Rows =>
         [
-            new(
-                "listRateLimits",
-                "GET",
-                "/rate-limits",
-                IridiumRoles.Read,
-                "Lists the rate limits, with the calls that run and wait.",
-                ApiHandler.Json(ListAsync)
-            )
-            {
-                Parameters = [Page.After, Page.Limit],
-            },
-            new(
-                "describeRateLimit",
-                "GET",
-                Limit,
-                IridiumRoles.Read,
-                "Returns a rate limit.",
-                ApiHandler.Json(GetAsync)
-            ),
-            new(
-                "setRateLimit",
-                "PUT",
-                Limit,
-                IridiumRoles.Admin,
-                "Creates or replaces a rate limit, on all nodes. What is left out is not limited.",
-                ApiHandler.NoContent<RateLimit>((request, limit) => SetAsync(request, tenant: null, limit))
-            ),
-            new(
-                "deleteRateLimit",
-                "DELETE",
-                Limit,
-                IridiumRoles.Admin,
-                "Deletes a rate limit. If the application declares it, its values apply again.",
-                ApiHandler.NoContent(request => SetAsync(request, tenant: null, limit: null))
-            ),
-            new(
-                "setTenantRateLimit",
-                "PUT",
-                OfTenant,
-                IridiumRoles.Admin,
-                "Gives a tenant values of its own, in place of the limit's perTenant.",
-                ApiHandler.NoContent<TenantRateLimit>(SetOfTenantAsync)
-            ),
-            new(
-                "deleteTenantRateLimit",
-                "DELETE",
-                OfTenant,
-                IridiumRoles.Admin,
-                "Deletes a tenant's own values.",
-                ApiHandler.NoContent(request => SetAsync(request, request.Client.Tenant, limit: null))
-            ),
+            Get("listRateLimits", "/rate-limits", IridiumRoles.Read)
+                .WithSummary("Lists the rate limits, with the calls that run and wait.")
+                .WithParameters(Page.After, Page.Limit)
+                .Returns(ListAsync),
+            Get("describeRateLimit", Limit, IridiumRoles.Read).WithSummary("Returns a rate limit.").Returns(GetAsync),
+            Put("setRateLimit", Limit, IridiumRoles.Admin)
+                .WithSummary("Creates or replaces a rate limit, on all nodes. What is left out is not limited.")
+                .Runs<RateLimit>((request, limit) => SetAsync(request, tenant: null, limit)),
+            Delete("deleteRateLimit", Limit, IridiumRoles.Admin)
+                .WithSummary("Deletes a rate limit. If the application declares it, its values apply again.")
+                .Runs(request => SetAsync(request, tenant: null, limit: null)),
+            Put("setTenantRateLimit", OfTenant, IridiumRoles.Admin)
+                .WithSummary("Gives a tenant values of its own, in place of the limit's perTenant.")
+                .Runs<TenantRateLimit>(SetOfTenantAsync),
+            Delete("deleteTenantRateLimit", OfTenant, IridiumRoles.Admin)
+                .WithSummary("Deletes a tenant's own values.")
+                .Runs(request => SetAsync(request, request.Client.Tenant, limit: null)),
         ];
 
     private static async Task<Page<RateLimitDescription>> ListAsync(ApiRequest request)

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 using Iridium.AspNetCore.Http;
 using Iridium.Client.Http;
+using static Iridium.AspNetCore.Http.ApiRoute;
 
 namespace Iridium.AspNetCore.Routes;
 
@@ -26,67 +27,36 @@ internal static class RolloutRoutes
 
     public static ApiRoute[] All =>
         [
-            new(
-                "listVersions",
-                "GET",
-                $"{Deployment}/versions",
-                IridiumRoles.Read | IridiumRoles.Deploy,
-                "Lists a deployment's versions, the oldest first.",
-                ApiHandler.Json(request => HandleOf(request).ListVersionsAsync(request.Cancellation))
-            ),
-            new(
-                "getRollout",
-                "GET",
-                $"{Deployment}/rollout",
-                IridiumRoles.Read | IridiumRoles.Deploy,
-                "Counts the instances on each version, and lists those that rejected the latest.",
-                ApiHandler.Json(request => HandleOf(request).GetStatusAsync(request.Cancellation))
-            ),
-            new(
-                "planRollback",
-                "POST",
-                $"{Deployment}/rollback/plan",
-                IridiumRoles.Deploy,
-                $"Tries a rollback on copies of instances, and changes nothing.{ProgressNote}",
-                new ApiHandler(PlanRollbackAsync, typeof(RolloutRequest), typeof(PlanResult))
-            )
-            {
-                IsCostly = true,
-            },
-            new(
-                "rollback",
-                "POST",
-                $"{Deployment}/rollback",
-                IridiumRoles.Deploy,
-                "Deploys the previous source as a new version.",
-                ApiHandler.Json<RolloutRequest, Deployment>(
+            Get("listVersions", $"{Deployment}/versions", IridiumRoles.Read | IridiumRoles.Deploy)
+                .WithSummary("Lists a deployment's versions, the oldest first.")
+                .Returns(request => HandleOf(request).ListVersionsAsync(request.Cancellation)),
+            Get("getRollout", $"{Deployment}/rollout", IridiumRoles.Read | IridiumRoles.Deploy)
+                .WithSummary("Counts the instances on each version, and lists those that rejected the latest.")
+                .Returns(request => HandleOf(request).GetStatusAsync(request.Cancellation)),
+            Post("planRollback", $"{Deployment}/rollback/plan", IridiumRoles.Deploy)
+                .WithSummary($"Tries a rollback on copies of instances, and changes nothing.{ProgressNote}")
+                .AsCostly()
+                .Accepts<RolloutRequest>()
+                .Writes<PlanResult>(PlanRollbackAsync),
+            Post("rollback", $"{Deployment}/rollback", IridiumRoles.Deploy)
+                .WithSummary("Deploys the previous source as a new version.")
+                .AsCostly()
+                .Returns<RolloutRequest, Deployment>(
                     (request, body) =>
                         ChangeAsync(request, handle =>
                             handle.RollbackAsync(body.ToOptions(request.Caller.Name), request.Cancellation)
                         )
+                ),
+            Post("promote", $"{Deployment}/promote", IridiumRoles.Deploy)
+                .WithSummary("Gives the canary version to all keys.")
+                .Returns(request => ChangeAsync(request, handle => handle.PromoteAsync(request.Cancellation))),
+            Post("upgrade", $"{Deployment}/upgrade", IridiumRoles.Deploy)
+                .WithSummary(
+                    $"Runs a job that upgrades the instances that are behind, including passivated ones.{ProgressNote}"
                 )
-            )
-            {
-                IsCostly = true,
-            },
-            new(
-                "promote",
-                "POST",
-                $"{Deployment}/promote",
-                IridiumRoles.Deploy,
-                "Gives the canary version to all keys.",
-                ApiHandler.Json(request => ChangeAsync(request, handle => handle.PromoteAsync(request.Cancellation)))
-            ),
-            JobRoutes.StartingJob(
-                new(
-                    "upgrade",
-                    "POST",
-                    $"{Deployment}/upgrade",
-                    IridiumRoles.Deploy,
-                    $"Runs a job that upgrades the instances that are behind, including passivated ones.{ProgressNote}",
-                    new ApiHandler(UpgradeAsync, null, typeof(UpgradeSummary))
-                )
-            ),
+                .WithParameters(JobRoutes.Wait, JobRoutes.Rate)
+                .AsStartOfJob()
+                .Writes<UpgradeSummary>(UpgradeAsync),
         ];
 
     public static DeploymentHandle HandleOf(ApiRequest request) =>

@@ -5,6 +5,7 @@ using Iridium.AspNetCore.OpenApi;
 using Iridium.AspNetCore.Responses;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.Routing.Template;
+using static Iridium.AspNetCore.Http.ApiRoute;
 
 namespace Iridium.AspNetCore.Routes;
 
@@ -36,17 +37,10 @@ internal sealed class RouteTable
             .. new StoreRoutes(services).All,
             .. new TokenRoutes(services).All,
             .. new ClusterRoutes(services).All,
-            new(
-                "getOpenApi",
-                "GET",
-                "/openapi/v1.json",
-                ApiRoute.AnyRole,
-                "Describes this API.",
-                ApiHandler.Json(Describe)
-            ),
+            Get("getOpenApi", "/openapi/v1.json", AnyRole).WithSummary("Describes this API.").Returns(Describe),
         ];
         Routes = [.. rows.SelectMany(row => row.Expand())];
-        Unmatched = new("unmatched", "GET", "/{**path}", ApiRoute.AnyRole, "", ApiHandler.NoContent(Reject));
+        Unmatched = Get("unmatched", "/{**path}", AnyRole).Runs(Reject);
     }
 
     public ImmutableArray<ApiRoute> Routes { get; }

@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using Iridium.AspNetCore.Http;
 using Iridium.AspNetCore.Responses;
+using static Iridium.AspNetCore.Http.ApiRoute;
 
 namespace Iridium.AspNetCore.Routes;
 
@@ -91,49 +92,23 @@ internal sealed class SecretRoutes(IServiceProvider services)
 
     public ApiRoute[] All =>
         [
-            new(
-                "listSecrets",
-                "GET",
-                "/secrets",
-                IridiumRoles.Read | IridiumRoles.Deploy,
-                "Lists the tenant's secrets, without their values.",
-                ApiHandler.Json(ListAsync)
-            )
-            {
-                Parameters = [Page.After, Page.Limit],
-            },
-            new(
-                "setSecret",
-                "PUT",
-                Secret,
-                IridiumRoles.Deploy,
-                "Stores or replaces a secret, which is sent to one host, in one of header, basic, query and oauth.",
-                ApiHandler.NoContent(SetAsync) with
-                {
-                    Body = typeof(SecretRequest),
-                }
-            ),
-            new(
-                "deleteSecret",
-                "DELETE",
-                Secret,
-                IridiumRoles.Deploy,
-                "Deletes a secret.",
-                ApiHandler.NoContent(DeleteAsync)
-            ),
-            new(
-                "rotateSecrets",
-                "POST",
-                "/store/rotate-secrets",
-                IridiumRoles.Admin,
-                "Encrypts all tenants' secrets with the first of the node's keys.",
-                ApiHandler.Json(request =>
-                    services.GetRequiredService<IIridiumTenants>().RotateSecretsAsync(request.Cancellation)
+            Get("listSecrets", "/secrets", IridiumRoles.Read | IridiumRoles.Deploy)
+                .WithSummary("Lists the tenant's secrets, without their values.")
+                .WithParameters(Page.After, Page.Limit)
+                .Returns(ListAsync),
+            Put("setSecret", Secret, IridiumRoles.Deploy)
+                .WithSummary(
+                    "Stores or replaces a secret, which is sent to one host, in one of header, basic, query and oauth."
                 )
-            )
-            {
-                IsClusterWide = true,
-            },
+                .Accepts<SecretRequest>()
+                .Runs(SetAsync),
+            Delete("deleteSecret", Secret, IridiumRoles.Deploy).WithSummary("Deletes a secret.").Runs(DeleteAsync),
+            Post("rotateSecrets", "/store/rotate-secrets", IridiumRoles.Admin)
+                .WithSummary("Encrypts all tenants' secrets with the first of the node's keys.")
+                .AsClusterWide()
+                .Returns(request =>
+                    services.GetRequiredService<IIridiumTenants>().RotateSecretsAsync(request.Cancellation)
+                ),
         ];
 
     private static async Task<Page<SecretSummary>> ListAsync(ApiRequest request)

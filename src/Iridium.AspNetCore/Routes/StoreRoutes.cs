@@ -2,6 +2,7 @@ using System.Text.Json;
 using Iridium.AspNetCore.Http;
 using Iridium.AspNetCore.Responses;
 using Microsoft.AspNetCore.Http.Features;
+using static Iridium.AspNetCore.Http.ApiRoute;
 
 namespace Iridium.AspNetCore.Routes;
 
@@ -33,66 +34,37 @@ internal sealed class StoreRoutes(IServiceProvider services)
 
     public ApiRoute[] All =>
         [
-            new(
-                "export",
-                "POST",
-                "/export",
-                IridiumRoles.Admin,
-                "Streams an archive of the tenant, a deployment or a program.",
-                new ApiHandler(ExportAsync, null, typeof(Stream))
-            )
-            {
-                Parameters = [Deployment, Program, Move],
-                IsCostly = true,
-            },
-            new(
-                "import",
-                "POST",
-                "/import",
-                IridiumRoles.Admin,
-                "Imports the archive in the body into the tenant, entirely or not at all. Its programs stay suspended."
-                    + RolloutRoutes.ProgressNote,
-                new ApiHandler(ImportAsync, typeof(Stream), typeof(ImportSummary))
-            )
-            {
-                IsCostly = true,
-            },
-            new(
-                "resumePrograms",
-                "POST",
-                "/resume",
-                IridiumRoles.Admin,
-                "Lets the programs and deployments run that an import or a move has suspended.",
-                ApiHandler.Json(ResumeAsync)
-            )
-            {
-                Parameters = [Import, Deployment],
-            },
-            new(
-                "verifyStore",
-                "POST",
-                "/store/verify",
-                IridiumRoles.Admin,
-                $"Checks the store's checksums, gaps, references and usage.{RolloutRoutes.ProgressNote}",
-                new ApiHandler(VerifyAsync, null, typeof(StoreVerification))
-            )
-            {
-                Parameters = [Tenant, Repair],
-                IsClusterWide = true,
-                IsCostly = true,
-            },
-            new(
-                "checkHostContract",
-                "POST",
-                "/host/check",
-                IridiumRoles.Deploy,
-                "Compares the contract of an application's release with every version in use, in all tenants.",
-                ApiHandler.Json<JsonElement, HostContractReport>(CheckAsync)
-            )
-            {
-                IsClusterWide = true,
-                IsCostly = true,
-            },
+            Post("export", "/export", IridiumRoles.Admin)
+                .WithSummary("Streams an archive of the tenant, a deployment or a program.")
+                .WithParameters(Deployment, Program, Move)
+                .AsCostly()
+                .Writes<Stream>(ExportAsync),
+            Post("import", "/import", IridiumRoles.Admin)
+                .WithSummary(
+                    "Imports the archive in the body into the tenant, entirely or not at all. "
+                        + "Its programs stay suspended."
+                        + RolloutRoutes.ProgressNote
+                )
+                .AsCostly()
+                .Accepts<Stream>()
+                .Writes<ImportSummary>(ImportAsync),
+            Post("resumePrograms", "/resume", IridiumRoles.Admin)
+                .WithSummary("Lets the programs and deployments run that an import or a move has suspended.")
+                .WithParameters(Import, Deployment)
+                .Returns(ResumeAsync),
+            Post("verifyStore", "/store/verify", IridiumRoles.Admin)
+                .WithSummary($"Checks the store's checksums, gaps, references and usage.{RolloutRoutes.ProgressNote}")
+                .WithParameters(Tenant, Repair)
+                .AsClusterWide()
+                .AsCostly()
+                .Writes<StoreVerification>(VerifyAsync),
+            Post("checkHostContract", "/host/check", IridiumRoles.Deploy)
+                .WithSummary(
+                    "Compares the contract of an application's release with every version in use, in all tenants."
+                )
+                .AsClusterWide()
+                .AsCostly()
+                .Returns<JsonElement, HostContractReport>(CheckAsync),
         ];
 
     private static async Task ExportAsync(ApiRequest request)
@@ -104,7 +76,7 @@ internal sealed class StoreRoutes(IServiceProvider services)
             Move = request.Flag(Move),
         };
         HttpResponse response = request.Context.Response;
-        response.ContentType = ApiHandler.BinaryType;
+        response.ContentType = BinaryType;
         request.Context.Features.Get<IHttpResponseBodyFeature>()?.DisableBuffering();
         request.RemoveDeadline();
         request.AuditDetail = "incomplete";

@@ -2,6 +2,7 @@ using System.Text.Json;
 using Iridium.AspNetCore.Access;
 using Iridium.AspNetCore.Http;
 using Iridium.AspNetCore.Responses;
+using static Iridium.AspNetCore.Http.ApiRoute;
 
 namespace Iridium.AspNetCore.Routes;
 
@@ -32,122 +33,56 @@ internal sealed class TenantRoutes(IServiceProvider services)
 
     public ApiRoute[] All =>
         [
-            new(
-                "listTenants",
-                "GET",
-                "/tenants",
-                IridiumRoles.Read,
-                "Lists the tenants that the caller can access.",
-                ApiHandler.Json(ListAsync)
-            )
-            {
-                Parameters = [Page.After, Page.Limit],
-            },
-            new(
-                "describeTenant",
-                "GET",
-                Tenant,
-                IridiumRoles.Read,
-                "Returns a tenant's limits, grants, isolation and usage.",
-                ApiHandler.Json(async request =>
+            Get("listTenants", "/tenants", IridiumRoles.Read)
+                .WithSummary("Lists the tenants that the caller can access.")
+                .WithParameters(Page.After, Page.Limit)
+                .Returns(ListAsync),
+            Get("describeTenant", Tenant, IridiumRoles.Read)
+                .WithSummary("Returns a tenant's limits, grants, isolation and usage.")
+                .Returns(async request =>
                     await Tenants.GetAsync(request.Client.Tenant, request.Cancellation) ?? throw NotFound(request)
-                )
-            ),
-            new(
-                "getTenantUsage",
-                "GET",
-                $"{Tenant}/usage",
-                IridiumRoles.Read,
-                "Returns a tenant's calls, fuel, failures and stored bytes in intervals.",
-                ApiHandler.Json(async request =>
+                ),
+            Get("getTenantUsage", $"{Tenant}/usage", IridiumRoles.Read)
+                .WithSummary("Returns a tenant's calls, fuel, failures and stored bytes in intervals.")
+                .WithParameters(Since, Interval)
+                .Returns(async request =>
                     await Tenants.GetAsync(request.Client.Tenant, request.Cancellation) is null
                         ? throw NotFound(request)
                         : await GetUsageAsync(request, request.Client.Tenant)
+                ),
+            Get("getUsage", "/usage", IridiumRoles.Read)
+                .WithSummary("Returns the usage of all tenants together in intervals, and the most active tenants.")
+                .WithParameters(Since, Interval)
+                .AsClusterWide()
+                .Returns(request => GetUsageAsync(request, tenant: null)),
+            Put("setTenantLimits", $"{Tenant}/limits", IridiumRoles.Admin)
+                .WithSummary("Replaces a tenant's limits. A limit that is left out has its default.")
+                .AsClusterWide()
+                .Runs<TenantLimits>(SetLimitsAsync),
+            Put("setTenantGrants", $"{Tenant}/grants", IridiumRoles.Admin)
+                .WithSummary("Replaces a tenant's grants. A grant that is left out has its default.")
+                .AsClusterWide()
+                .Runs<Grants>(SetGrantsAsync),
+            Put("setTenantIsolation", $"{Tenant}/isolation", IridiumRoles.Admin)
+                .WithSummary(
+                    "Sets where a tenant's programs run: dedicated, shared:NAME, in-process, or null for the default."
                 )
-            )
-            {
-                Parameters = [Since, Interval],
-            },
-            new(
-                "getUsage",
-                "GET",
-                "/usage",
-                IridiumRoles.Read,
-                "Returns the usage of all tenants together in intervals, and the most active tenants.",
-                ApiHandler.Json(request => GetUsageAsync(request, tenant: null))
-            )
-            {
-                Parameters = [Since, Interval],
-                IsClusterWide = true,
-            },
-            new(
-                "setTenantLimits",
-                "PUT",
-                $"{Tenant}/limits",
-                IridiumRoles.Admin,
-                "Replaces a tenant's limits. A limit that is left out has its default.",
-                ApiHandler.NoContent<TenantLimits>(SetLimitsAsync)
-            )
-            {
-                IsClusterWide = true,
-            },
-            new(
-                "setTenantGrants",
-                "PUT",
-                $"{Tenant}/grants",
-                IridiumRoles.Admin,
-                "Replaces a tenant's grants. A grant that is left out has its default.",
-                ApiHandler.NoContent<Grants>(SetGrantsAsync)
-            )
-            {
-                IsClusterWide = true,
-            },
-            new(
-                "setTenantIsolation",
-                "PUT",
-                $"{Tenant}/isolation",
-                IridiumRoles.Admin,
-                "Sets where a tenant's programs run: dedicated, shared:NAME, in-process, or null for the default.",
-                ApiHandler.NoContent<IsolationRequest>(SetIsolationAsync)
-            )
-            {
-                IsClusterWide = true,
-            },
-            new(
-                "suspendTenant",
-                "POST",
-                $"{Tenant}/suspend",
-                IridiumRoles.Admin,
-                "Stops a tenant's programs from running, and rejects calls to them.",
-                ApiHandler.NoContent(request => Tenants.SuspendAsync(request.Client.Tenant, request.Cancellation))
-            )
-            {
-                IsClusterWide = true,
-            },
-            new(
-                "resumeTenant",
-                "POST",
-                $"{Tenant}/resume",
-                IridiumRoles.Admin,
-                "Ends a suspension.",
-                ApiHandler.NoContent(request => Tenants.UnsuspendAsync(request.Client.Tenant, request.Cancellation))
-            )
-            {
-                IsClusterWide = true,
-            },
-            JobRoutes.StartingJob(
-                new(
-                    "deleteTenant",
-                    "DELETE",
-                    Tenant,
-                    IridiumRoles.Admin,
-                    "Deletes a tenant, revokes its tokens, and runs a job that removes all its data.",
-                    ApiHandler.NoContent(DeleteAsync)
-                )
-                {
-                    IsClusterWide = true,
-                }
-            ),
+                .AsClusterWide()
+                .Runs<IsolationRequest>(SetIsolationAsync),
+            Post("suspendTenant", $"{Tenant}/suspend", IridiumRoles.Admin)
+                .WithSummary("Stops a tenant's programs from running, and rejects calls to them.")
+                .AsClusterWide()
+                .Runs(request => Tenants.SuspendAsync(request.Client.Tenant, request.Cancellation)),
+            Post("resumeTenant", $"{Tenant}/resume", IridiumRoles.Admin)
+                .WithSummary("Ends a suspension.")
+                .AsClusterWide()
+                .Runs(request => Tenants.UnsuspendAsync(request.Client.Tenant, request.Cancellation)),
+            Delete("deleteTenant", Tenant, IridiumRoles.Admin)
+                .WithSummary("Deletes a tenant, revokes its tokens, and runs a job that removes all its data.")
+                .AsClusterWide()
+                .WithParameters(JobRoutes.Wait, JobRoutes.Rate)
+                .AsStartOfJob()
+                .Runs(DeleteAsync),
         ];
 
     private Task<Page<TenantDescription>> ListAsync(ApiRequest request)

@@ -1,6 +1,7 @@
 using Iridium.AspNetCore.Access;
 using Iridium.AspNetCore.Http;
 using Iridium.AspNetCore.Responses;
+using static Iridium.AspNetCore.Http.ApiRoute;
 
 namespace Iridium.AspNetCore.Routes;
 
@@ -42,49 +43,26 @@ internal sealed class TokenRoutes(IServiceProvider services)
 
     public ApiRoute[] All =>
         [
-            new(
-                "listTokens",
-                "GET",
-                "/tokens",
-                IridiumRoles.Admin,
-                "Lists all tokens, without their secrets.",
-                ApiHandler.Json(request =>
+            Get("listTokens", "/tokens", IridiumRoles.Admin)
+                .WithSummary("Lists all tokens, without their secrets.")
+                .AsClusterWide()
+                .WithParameters(Page.After, Page.Limit)
+                .Returns(request =>
                     Page.SkipAndTakeAsync(
                         request,
                         Cache.Tokens.ListAsync(request.Cancellation).Select(TokenDetails.From),
                         one => one.Id
                     )
-                )
-            )
-            {
-                IsClusterWide = true,
-                Parameters = [Page.After, Page.Limit],
-            },
-            new(
-                "createToken",
-                "POST",
-                "/tokens",
-                IridiumRoles.Admin,
-                "Creates a token. Its secret cannot be retrieved again.",
-                ApiHandler.Json<TokenRequest, NewToken>(CreateAsync) with
-                {
-                    Status = 201,
-                }
-            )
-            {
-                IsClusterWide = true,
-            },
-            new(
-                "revokeToken",
-                "DELETE",
-                "/tokens/{id}",
-                IridiumRoles.Admin,
-                "Revokes a token.",
-                ApiHandler.NoContent(RevokeAsync)
-            )
-            {
-                IsClusterWide = true,
-            },
+                ),
+            Post("createToken", "/tokens", IridiumRoles.Admin)
+                .WithSummary("Creates a token. Its secret cannot be retrieved again.")
+                .AsClusterWide()
+                .WithStatus(StatusCodes.Status201Created)
+                .Returns<TokenRequest, NewToken>(CreateAsync),
+            Delete("revokeToken", "/tokens/{id}", IridiumRoles.Admin)
+                .WithSummary("Revokes a token.")
+                .AsClusterWide()
+                .Runs(RevokeAsync),
         ];
 
     private async Task<NewToken> CreateAsync(ApiRequest request, TokenRequest wanted)

@@ -3,6 +3,7 @@ using Iridium.Actors.Persistence;
 using Iridium.AspNetCore.Http;
 using Iridium.AspNetCore.Responses;
 using Iridium.Client.Http;
+using static Iridium.AspNetCore.Http.ApiRoute;
 
 namespace Iridium.AspNetCore.Routes;
 
@@ -38,53 +39,19 @@ internal sealed class WebhookRoutes(IServiceProvider services)
 
     public ApiRoute[] All =>
         [
-            new("listWebhooks", "GET", "/webhooks", Readers, "Lists the tenant's webhooks.", ApiHandler.Json(ListAsync))
-            {
-                Parameters = [Page.After, Page.Limit],
-            },
-            new(
-                "describeWebhook",
-                "GET",
-                Named,
-                Readers,
-                "Describes a webhook, with its recent deliveries and the number of rejected ones.",
-                ApiHandler.Json(DescribeAsync)
-            ),
-            new(
-                "setWebhook",
-                "PUT",
-                Named,
-                IridiumRoles.Deploy,
-                "Creates a webhook, or replaces its scheme and keys without changing its URL.",
-                ApiHandler.Json(SetAsync) with
-                {
-                    Body = typeof(WebhookRequest),
-                }
-            ),
-            new(
-                "deleteWebhook",
-                "DELETE",
-                Named,
-                IridiumRoles.Deploy,
-                "Deletes a webhook.",
-                ApiHandler.NoContent(DeleteAsync)
-            ),
-            .. ((string[])["Post", "Put", "Patch"]).Select(method => new ApiRoute(
-                $"deliverBy{method}",
-                method.ToUpperInvariant(),
-                $"{Inbox}/{{secret}}",
-                IridiumRoles.None,
-                "Verifies a webhook's delivery, and returns the id of its event once that is committed.",
-                ApiHandler.Json(DeliverAsync) with
-                {
-                    Body = typeof(Stream),
-                    Status = 202,
-                }
-            )
-            {
-                Identify = IdentifyAsync,
-                IsTraffic = true,
-            }),
+            Get("listWebhooks", "/webhooks", Readers)
+                .WithSummary("Lists the tenant's webhooks.")
+                .WithParameters(Page.After, Page.Limit)
+                .Returns(ListAsync),
+            Get("describeWebhook", Named, Readers)
+                .WithSummary("Describes a webhook, with its recent deliveries and the number of rejected ones.")
+                .Returns(DescribeAsync),
+            Put("setWebhook", Named, IridiumRoles.Deploy)
+                .WithSummary("Creates a webhook, or replaces its scheme and keys without changing its URL.")
+                .Accepts<WebhookRequest>()
+                .Returns(SetAsync),
+            Delete("deleteWebhook", Named, IridiumRoles.Deploy).WithSummary("Deletes a webhook.").Runs(DeleteAsync),
+            .. ((string[])["Post", "Put", "Patch"]).Select(DeliveryBy),
         ];
 
     private Webhooks Webhooks => field ??= services.GetRequiredService<IridiumClient>().Context.Webhooks;
@@ -99,6 +66,17 @@ internal sealed class WebhookRoutes(IServiceProvider services)
 
     private static ApiProblem Missing(ApiRequest request) =>
         ApiProblem.NotFound($"There is no webhook '{ApiRequest.Shorten(request.Segment("name"))}'.");
+
+    private ApiRoute DeliveryBy(string method) =>
+        new ApiRoute($"deliverBy{method}", method.ToUpperInvariant(), $"{Inbox}/{{secret}}", IridiumRoles.None)
+        {
+            Identify = IdentifyAsync,
+        }
+            .WithSummary("Verifies a webhook's delivery, and returns the id of its event once that is committed.")
+            .AsTraffic()
+            .Accepts<Stream>()
+            .WithStatus(StatusCodes.Status202Accepted)
+            .Returns(DeliverAsync);
 
     private async Task<IEnumerable<WebhookSummary>> ReadAllAsync(ApiRequest request)
     {

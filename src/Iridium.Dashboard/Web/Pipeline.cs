@@ -109,9 +109,11 @@ internal sealed class Pipeline(
         ApiRoute changes = LiveRoutes.Follow with
         {
             Identify = _ => Task.FromResult(new Guest(caller.Tenant, caller.Name)),
-            Handler = ApiHandler.Stream<long>(request => LiveRoutes.WriteAsync(request, program, expression: null)),
         };
-        return _streams.RunAsync(context, changes);
+        return _streams.RunAsync(
+            context,
+            changes.Writes(request => LiveRoutes.WriteAsync(request, program, expression: null))
+        );
     }
 
     private async Task<IridiumCaller> AuthorizeAsync(HttpContext context, DashboardRoute route)
