@@ -48,8 +48,7 @@ public sealed class IridiumAccess(IServiceProvider services)
         ArgumentNullException.ThrowIfNull(context);
         try
         {
-            (Caller caller, tenant) = await _gate.AuthorizeAsync(context, roles, isClusterWide, tenant, isTrustedFrame);
-            return new IridiumCaller(caller.Name, caller.Roles, tenant, caller.Tenants);
+            return await _gate.AuthorizeAsync(context, roles, isClusterWide, tenant, isTrustedFrame);
         }
         catch (ApiProblem rejected)
         {
@@ -128,13 +127,7 @@ public sealed class IridiumAccess(IServiceProvider services)
     {
         ArgumentNullException.ThrowIfNull(context);
         ArgumentNullException.ThrowIfNull(caller);
-        _gate.Audit.Changed(
-            context,
-            LogLevel.Information,
-            new Caller(caller.Name, caller.Roles, caller.BoundTenants),
-            caller.Tenant,
-            detail
-        );
+        _gate.Audit.Changed(context, LogLevel.Information, caller, detail);
     }
 }
 
@@ -156,4 +149,13 @@ public sealed record IridiumCaller
 
     /// <summary>The tenants that the identity is bound to; empty if it can access all, and the cluster.</summary>
     public ImmutableArray<string> BoundTenants { get; init; }
+
+    /// <summary>Whether it has no credentials, because the API needs none yet.</summary>
+    internal bool IsAnonymous { get; init; }
+
+    internal bool IsBound => !BoundTenants.IsEmpty;
+
+    internal bool HasAny(IridiumRoles roles) => (Roles & (roles | IridiumRoles.Admin)) != 0;
+
+    internal bool CanAccess(string tenant) => !IsBound || BoundTenants.Contains(tenant);
 }

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Security.Claims;
 using Iridium.AspNetCore.Responses;
 using Microsoft.AspNetCore.Authorization;
@@ -37,7 +38,7 @@ internal sealed class AccessGate
     /// <param name="routeTenant">The tenant that the path names, if it does.</param>
     /// <param name="isTrustedFrame">Whether a site that may show the page has loaded it in a frame.</param>
     /// <exception cref="ApiProblem">The request is rejected, and the audit log has an entry for it.</exception>
-    public async ValueTask<(Caller Caller, string Tenant)> AuthorizeAsync(
+    public async ValueTask<IridiumCaller> AuthorizeAsync(
         HttpContext context,
         IridiumRoles roles,
         bool isClusterWide,
@@ -45,8 +46,7 @@ internal sealed class AccessGate
         bool isTrustedFrame = false
     )
     {
-        Caller? caller = null;
-        string? tenant = null;
+        IridiumCaller? caller = null;
         try
         {
             if (RequestOrigin.IsCrossSite(context.Request, _options.AllowedOrigins) && !isTrustedFrame)
@@ -56,29 +56,33 @@ internal sealed class AccessGate
                 );
             caller = await IdentifyAsync(context);
             string? header = context.Request.Headers[TenantHeader];
-            tenant = routeTenant ?? header ?? (caller.IsBound ? caller.Tenants[0] : ProgramId.DefaultTenant);
+            caller = caller with { Tenant = routeTenant ?? header ?? caller.Tenant };
             if (!caller.HasAny(roles))
                 throw ApiProblem.Forbidden(MissingRole(caller, roles));
             if (caller.IsBound && isClusterWide)
                 throw ApiProblem.Forbidden("This route needs an identity that is not bound to a tenant.");
-            if (!caller.CanAccess(tenant) || !caller.CanAccess(header ?? tenant))
+            if (!caller.CanAccess(caller.Tenant) || !caller.CanAccess(header ?? caller.Tenant))
                 throw ApiProblem.Forbidden(
-                    $"This identity is bound to the tenant {string.Join(", ", caller.Tenants)}, and cannot "
+                    $"This identity is bound to the tenant {string.Join(", ", caller.BoundTenants)}, and cannot "
                         + $"access another."
                 );
-            return (caller, tenant);
+            return caller;
         }
         catch (ApiProblem problem)
         {
-            Audit.Rejected(context, caller, tenant, problem);
+            Audit.Rejected(context, caller?.Name, caller?.Tenant, problem);
             // It is forbidden also if its claim is not the name of a tenant.
             if (caller is null or { IsBound: true })
-                await _throttle(context, caller?.Tenants[0]).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await _throttle(context, caller?.BoundTenants[0])
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             throw;
         }
     }
 
-    private static string MissingRole(Caller caller, IridiumRoles roles) =>
+    private static IridiumCaller NewCaller(string name, IridiumRoles roles, ImmutableArray<string> tenants) =>
+        new(name, roles, tenants.FirstOrDefault(ProgramId.DefaultTenant), tenants);
+
+    private static string MissingRole(IridiumCaller caller, IridiumRoles roles) =>
         $"This route needs the role {string.Join(" or ", RoleNames.Of(roles))}. "
         + (
             caller.Roles == IridiumRoles.None
@@ -87,13 +91,13 @@ internal sealed class AccessGate
                 : $"The identity has {string.Join(", ", RoleNames.Of(caller.Roles))}."
         );
 
-    private async ValueTask<Caller> IdentifyAsync(HttpContext context)
+    private async ValueTask<IridiumCaller> IdentifyAsync(HttpContext context)
     {
         // Tokens are checked here too, because their scheme need not be the host's default.
         if (_tokens is not null && TokenCache.SecretOf(context.Request) is { } secret)
         {
             AccessToken token = await _tokens.ValidateAsync(secret) ?? throw ApiProblem.InvalidToken();
-            return new Caller(TokenHandler.NameOf(token), token.Roles, token.Tenant is null ? [] : [token.Tenant]);
+            return NewCaller(TokenHandler.NameOf(token), token.Roles, token.Tenant is null ? [] : [token.Tenant]);
         }
 
         Endpoint? endpoint = context.GetEndpoint();
@@ -120,10 +124,13 @@ internal sealed class AccessGate
                 $"Until authorization is configured or a token is created, only loopback requests are served. "
                     + $"This one is not: {reason}."
             )
-            : Caller.Anonymous;
+            : NewCaller("anonymous", IridiumRoles.Admin, []) with
+            {
+                IsAnonymous = true,
+            };
     }
 
-    private async ValueTask<Caller> CallerOfAsync(HttpContext context, ClaimsPrincipal user)
+    private async ValueTask<IridiumCaller> CallerOfAsync(HttpContext context, ClaimsPrincipal user)
     {
         IridiumRoles roles = IridiumRoles.None;
         foreach ((IridiumRoles role, string name, _) in RoleNames.All)
@@ -141,6 +148,6 @@ internal sealed class AccessGate
         string who = user.Identity?.Name
             ?? (user.FindFirst("sub") ?? user.FindFirst(ClaimTypes.NameIdentifier))?.Value
             ?? "unnamed user";
-        return new Caller(who, roles, [.. user.FindAll(IridiumAuthorization.TenantClaim).Select(claim => claim.Value)]);
+        return NewCaller(who, roles, [.. user.FindAll(IridiumAuthorization.TenantClaim).Select(claim => claim.Value)]);
     }
 }

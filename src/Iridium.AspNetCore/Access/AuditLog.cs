@@ -20,7 +20,7 @@ internal sealed partial class AuditLog(ILoggerFactory loggers, TimeProvider? tim
     private long _rejections;
 
     /// <param name="detail">What the request changed, if its path does not say.</param>
-    public void Changed(HttpContext context, LogLevel level, Caller caller, string tenant, string? detail)
+    public void Changed(HttpContext context, LogLevel level, IridiumCaller caller, string? detail)
     {
         if (!_logger.IsEnabled(level))
             return;
@@ -29,7 +29,7 @@ internal sealed partial class AuditLog(ILoggerFactory loggers, TimeProvider? tim
             level,
             Clean(caller.Name),
             AddressOf(context),
-            Clean(tenant),
+            Clean(caller.Tenant),
             context.Request.Method,
             PathOf(context),
             context.Response.StatusCode,
@@ -37,7 +37,7 @@ internal sealed partial class AuditLog(ILoggerFactory loggers, TimeProvider? tim
         );
     }
 
-    public void Rejected(HttpContext context, Caller? caller, string? tenant, ApiProblem problem)
+    public void Rejected(HttpContext context, string? caller, string? tenant, ApiProblem problem)
     {
         lock (_lock)
         {
@@ -56,7 +56,7 @@ internal sealed partial class AuditLog(ILoggerFactory loggers, TimeProvider? tim
         }
         LogRejection(
             _logger,
-            Clean(caller?.Name ?? "unknown"),
+            Clean(caller ?? "unknown"),
             AddressOf(context),
             Clean(tenant ?? "-"),
             Clean(context.Request.Method),

@@ -54,12 +54,7 @@ internal sealed class TokenHandler(TokenCache tokens, AuditLog audit, IAuthentic
 
     private async Task RejectAsync(ApiProblem problem)
     {
-        audit.Rejected(
-            _context,
-            _context.User.Identity?.Name is { } name ? new Caller(name, IridiumRoles.None, []) : null,
-            null,
-            problem
-        );
+        audit.Rejected(_context, _context.User.Identity?.Name, tenant: null, problem);
         if (_context.Response.HasStarted)
             return;
         // A policy with several schemes challenges each in turn, and a body would keep the later ones from setting

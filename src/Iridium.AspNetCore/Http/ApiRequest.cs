@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text.Json;
 using Iridium.Actors.Node;
-using Iridium.AspNetCore.Access;
 using Iridium.AspNetCore.Responses;
 using Iridium.Palladium.Errors;
 using Microsoft.AspNetCore.Http.Features;
@@ -12,43 +11,33 @@ namespace Iridium.AspNetCore.Http;
 /// <summary>
 /// An admitted request: its caller, its validated inputs, its deadline and its ticket.
 /// </summary>
-internal sealed class ApiRequest : IDisposable
+internal sealed class ApiRequest(
+    HttpContext context,
+    ApiRoute route,
+    IridiumCaller caller,
+    Guest? guest,
+    IridiumClient client,
+    IridiumApiOptions options,
+    RequestTicket ticket
+) : IDisposable
 {
-    private readonly ApiRoute _route;
-    private readonly CancellationTokenSource _deadline;
+    private readonly CancellationTokenSource _deadline = CancellationTokenSource.CreateLinkedTokenSource(
+        context.RequestAborted
+    );
 
-    public ApiRequest(
-        HttpContext context,
-        ApiRoute route,
-        Caller caller,
-        IridiumClient client,
-        IridiumApiOptions options,
-        RequestTicket ticket
-    )
-    {
-        Context = context;
-        _route = route;
-        Caller = caller;
-        Client = client;
-        Options = options;
-        Ticket = ticket;
-        _deadline = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
-        RenewDeadline();
-    }
+    public HttpContext Context => context;
 
-    public HttpContext Context { get; }
-
-    public Caller Caller { get; }
+    public IridiumCaller Caller => caller;
 
     /// <summary>The result of <see cref="ApiRoute.Identify"/>; null if the route needs a token.</summary>
-    public Guest? Guest { get; init; }
+    public Guest? Guest => guest;
 
     /// <summary>The client of the request's tenant.</summary>
-    public IridiumClient Client { get; }
+    public IridiumClient Client => client;
 
-    public IridiumApiOptions Options { get; }
+    public IridiumApiOptions Options => options;
 
-    public RequestTicket Ticket { get; }
+    public RequestTicket Ticket => ticket;
 
     /// <summary>Cancelled when the client disconnects or the deadline passes.</summary>
     public CancellationToken Cancellation => _deadline.Token;
@@ -65,7 +54,7 @@ internal sealed class ApiRequest : IDisposable
     /// <summary>The path under which the API is mounted.</summary>
     public string BasePath =>
         Context.Request.PathBase
-        + string.Join('/', Context.Request.Path.ToUriComponent().TrimEnd('/').Split('/')[..^_route.Pattern.Count('/')]);
+        + string.Join('/', Context.Request.Path.ToUriComponent().TrimEnd('/').Split('/')[..^route.Pattern.Count('/')]);
 
     /// <summary>Returns the API's URL as the outside knows it, or else as this request's sender does.</summary>
     public async Task<string> GetPublicUrlAsync() =>
@@ -110,7 +99,7 @@ internal sealed class ApiRequest : IDisposable
             .RawTarget.Split('?')[0]
             .TrimEnd('/')
             .Split('/');
-        string[] pattern = _route.Pattern.Split('/');
+        string[] pattern = route.Pattern.Split('/');
         string decoded = Uri.UnescapeDataString(
             raw.ElementAtOrDefault(^(pattern.Length - Array.IndexOf(pattern, $"{{{name}}}"))) ?? ""
         );

@@ -20,8 +20,7 @@ internal sealed partial class RequestPipeline(IServiceProvider services)
 
     public async Task RunAsync(HttpContext context, ApiRoute route)
     {
-        Caller? caller = null;
-        string tenant = "";
+        IridiumCaller? caller = null;
         Guest? guest = null;
         ApiRequest? request = null;
         try
@@ -32,14 +31,13 @@ internal sealed partial class RequestPipeline(IServiceProvider services)
             if (route.Identify is { } identify)
             {
                 guest = await _admission.IdentifyAsync(context, identify);
-                tenant = guest.Tenant;
-                caller = new Caller(guest.Name, IridiumRoles.None, [tenant]);
+                caller = new IridiumCaller(guest.Name, IridiumRoles.None, guest.Tenant, [guest.Tenant]);
             }
             else
-                (caller, tenant) = await _gate.AuthorizeAsync(context, route.Roles, route.IsClusterWide, named);
+                caller = await _gate.AuthorizeAsync(context, route.Roles, route.IsClusterWide, named);
             // An operator must be able to inspect and suspend a tenant whose own requests fill its account.
             bool isOperating = route.IsClusterWide || (named is not null && !caller.IsBound);
-            await _admission.RunAsync(context, isOperating ? null : tenant, route.IsCostly, ServeAsync);
+            await _admission.RunAsync(context, isOperating ? null : caller.Tenant, route.IsCostly, ServeAsync);
         }
         catch (Exception failure) when (!BreaksArchive(failure))
         {
@@ -56,7 +54,6 @@ internal sealed partial class RequestPipeline(IServiceProvider services)
                     context,
                     route.IsTraffic ? LogLevel.Debug : LogLevel.Information,
                     caller,
-                    tenant,
                     request?.AuditDetail
                 );
         }
@@ -67,10 +64,9 @@ internal sealed partial class RequestPipeline(IServiceProvider services)
             try
             {
                 CheckQuery(context.Request, route);
-                request = new ApiRequest(context, route, caller, Client.ForTenant(tenant), _admission.Options, ticket)
-                {
-                    Guest = guest,
-                };
+                IridiumClient client = Client.ForTenant(caller.Tenant);
+                request = new ApiRequest(context, route, caller, guest, client, _admission.Options, ticket);
+                request.RenewDeadline();
                 context.Response.StatusCode = route.Status;
                 await route.Handler(request);
             }
@@ -117,7 +113,7 @@ internal sealed partial class RequestPipeline(IServiceProvider services)
         HttpContext context,
         ApiRoute route,
         Exception failure,
-        Caller? caller,
+        IridiumCaller? caller,
         RequestTicket? ticket
     )
     {
@@ -137,7 +133,7 @@ internal sealed partial class RequestPipeline(IServiceProvider services)
         }
     }
 
-    private ApiProblem ProblemOf(HttpContext context, Exception failure, Caller? caller)
+    private ApiProblem ProblemOf(HttpContext context, Exception failure, IridiumCaller? caller)
     {
         if (ApiProblem.From(failure, showsState: caller?.HasAny(IridiumRoles.Read) == true) is { } problem)
             return problem;

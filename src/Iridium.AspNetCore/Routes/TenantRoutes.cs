@@ -89,7 +89,7 @@ internal sealed class TenantRoutes(IServiceProvider services)
     {
         IAsyncEnumerable<TenantDescription> tenants = request.Caller.IsBound
             ? request
-                .Caller.Tenants.Distinct()
+                .Caller.BoundTenants.Distinct()
                 .Order(StringComparer.Ordinal)
                 .ToAsyncEnumerable()
                 .Select(

@@ -69,10 +69,7 @@ internal sealed class TokenRoutes(IServiceProvider services)
     {
         IridiumRoles roles = wanted.Roles.Aggregate(IridiumRoles.None, (all, name) => all | ParseRole(name));
         TimeSpan? lifetime = wanted.ExpiresIn is { } text ? Duration.Parse(text, "expiresIn", Duration.Max) : null;
-        if (
-            ReferenceEquals(request.Caller, Caller.Anonymous)
-            && (!roles.HasFlag(IridiumRoles.Admin) || wanted.Tenant is not null)
-        )
+        if (request.Caller.IsAnonymous && (!roles.HasFlag(IridiumRoles.Admin) || wanted.Tenant is not null))
         {
             throw ApiProblem.Conflict(
                 "After the first token is created, every request needs one. So that you keep your access, "

@@ -207,9 +207,7 @@ internal static class ProgramActions
             );
         }
         catch (PythonException raised)
-            when (raised is UncaughtException or LimitException
-                && (visit.Caller.Roles & (IridiumRoles.Read | IridiumRoles.Admin)) == 0
-            )
+            when (raised is UncaughtException or LimitException && !visit.Caller.HasAny(IridiumRoles.Read))
         {
             // A traceback shows source code and variables.
             throw new BadHttpRequestException(raised.Message, StatusCodes.Status422UnprocessableEntity);

@@ -41,7 +41,7 @@ internal sealed class Visit(
 
     public bool IsReadOnly => options.IsReadOnly;
 
-    public bool SeesCluster => caller.BoundTenants.IsEmpty;
+    public bool SeesCluster => !caller.IsBound;
 
     /// <summary>Every error that a page shows goes through this.</summary>
     public Wording Wording => field ??= new Wording(isForOperator: SeesCluster);
@@ -65,7 +65,7 @@ internal sealed class Visit(
     /// <summary>What the request changed, for the audit log, if its address does not say.</summary>
     public string? AuditDetail { get; set; }
 
-    public bool Can(IridiumRoles role) => !options.IsReadOnly && (caller.Roles & (role | IridiumRoles.Admin)) != 0;
+    public bool Can(IridiumRoles role) => !options.IsReadOnly && caller.HasAny(role);
 
     /// <summary>Returns whether the user may start or cancel a job with this action.</summary>
     public bool CanRun(JobAction action) => Can(IridiumAuthorization.RoleFor(action));
