@@ -87,10 +87,12 @@ internal sealed record ApiRoute(string Name, string Method, string Pattern, Irid
     /// <summary>Documents a body that the handler reads itself.</summary>
     public ApiRoute Accepts<TBody>() => this with { Body = typeof(TBody) };
 
+    public ApiRoute Produces<TResult>() => this with { Result = typeof(TResult) };
+
     /// <summary>Sets a handler that writes its response itself.</summary>
     public ApiRoute Writes(Func<ApiRequest, Task> handle) => this with { Handler = handle };
 
-    public ApiRoute Writes<T>(Func<ApiRequest, Task> handle) => Writes(handle) with { Result = typeof(T) };
+    public ApiRoute Writes<T>(Func<ApiRequest, Task> handle) => Writes(handle).Produces<T>();
 
     /// <summary>Sets a handler that writes server-sent events.</summary>
     public ApiRoute Streams<TEvent>(Func<ApiRequest, Task> handle) => Writes<TEvent>(handle) with { IsStream = true };

@@ -12,23 +12,7 @@ internal static class ApiDocument
         var builder = new OpenApiBuilder();
         foreach (ApiRoute route in routes)
         {
-            JsonObject operation = builder.AddOperation(
-                route.Method,
-                route.Pattern,
-                route.Name,
-                route.Parameters,
-                route.Body is null ? null : builder.SchemaOf(route.Body),
-                route.Status,
-                route.Result is null ? null : builder.SchemaOf(route.Result),
-                route.IsStream ? "text/event-stream" : MediaTypeOf(route.Result),
-                MediaTypeOf(route.Body)
-            );
-            if (route.StartsJob)
-                operation["responses"]!["202"] = OpenApiBuilder.Response(
-                    "The job has been started.",
-                    "application/json",
-                    builder.SchemaOf(typeof(JobDescription))
-                );
+            JsonObject operation = builder.AddOperation(route);
             operation["summary"] = route.Summary;
             string roles = string.Join(" or ", RoleNames.Of(route.Roles));
             string binding = route.IsClusterWide ? ", not bound to a tenant" : "";
@@ -43,6 +27,4 @@ internal static class ApiDocument
             "Calls and manages durable Python programs. Errors are RFC 9457 problem details."
         );
     }
-
-    private static string MediaTypeOf(Type? type) => type == typeof(Stream) ? ApiRoute.BinaryType : "application/json";
 }

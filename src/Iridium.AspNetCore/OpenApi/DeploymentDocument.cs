@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Iridium.AspNetCore.Http;
+using Iridium.Client.Http;
 
 namespace Iridium.AspNetCore.OpenApi;
 
@@ -9,13 +10,11 @@ namespace Iridium.AspNetCore.OpenApi;
 internal static class DeploymentDocument
 {
     /// <summary>Returns the template for <see cref="Actors.Client.DeploymentHandle.GetOpenApiAsync"/>.</summary>
-    /// <param name="receipt">The type of a send's response.</param>
     public static string TemplateOf(
         ApiRequest request,
         Deployment deployment,
         ApiParameter[] callParameters,
-        ApiParameter[] sendParameters,
-        Type receipt
+        ApiParameter[] sendParameters
     )
     {
         var builder = new OpenApiBuilder();
@@ -23,16 +22,10 @@ internal static class DeploymentDocument
         foreach ((string key, string suffix) in targets)
         {
             string path = $"{Uri.EscapeDataString(deployment.Name)}{key}/$function";
-            builder.AddOperation("POST", $"/call/{path}", $"call$function{suffix}", callParameters, null, 200, null);
-            builder.AddOperation(
-                "POST",
-                $"/send/{path}",
-                $"send$function{suffix}",
-                sendParameters,
-                null,
-                202,
-                builder.SchemaOf(receipt)
-            );
+            ApiRoute call = ApiRoute.Post($"call$function{suffix}", $"/call/{path}", IridiumRoles.Call);
+            ApiRoute send = ApiRoute.Post($"send$function{suffix}", $"/send/{path}", IridiumRoles.Call);
+            builder.AddOperation(call.WithParameters([.. callParameters]));
+            builder.AddOperation(send.WithParameters([.. sendParameters]).WithStatus(202).Produces<AcceptedCall>());
         }
         JsonObject document = builder.Build(
             request,

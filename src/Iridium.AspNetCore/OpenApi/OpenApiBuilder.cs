@@ -39,7 +39,7 @@ internal sealed class OpenApiBuilder
     private readonly JsonObject _schemas = [];
     private readonly Dictionary<Type, string> _names = [];
 
-    public JsonObject SchemaOf(Type type)
+    private JsonObject SchemaOf(Type type)
     {
         if (type == typeof(JsonElement))
             return [];
@@ -63,53 +63,43 @@ internal sealed class OpenApiBuilder
         );
     }
 
-    /// <param name="body">The schema of the request; null if it has no body.</param>
-    /// <param name="result">The schema of the response; null if it has no content.</param>
-    public JsonObject AddOperation(
-        string method,
-        string path,
-        string id,
-        IEnumerable<ApiParameter> parameters,
-        JsonObject? body,
-        int status,
-        JsonObject? result,
-        string resultType = "application/json",
-        string bodyType = "application/json"
-    )
+    public JsonObject AddOperation(ApiRoute route)
     {
+        const string ProblemType = "application/problem+json";
+        JsonObject? body = route.Body is null ? null : SchemaOf(route.Body);
+        string resultType = route.IsStream ? "text/event-stream" : MediaTypeOf(route.Result);
+        var responses = new JsonObject
+        {
+            [$"{route.Status}"] = Response("Success.", resultType, route.Result),
+            ["4XX"] = Response("The request was rejected, or the function failed (422).", ProblemType, typeof(Problem)),
+            ["5XX"] = Response(
+                "The node is unavailable (503), or the wait timed out (504).",
+                ProblemType,
+                typeof(Problem)
+            ),
+        };
+        if (route.StartsJob)
+            responses["202"] = Response("The job has been started.", "application/json", typeof(JobDescription));
         var operation = new JsonObject
         {
-            ["operationId"] = id,
+            ["operationId"] = route.Name,
             ["parameters"] = new JsonArray([
                 .. RoutePatternFactory
-                    .Parse(path)
+                    .Parse(route.Pattern)
                     .Parameters.Select(segment => Parameter(segment.Name, "path", "string", null)),
-                .. parameters
-                    .Append(Tenant)
+                .. route
+                    .Parameters.Append(Tenant)
                     .Select(one => Parameter(one.Name, one.IsHeader ? "header" : "query", one.Type, one.Description)),
             ]),
-            ["responses"] = new JsonObject
-            {
-                [$"{status}"] = Response("Success.", resultType, result),
-                ["4XX"] = Response(
-                    "The request was rejected, or the function failed (422).",
-                    "application/problem+json",
-                    SchemaOf(typeof(Problem))
-                ),
-                ["5XX"] = Response(
-                    "The node is unavailable (503), or the wait timed out (504).",
-                    "application/problem+json",
-                    SchemaOf(typeof(Problem))
-                ),
-            },
+            ["responses"] = responses,
         };
         if (body is not null)
             operation["requestBody"] = new JsonObject
             {
                 ["required"] = body.Count > 0,
-                ["content"] = Content(bodyType, body),
+                ["content"] = Content(MediaTypeOf(route.Body), body),
             };
-        (_paths[path] ??= new JsonObject())[method.ToLowerInvariant()] = operation;
+        (_paths[route.Pattern] ??= new JsonObject())[route.Method.ToLowerInvariant()] = operation;
         return operation;
     }
 
@@ -174,10 +164,12 @@ internal sealed class OpenApiBuilder
     private static JsonObject Content(string type, JsonObject schema) =>
         new() { [type] = new JsonObject { ["schema"] = schema } };
 
-    public static JsonObject Response(string description, string type, JsonObject? schema) =>
-        schema is null
+    private static string MediaTypeOf(Type? type) => type == typeof(Stream) ? ApiRoute.BinaryType : "application/json";
+
+    private JsonObject Response(string description, string mediaType, Type? content) =>
+        content is null
             ? new() { ["description"] = description }
-            : new() { ["description"] = description, ["content"] = Content(type, schema) };
+            : new() { ["description"] = description, ["content"] = Content(mediaType, SchemaOf(content)) };
 
     private static JsonObject Parameter(string name, string place, string type, string? description)
     {

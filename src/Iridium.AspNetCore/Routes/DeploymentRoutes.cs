@@ -97,8 +97,7 @@ internal static class DeploymentRoutes
             request,
             deployment,
             [CallRoutes.IdempotencyKey, CallRoutes.Timeout],
-            [CallRoutes.IdempotencyKey, CallRoutes.Delay],
-            typeof(AcceptedCall)
+            [CallRoutes.IdempotencyKey, CallRoutes.Delay]
         );
         await request.WriteJsonAsync(
             await RolloutRoutes.HandleOf(request).GetOpenApiAsync(template, deployment.Version, request.Cancellation)
