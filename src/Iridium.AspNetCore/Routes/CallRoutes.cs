@@ -2,13 +2,12 @@ using System.Text.Json;
 using Iridium.AspNetCore.Http;
 using Iridium.AspNetCore.Responses;
 using Iridium.Client.Http;
-using Microsoft.Extensions.Options;
 using static Iridium.AspNetCore.Http.ApiRoute;
 
 namespace Iridium.AspNetCore.Routes;
 
 /// <summary>Calls, sends, results, cancellations and queries.</summary>
-internal sealed class CallRoutes(IServiceProvider services)
+internal static class CallRoutes
 {
     public static readonly ApiParameter IdempotencyKey = new(
         "Idempotency-Key",
@@ -29,17 +28,15 @@ internal sealed class CallRoutes(IServiceProvider services)
         "How long after it is committed the call runs, such as 90s or 7d."
     );
 
-    private static readonly ApiParameter Wait = new(
+    public static readonly ApiParameter Wait = new(
         "wait",
         "string",
         "How long to wait for the result, such as 30s, up to 60m. The default is not to wait."
     );
 
-    private static readonly TimeSpan MaxWait = TimeSpan.FromHours(1);
+    public static readonly TimeSpan MaxWait = TimeSpan.FromHours(1);
 
-    private IridiumOptions Runtime => field ??= services.GetRequiredService<IOptions<IridiumOptions>>().Value;
-
-    public ApiRoute[] All =>
+    public static ApiRoute[] All =>
         [
             Post("call", "/call/{deployment}[/{key}]/{function}", IridiumRoles.Call)
                 .WithSummary(
@@ -72,7 +69,7 @@ internal sealed class CallRoutes(IServiceProvider services)
                 .Returns<QueryBody, JsonElement>(QueryAsync),
         ];
 
-    private async Task<JsonElement> CallAsync(ApiRequest request)
+    private static async Task<JsonElement> CallAsync(ApiRequest request)
     {
         (ProgramHandle program, JsonArguments arguments, CallOptions options) = await PrepareAsync(request);
         return await program.CallAsync<JsonElement>(
@@ -83,7 +80,7 @@ internal sealed class CallRoutes(IServiceProvider services)
         );
     }
 
-    private async Task<AcceptedCall> SendAsync(ApiRequest request)
+    private static async Task<AcceptedCall> SendAsync(ApiRequest request)
     {
         (ProgramHandle program, JsonArguments arguments, CallOptions options) = await PrepareAsync(request);
         CallId id = await program.SendAsync(request.Segment("function"), [arguments], options, request.Cancellation);
@@ -91,12 +88,15 @@ internal sealed class CallRoutes(IServiceProvider services)
         return new AcceptedCall(id.ToString());
     }
 
-    private async Task<JsonElement> QueryAsync(ApiRequest request, QueryBody body)
+    private static async Task<JsonElement> QueryAsync(ApiRequest request, QueryBody body)
     {
-        request.RenewDeadline(Runtime.Limits.CallTimeout < MaxWait ? Runtime.Limits.CallTimeout : MaxWait);
+        request.RenewDeadline(DefaultWaitOf(request));
         ProgramHandle program = await ProgramRoutes.FindAsync(request);
         return await program.QueryAsync<JsonElement>(body.Expression, request.Cancellation);
     }
+
+    public static TimeSpan DefaultWaitOf(ApiRequest request) =>
+        request.Client.Context.Options.Limits.CallTimeout is var timeout && timeout < MaxWait ? timeout : MaxWait;
 
     public static CallId CallIdOf(ApiRequest request) =>
         CallId.TryParse(request.Segment("id"), out CallId? id)
@@ -130,7 +130,7 @@ internal sealed class CallRoutes(IServiceProvider services)
         await request.WriteAsync(new AcceptedCall(id.ToString()));
     }
 
-    private async Task<(ProgramHandle, JsonArguments, CallOptions)> PrepareAsync(ApiRequest request)
+    private static async Task<(ProgramHandle, JsonArguments, CallOptions)> PrepareAsync(ApiRequest request)
     {
         var options = new CallOptions
         {
@@ -145,9 +145,7 @@ internal sealed class CallRoutes(IServiceProvider services)
         using (JsonDocument? body = await JsonBody.ReadAsync(request, request.Options.MaxBodyBytes))
             arguments = new JsonArguments(body?.RootElement ?? default);
         request.ReleaseParsed();
-        request.RenewDeadline(
-            options.Timeout ?? (Runtime.Limits.CallTimeout < MaxWait ? Runtime.Limits.CallTimeout : MaxWait)
-        );
+        request.RenewDeadline(options.Timeout ?? DefaultWaitOf(request));
         return (program, arguments, options);
     }
 }

@@ -1,7 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 using Iridium.AspNetCore.Http;
-using Microsoft.Extensions.Options;
 using static Iridium.AspNetCore.Http.ApiRoute;
 
 namespace Iridium.AspNetCore.Routes;
@@ -61,23 +60,15 @@ internal sealed record NotebookTools(string Description);
 
 /// <summary>Notebooks, their cells and their files.</summary>
 /// <remarks>A cell reaches only its own notebook and the host's tools, so the role for calls suffices.</remarks>
-internal sealed class NotebookRoutes(IServiceProvider services)
+internal static class NotebookRoutes
 {
     private const string Notebook = "/notebooks/{name}";
     private const string File = Notebook + "/files/{path}";
-
-    private static readonly TimeSpan MaxWait = TimeSpan.FromHours(1);
 
     private static readonly ApiParameter Timeout = new(
         "timeout",
         "string",
         "How long to wait, such as 10s, up to 60m. It never aborts the cell."
-    );
-
-    private static readonly ApiParameter Wait = new(
-        "wait",
-        "string",
-        "How long to wait for the result, such as 30s, up to 60m. The default is not to wait."
     );
 
     private static readonly ApiParameter WaitForApprovals = new(
@@ -86,9 +77,7 @@ internal sealed class NotebookRoutes(IServiceProvider services)
         "Whether to keep waiting while the cell waits for approvals."
     );
 
-    private TimeSpan DefaultTimeout => services.GetRequiredService<IOptions<IridiumOptions>>().Value.Limits.CallTimeout;
-
-    public ApiRoute[] All => [.. Cells, .. Notebooks, .. Files];
+    public static ApiRoute[] All => [.. Cells, .. Notebooks, .. Files];
 
     private static ApiRoute[] Notebooks =>
         [
@@ -126,7 +115,7 @@ internal sealed class NotebookRoutes(IServiceProvider services)
                 .Runs(DeleteFileAsync),
         ];
 
-    private ApiRoute[] Cells =>
+    private static ApiRoute[] Cells =>
         [
             Post("runCell", $"{Notebook}/cells", IridiumRoles.Call)
                 .WithSummary(
@@ -147,7 +136,7 @@ internal sealed class NotebookRoutes(IServiceProvider services)
                     "Returns a cell's result, or 202 while it runs or waits for approvals. "
                         + "DELETE /calls/{id} cancels it."
                 )
-                .WithParameters(Wait, WaitForApprovals)
+                .WithParameters(CallRoutes.Wait, WaitForApprovals)
                 .Returns(WaitAsync),
         ];
 
@@ -167,7 +156,7 @@ internal sealed class NotebookRoutes(IServiceProvider services)
     {
         var options = new CellOptions
         {
-            Timeout = request.Time(Wait, MaxWait) ?? TimeSpan.Zero,
+            Timeout = request.Time(CallRoutes.Wait, CallRoutes.MaxWait) ?? TimeSpan.Zero,
             WaitsForApprovals = request.Flag(WaitForApprovals),
         };
         request.RenewDeadline(options.Timeout.Value);
@@ -245,22 +234,22 @@ internal sealed class NotebookRoutes(IServiceProvider services)
             throw FileRoutes.NoFile(request);
     }
 
-    private CellOptions OptionsOf(ApiRequest request) =>
+    private static CellOptions OptionsOf(ApiRequest request) =>
         new()
         {
             IdempotencyKey = request.Text(CallRoutes.IdempotencyKey),
-            Timeout = request.Time(Timeout, MaxWait) ?? (DefaultTimeout < MaxWait ? DefaultTimeout : MaxWait),
+            Timeout = request.Time(Timeout, CallRoutes.MaxWait) ?? CallRoutes.DefaultWaitOf(request),
             WaitsForApprovals = request.Flag(WaitForApprovals),
         };
 
-    private async Task<CellResponse> RunAsync(ApiRequest request, CellBody body)
+    private static async Task<CellResponse> RunAsync(ApiRequest request, CellBody body)
     {
         CellOptions options = OptionsOf(request);
         request.RenewDeadline(options.Timeout!.Value);
         return Respond(request, await NotebookOf(request).RunAsync(body.Code, options, request.Cancellation));
     }
 
-    private async Task StreamAsync(ApiRequest request)
+    private static async Task StreamAsync(ApiRequest request)
     {
         CellBody body = await request.ReadAsync<CellBody>();
         CellOptions options = OptionsOf(request);

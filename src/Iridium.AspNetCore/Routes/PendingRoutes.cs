@@ -66,29 +66,17 @@ internal static class PendingRoutes
     private static async Task<PendingCall> CompleteAsync(ApiRequest request)
     {
         PendingResult body = await request.ReadAsync(whenEmpty: new PendingResult());
-        return Audit(
-            request,
-            await request.Client.PendingCalls.CompleteAsync(
-                request.Segment("id"),
-                body.Result,
-                request.Caller.Name,
-                request.Cancellation
-            )
-        );
+        IIridiumPendingCalls calls = request.Client.PendingCalls;
+        string id = request.Segment("id");
+        return Audit(request, await calls.CompleteAsync(id, body.Result, request.Caller.Name, request.Cancellation));
     }
 
     private static async Task<PendingCall> FailAsync(ApiRequest request)
     {
         PendingFailure body = await request.ReadAsync(whenEmpty: new PendingFailure());
-        return Audit(
-            request,
-            await request.Client.PendingCalls.FailAsync(
-                request.Segment("id"),
-                body.Message,
-                request.Caller.Name,
-                request.Cancellation
-            )
-        );
+        IIridiumPendingCalls calls = request.Client.PendingCalls;
+        string id = request.Segment("id");
+        return Audit(request, await calls.FailAsync(id, body.Message, request.Caller.Name, request.Cancellation));
     }
 
     /// <remarks>The audit log never has the arguments of a call, and the description can contain them.</remarks>

@@ -35,7 +35,7 @@ internal sealed record Dismissal(long Dismissed);
 /// Inspects and manages programs. The segment <c>-</c> separates a program's name, whose key is optional, from
 /// the action.
 /// </summary>
-internal sealed class ProgramRoutes
+internal static class ProgramRoutes
 {
     private const string Program = "/programs/{deployment}[/{key}]";
 
@@ -64,9 +64,7 @@ internal sealed class ProgramRoutes
         IsHeader: true
     );
 
-    private readonly TimelinePages _timelines = new();
-
-    public ApiRoute[] All =>
+    public static ApiRoute[] All =>
         [
             Get("listScripts", "/scripts", IridiumRoles.Read)
                 .WithSummary("Lists the unnamed scripts of all nodes.")
@@ -81,7 +79,7 @@ internal sealed class ProgramRoutes
                 .WithSummary("Lists a durable program's calls, timers, host calls and upgrades, the latest first.")
                 .WithParameters(Page.After, Page.Limit)
                 .AsCostly()
-                .Returns(async request => await _timelines.ReadAsync(request, await FindAsync(request))),
+                .Returns(async request => await TimelinePages.ReadAsync(request, await FindAsync(request))),
             Get("readOutput", $"{Program}/-/output", IridiumRoles.Read)
                 .WithSummary("Streams what a program printed, as 'output' events.")
                 .WithParameters(Offset, Follow, LastEventId)

@@ -16,16 +16,16 @@ internal sealed class RouteTable
     {
         ApiRoute[] rows =
         [
-            .. new CallRoutes(services).All,
+            .. CallRoutes.All,
             LiveRoutes.Follow,
             .. ListRoutes.All,
-            .. new ProgramRoutes().All,
+            .. ProgramRoutes.All,
             .. FailureRoutes.All,
             .. PendingRoutes.All,
             .. EventRoutes.All,
             .. new LinkRoutes(services).All,
             .. FileRoutes.All,
-            .. new NotebookRoutes(services).All,
+            .. NotebookRoutes.All,
             .. DeploymentRoutes.All,
             .. RolloutRoutes.All,
             .. new JobRoutes(services).All,

@@ -98,12 +98,7 @@ internal sealed class StoreRoutes(IServiceProvider services)
         }
         // A stream of events has the status 200 even if the operation fails.
         request.AuditDetail = "incomplete";
-        await RolloutRoutes.RespondAsync(request, (progress, cancellation) =>
-            operation(
-                new Reporter<OperationProgress>(done => progress.Report(new(done.Completed, done.Total))),
-                cancellation
-            )
-        );
+        await RolloutRoutes.RespondAsync(request, operation);
     }
 
     private static Task ImportAsync(ApiRequest request)

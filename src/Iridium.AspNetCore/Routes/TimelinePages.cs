@@ -9,9 +9,9 @@ namespace Iridium.AspNetCore.Routes;
 /// A cursor is the position of the last entry and the number of entries at that position so far. Unlike an index, it
 /// stays valid while the program continues.
 /// </remarks>
-internal sealed class TimelinePages
+internal static class TimelinePages
 {
-    public async Task<Page<TimelineEntry>> ReadAsync(ApiRequest request, ProgramHandle program)
+    public static async Task<Page<TimelineEntry>> ReadAsync(ApiRequest request, ProgramHandle program)
     {
         (long position, int seen) = ParseCursor(request.Text(Page.After));
 
