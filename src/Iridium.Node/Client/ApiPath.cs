@@ -12,7 +12,9 @@ internal static class ApiPath
     public static string Segment(string name) =>
         name is "" or "." or ".."
             ? throw new UserErrorException(
-                new($"`{name}` is not a name", "command line", "give a name that is not empty, `.` or `..`")
+                $"`{name}` is not a name",
+                "command line",
+                "give a name that is not empty, `.` or `..`"
             )
             : Uri.EscapeDataString(name);
 
@@ -29,6 +31,8 @@ internal static class ApiPath
         value is null || value.All(letter => letter is >= ' ' and <= '~')
             ? value
             : throw new UserErrorException(
-                new("the value cannot be sent in an HTTP header", where, "use only printable ASCII characters")
+                "the value cannot be sent in an HTTP header",
+                where,
+                "use only printable ASCII characters"
             );
 }

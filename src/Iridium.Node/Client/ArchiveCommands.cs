@@ -104,7 +104,7 @@ internal static class ArchiveCommands
                     const string Next =
                         "give one program; a deployment with a filter or --all; "
                         + "or only --import, --deployment or --all";
-                    throw new UserErrorException(new("it is unclear what to resume", "iridium resume", Next));
+                    throw new UserErrorException("it is unclear what to resume", "iridium resume", Next);
                 }
                 return isMany ? ResumeAsync(session, options) : ResumeAsync(session, name!, words.GetValue(skip));
             }
@@ -115,7 +115,9 @@ internal static class ArchiveCommands
     {
         if (options is { Deployment: not null, Program: not null })
             throw new UserErrorException(
-                new("--deployment and --program exclude each other", "iridium export", "give one of them")
+                "--deployment and --program exclude each other",
+                "iridium export",
+                "give one of them"
             );
         ArchiveSummary archive;
         try
@@ -143,7 +145,7 @@ internal static class ArchiveCommands
                     ? "the connection to the node broke, so the archive is incomplete"
                     : failure.Message.Split(" (Parameter '")[0];
             string where = failure is StoreUnavailableException ? "option --store" : path;
-            throw new UserErrorException(new(message, where, next, ExitCode.Stopped), failure);
+            throw new UserErrorException(message, where, next, ExitCode.Stopped);
         }
         ClientSession report = path == StandardStream ? session with { Output = session.Errors } : session;
         report.Print(archive, DescribeExport(archive, path));
@@ -198,8 +200,10 @@ internal static class ArchiveCommands
             when (failure is InvalidArchiveException or IOException or UnauthorizedAccessException)
         {
             throw new UserErrorException(
-                new(failure.Message, path, "nothing was imported; correct this and import again", ExitCode.Stopped),
-                failure
+                failure.Message,
+                path,
+                "nothing was imported; correct this and import again",
+                ExitCode.Stopped
             );
         }
         catch (Exception lost) when (ClientSession.IsUnreachable(lost))
@@ -227,7 +231,7 @@ internal static class ArchiveCommands
     private static async Task<string> ReadTenantAsync(Stream file, string path, CancellationToken interrupted)
     {
         if (!file.CanSeek)
-            throw new UserErrorException(new("an archive from a pipe needs a tenant", path, "give --tenant"));
+            throw new UserErrorException("an archive from a pipe needs a tenant", path, "give --tenant");
         string tenant = await IridiumArchive.ReadTenantAsync(file, interrupted);
         file.Position = 0;
         return tenant;

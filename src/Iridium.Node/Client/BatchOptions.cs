@@ -66,7 +66,9 @@ internal sealed class BatchOptions(string action, string done)
         bool isOne = target.Contains('/') || !(impliesAll || words.GetValue(All) || _filters.AreGiven(words));
         if (isOne && words.GetValue(All))
             throw new UserErrorException(
-                new($"--all needs a deployment, and `{target}` is a program", $"iridium {action}", "leave out the key")
+                $"--all needs a deployment, and `{target}` is a program",
+                $"iridium {action}",
+                "leave out the key"
             );
         BatchBody body = _filters.ToBatch(words, action, target.Split('/')[0]) with
         {

@@ -59,7 +59,9 @@ internal static class CallCommands
         {
             if (words.GetValue(timeout) is not null)
                 throw new UserErrorException(
-                    new("a batch has no --timeout", "iridium call", "leave it out, or use --no-wait")
+                    "a batch has no --timeout",
+                    "iridium call",
+                    "leave it out, or use --no-wait"
                 );
             JsonElement given = ParseArguments(BodyOf(words));
             BatchBody WithCall(BatchBody body) =>
@@ -198,7 +200,9 @@ internal static class CallCommands
         catch (JsonException invalid)
         {
             throw new UserErrorException(
-                new($"the arguments are invalid: {invalid.Message}", "iridium call", "correct them")
+                $"the arguments are invalid: {invalid.Message}",
+                "iridium call",
+                "correct them"
             );
         }
     }

@@ -92,7 +92,7 @@ internal sealed record ClientSession(ApiClient Api, bool Json, TextWriter Output
         {
             Interrupted.ThrowIfCancellationRequested();
             (string what, string next) = DescribeUnreachable(failure);
-            throw new UserErrorException(new(what, Api.Address, next, ExitCode.NotReached), failure);
+            throw new UserErrorException(what, Api.Address, next, ExitCode.NotReached);
         }
     }
 
@@ -121,7 +121,7 @@ internal sealed record ClientSession(ApiClient Api, bool Json, TextWriter Output
     }
 
     /// <summary>Returns an error for an operation that the server has not completed.</summary>
-    public UserErrorException Stopped(string what, string next) => new(new(what, Api.Address, next, ExitCode.Stopped));
+    public UserErrorException Stopped(string what, string next) => new(what, Api.Address, next, ExitCode.Stopped);
 
     /// <summary>
     /// Prints JSON that is safe for a terminal, and has the same value. The API's JSON has no white space outside its
@@ -172,11 +172,9 @@ internal sealed record ClientSession(ApiClient Api, bool Json, TextWriter Output
         string obstacle = OwnsConsole ? "standard input is not a terminal" : "the shell cannot ask";
         if (!CanAsk)
             throw new UserErrorException(
-                new(
-                    $"this needs a confirmation, and {obstacle}; nothing was changed",
-                    "command line",
-                    $"add --yes to {char.ToLowerInvariant(action[0])}{action[1..]}"
-                )
+                $"this needs a confirmation, and {obstacle}; nothing was changed",
+                "command line",
+                $"add --yes to {char.ToLowerInvariant(action[0])}{action[1..]}"
             );
         if (await AskAsync($"{action}?"))
             return;

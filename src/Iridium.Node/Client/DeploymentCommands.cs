@@ -132,7 +132,10 @@ internal static partial class DeploymentCommands
             catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
             {
                 throw new UserErrorException(
-                    new(failure.Message, file, "give a folder that you can write to", ExitCode.Stopped)
+                    failure.Message,
+                    file,
+                    "give a folder that you can write to",
+                    ExitCode.Stopped
                 );
             }
             session.Print(new { file }, file);

@@ -121,7 +121,10 @@ internal static class FileCommands
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or ArgumentException)
         {
             throw new UserErrorException(
-                new(failure.Message, file, "check the local path and its permissions", ExitCode.Stopped)
+                failure.Message,
+                file,
+                "check the local path and its permissions",
+                ExitCode.Stopped
             );
         }
     }

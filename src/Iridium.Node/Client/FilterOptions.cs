@@ -98,7 +98,9 @@ internal sealed class FilterOptions
         {
             if (label.Split('=', 2) is not [var key, var value] || !labels.TryAdd(key, value))
                 throw new UserErrorException(
-                    new($"`{label}` is not a further label", "--label", "give each name once, as in customer=ada")
+                    $"`{label}` is not a further label",
+                    "--label",
+                    "give each name once, as in customer=ada"
                 );
         }
         return new BatchBody

@@ -21,11 +21,9 @@ internal static class GrantArguments
         {
             if (change.Split('=', 2) is not [var name, var value] || !Lists.Concat(Switches).Contains(name))
                 throw new UserErrorException(
-                    new(
-                        $"`{change}` is not a grant",
-                        command,
-                        $"write NAME=VALUE, with one of {string.Join(", ", Lists.Concat(Switches))}"
-                    )
+                    $"`{change}` is not a grant",
+                    command,
+                    $"write NAME=VALUE, with one of {string.Join(", ", Lists.Concat(Switches))}"
                 );
             grants[PropertyOf(name)] = Lists.Contains(name) ? ListOf(value) : SwitchOf(name, value, command);
         }
@@ -63,7 +61,7 @@ internal static class GrantArguments
         {
             "yes" or "true" or "default" => JsonValue.Create(true),
             "no" or "false" => JsonValue.Create(false),
-            _ => throw new UserErrorException(new($"{name} is `{value}`", command, $"write {name}=yes or {name}=no")),
+            _ => throw new UserErrorException($"{name} is `{value}`", command, $"write {name}=yes or {name}=no"),
         };
 
     private static string PropertyOf(string name)

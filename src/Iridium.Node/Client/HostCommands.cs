@@ -33,9 +33,7 @@ internal static class HostCommands
         catch (Exception unreadable)
             when (unreadable is IOException or UnauthorizedAccessException or ArgumentException)
         {
-            throw new UserErrorException(
-                new($"the contract cannot be read: {unreadable.Message}", file, "check the path")
-            );
+            throw new UserErrorException($"the contract cannot be read: {unreadable.Message}", file, "check the path");
         }
         Received<HostContractReport> received = await session.Api.PostAsync<HostContractReport>(
             "/host/check",
@@ -46,18 +44,16 @@ internal static class HostCommands
             return;
         bool isOldCode = received.Value.Changes.All(change => change.IsOldCode);
         throw new UserErrorException(
-            new(
-                isOldCode
-                    ? "this release would fail workflows that wait on old code"
-                    : "this release would stall instances",
-                file,
-                isOldCode
-                    ? "move them with `iridium retry DEPLOYMENT --waiting`, or keep the old function "
-                        + "until they have finished"
-                    : "keep the old function beside the new one until no version uses it; a rename needs only "
-                        + "[FormerName], and a new parameter only a default",
-                ExitCode.Stopped
-            )
+            isOldCode
+                ? "this release would fail workflows that wait on old code"
+                : "this release would stall instances",
+            file,
+            isOldCode
+                ? "move them with `iridium retry DEPLOYMENT --waiting`, or keep the old function "
+                    + "until they have finished"
+                : "keep the old function beside the new one until no version uses it; a rename needs only "
+                    + "[FormerName], and a new parameter only a default",
+            ExitCode.Stopped
         );
     }
 

@@ -81,12 +81,10 @@ internal sealed class ListCommand
     {
         if (isSearch)
             throw new UserErrorException(
-                new(
-                    "a summary does not read variables",
-                    "--summary",
-                    "leave out --where and --show, or use --count",
-                    ExitCode.Usage
-                )
+                "a summary does not read variables",
+                "--summary",
+                "leave out --where and --show, or use --count",
+                ExitCode.Usage
             );
         session.Print(await session.Api.GetAsync<ProgramSummary>($"/summary{filters}"), Describe);
     }

@@ -157,7 +157,7 @@ internal sealed class PbmCommands
             """;
     }
 
-    private static UserErrorException Invalid(string what, string next) => new(new(what, "iridium pbm", next));
+    private static UserErrorException Invalid(string what, string next) => new(what, "iridium pbm", next);
 
     private static string Roles(string[] roles) => $"[{string.Join(", ", roles)}]";
 

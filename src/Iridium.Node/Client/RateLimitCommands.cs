@@ -52,7 +52,9 @@ internal sealed class RateLimitCommands
                 when T.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out T number)
                     && T.IsFinite(number) => number,
             var text => throw new UserErrorException(
-                new($"`{text}` is not a valid number", option.Name, $"give a number such as 5, or {None}")
+                $"`{text}` is not a valid number",
+                option.Name,
+                $"give a number such as 5, or {None}"
             ),
         };
 
@@ -102,11 +104,9 @@ internal sealed class RateLimitCommands
                 )
             )
                 throw new UserErrorException(
-                    new(
-                        "one tenant has only --per-second and --concurrency",
-                        "iridium rate-limits set",
-                        "omit --tenant to change the whole limit"
-                    )
+                    "one tenant has only --per-second and --concurrency",
+                    "iridium rate-limits set",
+                    "omit --tenant to change the whole limit"
                 );
             TenantRateLimit own = Change(Find(current, tenant)?.Own ?? current?.PerTenant, _perSecond, _concurrency);
             await session.Api.SendAsync(HttpMethod.Put, PathOf(words, session), own);

@@ -54,14 +54,14 @@ internal static class RetryCommand
             return (movesAll || batch.AreGivenBesideDryRun(words), words.GetValue(again)) switch
             {
                 (_, true) when isWaiting || words.GetValue(repeatStep) => throw new UserErrorException(
-                    new(
-                        "--again repeats the whole call",
-                        "iridium retry",
-                        "leave out --waiting and --repeat-step, or --again"
-                    )
+                    "--again repeats the whole call",
+                    "iridium retry",
+                    "leave out --waiting and --repeat-step, or --again"
                 ),
                 (true, true) => throw new UserErrorException(
-                    new("--again takes one call", "iridium retry", "to call many programs anew, use `iridium call`")
+                    "--again takes one call",
+                    "iridium retry",
+                    "to call many programs anew, use `iridium call`"
                 ),
                 (true, false) => batch.RunAsync(words, session, name, WithHow, impliesAll: movesAll),
                 (false, true) => SendAgainAsync(session, name, how.DryRun, batch.IsConfirmed(words)),

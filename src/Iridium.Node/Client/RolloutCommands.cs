@@ -261,7 +261,9 @@ internal sealed class RolloutCommands
         bool needsPlan = isDryRun || words.GetValue(_all) || confirm is not null;
         if (skipsPlan && needsPlan)
             throw new UserErrorException(
-                new("--dry-run, --all and --watch need a plan", "option --no-plan", "leave out one of the options")
+                "--dry-run, --all and --watch need a plan",
+                "option --no-plan",
+                "leave out one of the options"
             );
         body = body with
         {
@@ -282,7 +284,10 @@ internal sealed class RolloutCommands
                 session.Print(result, planned => planned.Text);
             if (FindObstacle(words, plan) is var (problem, advice))
                 throw new UserErrorException(
-                    new($"{problem}, so nothing was deployed", "the plan", advice, ExitCode.Stopped)
+                    $"{problem}, so nothing was deployed",
+                    "the plan",
+                    advice,
+                    ExitCode.Stopped
                 );
             if (isDryRun)
                 return;

@@ -63,11 +63,9 @@ internal static class SecretCommands
                     // The node checks this too, but only after the user has typed the value.
                     if (hasOAuth ? places > 0 || oauth is null : places != 1)
                         throw new UserErrorException(
-                            new(
-                                "a secret needs exactly one place in the request",
-                                "iridium secrets set",
-                                "pass one of --header, --basic, --query, and --oauth-token-url with --oauth-client-id"
-                            )
+                            "a secret needs exactly one place in the request",
+                            "iridium secrets set",
+                            "pass one of --header, --basic, --query, and --oauth-token-url with --oauth-client-id"
                         );
                     var body = new SecretRequest
                     {
@@ -115,7 +113,9 @@ internal static class SecretCommands
             when (unreadable is IOException or UnauthorizedAccessException or ArgumentException)
         {
             throw new UserErrorException(
-                new($"the value cannot be read: {unreadable.Message}", file ?? "standard input", "check the path")
+                $"the value cannot be read: {unreadable.Message}",
+                file ?? "standard input",
+                "check the path"
             );
         }
     }

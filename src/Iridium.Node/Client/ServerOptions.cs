@@ -46,11 +46,9 @@ internal sealed class ServerOptions(Func<string, string?> variable)
         Uri.TryCreate(server.Contains("://") ? server : $"http://{server}", UriKind.Absolute, out Uri? url);
         if (ApiClient.AddressOf(url) is not { } address)
             throw new UserErrorException(
-                new(
-                    $"`{server}` is not a server's address",
-                    "the server",
-                    $"give host:port or a URL such as {DefaultServer}"
-                )
+                $"`{server}` is not a server's address",
+                "the server",
+                $"give host:port or a URL such as {DefaultServer}"
             );
         var http = new HttpClient(ApiClient.CreateHandler([url!])) { Timeout = Timeout.InfiniteTimeSpan };
         return new(http, address, interrupted)

@@ -84,15 +84,16 @@ internal sealed class SourceBundle(string file, PythonDependencies dependencies,
     {
         SourceFile read = SourceFiles.ReadNow(file, maxBytes);
         if (read is SourceFile.Unreadable unreadable)
-            throw new UserErrorException(
-                new(unreadable.Reason, file, "give the path of the main module", ExitCode.Stopped)
-            );
+            throw new UserErrorException(unreadable.Reason, file, "give the path of the main module", ExitCode.Stopped);
         return
             file.EndsWith(".py", StringComparison.Ordinal)
             && SourceEncoding.TryDecode(((SourceFile.Found)read).Bytes.Span, file, out string? text, out _)
             ? text
             : throw new UserErrorException(
-                new("only Python source can be deployed", file, "give a .py file in UTF-8", ExitCode.Stopped)
+                "only Python source can be deployed",
+                file,
+                "give a .py file in UTF-8",
+                ExitCode.Stopped
             );
     }
 }

@@ -134,11 +134,9 @@ internal static partial class TenantCommands
     {
         if (isolation != "default" && !TenantIsolation.TryParse(isolation, out _))
             throw new UserErrorException(
-                new(
-                    $"`{isolation}` is not an isolation",
-                    "--isolation",
-                    "write dedicated, shared:NAME, in-process or default"
-                )
+                $"`{isolation}` is not an isolation",
+                "--isolation",
+                "write dedicated, shared:NAME, in-process or default"
             );
         var body = new IsolationRequest(isolation == "default" ? null : isolation);
         await session.Api.SendAsync(HttpMethod.Put, $"/tenants/{ApiPath.Segment(tenant)}/isolation", body);
@@ -243,7 +241,7 @@ internal static partial class TenantCommands
     }
 
     private static UserErrorException Invalid(string problem, string next) =>
-        new(new(problem, "iridium tenants limits", next));
+        new(problem, "iridium tenants limits", next);
 
     /// <summary>Commas must separate thousands, so that <c>1,5GiB</c> is not read as 15 GiB.</summary>
     [GeneratedRegex("^(?<number>[0-9]+|[0-9]{1,3}(,[0-9]{3})+)( ?(?<unit>[KMGT])iB)?$", RegexOptions.IgnoreCase)]

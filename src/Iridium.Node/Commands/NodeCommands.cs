@@ -155,11 +155,9 @@ internal sealed class NodeCommands(SettingOptions settings)
     {
         if (SettingFormat.ParseCount(nodes, MaxDevNodes) is not { } count)
             throw new UserErrorException(
-                new(
-                    $"`{nodes}` is not a number of nodes",
-                    "option --nodes",
-                    $"specify a number from 1 to {MaxDevNodes}"
-                )
+                $"`{nodes}` is not a number of nodes",
+                "option --nodes",
+                $"specify a number from 1 to {MaxDevNodes}"
             );
         NodeSettings options = run.Settings with
         {

@@ -137,7 +137,9 @@ internal sealed class StandaloneCommands(Func<string, string?> variable)
             string filter = run.Words.GetValue(names) ?? "";
             if (TestFilter.Matches(filter, "") is null)
                 throw new UserErrorException(
-                    new($"`{filter}` is not a valid test filter", "option -k", "use `-k \"cart and not slow\"`")
+                    $"`{filter}` is not a valid test filter",
+                    "option -k",
+                    "use `-k \"cart and not slow\"`"
                 );
             VmOptions vm = new IridiumOptions().ReadHocon(run.Settings.File.Config).Vm;
             var limits = new Palladium.Limits
@@ -226,6 +228,8 @@ internal sealed class StandaloneCommands(Func<string, string?> variable)
         words.GetValue(_fuel) is not { } text ? null
         : long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long count) && count > 0 ? count
         : throw new UserErrorException(
-            new($"`{text}` is not a number of instructions", "option --fuel", "use `--fuel 10000000`")
+            $"`{text}` is not a number of instructions",
+            "option --fuel",
+            "use `--fuel 10000000`"
         );
 }

@@ -27,13 +27,13 @@ internal sealed class HttpSecurity
         _settings = settings;
         IsLoopback = PortCheck.IsLoopback(settings.Http.Endpoint.Host);
         if (settings.RemoteAccess && !PortCheck.IsLoopback(settings.RemoteShell.Endpoint.Host))
-            throw Reject(
+            throw new UserErrorException(
                 "the remote shell has no authentication, so it listens only on loopback",
                 settings.RemoteShell.HostWhere,
                 "use 127.0.0.1, and reach it through an SSH tunnel"
             );
         if ((settings.JwtAuthority is null) != (settings.JwtAudience is null))
-            throw Reject(
+            throw new UserErrorException(
                 "JWT authentication needs both an authority and an audience",
                 "--jwt-authority and --jwt-audience",
                 "give both, or neither"
@@ -42,13 +42,17 @@ internal sealed class HttpSecurity
             Uri.TryCreate(settings.JwtAuthority, UriKind.Absolute, out Uri? url)
             && url is { Scheme: "https" } or { Scheme: "http", IsLoopback: true };
         if (settings.JwtAuthority is { } authority && !hasSecureAuthority)
-            throw Reject(
+            throw new UserErrorException(
                 $"`{authority}` is not an HTTPS URL",
                 "--jwt-authority",
                 "give the issuer URL of an OpenID Connect provider"
             );
         if (settings is { HttpCertificate: null, HttpKey: not null })
-            throw Reject("a key was given without a certificate", "--http-key", "give --http-certificate too");
+            throw new UserErrorException(
+                "a key was given without a certificate",
+                "--http-key",
+                "give --http-certificate too"
+            );
         if (settings.HttpCertificate is { } file)
             _https = LoadCertificate(file, settings.HttpKey);
         else if (!IsLoopback && settings.Tls is { } folder)
@@ -58,7 +62,7 @@ internal sealed class HttpSecurity
             );
         else if (!IsLoopback && !settings.Insecure)
         {
-            throw Reject(
+            throw new UserErrorException(
                 $"other machines can reach {settings.Http.Endpoint.Host}, so the HTTP API needs HTTPS",
                 settings.Http.HostWhere,
                 "give --tls, or --http-certificate and --http-key, or --insecure if a proxy or the network protects it"
@@ -91,7 +95,7 @@ internal sealed class HttpSecurity
             // authenticate.
             return;
         }
-        throw Reject(
+        throw new UserErrorException(
             $"other machines can reach {_settings.Http.Endpoint.Host}, so the HTTP API needs authentication",
             _settings.Http.HostWhere,
             "create a token with `iridium store token NAME`, or give --jwt-authority and --jwt-audience"
@@ -158,16 +162,13 @@ internal sealed class HttpSecurity
         catch (Exception failure)
             when (failure is CryptographicException or IOException or UnauthorizedAccessException or ArgumentException)
         {
-            throw Reject(
+            throw new UserErrorException(
                 $"the certificate cannot be loaded: {failure.Message}",
                 file,
                 "give a PEM certificate, and its unencrypted PEM key with --http-key"
             );
         }
     }
-
-    private static UserErrorException Reject(string what, string where, string next) =>
-        new(new UserError(what, where, next));
 
     private sealed class NoAuthenticationConfiguration : IAuthenticationConfigurationProvider
     {

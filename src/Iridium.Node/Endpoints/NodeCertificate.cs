@@ -35,17 +35,16 @@ internal sealed record NodeCertificate(X509Certificate2 Certificate, X509Certifi
             );
             return loaded.WhyNotTrusted(loaded.Certificate) is { } reason
                 ? throw new UserErrorException(
-                    new($"the node's certificate is not valid under {AuthorityFile}: {reason}", folder, Next)
+                    $"the node's certificate is not valid under {AuthorityFile}: {reason}",
+                    folder,
+                    Next
                 )
                 : loaded;
         }
         catch (Exception failure)
             when (failure is CryptographicException or IOException or UnauthorizedAccessException or ArgumentException)
         {
-            throw new UserErrorException(
-                new($"the node's certificate cannot be loaded: {failure.Message}", folder, Next),
-                failure
-            );
+            throw new UserErrorException($"the node's certificate cannot be loaded: {failure.Message}", folder, Next);
         }
     }
 

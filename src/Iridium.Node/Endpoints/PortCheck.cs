@@ -29,7 +29,7 @@ public static class PortCheck
         }
         catch (SocketException error)
         {
-            throw new UserErrorException(ErrorOf(at, what, error), error);
+            throw new UserErrorException(ErrorOf(at, what, error));
         }
     }
 

@@ -20,12 +20,10 @@ public sealed record DataDirectory(string Path, string? Note)
         if (options.IsDataRootExplicit)
         {
             throw new UserErrorException(
-                new(
-                    $"the data directory cannot be written: {problem}",
-                    options.DataRoot,
-                    "choose another --data-root-dir, or make this one writable",
-                    ExitCode.NotStarted
-                )
+                $"the data directory cannot be written: {problem}",
+                options.DataRoot,
+                "choose another --data-root-dir, or make this one writable",
+                ExitCode.NotStarted
             );
         }
         foreach (string candidate in Fallbacks(variable))
@@ -34,12 +32,10 @@ public sealed record DataDirectory(string Path, string? Note)
                 return new(candidate, $"{options.DataRoot} is not writable; this node keeps its data in {candidate}.");
         }
         throw new UserErrorException(
-            new(
-                $"no data directory can be written: {problem}",
-                options.DataRoot,
-                "set --data-root-dir to a writable directory",
-                ExitCode.NotStarted
-            )
+            $"no data directory can be written: {problem}",
+            options.DataRoot,
+            "set --data-root-dir to a writable directory",
+            ExitCode.NotStarted
         );
     }
 

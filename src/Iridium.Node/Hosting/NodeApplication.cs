@@ -136,12 +136,9 @@ internal static class NodeApplication
                     ? $"raise the limit of the address space (ulimit -v), which is {limit >> 20:N0} MiB"
                     : "check the akka keys that you changed";
             throw new UserErrorException(
-                new(
-                    $"the node's actor system did not start: {CauseOf(failed).Message}",
-                    options.ConfigFile ?? "options and variables",
-                    advice
-                ),
-                failed
+                $"the node's actor system did not start: {CauseOf(failed).Message}",
+                options.ConfigFile ?? "options and variables",
+                advice
             );
         }
     }

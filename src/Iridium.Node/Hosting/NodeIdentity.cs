@@ -54,12 +54,10 @@ public sealed class NodeIdentity : IDisposable
             return Read(file, path, newId);
         }
         throw new UserErrorException(
-            new(
-                $"{MaxNodes} nodes without an alias already share the data directory",
-                directory,
-                "set --node-alias, or a separate --data-root-dir",
-                ExitCode.NotStarted
-            )
+            $"{MaxNodes} nodes without an alias already share the data directory",
+            directory,
+            "set --node-alias, or a separate --data-root-dir",
+            ExitCode.NotStarted
         );
     }
 
@@ -88,23 +86,18 @@ public sealed class NodeIdentity : IDisposable
         }
         file.Dispose();
         throw new UserErrorException(
-            new(
-                "the saved node id is invalid",
-                path,
-                "delete the file to get a new id, or set --node-alias",
-                ExitCode.NotStarted
-            )
+            "the saved node id is invalid",
+            path,
+            "delete the file to get a new id, or set --node-alias",
+            ExitCode.NotStarted
         );
     }
 
     private static UserErrorException Unusable(string path, Exception cause) =>
         new(
-            new(
-                $"the node's id cannot be saved: {cause.Message}",
-                path,
-                "set --data-root-dir to a writable directory, or set --node-alias",
-                ExitCode.NotStarted
-            ),
-            cause
+            $"the node's id cannot be saved: {cause.Message}",
+            path,
+            "set --data-root-dir to a writable directory, or set --node-alias",
+            ExitCode.NotStarted
         );
 }

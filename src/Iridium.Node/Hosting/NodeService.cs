@@ -85,12 +85,10 @@ internal sealed class NodeService(
                 : "its actor system has terminated";
             result.End(
                 new UserErrorException(
-                    new(
-                        $"the node cannot run: {reason}",
-                        options.ConfigFile ?? "options and variables",
-                        "see the node's log",
-                        ExitCode.NotStarted
-                    )
+                    $"the node cannot run: {reason}",
+                    options.ConfigFile ?? "options and variables",
+                    "see the node's log",
+                    ExitCode.NotStarted
                 )
             );
         }
@@ -271,12 +269,10 @@ internal sealed class NodeService(
 
     private static UserErrorException NotJoined(string reason, string where) =>
         new(
-            new(
-                $"the cluster was not joined: {reason}",
-                where,
-                "check the other node with `iridium pbm`, and see this node's log",
-                ExitCode.NotJoined
-            )
+            $"the cluster was not joined: {reason}",
+            where,
+            "check the other node with `iridium pbm`, and see this node's log",
+            ExitCode.NotJoined
         );
 
     /// <summary>

@@ -29,10 +29,8 @@ internal static class PublicAddress
             .FirstOrDefault(unicast => unicast.Address.AddressFamily == AddressFamily.InterNetwork)
             ?.Address.ToString()
         ?? throw new UserErrorException(
-            new(
-                "this machine has no address at which other nodes reach it",
-                "option --server-bind-host",
-                "set one with --public-host, or listen on 127.0.0.1"
-            )
+            "this machine has no address at which other nodes reach it",
+            "option --server-bind-host",
+            "set one with --public-host, or listen on 127.0.0.1"
         );
 }

@@ -30,8 +30,10 @@ internal static class StoreCommand
         catch (StoreUnavailableException error)
         {
             throw new UserErrorException(
-                new(error.Message, "--store or iridium.store.location", advice, ExitCode.NotStarted),
-                error
+                error.Message,
+                "--store or iridium.store.location",
+                advice,
+                ExitCode.NotStarted
             );
         }
     }
@@ -83,7 +85,7 @@ internal static class StoreCommand
         }
         catch (ArgumentException invalid)
         {
-            throw new UserErrorException(new(invalid.Message, "iridium store token", "choose another name"), invalid);
+            throw new UserErrorException(invalid.Message, "iridium store token", "choose another name");
         }
     }
 }

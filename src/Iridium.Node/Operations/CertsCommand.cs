@@ -45,13 +45,10 @@ internal sealed record CertsCommand(string Folder, string[] Nodes, string[] Host
             when (failure is IOException or UnauthorizedAccessException or CryptographicException or ArgumentException)
         {
             throw new UserErrorException(
-                new(
-                    $"the certificates cannot be created: {failure.Message}",
-                    Folder,
-                    $"give a writable --dir that is empty or has both {NodeCertificate.AuthorityFile} and "
-                        + $"{AuthorityKeyFile}"
-                ),
-                failure
+                $"the certificates cannot be created: {failure.Message}",
+                Folder,
+                $"give a writable --dir that is empty or has both {NodeCertificate.AuthorityFile} and "
+                    + $"{AuthorityKeyFile}"
             );
         }
     }
@@ -60,11 +57,9 @@ internal sealed record CertsCommand(string Folder, string[] Nodes, string[] Host
     {
         if (Nodes.FirstOrDefault(node => !NodeAlias.IsValid(node) || node[0] is '.' or '-') is { } name)
             throw new UserErrorException(
-                new(
-                    $"`{name}` is not a node's name",
-                    "iridium certs",
-                    "use letters, digits, dots, dashes or underscores"
-                )
+                $"`{name}` is not a node's name",
+                "iridium certs",
+                "use letters, digits, dots, dashes or underscores"
             );
         string? invalid = Hosts.FirstOrDefault(host =>
             Uri.CheckHostName(host.StartsWith("*.", StringComparison.Ordinal) ? host[2..] : host)
@@ -72,14 +67,18 @@ internal sealed record CertsCommand(string Folder, string[] Nodes, string[] Host
         );
         if (invalid is not null)
             throw new UserErrorException(
-                new($"`{invalid}` is not a host", "option --host", "give a DNS name or an IP address")
+                $"`{invalid}` is not a host",
+                "option --host",
+                "give a DNS name or an IP address"
             );
         string? existing = Nodes.FirstOrDefault(node =>
             File.Exists(Path.Combine(Folder, node, NodeCertificate.KeyFile))
         );
         if (!Replaces && existing is not null)
             throw new UserErrorException(
-                new($"{existing} already has a certificate", Path.Combine(Folder, existing), "pass --force to renew it")
+                $"{existing} already has a certificate",
+                Path.Combine(Folder, existing),
+                "pass --force to renew it"
             );
     }
 

@@ -37,7 +37,7 @@ internal sealed class VerifyCommand(NodeSettings settings, TextWriter output, Te
         catch (Exception error) when (error is ProgramNotFoundException or ArgumentException)
         {
             string message = error.Message.Split(" (Parameter '")[0];
-            throw new UserErrorException(new(message, "option --tenant", "`iridium tenants` lists them"), error);
+            throw new UserErrorException(message, "option --tenant", "`iridium tenants` lists them");
         }
         if (settings.Json)
             output.WriteJsonLine(result);

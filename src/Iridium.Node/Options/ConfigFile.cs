@@ -49,7 +49,7 @@ public sealed class ConfigFile
             .. InvalidSeeds(resolved),
         ];
         if (errors.Length > 0)
-            throw UserErrorException.Of(errors);
+            throw new UserErrorException(errors);
         Config config = ConfigurationFactory.ParseString(resolved.ToJson().ToJsonString());
         CheckRanges(name, config);
         return new ConfigFile(name, config) { McpServers = servers, Warnings = section.Warnings };
@@ -68,7 +68,7 @@ public sealed class ConfigFile
         }
         catch (ConfigurationException error)
         {
-            throw new UserErrorException(new(error.Message, name, "hocon/iridium.conf documents every key"), error);
+            throw new UserErrorException(error.Message, name, "hocon/iridium.conf documents every key");
         }
     }
 
@@ -90,7 +90,7 @@ public sealed class ConfigFile
     private static HoconValue.Object Read(string path, string where, int depth)
     {
         if (depth > MaxIncludeDepth)
-            throw new UserErrorException(new("the includes form a cycle", where, "remove one of the includes"));
+            throw new UserErrorException("the includes form a cycle", where, "remove one of the includes");
         return HoconReader.Read(ReadText(path, where), path, (included, position) =>
             Read(Path.Combine(Path.GetDirectoryName(path) ?? "", included), $"{position}", depth + 1)
         );
@@ -105,12 +105,16 @@ public sealed class ConfigFile
             int length = file.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false);
             if (length > MaxFileBytes)
                 throw new UserErrorException(
-                    new($"{path} is longer than {MaxFileBytes} bytes", where, "specify a configuration file")
+                    $"{path} is longer than {MaxFileBytes} bytes",
+                    where,
+                    "specify a configuration file"
                 );
             return SourceEncoding.TryDecode(bytes.AsSpan(0, length), path, out string? text, out _)
                 ? text
                 : throw new UserErrorException(
-                    new($"the configuration file {path} is not UTF-8 text", where, "save the file as UTF-8")
+                    $"the configuration file {path} is not UTF-8 text",
+                    where,
+                    "save the file as UTF-8"
                 );
         }
         catch (Exception failed) when (failed is IOException or UnauthorizedAccessException or ArgumentException)
@@ -119,7 +123,7 @@ public sealed class ConfigFile
                 failed is FileNotFoundException or DirectoryNotFoundException ? $"there is no configuration file {path}"
                 : Directory.Exists(path) ? $"{path} is a folder, not a configuration file"
                 : $"the configuration file {path} cannot be read: {failed.Message}";
-            throw new UserErrorException(new(what, where, "specify an existing file; hocon/ has two examples"), failed);
+            throw new UserErrorException(what, where, "specify an existing file; hocon/ has two examples");
         }
     }
 }

@@ -88,5 +88,5 @@ internal sealed class HoconResolver(HoconValue.Object root, Func<string, string?
     }
 
     private static UserErrorException Error(string what, HoconValue value, string next = "remove the substitution") =>
-        new(new UserError(what, $"{value.Position}", next));
+        new(what, $"{value.Position}", next);
 }

@@ -182,5 +182,5 @@ internal sealed partial class McpServerSection(Func<string, string?> variable)
         };
 
     private static UserErrorException Invalid(string what, FilePosition where, string next) =>
-        new(new UserError(what, $"{where}", next));
+        new(what, $"{where}", next);
 }

@@ -43,7 +43,7 @@ internal sealed class SettingOptions(Func<string, string?> variable)
             else
                 errors.Add(new($"`{Excerpt.Of(text, MaxShownLength)}` {format.Problem}", where, format.Advice));
         }
-        return errors.Count == 0 ? settings : throw UserErrorException.Of([.. errors]);
+        return errors.Count == 0 ? settings : throw new UserErrorException([.. errors]);
     }
 
     private static Option ToOption(SettingAttribute setting)

@@ -19,12 +19,13 @@ public sealed record UserError(string What, string Where, string Next, ExitCode 
 }
 
 /// <summary>Carries user errors to <see cref="Program"/>, which prints them.</summary>
-public sealed class UserErrorException(UserError first, Exception? inner = null) : Exception(first.What, inner)
+/// <param name="errors">At least one error.</param>
+public sealed class UserErrorException(params ImmutableArray<UserError> errors) : Exception(errors[0].What)
 {
-    public ImmutableArray<UserError> Errors { get; private init; } = [first];
+    public UserErrorException(string what, string where, string next, ExitCode code = ExitCode.Usage)
+        : this(new UserError(what, where, next, code)) { }
+
+    public ImmutableArray<UserError> Errors { get; } = errors;
 
     public ExitCode Code => Errors[0].Code;
-
-    /// <param name="errors">At least one error.</param>
-    public static UserErrorException Of(ImmutableArray<UserError> errors) => new(errors[0]) { Errors = errors };
 }

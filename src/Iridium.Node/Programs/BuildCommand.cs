@@ -36,12 +36,10 @@ internal static class BuildCommand
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
             throw new UserErrorException(
-                new(
-                    $"the image cannot be written: {error.Message}",
-                    file,
-                    "specify another file with --image",
-                    ExitCode.OutputLost
-                )
+                $"the image cannot be written: {error.Message}",
+                file,
+                "specify another file with --image",
+                ExitCode.OutputLost
             );
         }
         output.WriteLine($"{file}: {bytes.Length} bytes");

@@ -52,12 +52,10 @@ internal sealed class PythonFiles(string path, int maxBytes)
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or InvalidDataException)
         {
             throw new UserErrorException(
-                new(
-                    failure.Message,
-                    $"the files of {path}",
-                    "check --packages, --data, and the packages beside the program",
-                    ExitCode.NotAProgram
-                )
+                failure.Message,
+                $"the files of {path}",
+                "check --packages, --data, and the packages beside the program",
+                ExitCode.NotAProgram
             );
         }
     }

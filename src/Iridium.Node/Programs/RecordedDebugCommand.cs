@@ -82,7 +82,7 @@ public sealed class RecordedDebugCommand(
     {
         const string Usage = "use `iridium debug ARCHIVE deployment/key`";
         if (arguments is [_, var extra, ..])
-            throw new UserErrorException(new($"unexpected argument `{extra}`", "command line", Usage));
+            throw new UserErrorException($"unexpected argument `{extra}`", "command line", Usage);
         string? program = arguments.FirstOrDefault();
         try
         {
@@ -97,14 +97,11 @@ public sealed class RecordedDebugCommand(
         }
         catch (ProgramNotFoundException missing)
         {
-            throw new UserErrorException(new(missing.Message, path, Usage, ExitCode.NotAProgram), missing);
+            throw new UserErrorException(missing.Message, path, Usage, ExitCode.NotAProgram);
         }
         catch (IridiumException invalid)
         {
-            throw new UserErrorException(
-                new(invalid.Message, path, "use another archive", ExitCode.NotAProgram),
-                invalid
-            );
+            throw new UserErrorException(invalid.Message, path, "use another archive", ExitCode.NotAProgram);
         }
     }
 
