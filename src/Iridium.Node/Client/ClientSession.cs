@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Security.Authentication;
 using System.Text.Json;
 using Iridium.AspNetCore.Http;
@@ -42,7 +41,7 @@ internal sealed record ClientSession(ApiClient Api, bool Json, TextWriter Output
         value switch
         {
             null => "-",
-            DateTimeOffset time => time.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss'Z'", CultureInfo.InvariantCulture),
+            DateTimeOffset time => time.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss'Z'"),
             Enum name => name.ToName(),
             _ => $"{value}",
         };

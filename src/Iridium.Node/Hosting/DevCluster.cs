@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Globalization;
 using Iridium.Node.Options;
 
 namespace Iridium.Node.Hosting;
@@ -28,7 +27,7 @@ internal sealed class DevCluster : IAsyncDisposable
         return cluster;
     }
 
-    public static string AliasOf(int node) => string.Create(CultureInfo.InvariantCulture, $"node{node}");
+    public static string AliasOf(int node) => $"node{node}";
 
     public async ValueTask DisposeAsync() => await Task.WhenAll(_children.Select(child => child.End()));
 

@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text;
 using Iridium.Actors;
 using Iridium.Node.Options;
@@ -33,7 +32,7 @@ public sealed class NodeIdentity : IDisposable
     {
         for (int slot = 1; slot <= MaxNodes; slot++)
         {
-            string name = slot == 1 ? ".node_id" : string.Create(CultureInfo.InvariantCulture, $".node_id-{slot}");
+            string name = slot == 1 ? ".node_id" : $".node_id-{slot}";
             string path = Path.Combine(directory, name);
             FileStream file;
             try

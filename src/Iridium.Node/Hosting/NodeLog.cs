@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text;
 using Iridium.Actors;
 using Iridium.AspNetCore;
@@ -164,10 +163,7 @@ internal static class NodeLog
 
         public void Format(LogEvent logEvent, TextWriter output)
         {
-            string time = logEvent.Timestamp.UtcDateTime.ToString(
-                "yyyy-MM-dd'T'HH:mm:ss.fff'Z'",
-                CultureInfo.InvariantCulture
-            );
+            string time = logEvent.Timestamp.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'");
             var message = new StringWriter();
             Message.Format(logEvent, message);
             string text = TextSanitizer.Of(message.ToString().Trim());

@@ -299,10 +299,7 @@ public sealed class DebugCommand(
     {
         SourceLine? line = _file.Lines.Where(l => l.Address == address).Select(l => (SourceLine?)l).FirstOrDefault();
         string position = line is { } known ? $"  ({known.File}:{known.Line})" : "";
-        return string.Create(
-            CultureInfo.InvariantCulture,
-            $"{address}: {Disassembler.ToText(_machine.Image, address)}{position}"
-        );
+        return $"{address}: {Disassembler.ToText(_machine.Image, address)}{position}";
     }
 
     private void PrintVariables()

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
@@ -279,7 +278,7 @@ public sealed class RunCommand(
             return;
         }
         if (result.Ended)
-            output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"The program {result.ToText()}."));
+            output.WriteLine($"The program {result.ToText()}.");
         var assembly = (AssemblyMachine)machine;
         output.Write(CrashReport.RegisterText(assembly.Registers, assembly.FloatRegisters));
         output.Flush();

@@ -43,8 +43,8 @@ internal sealed class HistoryDebugger(string name, IProgramHistory history)
 
     /// <summary>Returns the introduction and the current position.</summary>
     public string Start() =>
-        Invariant($"Debugging a copy of {name}; the program itself keeps running. ")
-        + Invariant($"Its history covers positions {history.Start} to {history.End}.\n{Location()}");
+        $"Debugging a copy of {name}; the program itself keeps running. "
+        + $"Its history covers positions {history.Start} to {history.End}.\n{Location()}";
 
     /// <returns>The text to show, or <see langword="null"/> to leave the debugger.</returns>
     public string? Execute(string line, CancellationToken cancellationToken)
@@ -93,17 +93,14 @@ internal sealed class HistoryDebugger(string name, IProgramHistory history)
     /// <summary>Describes the current position.</summary>
     public string Location()
     {
-        string at = Invariant($"{history.Position}: ");
+        string at = $"{history.Position}: ";
         string waits = history.IsWaitingForInput ? "  (waiting for input)" : "";
         if (history.Assembly is { } machine)
             return at + (machine.Result.Ended ? $"the program {machine.Result.ToText()}" : machine.Instruction + waits);
         if (history.Frames is not [var frame, ..])
             return at + "no line is running";
         _file = frame.File;
-        return at
-            + Invariant(
-                $"{frame.File}:{frame.Line}  {LinesOf(frame).ElementAtOrDefault(frame.Line - 1)?.Trim()}{waits}"
-            );
+        return at + $"{frame.File}:{frame.Line}  {LinesOf(frame).ElementAtOrDefault(frame.Line - 1)?.Trim()}{waits}";
     }
 
     private string Step(string argument, StepKind kind, int direction, CancellationToken cancellationToken)
@@ -124,9 +121,7 @@ internal sealed class HistoryDebugger(string name, IProgramHistory history)
             );
         return isValid
             ? Moved(history.Step(kind, direction * count, cancellationToken))
-            : Invariant(
-                $"`{string.Join(' ', words)}` is not a number from 1 to {MaxSteps}; use `goto` for longer distances"
-            );
+            : $"`{string.Join(' ', words)}` is not a number from 1 to {MaxSteps}; use `goto` for longer distances";
     }
 
     private static bool IsUnit(string word) =>
@@ -238,14 +233,10 @@ internal sealed class HistoryDebugger(string name, IProgramHistory history)
     private static IEnumerable<string> TextsOf(VariablePage page) =>
         page
             .Variables.Select(variable => $"{variable.Path} = {variable.Value}")
-            .Concat(
-                page.Total > page.Variables.Length
-                    ? [Invariant($"and {page.Total - page.Variables.Length:N0} more")]
-                    : []
-            );
+            .Concat(page.Total > page.Variables.Length ? [$"and {page.Total - page.Variables.Length:N0} more"] : []);
 
     private static string TextOf(TimelineEntry entry) =>
-        Invariant($"{entry.Start, 10}  {(entry.IsStep ? "  " : "")}{entry.Name}")
+        $"{entry.Start, 10}  {(entry.IsStep ? "  " : "")}{entry.Name}"
         + (
             entry.HasArguments ? $"({entry.Arguments})"
             : entry.Node is { } node ? $" ({node})"
@@ -263,6 +254,4 @@ internal sealed class HistoryDebugger(string name, IProgramHistory history)
 
     private static string Lines(IEnumerable<string> lines, string none) =>
         string.Join('\n', lines.DefaultIfEmpty(none));
-
-    private static string Invariant(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
 }

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Iridium.Actors;
 
 namespace Iridium.Node.Terminal;
@@ -76,8 +75,8 @@ internal sealed class ProgressBar(TextWriter writer, int? columns, TimeProvider 
     private string Describe(long completed, long total)
     {
         if (total <= 0)
-            return string.Create(CultureInfo.InvariantCulture, $"{completed:N0} {unit}");
-        string counts = string.Create(CultureInfo.InvariantCulture, $"{completed:N0} of {total:N0} {unit}");
+            return $"{completed:N0} {unit}";
+        string counts = $"{completed:N0} of {total:N0} {unit}";
         TimeSpan elapsed = time.GetElapsedTime(_startedAt);
         long observed = completed - _completedAtStart!.Value;
         bool canEstimate = elapsed >= MinEstimateBase && observed > 0 && completed < total;

@@ -60,7 +60,7 @@ public static class TextSanitizer
             }
             else
             {
-                result.Append("\\u").Append(((int)character).ToString("X4", CultureInfo.InvariantCulture));
+                result.Append("\\u").Append(((int)character).ToString("X4"));
             }
         }
         return result.ToString();

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Globalization;
 using System.Text.RegularExpressions;
 using Iridium.Actors;
 using Iridium.Node.Text;
@@ -51,7 +50,7 @@ internal static partial class ReplyTexts
         Bad(
             request is ShellRequest.JoinCluster
                 ? Texts.JoinFailure
-                : Invariant($"The command timed out after {timeout.TotalSeconds:0.###} s. ")
+                : $"The command timed out after {timeout.TotalSeconds:0.###} s. "
                     + "It may still take effect; check with !ps."
         );
 
@@ -93,7 +92,7 @@ internal static partial class ReplyTexts
     private static ImmutableArray<ScreenLine> Deployed(Deployment deployment) =>
         [
             .. deployment.Plan is { } plan ? Plain(plan.ToText()) : [],
-            .. Plain(Invariant($"Deployed {deployment.Name} version {deployment.Version}")),
+            .. Plain($"Deployed {deployment.Name} version {deployment.Version}"),
         ];
 
     private static ImmutableArray<ScreenLine> Started(ShellReply.Started started)
@@ -106,7 +105,7 @@ internal static partial class ReplyTexts
         [
             .. deployment.IsNew
                 ? Deployed(deployment)
-                : Plain(Invariant($"{name} version {deployment.Version} is already deployed.")),
+                : Plain($"{name} version {deployment.Version} is already deployed."),
             .. Plain(
                 started.IsNew
                     ? $"Started {name}. Call its functions with: iridium call {name} <function> <argument>..."
@@ -120,9 +119,7 @@ internal static partial class ReplyTexts
             .. list.All.IsEmpty
                 ? Quiet("No programs are running. !spawn <file> starts one.")
                 : Tables.Programs(list.All, list.Now),
-            .. list.HasMore
-                ? Quiet(Invariant($"... only the first {RequestHandler.PageSize} named programs are shown"))
-                : [],
+            .. list.HasMore ? Quiet($"... only the first {RequestHandler.PageSize} named programs are shown") : [],
             .. list.All.SelectMany(program => Problems(program, withTraceback: false)),
             .. list.UnresponsiveNodes.SelectMany(node => Warning($"No reply from {node}.")),
             .. list.StoreError is { } error ? Warning($"Named programs are not listed: {error.TrimEnd('.')}.") : [],
@@ -155,7 +152,7 @@ internal static partial class ReplyTexts
         $"{task.Name} waits in {task.Function}() for {task.WaitsFor}"
         + (task.Until is { } until ? $" until {Time(until)}" : "")
         + (task.Call is null ? "" : $" (call {task.Call})")
-        + (task.Line == 0 ? "" : Invariant($"\n  {task.File}:{task.Line}  {task.Source}"));
+        + (task.Line == 0 ? "" : $"\n  {task.File}:{task.Line}  {task.Source}");
 
     private static IEnumerable<ScreenLine> Problems(ProgramDescription program, bool withTraceback)
     {
@@ -171,7 +168,7 @@ internal static partial class ReplyTexts
         if (program.LastFailure is { } failure)
         {
             string function = failure.Function.Length == 0 ? "" : $" in {failure.Function}()";
-            string count = program.Failures > 1 ? Invariant($" ({program.Failures:N0} failures in all)") : "";
+            string count = program.Failures > 1 ? $" ({program.Failures:N0} failures in all)" : "";
             string message = failure.Message.Split('\n')[0];
             if (!message.StartsWith(failure.Type, StringComparison.Ordinal))
                 message = $"{failure.Type}: {message}";
@@ -233,7 +230,7 @@ internal static partial class ReplyTexts
                 : Tables.Members(members),
         ];
 
-    private static string Time(DateTimeOffset time) => time.UtcDateTime.ToString("u", CultureInfo.InvariantCulture);
+    private static string Time(DateTimeOffset time) => time.UtcDateTime.ToString("u");
 
     private static ImmutableArray<ScreenLine> Plain(string text) => ScreenLine.Lines(text);
 

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Globalization;
 using Iridium.Actors;
 using Iridium.Node.Text;
 using Iridium.Vm.Assembly;
@@ -77,8 +76,8 @@ internal static class Tables
                 new(TextStyle.Plain, program.Node ?? program.Id.Node ?? "-"),
                 new(TextStyle.Plain, Shortened(program.File)),
                 new(StyleOf(program.Status.Shown), Status(program)),
-                new(TextStyle.Plain, program.Fuel.ToString("N0", CultureInfo.InvariantCulture)),
-                new(TextStyle.Plain, program.Restarts.ToString(CultureInfo.InvariantCulture)),
+                new(TextStyle.Plain, program.Fuel.ToString("N0")),
+                new(TextStyle.Plain, program.Restarts.ToString()),
                 new(TextStyle.Plain, Age(now - program.CreatedAt))
             );
         }
@@ -88,17 +87,14 @@ internal static class Tables
     public static ImmutableArray<ScreenLine> Registers(VmView.Registers view)
     {
         var lines = new List<ScreenLine>();
-        lines.AddRange(RegisterFile(view.Integers, value => value.ToString(CultureInfo.InvariantCulture)));
+        lines.AddRange(RegisterFile(view.Integers, value => value.ToString()));
         lines.Add(ScreenLine.Of("Float registers:"));
-        lines.AddRange(RegisterFile(view.Floats, value => value.ToString("R", CultureInfo.InvariantCulture)));
+        lines.AddRange(RegisterFile(view.Floats, value => value.ToString("R")));
         lines.Add(
             ScreenLine.Of(
-                string.Create(
-                    CultureInfo.InvariantCulture,
-                    $"pc {view.ProgramCounter}, equal flag {(view.EqualFlag ? "set" : "clear")}, remainder "
-                        + $"{view.Remainder}, "
-                        + $"loop counter {view.LoopCounter}, stack {view.StackSlots} slots, heap {view.HeapBytes} bytes"
-                )
+                $"pc {view.ProgramCounter}, equal flag {(view.EqualFlag ? "set" : "clear")}, remainder "
+                    + $"{view.Remainder}, "
+                    + $"loop counter {view.LoopCounter}, stack {view.StackSlots} slots, heap {view.HeapBytes} bytes"
             )
         );
         return [.. lines];
@@ -121,7 +117,7 @@ internal static class Tables
             table.Add(
                 new(TextStyle.Heading, symbol.Name),
                 new(TextStyle.Plain, kind),
-                new(TextStyle.Plain, symbol.Value.ToString("R", CultureInfo.InvariantCulture))
+                new(TextStyle.Plain, symbol.Value.ToString("R"))
             );
         }
         return table.ToLines();
@@ -141,7 +137,7 @@ internal static class Tables
             ),
         ];
 
-        string Number(int index) => (first + index).ToString(CultureInfo.InvariantCulture);
+        string Number(int index) => (first + index).ToString();
     }
 
     // Keeps the end of a long name, which is the part that distinguishes files.
@@ -178,7 +174,7 @@ internal static class Tables
 
     private static string Status(ProgramDescription program) =>
         program is { HasEnded: true, Status: ProgramStatus.Completed or ProgramStatus.Failed }
-            ? string.Create(CultureInfo.InvariantCulture, $"{Texts.Status(program.Status)} {program.ExitCode}")
+            ? $"{Texts.Status(program.Status)} {program.ExitCode}"
             : Texts.Status(program.Status);
 
     private static TextStyle StyleOf(ProgramStatus status) =>
@@ -197,8 +193,8 @@ internal static class Tables
     private static string Age(TimeSpan age) =>
         age switch
         {
-            { TotalMinutes: < 1 } => string.Create(CultureInfo.InvariantCulture, $"{age.TotalSeconds:0.0} s"),
-            { TotalDays: < 1 } => age.ToString(@"h\:mm\:ss", CultureInfo.InvariantCulture),
-            _ => string.Create(CultureInfo.InvariantCulture, $"{(long)age.TotalDays} d {age:h\\:mm}"),
+            { TotalMinutes: < 1 } => $"{age.TotalSeconds:0.0} s",
+            { TotalDays: < 1 } => age.ToString(@"h\:mm\:ss"),
+            _ => $"{(long)age.TotalDays} d {age:h\\:mm}",
         };
 }

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Iridium.Actors;
 using Iridium.Node.Text;
 using Iridium.Vm.Execution;
@@ -40,12 +39,12 @@ internal static class Texts
     public const string NoFile = "No file was specified.";
     public const string TooManyLines = "Too many lines are queued; this line was discarded.";
 
-    private static readonly string AliasRule = Invariant($"1 to {NodeAlias.MaxLength} of A-Z a-z 0-9 . _ -");
+    private static readonly string AliasRule = $"1 to {NodeAlias.MaxLength} of A-Z a-z 0-9 . _ -";
 
     public static string HistoryPrompt(string program) => $"({program}) ";
 
     public static string LineTooLong(int limit) =>
-        Invariant($"The line was discarded because it is longer than {limit} characters. Put the code in a file.");
+        $"The line was discarded because it is longer than {limit} characters. Put the code in a file.";
 
     public static string DidYouMean(string name) => $"Did you mean {name}? {ListOfCommands}";
 
@@ -54,7 +53,7 @@ internal static class Texts
     public static string InvalidAlias(string text) => $"`{text}` is not a valid alias. Use {AliasRule}";
 
     public static string InvalidCount(string text, int max) =>
-        Invariant($"`{text}` is not a number of instructions from 1 to {max}.");
+        $"`{text}` is not a number of instructions from 1 to {max}.";
 
     public static string InvalidPeer(string text) =>
         $"`{text}` is not a node address. Specify a host and a port, such as 127.0.0.1 2254.";
@@ -128,8 +127,8 @@ internal static class Texts
         $"This node's store belongs to the cluster of {member}, so this node has joined that cluster.";
 
     public static string AliasStillTaken(string holder, TimeSpan timeout) =>
-        Invariant($"{holder} has this node's alias. It may have just stopped, so the join is retried for ")
-        + Invariant($"{timeout.TotalSeconds:0.#} s.");
+        $"{holder} has this node's alias. It may have just stopped, so the join is retried for "
+        + $"{timeout.TotalSeconds:0.#} s.";
 
     public static string AliasTaken(string alias, string holder) =>
         $"The alias {alias} is taken by {holder}, so this node is leaving. Start it with another --node-alias.";
@@ -173,18 +172,18 @@ internal static class Texts
 
     public static (string Text, TextStyle Style) ProgramExited(string label, ProgramExit exit)
     {
-        string after = Invariant($"after {exit.Fuel} instructions");
+        string after = $"after {exit.Fuel} instructions";
         (string text, TextStyle style) = exit.Status switch
         {
-            ProgramStatus.Completed => (Invariant($"finished with code {exit.Code} {after}"), TextStyle.Quiet),
+            ProgramStatus.Completed => ($"finished with code {exit.Code} {after}", TextStyle.Quiet),
             ProgramStatus.Failed => (
-                $"{exit.Crash?.Result.ToText() ?? Invariant($"failed with code {exit.Code}")} {after}",
+                $"{exit.Crash?.Result.ToText() ?? $"failed with code {exit.Code}"} {after}",
                 TextStyle.Bad
             ),
             ProgramStatus.Lost => ("was lost with its node", TextStyle.Bad),
             _ => ($"was killed {after}", TextStyle.Warning),
         };
-        string restart = exit.RestartsIn is { } delay ? Invariant($"; restarting in {delay.TotalSeconds:0.0##} s") : "";
+        string restart = exit.RestartsIn is { } delay ? $"; restarting in {delay.TotalSeconds:0.0##} s" : "";
         return ($"{label} {text}{restart}", style);
     }
 
@@ -195,11 +194,9 @@ internal static class Texts
         return text[(text.IndexOf('\n') + 1)..];
     }
 
-    public static string ProgramRestarted(string label, int run) => Invariant($"{label} restarted, run {run}");
+    public static string ProgramRestarted(string label, int run) => $"{label} restarted, run {run}";
 
-    public static string Suppressed(int lines) => Invariant($"... {lines} more lines were not shown");
+    public static string Suppressed(int lines) => $"... {lines} more lines were not shown";
 
-    private static string Location(ProgramAttached at) => Invariant($"{at.Node} (process {at.ProcessId})");
-
-    private static string Invariant(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
+    private static string Location(ProgramAttached at) => $"{at.Node} (process {at.ProcessId})";
 }
