@@ -15,23 +15,18 @@ internal static class ArchiveCommands
 
     private static Command Export()
     {
-        var file = new Argument<string>("file") { Description = "The archive to write, or - for standard output" };
-        var deployment = new Option<string>("--deployment") { Description = "Only this deployment", HelpName = "name" };
-        var program = new Option<string>("--program")
-        {
-            Description = "Only this program",
-            HelpName = "deployment/key",
-        };
-        var move = new Option<bool>("--move")
-        {
-            Description = "Suspend the programs first, so that they can continue where the archive is imported",
-        };
-        var store = new Option<string>("--store")
-        {
-            Description =
-                "Read this SQLite file or PostgreSQL database instead of asking a node, such as a restored backup",
-            HelpName = "location",
-        };
+        var file = new TextArgument("file", "The archive to write, or - for standard output");
+        var deployment = new TextOption("--deployment", "name", "Only this deployment");
+        var program = new TextOption("--program", "deployment/key", "Only this program");
+        var move = new FlagOption(
+            "--move",
+            "Suspend the programs first, so that they can continue where the archive is imported"
+        );
+        var store = new TextOption(
+            "--store",
+            "location",
+            "Read this SQLite file or PostgreSQL database instead of asking a node, such as a restored backup"
+        );
         return new ClientCommand(
             "export",
             "Write a tenant, a deployment or a program to an archive",
@@ -53,7 +48,7 @@ internal static class ArchiveCommands
 
     private static Command Import()
     {
-        var file = new Argument<string>("file") { Description = "The archive to read, or - for standard input" };
+        var file = new TextArgument("file", "The archive to read, or - for standard input");
         return new ClientCommand(
             "import",
             "Add an archive's programs, suspended, to the tenant that they came from or to --tenant",
@@ -64,21 +59,10 @@ internal static class ArchiveCommands
 
     private static Command Resume()
     {
-        var program = new Argument<string?>("program")
-        {
-            Description = "deployment or deployment/key",
-            Arity = ArgumentArity.ZeroOrOne,
-        };
-        var skip = new Option<bool>("--skip")
-        {
-            Description = "Fail the call that caused the quarantine instead of running it again",
-        };
-        var import = new Option<string>("--import") { Description = "All that this import has added", HelpName = "id" };
-        var deployment = new Option<string>("--deployment")
-        {
-            Description = "This deployment and its suspended programs",
-            HelpName = "name",
-        };
+        var program = new OptionalArgument("program", "deployment or deployment/key");
+        var skip = new FlagOption("--skip", "Fail the call that caused the quarantine instead of running it again");
+        var import = new TextOption("--import", "id", "All that this import has added");
+        var deployment = new TextOption("--deployment", "name", "This deployment and its suspended programs");
         var batch = new BatchOptions("resume", "Resumed");
         batch.All.Description =
             "All faulted and suspended programs of the deployment; without one, all that is suspended in the tenant";

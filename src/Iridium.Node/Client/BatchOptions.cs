@@ -18,21 +18,18 @@ internal sealed class BatchOptions(string action, string done)
 
     private readonly Option<bool> _yes = ClientCommand.NewYesOption();
 
-    private readonly Option<bool> _dryRun = new("--dry-run")
-    {
-        Description = "Show the programs that it would act on, try a call or a retry on copies, and change nothing",
-    };
+    private readonly FlagOption _dryRun = new(
+        "--dry-run",
+        "Show the programs that it would act on, try a call or a retry on copies, and change nothing"
+    );
 
-    private readonly Option<int?> _rate = new("--rate")
-    {
-        Description = "The most programs to act on in a second; the default is no limit",
-        HelpName = "count",
-    };
+    private readonly ValueOption<int?> _rate = new(
+        "--rate",
+        "count",
+        "The most programs to act on in a second; the default is no limit"
+    );
 
-    private readonly Option<bool> _noWait = new("--no-wait")
-    {
-        Description = "Print the id of the batch's job instead of waiting for it",
-    };
+    private readonly FlagOption _noWait = new("--no-wait", "Print the id of the batch's job instead of waiting for it");
 
     public Option<bool> All { get; } = new("--all") { Description = "Act on all programs of the deployment" };
 

@@ -14,47 +14,37 @@ internal static class CallCommands
 
     public static Command[] Create()
     {
-        var program = new Argument<string>("program") { Description = "The instance: deployment, or deployment/key" };
-        var function = new Argument<string>("function") { Description = "One of its functions" };
+        var program = new TextArgument("program", "The instance: deployment, or deployment/key");
+        var function = new TextArgument("function", "One of its functions");
         var arguments = new Argument<string[]>("arguments")
         {
             Description = "JSON, or else strings; name=value is a named argument",
             Arity = ArgumentArity.ZeroOrMore,
         };
-        var id = new Argument<string>("id") { Description = "The call id that `send` printed" };
-        var expression = new Argument<string>("expression")
-        {
-            Description = "A Python expression over the program's variables",
-        };
-        var follow = new Option<bool>("--follow", "-f")
-        {
-            Description = "Print the value again whenever it changes, until the program is deleted",
-        };
-        var key = new Option<string>("--idempotency-key")
-        {
-            Description = "Calls with the same key run once, and get the same result",
-            HelpName = "key",
-        };
-        var timeout = new Option<string>("--timeout")
-        {
-            Description = "How long to wait, such as 10s; the default is no limit",
-            HelpName = "duration",
-        };
-        var delay = new Option<string>("--delay")
-        {
-            Description = "How much later the call runs, such as 90s or 7d",
-            HelpName = "duration",
-        };
+        var id = new TextArgument("id", "The call id that `send` printed");
+        var expression = new TextArgument("expression", "A Python expression over the program's variables");
+        var follow = new FlagOption(
+            "--follow",
+            "Print the value again whenever it changes, until the program is deleted",
+            "-f"
+        );
+        var key = new TextOption(
+            "--idempotency-key",
+            "key",
+            "Calls with the same key run once, and get the same result"
+        );
+        var timeout = new TextOption("--timeout", "duration", "How long to wait, such as 10s; the default is no limit");
+        var delay = new TextOption("--delay", "duration", "How much later the call runs, such as 90s or 7d");
 
         string PathOf(ParseResult words) =>
             $"{ApiPath.Of(words.GetRequiredValue(program))}/" + ApiPath.Segment(words.GetRequiredValue(function));
         string BodyOf(ParseResult words) => CallArguments.ToJson(words.GetValue(arguments) ?? []);
         var calls = new BatchOptions("call", "Called");
         var cancellations = new BatchOptions("cancel", "Cancelled the calls of");
-        var cancelled = new Argument<string>("id")
-        {
-            Description = "The call id that `send` printed; a program for all its calls in flight; or a deployment",
-        };
+        var cancelled = new TextArgument(
+            "id",
+            "The call id that `send` printed; a program for all its calls in flight; or a deployment"
+        );
         Task CallBatchAsync(ParseResult words, ClientSession session)
         {
             if (words.GetValue(timeout) is not null)

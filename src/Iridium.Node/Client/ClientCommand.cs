@@ -36,7 +36,7 @@ internal sealed class ClientCommand(
             TokenCommands.Create(),
         ];
 
-    public static Option<bool> NewYesOption() => new("--yes", "-y") { Description = "Do not ask for confirmation" };
+    public static FlagOption NewYesOption() => new("--yes", "Do not ask for confirmation", "-y");
 
     /// <summary>Adds options to each client command in a tree.</summary>
     public static void AddToAll(Command tree, params Option[] options)

@@ -13,7 +13,7 @@ internal static partial class DeploymentCommands
 {
     public static Command[] Create()
     {
-        var deployment = new Argument<string>("deployment") { Description = "The deployment's name" };
+        var deployment = new TextArgument("deployment", "The deployment's name");
         var folder = new Argument<string>("folder")
         {
             Description = "Where to write them: beside the programs",

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text.Json;
 using Iridium.Actors;
 using Iridium.Client.Http;
+using Iridium.Node.Options;
 
 namespace Iridium.Node.Client;
 
@@ -10,18 +11,14 @@ internal static class EventCommands
 {
     public static Command[] Create()
     {
-        var type = new Argument<string>("type") { Description = "What has happened, such as ticket.created" };
-        var data = new Argument<string?>("data")
-        {
-            Description = "JSON, or else a string",
-            Arity = ArgumentArity.ZeroOrOne,
-        };
-        Option<string> subject = Text("--subject", "key", "What the event is about: the key of an instance");
-        Option<string> newId = Text("--id", "id", "Ignore the event if this id has come within seven days");
-        Option<string> source = Text("--source", "text", "Where the event comes from; each source has its own ids");
-        Option<string> id = Text("--id", "id", "Only the event with this id");
-        Option<string> deployment = Text("--deployment", "name", "Only the events for this deployment");
-        Option<string> program = Text("--program", "name", "Only the events for this instance, such as rules/ticket-7");
+        var type = new TextArgument("type", "What has happened, such as ticket.created");
+        var data = new OptionalArgument("data", "JSON, or else a string");
+        var subject = new TextOption("--subject", "key", "What the event is about: the key of an instance");
+        var newId = new TextOption("--id", "id", "Ignore the event if this id has come within seven days");
+        var source = new TextOption("--source", "text", "Where the event comes from; each source has its own ids");
+        var id = new TextOption("--id", "id", "Only the event with this id");
+        var deployment = new TextOption("--deployment", "name", "Only the events for this deployment");
+        var program = new TextOption("--program", "name", "Only the events for this instance, such as rules/ticket-7");
         Option<bool> yes = ClientCommand.NewYesOption();
 
         string PathOf(ParseResult words) =>
@@ -88,7 +85,4 @@ internal static class EventCommands
             ),
         ];
     }
-
-    private static Option<string> Text(string name, string helpName, string description) =>
-        new(name) { Description = description, HelpName = helpName };
 }

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Iridium.Actors;
 using Iridium.AspNetCore.Routes;
+using Iridium.Node.Options;
 using Iridium.Palladium.Errors;
 
 namespace Iridium.Node.Client;
@@ -14,22 +15,14 @@ internal static class FailureCommand
 
     public static Command Create()
     {
-        var group = new Argument<string?>("group")
-        {
-            Description = "Show only the group with this id, with its counts over time",
-            Arity = ArgumentArity.ZeroOrOne,
-        };
-        var since = new Option<string>("--since")
-        {
-            Description = "Only failures since this time (UTC), or within a duration such as 2h",
-            HelpName = "time",
-        };
-        var deployment = new Option<string>("--deployment")
-        {
-            Description = "Only failures of this deployment",
-            HelpName = "name",
-        };
-        var follow = new Option<bool>("--follow", "-f") { Description = "After the list, wait for new groups" };
+        var group = new OptionalArgument("group", "Show only the group with this id, with its counts over time");
+        var since = new TextOption(
+            "--since",
+            "time",
+            "Only failures since this time (UTC), or within a duration such as 2h"
+        );
+        var deployment = new TextOption("--deployment", "name", "Only failures of this deployment");
+        var follow = new FlagOption("--follow", "After the list, wait for new groups", "-f");
         return new ClientCommand(
             "failures",
             "List failures in groups by deployment, exception and line, the most frequent first",

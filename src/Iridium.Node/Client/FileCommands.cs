@@ -12,7 +12,7 @@ internal static class FileCommands
 
     public static Command Create()
     {
-        var program = new Argument<string>("program") { Description = "The instance: deployment, or deployment/key" };
+        var program = new TextArgument("program", "The instance: deployment, or deployment/key");
         return Create(
             program,
             "Read and change the files in a program's own file system",
@@ -34,8 +34,8 @@ internal static class FileCommands
         Func<ParseResult, string> filesOf
     )
     {
-        var path = new Argument<string>("path") { Description = "The program's file; a relative path starts at /app" };
-        var source = new Argument<string>("file") { Description = "The local file, or - for standard input" };
+        var path = new TextArgument("path", "The program's file; a relative path starts at /app");
+        var source = new TextArgument("file", "The local file, or - for standard input");
         var target = new Argument<string>("file")
         {
             Description = "The local file to write, or - for standard output",

@@ -8,58 +8,51 @@ namespace Iridium.Node.Client;
 /// <summary>The options that select programs, for <c>ps</c> and for batches.</summary>
 internal sealed class FilterOptions
 {
-    private readonly Option<string> _where = new("--where")
-    {
-        Description = "Only named programs for whose variables this Python expression is true",
-        HelpName = "expression",
-    };
+    private readonly TextOption _where = new(
+        "--where",
+        "expression",
+        "Only named programs for whose variables this Python expression is true"
+    );
 
-    private readonly Option<string> _status = new("--status")
-    {
-        Description = "Only named programs in this status",
-        HelpName = "status",
-    };
+    private readonly TextOption _status = new("--status", "status", "Only named programs in this status");
 
-    private readonly Option<string> _waitingAt = new("--waiting-at")
-    {
-        Description = "Only named programs that wait at this line, such as order.py:12",
-        HelpName = "file:line",
-    };
+    private readonly TextOption _waitingAt = new(
+        "--waiting-at",
+        "file:line",
+        "Only named programs that wait at this line, such as order.py:12"
+    );
 
-    private readonly Option<string[]> _labels = new("--label")
-    {
-        Description = "Only programs that have this label; can be repeated",
-        HelpName = "name=value",
-    };
+    private readonly ValueOption<string[]> _labels = new(
+        "--label",
+        "name=value",
+        "Only programs that have this label; can be repeated"
+    );
 
-    private readonly Option<string> _failure = new("--failure")
-    {
-        Description = "Only programs that have failed in this group of `iridium failures`",
-        HelpName = "group",
-    };
+    private readonly TextOption _failure = new(
+        "--failure",
+        "group",
+        "Only programs that have failed in this group of `iridium failures`"
+    );
 
-    private readonly Option<string> _parent = new("--parent")
-    {
-        Description = "Only programs that this program has started, even if it has been deleted since",
-        HelpName = "program",
-    };
+    private readonly TextOption _parent = new(
+        "--parent",
+        "program",
+        "Only programs that this program has started, even if it has been deleted since"
+    );
 
-    private readonly Option<string> _createdSince = new("--created-since")
-    {
-        Description = "Only named programs that were created since this time (UTC), or within a duration such as 2h",
-        HelpName = "time",
-    };
+    private readonly TextOption _createdSince = new(
+        "--created-since",
+        "time",
+        "Only named programs that were created since this time (UTC), or within a duration such as 2h"
+    );
 
-    private readonly Option<string> _createdBefore = new("--created-before")
-    {
-        Description = "Only named programs that were created before this time (UTC), or longer ago than a duration",
-        HelpName = "time",
-    };
+    private readonly TextOption _createdBefore = new(
+        "--created-before",
+        "time",
+        "Only named programs that were created before this time (UTC), or longer ago than a duration"
+    );
 
-    private readonly Option<bool> _withFailures = new("--with-failures")
-    {
-        Description = "Only named programs that have a last failure",
-    };
+    private readonly FlagOption _withFailures = new("--with-failures", "Only named programs that have a last failure");
 
     public FilterOptions() =>
         _status.CompletionSources.Add(_ => Enum.GetNames<ProgramStatus>().Select(name => name.ToLowerInvariant()));

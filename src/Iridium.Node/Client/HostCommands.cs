@@ -11,7 +11,7 @@ internal static class HostCommands
 
     public static Command Create()
     {
-        var file = new Argument<string>("file") { Description = "What the release writes with WriteHostContractAsync" };
+        var file = new TextArgument("file", "What the release writes with WriteHostContractAsync");
         return new Command("host", "Check a release of an application's host functions")
         {
             new ClientCommand(

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Iridium.Actors;
 using Iridium.AspNetCore.Routes;
+using Iridium.Node.Options;
 using Iridium.Node.Terminal;
 
 namespace Iridium.Node.Client;
@@ -13,7 +14,7 @@ internal static class JobCommands
 
     public static Command Create()
     {
-        var id = new Argument<string>("job") { Description = "The job's id" };
+        var id = new TextArgument("job", "The job's id");
         Command show = new ClientCommand("show", "Show a job's status and progress", [id], async (words, session) =>
             session.Print(await GetAsync(session, words.GetRequiredValue(id)), Describe)
         );
@@ -62,11 +63,7 @@ internal static class JobCommands
                 session.Report($"Cancelled job {words.GetValue(id)}.");
             }
         );
-        var status = new Option<string>("--status")
-        {
-            Description = "Only the programs with this outcome",
-            HelpName = "outcome",
-        };
+        var status = new TextOption("--status", "outcome", "Only the programs with this outcome");
         status.CompletionSources.Add("succeeded", "failed", "skipped");
         Command outcomes = new ClientCommand(
             "outcomes",
@@ -98,15 +95,12 @@ internal static class JobCommands
         Func<ClientSession, string, Task<string>>? describeLoss = null
     )
     {
-        var rate = new Option<int?>("--rate")
-        {
-            Description = $"The most programs to act on in a second; the default is {defaultRate}",
-            HelpName = "count",
-        };
-        var noWait = new Option<bool>("--no-wait")
-        {
-            Description = "Print the job's id instead of waiting for the job",
-        };
+        var rate = new ValueOption<int?>(
+            "--rate",
+            "count",
+            $"The most programs to act on in a second; the default is {defaultRate}"
+        );
+        var noWait = new FlagOption("--no-wait", "Print the job's id instead of waiting for the job");
         Option<bool> yes = ClientCommand.NewYesOption();
         Symbol[] symbols = describeLoss is null ? [target, rate, noWait] : [target, rate, noWait, yes];
         return new ClientCommand(name, description, symbols, async (words, session) =>

@@ -19,41 +19,33 @@ internal sealed class ListCommand
         ("CREATED", row => row.CreatedAt),
     ];
 
-    private readonly Argument<string?> _deployment = new("deployment")
-    {
-        Description = "Only the instances of this deployment, and the programs that they have started",
-        Arity = ArgumentArity.ZeroOrOne,
-    };
+    private readonly OptionalArgument _deployment = new(
+        "deployment",
+        "Only the instances of this deployment, and the programs that they have started"
+    );
 
     private readonly FilterOptions _filters = new();
 
-    private readonly Option<string> _sort = new("--sort")
-    {
-        Description = "List only named programs, by name, or by their creation: newest or oldest first",
-        HelpName = "order",
-    };
+    private readonly TextOption _sort = new(
+        "--sort",
+        "order",
+        "List only named programs, by name, or by their creation: newest or oldest first"
+    );
 
-    private readonly Option<string> _after = new("--after")
-    {
-        Description = "Only named programs that come after this one",
-        HelpName = "program",
-    };
+    private readonly TextOption _after = new("--after", "program", "Only named programs that come after this one");
 
-    private readonly Option<bool> _count = new("--count")
-    {
-        Description = "Print only the number of named programs that match",
-    };
+    private readonly FlagOption _count = new("--count", "Print only the number of named programs that match");
 
-    private readonly Option<bool> _summary = new("--summary")
-    {
-        Description = "Print only the number of named programs in each status and at each waiting line",
-    };
+    private readonly FlagOption _summary = new(
+        "--summary",
+        "Print only the number of named programs in each status and at each waiting line"
+    );
 
-    private readonly Option<string> _show = new("--show")
-    {
-        Description = "Also print these variables of each named program, such as status,cents",
-        HelpName = "variables",
-    };
+    private readonly TextOption _show = new(
+        "--show",
+        "variables",
+        "Also print these variables of each named program, such as status,cents"
+    );
 
     public Command Create()
     {

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Iridium.Actors;
 using Iridium.AspNetCore.Routes;
+using Iridium.Node.Options;
 using Iridium.Node.Terminal;
 
 namespace Iridium.Node.Client;
@@ -10,20 +11,16 @@ internal static class NotebookCommands
 {
     public static Command Create()
     {
-        var name = new Argument<string>("notebook") { Description = "The notebook's name" };
-        var code = new Argument<string>("code") { Description = "Python, or - to read it from standard input" };
-        var id = new Argument<string>("id") { Description = "The cell's call id" };
-        var key = new Option<string>("--idempotency-key")
-        {
-            Description = "Cells with the same key run once, and get the same result",
-            HelpName = "key",
-        };
-        var timeout = new Option<string>("--timeout")
-        {
-            Description = "How long to wait, such as 10s; the default is no limit",
-            HelpName = "duration",
-        };
-        var noWait = new Option<bool>("--no-wait") { Description = "Stop waiting when the cell needs an approval" };
+        var name = new TextArgument("notebook", "The notebook's name");
+        var code = new TextArgument("code", "Python, or - to read it from standard input");
+        var id = new TextArgument("id", "The cell's call id");
+        var key = new TextOption(
+            "--idempotency-key",
+            "key",
+            "Cells with the same key run once, and get the same result"
+        );
+        var timeout = new TextOption("--timeout", "duration", "How long to wait, such as 10s; the default is no limit");
+        var noWait = new FlagOption("--no-wait", "Stop waiting when the cell needs an approval");
 
         string PathOf(ParseResult words) => $"/notebooks/{ApiPath.Segment(words.GetRequiredValue(name))}";
         Waiting WaitingOf(ParseResult words) => new(words.GetValue(timeout), !words.GetValue(noWait));

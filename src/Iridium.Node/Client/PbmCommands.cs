@@ -10,11 +10,7 @@ namespace Iridium.Node.Client;
 /// <remarks>With <c>--output json</c>, each line is an object whose <c>kind</c> says what it describes.</remarks>
 internal sealed class PbmCommands
 {
-    private readonly Argument<string?> _server = new("server")
-    {
-        Description = "host:port or URL of a node's HTTP API",
-        Arity = ArgumentArity.ZeroOrOne,
-    };
+    private readonly OptionalArgument _server = new("server", "host:port or URL of a node's HTTP API");
 
     /// <param name="output">The option <c>--output</c>, which may stand anywhere.</param>
     public PbmCommands(Option output)

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Iridium.Actors;
 using Iridium.AspNetCore.Routes;
+using Iridium.Node.Options;
 using Iridium.Palladium.Errors;
 
 namespace Iridium.Node.Client;
@@ -12,22 +13,13 @@ internal static class PendingCommands
 
     public static Command Create()
     {
-        var id = new Argument<string>("id") { Description = "The id that `iridium pending` shows" };
-        var program = new Option<string>("--program")
-        {
-            Description = "Only the calls of this program, such as order/17",
-            HelpName = "name",
-        };
-        var result = new Argument<string?>("result")
-        {
-            Description = "The result of a callback, as JSON or else as text. An approval takes none",
-            Arity = ArgumentArity.ZeroOrOne,
-        };
-        var message = new Argument<string?>("message")
-        {
-            Description = "The message of the exception that the program gets",
-            Arity = ArgumentArity.ZeroOrOne,
-        };
+        var id = new TextArgument("id", "The id that `iridium pending` shows");
+        var program = new TextOption("--program", "name", "Only the calls of this program, such as order/17");
+        var result = new OptionalArgument(
+            "result",
+            "The result of a callback, as JSON or else as text. An approval takes none"
+        );
+        var message = new OptionalArgument("message", "The message of the exception that the program gets");
         string PathOf(ParseResult words) => $"/pending/{ApiPath.Segment(words.GetRequiredValue(id))}";
 
         Command show = new ClientCommand(

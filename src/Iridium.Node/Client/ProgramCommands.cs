@@ -2,6 +2,7 @@ using System.CommandLine;
 using Iridium.Actors;
 using Iridium.AspNetCore.Http;
 using Iridium.AspNetCore.Routes;
+using Iridium.Node.Options;
 
 namespace Iridium.Node.Client;
 
@@ -12,19 +13,13 @@ internal static class ProgramCommands
 {
     public static Command[] Create()
     {
-        var program = new Argument<string>("program")
-        {
-            Description = "deployment, deployment/key, or node/number for an unnamed script",
-        };
-        var target = new Argument<string>("program")
-        {
-            Description = "deployment, deployment/key or node/number; with a filter or --all, a deployment",
-        };
-        var variables = new Option<bool>("--variables")
-        {
-            Description = "Show its variables instead, which activates it",
-        };
-        var follow = new Option<bool>("--follow", "-f") { Description = "Wait for more output until the program ends" };
+        var program = new TextArgument("program", "deployment, deployment/key, or node/number for an unnamed script");
+        var target = new TextArgument(
+            "program",
+            "deployment, deployment/key or node/number; with a filter or --all, a deployment"
+        );
+        var variables = new FlagOption("--variables", "Show its variables instead, which activates it");
+        var follow = new FlagOption("--follow", "Wait for more output until the program ends", "-f");
         var limit = new Option<int>("--limit")
         {
             Description = "The number of entries, up to 1000",

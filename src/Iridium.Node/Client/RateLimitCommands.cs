@@ -12,7 +12,7 @@ internal sealed class RateLimitCommands
 {
     private const string None = "none";
 
-    private readonly Argument<string> _name = new("name") { Description = "The limit's name" };
+    private readonly TextArgument _name = new("name", "The limit's name");
     private readonly Option<string> _perSecond = Number("--per-second", "Calls that start in a second");
     private readonly Option<string> _concurrency = Number("--concurrency", "Calls that run at once");
     private readonly Option<string> _tenantPerSecond = Number("--tenant-per-second", "--per-second for each tenant");
@@ -20,11 +20,11 @@ internal sealed class RateLimitCommands
         "--tenant-concurrency",
         "--concurrency for each tenant"
     );
-    private readonly Option<string[]> _hosts = new("--host")
-    {
-        Description = $"Limit the HTTP requests to this host, such as api.example.com, or {None}; can be repeated",
-        HelpName = "host",
-    };
+    private readonly ValueOption<string[]> _hosts = new(
+        "--host",
+        "host",
+        $"Limit the HTTP requests to this host, such as api.example.com, or {None}; can be repeated"
+    );
 
     public Command Create() =>
         new ClientCommand("rate-limits", "List and change the cluster's rate limits", [], ListAsync)

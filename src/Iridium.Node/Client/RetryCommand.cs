@@ -14,24 +14,22 @@ internal static class RetryCommand
 
     public static Command Create()
     {
-        var target = new Argument<string>("call")
-        {
-            Description =
-                "A call's id, or a program for its latest failure; with a filter, --all or --waiting, a deployment",
-        };
-        var waiting = new Option<bool>("--waiting")
-        {
-            Description = "Move calls that still wait to the current version, with their deadlines and steps in flight",
-        };
-        var repeatStep = new Option<bool>("--repeat-step")
-        {
-            Description =
-                "Make a step anew even if it has changed variables or had an effect, which then happens again",
-        };
-        var again = new Option<bool>("--again")
-        {
-            Description = "Send the same call anew, on today's variables, which repeats its effects",
-        };
+        var target = new TextArgument(
+            "call",
+            "A call's id, or a program for its latest failure; with a filter, --all or --waiting, a deployment"
+        );
+        var waiting = new FlagOption(
+            "--waiting",
+            "Move calls that still wait to the current version, with their deadlines and steps in flight"
+        );
+        var repeatStep = new FlagOption(
+            "--repeat-step",
+            "Make a step anew even if it has changed variables or had an effect, which then happens again"
+        );
+        var again = new FlagOption(
+            "--again",
+            "Send the same call anew, on today's variables, which repeats its effects"
+        );
         var batch = new BatchOptions("retry", "Retried");
         return new ClientCommand(
             "retry",

@@ -12,37 +12,34 @@ namespace Iridium.Node.Client;
 internal sealed class RolloutCommands
 {
     private readonly DependencyOptions _dependencies = new();
-    private readonly Option<bool> _dryRun = new("--dry-run") { Description = "Print the plan, and deploy nothing" };
-    private readonly Option<bool> _force = new("--force")
-    {
-        Description = "Deploy even if copies of instances reject the upgrade; such instances stay on their version",
-    };
-    private readonly Option<bool> _allowFailures = new("--allow-failures")
-    {
-        Description = "Deploy even if recent calls would newly fail, or a name is undefined",
-    };
-    private readonly Option<bool> _noPlan = new("--no-plan")
-    {
-        Description = "Deploy without trying the upgrade on copies first",
-    };
-    private readonly Option<bool> _all = new("--all")
-    {
-        Description = "Try the upgrade on every instance instead of 100, however long that takes",
-    };
-    private readonly Option<bool> _prune = new("--prune")
-    {
-        Description = "Delete the variables that the new source no longer binds, instead of setting them aside",
-    };
-    private readonly Option<int?> _canary = new("--canary")
-    {
-        Description = "Give the version to this share of keys only, until `iridium promote`",
-        HelpName = "percent",
-    };
-    private readonly Option<string> _note = new("--note")
-    {
-        Description = "One line that says why; `iridium deployments versions` and the dashboard show it",
-        HelpName = "text",
-    };
+    private readonly FlagOption _dryRun = new("--dry-run", "Print the plan, and deploy nothing");
+    private readonly FlagOption _force = new(
+        "--force",
+        "Deploy even if copies of instances reject the upgrade; such instances stay on their version"
+    );
+    private readonly FlagOption _allowFailures = new(
+        "--allow-failures",
+        "Deploy even if recent calls would newly fail, or a name is undefined"
+    );
+    private readonly FlagOption _noPlan = new("--no-plan", "Deploy without trying the upgrade on copies first");
+    private readonly FlagOption _all = new(
+        "--all",
+        "Try the upgrade on every instance instead of 100, however long that takes"
+    );
+    private readonly FlagOption _prune = new(
+        "--prune",
+        "Delete the variables that the new source no longer binds, instead of setting them aside"
+    );
+    private readonly ValueOption<int?> _canary = new(
+        "--canary",
+        "percent",
+        "Give the version to this share of keys only, until `iridium promote`"
+    );
+    private readonly TextOption _note = new(
+        "--note",
+        "text",
+        "One line that says why; `iridium deployments versions` and the dashboard show it"
+    );
 
     private Symbol[] Shared => [_note, _dryRun, _force, _allowFailures, _noPlan, _all, _prune, _canary];
 
@@ -50,35 +47,33 @@ internal sealed class RolloutCommands
 
     public Command[] Create()
     {
-        var file = new Argument<string>("file")
-        {
-            Description = "The main module; the modules and packages that it imports are uploaded too",
-        };
-        var name = new Option<string>("--name")
-        {
-            Description = "The deployment's name; the default is the file's name without .py",
-            HelpName = "name",
-        };
-        var watch = new Option<bool>("--watch")
-        {
-            Description = "Deploy again whenever the file, a module that it imports or a data file is saved",
-        };
-        var grants = new Option<string[]>("--grant")
-        {
-            Description =
-                "Limit the deployment to fewer than its tenant's grants, such as host-modules=kv or end-programs=no; "
-                + "repeat it for each; without any, the deployment keeps its grants",
-            HelpName = "name=value",
-        };
+        var file = new TextArgument(
+            "file",
+            "The main module; the modules and packages that it imports are uploaded too"
+        );
+        var name = new TextOption(
+            "--name",
+            "name",
+            "The deployment's name; the default is the file's name without .py"
+        );
+        var watch = new FlagOption(
+            "--watch",
+            "Deploy again whenever the file, a module that it imports or a data file is saved"
+        );
+        var grants = new ValueOption<string[]>(
+            "--grant",
+            "name=value",
+            "Limit the deployment to fewer than its tenant's grants, such as host-modules=kv or end-programs=no; "
+                + "repeat it for each; without any, the deployment keeps its grants"
+        );
         grants.CompletionSources.Add(GrantArguments.Completions);
-        var expireAfter = new Option<string>("--expire-after")
-        {
-            Description =
-                "End instances that have been idle for this long, such as 30d; later versions keep it; 0 is never",
-            HelpName = "duration",
-        };
-        var deployment = new Argument<string>("deployment") { Description = "The deployment's name" };
-        var program = new Argument<string>("program") { Description = "deployment or deployment/key" };
+        var expireAfter = new TextOption(
+            "--expire-after",
+            "duration",
+            "End instances that have been idle for this long, such as 30d; later versions keep it; 0 is never"
+        );
+        var deployment = new TextArgument("deployment", "The deployment's name");
+        var program = new TextArgument("program", "deployment or deployment/key");
         var point = new Option<string>("--to")
         {
             Description = "An entry number, a time such as 2027-01-31T09:30:00Z, or before-upgrade",

@@ -11,32 +11,28 @@ internal static class SecretCommands
 {
     public static Command Create()
     {
-        var name = new Argument<string>("name") { Description = "The name that programs pass as secret=" };
+        var name = new TextArgument("name", "The name that programs pass as secret=");
         var host = new Option<string>("--host")
         {
             Description = "The only host and port that it is sent to, such as api.stripe.com or example.com:8443",
             Required = true,
             HelpName = "host",
         };
-        var paths = new Option<string[]>("--path")
-        {
-            Description = "Send it only to this path and those below it, such as /v1/refunds; can be repeated",
-            HelpName = "path",
-        };
-        Option<string> header = Text("--header", "header", "Send it in this header, such as Authorization");
+        var paths = new ValueOption<string[]>(
+            "--path",
+            "path",
+            "Send it only to this path and those below it, such as /v1/refunds; can be repeated"
+        );
+        var header = new TextOption("--header", "header", "Send it in this header, such as Authorization");
         header.CompletionSources.Add("Authorization", "X-Api-Key");
-        Option<string> template = Text("--template", "text", "The whole header, such as 'Bearer {value}'");
-        Option<string> basic = Text("--basic", "user", "Send it as this user's password, in Basic authentication");
-        Option<string> query = Text("--query", "parameter", "Send it in this query parameter, such as api_key");
-        Option<string> tokenUrl = Text("--oauth-token-url", "url", "Exchange it here for an OAuth access token");
-        Option<string> clientId = Text("--oauth-client-id", "id", "The OAuth client whose secret it is");
-        Option<string> scope = Text("--oauth-scope", "scopes", "The OAuth scopes, separated by spaces");
-        Option<string> audience = Text("--oauth-audience", "audience", "The OAuth audience, if the server needs one");
-        var file = new Option<string>("--from-file")
-        {
-            Description = "Read the value from this file instead of standard input",
-            HelpName = "file",
-        };
+        var template = new TextOption("--template", "text", "The whole header, such as 'Bearer {value}'");
+        var basic = new TextOption("--basic", "user", "Send it as this user's password, in Basic authentication");
+        var query = new TextOption("--query", "parameter", "Send it in this query parameter, such as api_key");
+        var tokenUrl = new TextOption("--oauth-token-url", "url", "Exchange it here for an OAuth access token");
+        var clientId = new TextOption("--oauth-client-id", "id", "The OAuth client whose secret it is");
+        var scope = new TextOption("--oauth-scope", "scopes", "The OAuth scopes, separated by spaces");
+        var audience = new TextOption("--oauth-audience", "audience", "The OAuth audience, if the server needs one");
+        var file = new TextOption("--from-file", "file", "Read the value from this file instead of standard input");
 
         string PathOf(ParseResult words) => $"/secrets/{ApiPath.Segment(words.GetRequiredValue(name))}";
         return new Command("secrets", "Manage credentials that programs can send but not read")
@@ -93,9 +89,6 @@ internal static class SecretCommands
             ),
         };
     }
-
-    public static Option<string> Text(string name, string helpName, string description) =>
-        new(name) { Description = description, HelpName = helpName };
 
     /// <remarks>The value is never an argument, which other users and the shell's history would see.</remarks>
     public static async Task<string> ReadValueAsync(string? file, ClientSession session)

@@ -13,19 +13,18 @@ internal sealed class ServerOptions(Func<string, string?> variable)
     private const string ServerVariable = "IRIDIUM_SERVER";
     private const string TenantVariable = "IRIDIUM_TENANT";
 
-    private readonly Option<string> _server = new("--server")
-    {
-        Description =
-            $"URL of a node, or of an application's API ({ServerVariable}, default {DefaultServer}); "
-            + $"{TokenVariable} holds the token",
-        HelpName = "url",
-    };
+    private readonly TextOption _server = new(
+        "--server",
+        "url",
+        $"URL of a node, or of an application's API ({ServerVariable}, default {DefaultServer}); "
+            + $"{TokenVariable} holds the token"
+    );
 
-    private readonly Option<string> _tenant = new("--tenant")
-    {
-        Description = $"The tenant ({TenantVariable}; the default is the token's own, or `default`)",
-        HelpName = "name",
-    };
+    private readonly TextOption _tenant = new(
+        "--tenant",
+        "name",
+        $"The tenant ({TenantVariable}; the default is the token's own, or `default`)"
+    );
 
     public Option[] All => [_server, _tenant];
 

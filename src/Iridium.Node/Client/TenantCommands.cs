@@ -15,7 +15,7 @@ internal static partial class TenantCommands
 {
     public static Command Create()
     {
-        var name = new Argument<string>("name") { Description = "The tenant's name" };
+        var name = new TextArgument("name", "The tenant's name");
         var changes = new Argument<string[]>("limits")
         {
             Description =
@@ -37,16 +37,16 @@ internal static partial class TenantCommands
             Required = true,
         };
         isolation.CompletionSources.Add("dedicated", "shared:", "in-process", "default");
-        var since = new Option<string>("--since")
-        {
-            Description = "The start of the period (UTC), or its duration; the default is 30d",
-            HelpName = "time",
-        };
-        var interval = new Option<string>("--interval")
-        {
-            Description = "The length of an interval, such as 5m or 1h; the default is 1d",
-            HelpName = "duration",
-        };
+        var since = new TextOption(
+            "--since",
+            "time",
+            "The start of the period (UTC), or its duration; the default is 30d"
+        );
+        var interval = new TextOption(
+            "--interval",
+            "duration",
+            "The length of an interval, such as 5m or 1h; the default is 1d"
+        );
 
         string PathOf(ParseResult words) => $"/tenants/{ApiPath.Segment(words.GetRequiredValue(name))}";
         Command Change(string verb, string description, string action, string done) =>

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Iridium.AspNetCore.Routes;
+using Iridium.Node.Options;
 
 namespace Iridium.Node.Client;
 
@@ -8,7 +9,7 @@ internal static class TokenCommands
 {
     public static Command Create()
     {
-        var name = new Argument<string>("name") { Description = "Who or what uses the token, for the audit log" };
+        var name = new TextArgument("name", "Who or what uses the token, for the audit log");
         var roles = new Option<string[]>("--role")
         {
             Description = "read, call, deploy, approve, operate or admin; repeat it, or separate them by commas",
@@ -16,12 +17,12 @@ internal static class TokenCommands
             HelpName = "role",
         };
         roles.CompletionSources.Add("read", "call", "deploy", "approve", "operate", "admin");
-        var lifetime = new Option<string>("--expires-in")
-        {
-            Description = "How long it is valid, such as 90d; the default is no limit",
-            HelpName = "duration",
-        };
-        var id = new Argument<string>("id") { Description = "The id that `token list` shows" };
+        var lifetime = new TextOption(
+            "--expires-in",
+            "duration",
+            "How long it is valid, such as 90d; the default is no limit"
+        );
+        var id = new TextArgument("id", "The id that `token list` shows");
         return new Command("token", "Manage access tokens for the HTTP API")
         {
             new ClientCommand(

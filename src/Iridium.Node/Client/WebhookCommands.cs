@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Iridium.Actors.Client;
 using Iridium.AspNetCore.Routes;
+using Iridium.Node.Options;
 
 namespace Iridium.Node.Client;
 
@@ -9,25 +10,17 @@ internal static class WebhookCommands
 {
     public static Command Create()
     {
-        var name = new Argument<string>("name") { Description = "Its events have the type webhook.NAME" };
-        Option<string> verify = SecretCommands.Text("--verify", "scheme", "How the sender signs");
+        var name = new TextArgument("name", "Its events have the type webhook.NAME");
+        var verify = new TextOption("--verify", "scheme", "How the sender signs");
         verify.AcceptOnlyFromAmong(WebhookScheme.All).Required = true;
-        Option<string> header = SecretCommands.Text("--header", "header", "For hmac: the header with the signature");
-        Option<string> prefix = SecretCommands.Text("--prefix", "text", "For hmac: what precedes it, such as sha256=");
-        Option<string> encoding = SecretCommands.Text("--encoding", "encoding", "For hmac: hex (default) or base64");
+        var header = new TextOption("--header", "header", "For hmac: the header with the signature");
+        var prefix = new TextOption("--prefix", "text", "For hmac: what precedes it, such as sha256=");
+        var encoding = new TextOption("--encoding", "encoding", "For hmac: hex (default) or base64");
         encoding.AcceptOnlyFromAmong(WebhookScheme.Encodings);
-        Option<string> algorithm = SecretCommands.Text(
-            "--algorithm",
-            "hash",
-            "For hmac: sha256 (default), sha1 or sha512"
-        );
+        var algorithm = new TextOption("--algorithm", "hash", "For hmac: sha256 (default), sha1 or sha512");
         algorithm.AcceptOnlyFromAmong(WebhookScheme.Algorithms);
-        Option<string> time = SecretCommands.Text(
-            "--timestamp-prefix",
-            "text",
-            "For hmac: what precedes a signed time"
-        );
-        Option<string> file = SecretCommands.Text("--from-file", "file", "Read the keys from this file");
+        var time = new TextOption("--timestamp-prefix", "text", "For hmac: what precedes a signed time");
+        var file = new TextOption("--from-file", "file", "Read the keys from this file");
 
         string PathOf(ParseResult words) => $"/webhooks/{ApiPath.Segment(words.GetRequiredValue(name))}";
         return new Command("webhooks", "Manage the URLs at which other services deliver events")

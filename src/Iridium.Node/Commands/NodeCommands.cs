@@ -41,7 +41,7 @@ internal sealed class NodeCommands(SettingOptions settings)
         {
             Description = "Another name or address at which HTTPS clients reach the nodes; can be repeated",
         };
-        var force = new Option<bool>("--force") { Description = "Renew certificates that exist" };
+        var force = new FlagOption("--force", "Renew certificates that exist");
         return new LocalCommand(
             "certs",
             "Create a certificate authority and node certificates, for --tls",
@@ -66,10 +66,7 @@ internal sealed class NodeCommands(SettingOptions settings)
             Description = $"The number of nodes, from 1 to {MaxDevNodes}",
             DefaultValueFactory = _ => "3",
         };
-        var demo = new Option<bool>("--demo")
-        {
-            Description = "Run a small shop under light load, with a bug to find in the dashboard",
-        };
+        var demo = new FlagOption("--demo", "Run a small shop under light load, with a bug to find in the dashboard");
         return new LocalCommand(
             "dev",
             "Start a cluster of several nodes on this machine, and open the first one's shell",
@@ -99,13 +96,13 @@ internal sealed class NodeCommands(SettingOptions settings)
 
     public Command Store()
     {
-        var script = new Option<bool>("--script") { Description = "Print the SQL instead of running it" };
-        var name = new Argument<string>("name") { Description = "Who uses the token, for the audit log" };
-        var tenant = new Option<string>("--tenant") { Description = "Only this tenant", HelpName = "name" };
-        var repair = new Option<bool>("--repair")
-        {
-            Description = "Correct counts, and discard damaged data that no program's state depends on",
-        };
+        var script = new FlagOption("--script", "Print the SQL instead of running it");
+        var name = new TextArgument("name", "Who uses the token, for the audit log");
+        var tenant = new TextOption("--tenant", "name", "Only this tenant");
+        var repair = new FlagOption(
+            "--repair",
+            "Correct counts, and discard damaged data that no program's state depends on"
+        );
         return new Command("store", "Manage the database of named programs")
         {
             Define(

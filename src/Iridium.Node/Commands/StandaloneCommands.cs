@@ -15,18 +15,13 @@ internal sealed class StandaloneCommands(Func<string, string?> variable)
 {
     private readonly DependencyOptions _dependencies = new();
 
-    private readonly Option<string[]> _environment = new("--env")
-    {
-        Description =
-            "Set an environment variable for the program, or pass yours on with a name alone. It sees no others",
-        HelpName = "NAME[=value]",
-    };
+    private readonly ValueOption<string[]> _environment = new(
+        "--env",
+        "NAME[=value]",
+        "Set an environment variable for the program, or pass yours on with a name alone. It sees no others"
+    );
 
-    private readonly Option<string> _fuel = new("--fuel")
-    {
-        Description = "Stop the program after this many instructions",
-        HelpName = "count",
-    };
+    private readonly TextOption _fuel = new("--fuel", "count", "Stop the program after this many instructions");
 
     public Argument<string> File { get; } =
         new("program")
@@ -88,10 +83,10 @@ internal sealed class StandaloneCommands(Func<string, string?> variable)
             Description = "Python or assembly files, or folders that contain them",
             Arity = ArgumentArity.OneOrMore,
         };
-        var allWarnings = new Option<bool>(PackageWarnings.Option)
-        {
-            Description = "Print each warning in imported packages, instead of one line for each package",
-        };
+        var allWarnings = new FlagOption(
+            PackageWarnings.Option,
+            "Print each warning in imported packages, instead of one line for each package"
+        );
         return new(
             "check",
             "Report the errors in programs without running them",
@@ -120,11 +115,7 @@ internal sealed class StandaloneCommands(Func<string, string?> variable)
             Arity = ArgumentArity.ZeroOrMore,
             DefaultValueFactory = _ => ["."],
         };
-        var names = new Option<string>("-k")
-        {
-            Description = "Run only the tests whose names match: -k \"cart and not slow\"",
-            HelpName = "words",
-        };
+        var names = new TextOption("-k", "words", "Run only the tests whose names match: -k \"cart and not slow\"");
         return new(
             "test",
             "Run pytest-style or unittest-style tests from files, or from test_*.py in folders",
@@ -161,15 +152,15 @@ internal sealed class StandaloneCommands(Func<string, string?> variable)
 
     private LocalCommand Build()
     {
-        var source = new Argument<string>("program") { Description = "A Python or assembly file" };
+        var source = new TextArgument("program", "A Python or assembly file");
         var image = new Option<string>("--image", "-o")
         {
             Description = "The file to write; the default is the program's name with the extension .pie",
         };
-        var show = new Option<bool>("--show")
-        {
-            Description = "Print the instructions under their source lines instead of writing a file",
-        };
+        var show = new FlagOption(
+            "--show",
+            "Print the instructions under their source lines instead of writing a file"
+        );
         return new(
             "build",
             "Compile a program to an image that any node can run",
