@@ -166,7 +166,7 @@ internal sealed class NodeService(
                 )
                 : null;
         screen.Write([.. resources.Notes.Select(note => ScreenLine.Of(note, TextStyle.Quiet))]);
-        Action<ShellEffect>? session = null;
+        Action<ScreenEvent>? session = null;
         // A session prompts as soon as it is created, and piped input arrives before Open returns.
         var opening = new Lock();
         screen.Start(effect =>
@@ -175,7 +175,7 @@ internal sealed class NodeService(
             {
                 if (session is not null)
                     session(effect);
-                else if (effect is not ShellEffect.Submit)
+                else if (effect is not ScreenEvent.LineTyped)
                     result.End(ExitCode.Interrupted);
             }
         });

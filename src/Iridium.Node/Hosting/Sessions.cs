@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Akka.Actor;
 using Iridium.Actors;
 using Iridium.Node.Client;
@@ -23,7 +24,7 @@ internal sealed class Sessions(
     public TimeSpan CompletionTimeout { get; init; } = TimeSpan.FromMilliseconds(500);
 
     /// <returns>The receiver of the screen's input.</returns>
-    public Action<ShellEffect> Open(IScreen screen, string? firstLine = null)
+    public Action<ScreenEvent> Open(IScreen screen, string? firstLine = null)
     {
         ShellOptions options = ShellOptions.From(system.Settings.Config) with { FirstLine = firstLine };
         var tool = new ShellTool(services, options);
@@ -33,15 +34,7 @@ internal sealed class Sessions(
         );
         if (screen is ILocalScreen)
             _local = session;
-        return effect =>
-            session.Tell(
-                effect switch
-                {
-                    ShellEffect.Submit submit => new ReplMessages.LineTyped(submit.Line),
-                    ShellEffect.Interrupt => ReplMessages.Interrupted.Instance,
-                    _ => ReplMessages.InputEnded.Instance,
-                }
-            );
+        return input => session.Tell(input);
     }
 
     /// <summary>Returns the aliases or program names that start with a prefix.</summary>
@@ -67,7 +60,7 @@ internal sealed class Sessions(
     public IEnumerable<string> Complete(string typed)
     {
         IEnumerable<string> names = WithinTimeout(async token =>
-            (await _local.Ask<ReplMessages.Completed>(new ReplMessages.Complete(typed), token)).Names
+            await _local.Ask<ImmutableArray<string>>(new ReplActor.Complete(typed), token)
         );
         if (typed.Contains('.'))
             return names;

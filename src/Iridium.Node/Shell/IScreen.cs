@@ -5,7 +5,7 @@ namespace Iridium.Node.Shell;
 
 /// <summary>
 /// The display of one session: a console, a remote shell's socket, or a test. The session writes whole lines and
-/// prompts for the next one. Typed lines reach its actor as <see cref="ReplMessages.LineTyped"/>.
+/// prompts for the next one. Typed lines reach its actor as <see cref="ScreenEvent.LineTyped"/>.
 /// </summary>
 /// <remarks>
 /// The session's actor makes one call at a time, from varying threads. A call must not block for long or call back into

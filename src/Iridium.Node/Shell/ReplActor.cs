@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
 using Iridium.Actors;
@@ -42,10 +43,10 @@ internal sealed class ReplActor : ReceiveActor, IWithTimers
         _prompt = new PromptEvaluator(client, options.RequestTimeout, item => self.Ask(item, _stopped.Token));
         _requests = new RequestHandler(client, cluster, _prompt, files, options);
 
-        On<ReplMessages.LineTyped>(line => _session.OnLine(line.Text));
-        On<ReplMessages.Interrupted>(_ => _session.OnInterrupt());
-        On<ReplMessages.InputEnded>(_ => _session.OnInputEnded());
-        Receive<ReplMessages.Complete>(OnComplete);
+        On<ScreenEvent.LineTyped>(typed => _session.OnLine(typed.Line));
+        On<ScreenEvent.Interrupted>(_ => _session.OnInterrupt());
+        On<ScreenEvent.InputEnded>(_ => _session.OnInputEnded());
+        Receive<Complete>(OnComplete);
         On<TimerFired>(fired => _session.OnTimer(fired.Timer));
         On<Replied>(OnReplied);
         OnAsked<Printed>(printed => _session.OnOutput(printed.Request, printed.Line));
@@ -64,6 +65,9 @@ internal sealed class ReplActor : ReceiveActor, IWithTimers
         /// <summary>Waits for the acknowledgement of the latest update.</summary>
         public IActorRef Reader { get; set; } = ActorRefs.Nobody;
     }
+
+    /// <summary>Asks for the sorted names that complete a partial one, such as <c>order.cou</c>.</summary>
+    public sealed record Complete(string Typed);
 
     private sealed record TimerFired(SessionTimer Timer);
 
@@ -135,10 +139,10 @@ internal sealed class ReplActor : ReceiveActor, IWithTimers
             Sender.Tell(Akka.Done.Instance);
         });
 
-    private void OnComplete(ReplMessages.Complete complete) =>
+    private void OnComplete(Complete complete) =>
         _prompt
             .CompleteAsync(complete.Typed, _stopped.Token)
-            .PipeTo(Sender, Self, names => new ReplMessages.Completed(names), _ => new ReplMessages.Completed([]));
+            .PipeTo(Sender, Self, failure: _ => ImmutableArray<string>.Empty);
 
     private void OnReplied(Replied replied)
     {

@@ -27,23 +27,27 @@ internal sealed partial class Session
             case PromptEvent.InputRequested:
                 PromptForInput();
                 break;
-            case PromptEvent.Incomplete:
+            case PromptEvent.Finished(PromptOutcome.Incomplete):
                 string? typed = _typed;
                 EndEvaluation();
                 _typed = typed;
                 _mode = InputMode.Continuation;
                 break;
-            case PromptEvent.Rejected rejected:
+            case PromptEvent.Finished(PromptOutcome.Rejected rejected):
                 foreach (string error in rejected.Errors)
                     Print(error, TextStyle.Bad);
                 EndEvaluation();
                 break;
-            case PromptEvent.Ended ended:
+            case PromptEvent.Finished(PromptOutcome.Ended ended):
                 EndEvaluation();
                 if (ended.Report is { } report)
                     Print(report, TextStyle.Bad);
                 else if (Texts.EvaluationEnded(ended.Result) is { } message)
                     Print(message.Text, message.Style);
+                break;
+            case PromptEvent.Interrupted:
+                EndEvaluation();
+                Print(Texts.Stopped, TextStyle.Warning);
                 break;
             case PromptEvent.Failed failed:
                 EndEvaluation();

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Runtime.InteropServices;
 using System.Text;
 using System.Threading.Channels;
+using Iridium.Node.Shell;
 using Iridium.Node.Text;
 
 namespace Iridium.Node.Terminal;
@@ -68,7 +69,7 @@ public sealed class ConsoleScreen : ILocalScreen, IDisposable
 
     /// <summary>Starts the key reader and the render loop.</summary>
     /// <param name="perform">Receives the user's input, on one thread.</param>
-    public void Start(Action<ShellEffect> perform)
+    public void Start(Action<ScreenEvent> perform)
     {
         new Thread(ReadKeys) { IsBackground = true, Name = "console keys" }.Start();
         _ = Task.Run(() => Run(perform))
@@ -117,12 +118,12 @@ public sealed class ConsoleScreen : ILocalScreen, IDisposable
         }
     }
 
-    private async Task Run(Action<ShellEffect> perform)
+    private async Task Run(Action<ScreenEvent> perform)
     {
         (int columns, int rows) = Size();
         ShellState state = ShellState.Start(columns, rows, _color);
         var output = new StringBuilder();
-        List<ShellEffect> effects = [];
+        List<ScreenEvent> effects = [];
         output.Append(KeyReader.EnableBracketedPaste);
         try
         {
@@ -134,7 +135,7 @@ public sealed class ConsoleScreen : ILocalScreen, IDisposable
                 _out.Write(output);
                 _out.Flush();
                 output.Clear();
-                foreach (ShellEffect effect in effects)
+                foreach (ScreenEvent effect in effects)
                     Perform(effect, perform);
                 effects.Clear();
             }
@@ -146,7 +147,7 @@ public sealed class ConsoleScreen : ILocalScreen, IDisposable
         }
     }
 
-    private ShellState Take(ShellState state, ShellInput input, StringBuilder output, List<ShellEffect> effects)
+    private ShellState Take(ShellState state, ShellInput input, StringBuilder output, List<ScreenEvent> effects)
     {
         if (input is ShellInput.Written written)
             Interlocked.Add(ref _waiting, -written.Lines.Length);
@@ -164,16 +165,16 @@ public sealed class ConsoleScreen : ILocalScreen, IDisposable
         return next.After(new ShellInput.Written([note]), _editor, output, effects);
     }
 
-    private void Perform(ShellEffect effect, Action<ShellEffect> perform)
+    private void Perform(ScreenEvent effect, Action<ScreenEvent> perform)
     {
         switch (effect)
         {
-            case ShellEffect.Exit exit:
+            case ScreenEvent.Closed exit:
                 _out.Write(KeyReader.DisableBracketedPaste);
                 _out.Flush();
                 _closed.TrySetResult(exit.Code);
                 break;
-            case ShellEffect.Suspend:
+            case ScreenEvent.Suspended:
                 Suspend();
                 break;
             default:

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Iridium.Node.Shell;
 using Iridium.Node.Text;
 
 namespace Iridium.Node.Terminal;
@@ -13,7 +14,7 @@ public sealed class DaemonScreen(TextWriter output) : ILocalScreen
 
     public Task<int> Closed => _closed.Task;
 
-    public void Start(Action<ShellEffect> perform)
+    public void Start(Action<ScreenEvent> perform)
     {
         // There is no input to read.
     }

@@ -10,5 +10,5 @@ public interface ILocalScreen : IScreen
 
     /// <summary>Starts reading input.</summary>
     /// <param name="perform">Receives the user's input, on one thread at a time.</param>
-    void Start(Action<ShellEffect> perform);
+    void Start(Action<ScreenEvent> perform);
 }

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Threading.Channels;
+using Iridium.Node.Shell;
 using Iridium.Node.Text;
 using Iridium.Palladium.Errors;
 
@@ -32,7 +33,7 @@ public sealed class PlainScreen : ILocalScreen
 
     public Task<int> Closed => _closed.Task;
 
-    public void Start(Action<ShellEffect> perform) =>
+    public void Start(Action<ScreenEvent> perform) =>
         new Thread(() => ReadLines(perform)) { IsBackground = true, Name = "standard input" }.Start();
 
     public void Write(ImmutableArray<ScreenLine> lines) =>
@@ -51,7 +52,7 @@ public sealed class PlainScreen : ILocalScreen
         _closed.TrySetResult(exitCode);
     }
 
-    private void ReadLines(Action<ShellEffect> perform)
+    private void ReadLines(Action<ScreenEvent> perform)
     {
         while (_prompts.Reader.WaitToReadAsync().AsTask().GetAwaiter().GetResult())
         {
@@ -61,12 +62,12 @@ public sealed class PlainScreen : ILocalScreen
                 prompt = asked;
             if (ReadLine(prompt) is { } line)
             {
-                perform(new ShellEffect.Submit(line));
+                perform(new ScreenEvent.LineTyped(line));
                 continue;
             }
             if (!_echo)
                 Put(Environment.NewLine);
-            perform(new ShellEffect.EndInput());
+            perform(new ScreenEvent.InputEnded());
             return;
         }
     }

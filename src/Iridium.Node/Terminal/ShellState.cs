@@ -22,23 +22,6 @@ public abstract record ShellInput
     public sealed record Closed(int ExitCode) : ShellInput;
 }
 
-/// <summary>An effect of the terminal's state machine, other than drawing.</summary>
-public abstract record ShellEffect
-{
-    private ShellEffect() { }
-
-    public sealed record Submit(string Line) : ShellEffect;
-
-    public sealed record Interrupt : ShellEffect;
-
-    public sealed record EndInput : ShellEffect;
-
-    public sealed record Exit(int Code) : ShellEffect;
-
-    /// <summary>Ctrl+Z: suspend the process.</summary>
-    public sealed record Suspend : ShellEffect;
-}
-
 /// <summary>
 /// The terminal's state machine: a state and an input give the next state, the characters to write, and effects. Keys
 /// that are pressed without a prompt are queued until the next one, except Ctrl+C.
@@ -54,7 +37,7 @@ public sealed record ShellState(TerminalView View, LineState Line, ImmutableQueu
 
     /// <param name="output">Receives the characters to write to the terminal.</param>
     /// <param name="effects">Receives the effects, in order.</param>
-    public ShellState After(ShellInput input, LineEditor editor, StringBuilder output, List<ShellEffect> effects)
+    public ShellState After(ShellInput input, LineEditor editor, StringBuilder output, List<ScreenEvent> effects)
     {
         switch (input)
         {
@@ -63,15 +46,15 @@ public sealed record ShellState(TerminalView View, LineState Line, ImmutableQueu
             case ShellInput.Resized size:
                 return Drawn(Current.Resize(size.Columns, size.Rows), output);
             case ShellInput.Closed closed:
-                effects.Add(new ShellEffect.Exit(closed.ExitCode));
+                effects.Add(new ScreenEvent.Closed(closed.ExitCode));
                 return Drawn(View.Show(null, "", 0), output);
             case ShellInput.Prompted prompted:
                 return Drawn(View.Show(prompted.Text, Line.Text, Line.Cursor), output).Replay(editor, output, effects);
             case ShellInput.KeyPressed { Stroke.Key: Key.Interrupt } when View.Prompt is null:
-                effects.Add(new ShellEffect.Interrupt());
+                effects.Add(new ScreenEvent.Interrupted());
                 return this with { Waiting = ImmutableQueue<Keystroke>.Empty };
             case ShellInput.KeyPressed { Stroke.Key: Key.Suspend }:
-                effects.Add(new ShellEffect.Suspend());
+                effects.Add(new ScreenEvent.Suspended());
                 return this;
             case ShellInput.KeyPressed pressed when View.Prompt is null:
                 return this with { Waiting = Waiting.Enqueue(pressed.Stroke) };
@@ -99,7 +82,7 @@ public sealed record ShellState(TerminalView View, LineState Line, ImmutableQueu
         return this with { View = drawn.View };
     }
 
-    private ShellState Replay(LineEditor editor, StringBuilder output, List<ShellEffect> effects)
+    private ShellState Replay(LineEditor editor, StringBuilder output, List<ScreenEvent> effects)
     {
         ShellState state = this;
         while (state.View.Prompt is not null && !state.Waiting.IsEmpty)
@@ -110,7 +93,7 @@ public sealed record ShellState(TerminalView View, LineState Line, ImmutableQueu
         return state;
     }
 
-    private ShellState Press(Keystroke stroke, LineEditor editor, StringBuilder output, List<ShellEffect> effects)
+    private ShellState Press(Keystroke stroke, LineEditor editor, StringBuilder output, List<ScreenEvent> effects)
     {
         bool isInBlock = View.Prompt == Texts.ContinuationPrompt;
         if (isInBlock && stroke.Key == Key.Tab && Line.Cursor == 0)
@@ -125,14 +108,14 @@ public sealed record ShellState(TerminalView View, LineState Line, ImmutableQueu
                 next = next.Drawn(Current.Finish(""), output) with { BlankLines = $"{BlankLines}{blank.Line}\n" };
                 return next.Drawn(next.View.Show(View.Prompt, line.Text, line.Cursor), output);
             case LineEvent.Submitted submitted:
-                effects.Add(new ShellEffect.Submit(BlankLines + submitted.Line));
+                effects.Add(new ScreenEvent.LineTyped(BlankLines + submitted.Line));
                 return next.Drawn(Current.Finish(""), output) with { BlankLines = "" };
             case LineEvent.Interrupted:
-                effects.Add(new ShellEffect.Interrupt());
+                effects.Add(new ScreenEvent.Interrupted());
                 ShellState finished = next.Drawn(Current.Finish("^C"), output) with { BlankLines = "" };
                 return finished.Drawn(finished.View.Show(View.Prompt, line.Text, line.Cursor), output);
             case LineEvent.Ended:
-                effects.Add(new ShellEffect.EndInput());
+                effects.Add(new ScreenEvent.InputEnded());
                 return next.Drawn(Current.Finish(""), output);
             case LineEvent.ScreenCleared:
                 return next.Drawn(Current.Clear(), output);

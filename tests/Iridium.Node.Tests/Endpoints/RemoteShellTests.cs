@@ -45,7 +45,7 @@ public sealed class RemoteShellTests : IAsyncLifetime
     public Task DisposeAsync() => _server.DisposeAsync().AsTask().WaitAsync(Timeout);
 
     /// <summary>A session that replies to every line with <c>got …</c>, and says farewell.</summary>
-    private Action<ShellEffect> Open(IScreen screen)
+    private Action<ScreenEvent> Open(IScreen screen)
     {
         _last = screen;
         screen.Write([ScreenLine.Of("Welcome")]);
@@ -54,11 +54,11 @@ public sealed class RemoteShellTests : IAsyncLifetime
         {
             switch (effect)
             {
-                case ShellEffect.Submit submit:
+                case ScreenEvent.LineTyped submit:
                     screen.Write([ScreenLine.Of("got " + submit.Line)]);
                     screen.Prompt(">>> ");
                     break;
-                case ShellEffect.Interrupt:
+                case ScreenEvent.Interrupted:
                     screen.Write([ScreenLine.Of("interrupted")]);
                     break;
                 default:

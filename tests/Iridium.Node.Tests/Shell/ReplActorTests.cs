@@ -39,7 +39,7 @@ public sealed class ReplActorTests
         await using var node = new ShellNode("iridium.shell.foreground-timeout = 1h");
         await node.Screen.Shows("[>>> ]");
         await node.Type("print('begun', flush=True); any(False for _ in iter(int, 1))", "begun");
-        node.Repl.Tell(ReplMessages.Interrupted.Instance);
+        node.Repl.Tell(new ScreenEvent.Interrupted());
         await node.Screen.Shows("Stopped.\n[>>> ]");
         await node.Type("!quit", "[closed 0]");
     }
@@ -54,7 +54,7 @@ public sealed class ReplActorTests
         node.Type("load $0 #1");
         node.Type("!spawn hello.iasm");
         node.Type("!registers");
-        node.Repl.Tell(ReplMessages.InputEnded.Instance);
+        node.Repl.Tell(new ScreenEvent.InputEnded());
         await node.Screen.Shows("[closed 0]");
         string text = node.Screen.Text;
         Assert.Contains("node1/1 | Hello from Iridium\n", text, StringComparison.Ordinal);
@@ -66,7 +66,7 @@ public sealed class ReplActorTests
     {
         await using var node = new ShellNode();
         await node.Screen.Shows("[>>> ]");
-        Assert.True(await node.Repl.GracefulStop(TimeSpan.FromSeconds(60), ReplMessages.InputEnded.Instance));
+        Assert.True(await node.Repl.GracefulStop(TimeSpan.FromSeconds(60), new ScreenEvent.InputEnded()));
         Assert.EndsWith("Farewell! Have a great day!\n[closed 0]\n", node.Screen.Text, StringComparison.Ordinal);
     }
 
@@ -77,7 +77,7 @@ public sealed class ReplActorTests
         int at = await node.Type("input('name? ').upper()", "[name? ]");
         at = await node.Type("ada", "'ADA'", at);
         at = await node.Type("input('again? ')", "[again? ]", at);
-        node.Repl.Tell(ReplMessages.Interrupted.Instance);
+        node.Repl.Tell(new ScreenEvent.Interrupted());
         at = await node.Screen.Shows("Stopped.\n[>>> ]", at);
         await node.Type("6 * 7", "42", at);
     }
@@ -146,7 +146,7 @@ public sealed class ReplActorTests
         at = await node.Type("!iridium ps --output json", """{"id":"counter/a/b %2F",""", at);
         at = await node.Type("!delete counter --all", "add --yes to delete 2 programs", at);
         at = await node.Type("!logs 'counter/a/b %2F' --follow", "now 82\n", at);
-        node.Repl.Tell(ReplMessages.Interrupted.Instance);
+        node.Repl.Tell(new ScreenEvent.Interrupted());
         at = await node.Screen.Shows("Canceled.\n[>>> ]", at);
         at = await node.Type("!spawn nap.py", "node1/1 | tired", at);
         at = await node.Type("!query node1/1 hours * 111", "888\n", at);

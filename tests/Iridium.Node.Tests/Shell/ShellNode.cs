@@ -89,7 +89,7 @@ internal sealed class ShellNode : IAsyncDisposable
     /// <summary>Writes a sample program to a file, for the commands of the tool.</summary>
     public string Save(string name) => _folder.File(name, new SampleFiles().TextOf(name));
 
-    public void Type(string line) => Repl.Tell(new ReplMessages.LineTyped(line));
+    public void Type(string line) => Repl.Tell(new ScreenEvent.LineTyped(line));
 
     /// <summary>Types a line and waits for the expected text.</summary>
     public async Task<int> Type(string line, string expected, int from = 0)

@@ -119,7 +119,7 @@ internal sealed class Transcript
                 if (outcome is null)
                     Run();
                 else
-                    Session.OnPromptEvent(PromptEvent.Of(outcome));
+                    Session.OnPromptEvent(new PromptEvent.Finished(outcome));
                 break;
             case SessionEffect.WriteInput input:
                 _running!.Reply(input.Line is null ? new HostReply.End() : new HostReply.Text(input.Line));
@@ -127,7 +127,7 @@ internal sealed class Transcript
                 break;
             case SessionEffect.InterruptEvaluation:
                 _running = null;
-                Session.OnPromptEvent(new PromptEvent.Ended(default, null));
+                Session.OnPromptEvent(new PromptEvent.Interrupted());
                 break;
             case SessionEffect.StartTimer start:
                 _timers.Add(start.Timer);
@@ -174,7 +174,7 @@ internal sealed class Transcript
         if (result.Ended)
         {
             _running = null;
-            Session.OnPromptEvent(PromptEvent.Of(_machines.Finish(crash: null)));
+            Session.OnPromptEvent(new PromptEvent.Finished(_machines.Finish(crash: null)));
         }
         else if (machine.PendingRequest is { Kind: HostRequestKind.Line })
         {

@@ -1,3 +1,4 @@
+using Iridium.Node.Shell;
 using Iridium.Node.Terminal;
 using Iridium.Node.Tests.Shell;
 using Iridium.Node.Text;
@@ -16,7 +17,7 @@ public sealed class PlainScreenTests
         screen.Write([ScreenLine.Of("Welcome", TextStyle.Good)]);
         screen.Start(effect =>
         {
-            if (effect is ShellEffect.Submit submit)
+            if (effect is ScreenEvent.LineTyped submit)
             {
                 screen.Write([ScreenLine.Of("got " + submit.Line, TextStyle.Bad)]);
                 screen.Prompt(">>> ");

@@ -14,13 +14,13 @@ public sealed class ShellStateTests
     private sealed class Person(int columns, int rows, bool color = false)
     {
         private static readonly LineEditor Editor = new(_ => new CompletionWords(0, []));
-        private readonly List<ShellEffect> _effects = [];
+        private readonly List<ScreenEvent> _effects = [];
 
         public VirtualTerminal Terminal { get; } = new(columns, rows);
         public ShellState State { get; private set; } = ShellState.Start(columns, rows, color);
         public string Sent { get; private set; } = "";
 
-        public List<ShellEffect> Effects => [.. _effects];
+        public List<ScreenEvent> Effects => [.. _effects];
 
         public Person Sees(params IEnumerable<ShellInput> inputs)
         {
@@ -71,7 +71,7 @@ public sealed class ShellStateTests
             .Presses(Key.Enter)
             .Sees(Line("Farewell! Have a great day!"), new ShellInput.Closed(0));
         Assert.Equal([">>> !quit", "Farewell! Have a great day!"], person.Terminal.Lines);
-        Assert.Equal([new ShellEffect.Submit("!quit"), new ShellEffect.Exit(0)], person.Effects);
+        Assert.Equal([new ScreenEvent.LineTyped("!quit"), new ScreenEvent.Closed(0)], person.Effects);
         Assert.Equal((2, 0), person.Terminal.Cursor);
     }
 
@@ -81,7 +81,7 @@ public sealed class ShellStateTests
         Person person = new Person(40, 10).Types("one").Presses(Key.Enter).Types("tw");
         Assert.Empty(person.Effects);
         person.Sees(Prompt);
-        Assert.Equal([new ShellEffect.Submit("one")], person.Effects);
+        Assert.Equal([new ScreenEvent.LineTyped("one")], person.Effects);
         person.Sees(Line("done"), Prompt);
         Assert.Equal([">>> one", "done", ">>> tw"], person.Terminal.Lines);
     }
@@ -93,7 +93,7 @@ public sealed class ShellStateTests
         Assert.Equal([">>> oops^C", ">>> x"], person.Terminal.Lines);
         Person busy = new Person(40, 10).Types("ahead").Presses(Key.Interrupt).Sees(Prompt);
         Assert.Equal([">>>"], busy.Terminal.Lines);
-        Assert.Equal([new ShellEffect.Interrupt()], busy.Effects);
+        Assert.Equal([new ScreenEvent.Interrupted()], busy.Effects);
     }
 
     [Fact]
@@ -138,7 +138,7 @@ public sealed class ShellStateTests
             .Presses(Key.Tab)
             .Types("pass")
             .Presses(Key.Enter);
-        Assert.Equal([new ShellEffect.Submit("\n    pass")], person.Effects);
+        Assert.Equal([new ScreenEvent.LineTyped("\n    pass")], person.Effects);
     }
 
     [Fact]

@@ -83,7 +83,7 @@ internal sealed class ConnectionScreen(IDuplexPipe connection, RemoteShellLimits
     }
 
     /// <summary>Serves the connection until it closes. Client behavior never causes an exception.</summary>
-    public async Task Run(Action<ShellEffect> perform)
+    public async Task Run(Action<ScreenEvent> perform)
     {
         Task reading = ReadLines(perform);
         await WriteOutput();
@@ -122,7 +122,7 @@ internal sealed class ConnectionScreen(IDuplexPipe connection, RemoteShellLimits
         }
     }
 
-    private async Task ReadLines(Action<ShellEffect> perform)
+    private async Task ReadLines(Action<ScreenEvent> perform)
     {
         bool error = false;
         try
@@ -136,13 +136,13 @@ internal sealed class ConnectionScreen(IDuplexPipe connection, RemoteShellLimits
         {
             // One side has closed the connection.
         }
-        perform(new ShellEffect.EndInput());
+        perform(new ScreenEvent.InputEnded());
         if (error)
             Close(0);
     }
 
     /// <returns>The message to send before closing; empty for none.</returns>
-    private async Task<string> ReadUntilEnd(Action<ShellEffect> perform)
+    private async Task<string> ReadUntilEnd(Action<ScreenEvent> perform)
     {
         var lines = new LineDecoder(limits.LineBytes);
         while (true)
@@ -171,10 +171,10 @@ internal sealed class ConnectionScreen(IDuplexPipe connection, RemoteShellLimits
                         if (LooksLikeHttp(line))
                             return "This is not a web server. Farewell!";
                         await Prompted();
-                        perform(new ShellEffect.Submit(line));
+                        perform(new ScreenEvent.LineTyped(line));
                         break;
                     case LineDecoder.Result.Interrupt:
-                        perform(new ShellEffect.Interrupt());
+                        perform(new ScreenEvent.Interrupted());
                         break;
                     case LineDecoder.Result.EndOfInput:
                         return "";

@@ -10,7 +10,7 @@ namespace Iridium.Node.Endpoints;
 /// its own session. Silent connections cannot lock users out, because a client that sends input replaces one.
 /// </summary>
 /// <param name="openSession">Starts a session on a screen, and returns the receiver of its input.</param>
-internal sealed class RemoteShell(RemoteShellLimits limits, Func<IScreen, Action<ShellEffect>> openSession)
+internal sealed class RemoteShell(RemoteShellLimits limits, Func<IScreen, Action<ScreenEvent>> openSession)
 {
     private readonly List<ConnectionScreen> _served = [];
 

@@ -34,6 +34,7 @@ internal static class Texts
     public const string WaitsForInput = "The program is waiting for input. It receives the next line that you type.";
     public const string NothingRuns = "No program is running in this shell's VM. !ps lists the background programs.";
     public const string AlsoRunsShell = ", which also runs this shell";
+    public const string Stopped = "Stopped.";
     public const string Canceled = "Canceled.";
     public const string NameNeedsDurable = "Only durable scripts have names. Add --durable, or remove --name.";
     public const string NoFile = "No file was specified.";
@@ -167,7 +168,7 @@ internal static class Texts
             Stop.RanOff => null,
             Stop.Halted => ($"The program {result.ToText()}.", TextStyle.Quiet),
             Stop.Crashed or Stop.Illegal or Stop.Raised => ($"The program {result.ToText()}.", TextStyle.Bad),
-            _ => ("Stopped.", TextStyle.Warning),
+            _ => (Stopped, TextStyle.Warning),
         };
 
     public static (string Text, TextStyle Style) ProgramExited(string label, ProgramExit exit)

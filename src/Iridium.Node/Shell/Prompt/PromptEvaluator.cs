@@ -115,7 +115,7 @@ internal sealed class PromptEvaluator : IAsyncDisposable
         }
         catch (OperationCanceledException) when (evaluation.Interrupted.IsCancellationRequested)
         {
-            return new PromptEvent.Ended(default, null);
+            return new PromptEvent.Interrupted();
         }
         catch (Exception failure) when (!_disposed.IsCancellationRequested)
         {
@@ -139,15 +139,15 @@ internal sealed class PromptEvaluator : IAsyncDisposable
             _disposed.Token
         );
         if (outcome is not PromptOutcome.Started)
-            return PromptEvent.Of(outcome);
+            return new PromptEvent.Finished(outcome);
         ProgramExit exit;
         await using (interrupted.Register(() => _ = vm.Session.InterruptAsync(_disposed.Token)))
         {
             exit = await ReadUntilExitAsync(vm, evaluation);
         }
         if (exit.Status == ProgramStatus.Terminated)
-            return new PromptEvent.Ended(default, null);
-        return PromptEvent.Of(await vm.Session.GetOutcomeAsync(_disposed.Token));
+            return new PromptEvent.Interrupted();
+        return new PromptEvent.Finished(await vm.Session.GetOutcomeAsync(_disposed.Token));
     }
 
     private async Task<ProgramExit> ReadUntilExitAsync(PromptVm vm, Evaluation evaluation)
