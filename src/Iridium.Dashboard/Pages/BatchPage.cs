@@ -94,7 +94,7 @@ internal static class BatchPage
         return Card(
             "Tried on copies",
             H($"{JobsPage.OutcomeTable(visit, shown)}<footer class=\"muted\">{counts}</footer>"),
-            H($"<span class=\"muted\">Nothing was changed.</span>")
+            Muted("Nothing was changed.")
         );
     }
 
@@ -176,22 +176,17 @@ internal static class BatchPage
         BatchPreview preview = await visit.Client.Jobs.PreviewAsync(batch, dryRun: false, visit.Cancellation);
         bool isPartial = preview.Search is { Status: not SearchStatus.Completed };
         string count = $"{(isPartial ? "at least " : "")}{Count(preview.Count, "program")}";
-        Html back = H($"""<a class="button" href="{visit.Link("programs", filter.With())}">Show the list</a>""");
+        Html back = LinkButton(visit.Link("programs", filter.With()), "Show the list");
         if (preview.Count == 0 && !isPartial)
             return H(
                 $"""<section class="card">{Empty(H($"No program matches."))}</section><div class="row">{back}</div>"""
             );
-        Html rows = Each(preview.Sample, program =>
-            H(
-                $"""
-                <tr><td>{ProgramLink(visit, program.Id.Name)}</td><td>{Status(program.Status)}</td>
-                  <td class="wide grow muted">{(
-                    program is { Status.Shown: ProgramStatus.Failed, LastFailure: { } failure }
-                        ? visit.Wording.Of(failure)
-                        : program.WaitingAt?.ToString()
-                )}</td></tr>
-                """
-            )
+        Html table = Table(
+            preview.Sample,
+            H($"The search has found none yet."),
+            new("Name", program => ProgramLink(visit, program.Id.Name)),
+            new("Status", program => Status(program.Status)),
+            new("~Detail", program => DetailOf(visit, program), "grow muted")
         );
         string address = visit.Context.Request.QueryString.ToUriComponent();
         Html trial = When(
@@ -215,7 +210,7 @@ internal static class BatchPage
             );
         Html sample = Card(
             preview.Count > preview.Sample.Length ? $"The first {preview.Sample.Length} of {count}" : count,
-            Table(rows, H($"The search has found none yet."), "Name", "Status", "~Detail")
+            table
         );
         string style = IsDestructive(batch.Action) ? "danger solid" : "primary";
         return H(
@@ -230,6 +225,11 @@ internal static class BatchPage
             """
         );
     }
+
+    private static string? DetailOf(Visit visit, ProgramDescription program) =>
+        program is { Status.Shown: ProgramStatus.Failed, LastFailure: { } failure }
+            ? visit.Wording.Of(failure)
+            : program.WaitingAt?.ToString();
 
     private static async Task<Html> UnchangedNoticeAsync(Visit visit, Batch batch, BatchPreview preview)
     {

@@ -19,9 +19,10 @@ internal sealed record Chart(string Title, string Headline, Html Note, double[] 
             """
         );
 
-    public static Chart Of(string title, Period period, double[] values) =>
+    public static Chart Of(string title, Period period, double[] values, string style = "") =>
         new(title, Parts.Compact(values.Sum()), period.Phrase, values, Period.Clock(period.Since))
         {
+            Style = style,
             Unit = $"per {Parts.Duration(period.Interval).Replace("60 s", "min").Replace("60 min", "hour")}",
         };
 

@@ -110,17 +110,14 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription program, IPro
             ("file", frame?.File),
             ("line", frame?.Line)
         );
-        Html edit = When(
-            visit.Can(IridiumRoles.Deploy) && program.Deployment.Length > 0,
-            $"""<a class="button" href="{editor}">Edit the code</a>"""
-        );
+        bool canEdit = visit.Can(IridiumRoles.Deploy) && program.Deployment.Length > 0;
         return H(
             $"""
             <div class="title">
               <h1><a class="muted" href="{parent}">{program.Id.Name}</a> <span class="muted">/</span> Debugger</h1>
               <span class="muted">A copy on version {history.Version}.<span
                 class="wide"> The program itself is not affected.</span></span>
-              <div class="row end grow">{edit}</div></div>
+              <div class="row end grow">{(canEdit ? LinkButton(editor, "Edit the code") : None)}</div></div>
             """
         );
     }
@@ -224,22 +221,15 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription program, IPro
         );
     }
 
-    private Html LastChange(string path) =>
-        history.RunBackToChange(path, visit.Count("frame"), visit.Cancellation) is not { } change
-            ? H(
-                $"""
-                <div class="notice">No earlier change of <code>{path}</code> was found in the retained history.</div>
-                """
-            )
-            : H(
-                $"""
-                <div class="notice info">{(
-                    change.IsByLine ? "This line changes" : "An argument, an upgrade or a restore has set"
-                )} <code>{change.Part ?? path}</code>
-                  {When(change.Before is not null, $"from <code>{change.Before}</code>")} to <code>{change.After
-                    ?? "nothing"}</code>.</div>
-                """
-            );
+    private Html LastChange(string path)
+    {
+        if (history.RunBackToChange(path, visit.Count("frame"), visit.Cancellation) is not { } change)
+            return Notice(H($"No earlier change of <code>{path}</code> was found in the retained history."));
+        string cause = change.IsByLine ? "This line changes" : "An argument, an upgrade or a restore has set";
+        Html before = When(change.Before is not null, $"from <code>{change.Before}</code>");
+        Html after = H($"to <code>{change.After ?? "nothing"}</code>");
+        return Notice(H($"{cause} <code>{change.Part ?? path}</code> {before} {after}."), "info");
+    }
 
     private Html NoLine() =>
         Empty(
@@ -287,10 +277,8 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription program, IPro
     private Html FrameRow(int index, ProgramFrame frame, int selected) =>
         H(
             $"""
-            <li aria-current="{index == selected}"><a data-soft href="{Link(
-                _breakpoints,
-                ("frame", index)
-            )}"><code class="grow">{frame.Function}</code><span class="muted">{frame.File}:{frame.Line}</span></a></li>
+            <li aria-current="{index == selected}"><a data-soft href="{Link(_breakpoints, ("frame", index))}">
+            <code class="grow">{frame.Function}</code><span class="muted">{frame.File}:{frame.Line}</span></a></li>
             """
         );
 

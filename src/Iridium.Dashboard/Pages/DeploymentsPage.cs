@@ -17,49 +17,23 @@ internal static class DeploymentsPage
             .Skip(visit.Count("skip") ?? 0)
             .Take(PageSize + 1)
             .ToListAsync(visit.Cancellation);
-        Html rows = Each(deployments.Take(PageSize), deployment =>
-            H(
-                $"""
-                <tr><td class="name"><a href="{visit.Link(
-                    "deployment",
-                    ("name", deployment.Name)
-                )}">{deployment.Name}</a></td><td>{VersionBadge(deployment)}</td>
-                  <td class="wide">{deployment.Kind}</td>
-                  <td class="wide grow"><code class="muted">{deployment.File}</code></td>
-                  <td>{Time(deployment.DeployedAt)}</td><td class="num"><a class="button small" href="{visit.Link(
-                    "programs",
-                    ("deployment", deployment.Name)
-                )}">Instances</a></td></tr>
-                """
-            )
+        Html table = Table(
+            deployments.Take(PageSize),
+            EmptyHint(visit),
+            new("Name", one => DeploymentLink(visit, one.Name), "name"),
+            new("Version", VersionBadge),
+            new("~Kind", one => one.Kind),
+            new("~File", one => H($"""<code class="muted">{one.File}</code>"""), "grow"),
+            new("Deployed", one => Time(one.DeployedAt)),
+            new("", one => LinkButton(visit.Link("programs", ("deployment", one.Name)), "Instances", "small"), "num")
         );
         string nextPage = visit.Link("deployments", ("skip", (visit.Count("skip") ?? 0) + PageSize));
-        return Layout.Render(
-            visit,
-            "Deployments",
-            "deployments",
-            H(
-                $"""
-                <div class="title"><h1>Deployments</h1>
-                  <div class="row end grow">{When(
-                    visit.Can(IridiumRoles.Deploy),
-                    $"""<a class="button primary" href="{visit.Link("editor")}">New deployment</a>"""
-                )}</div></div>
-                <section class="card">{Table(
-                    rows,
-                    EmptyHint(visit),
-                    "Name",
-                    "Version",
-                    "~Kind",
-                    "~File",
-                    "Deployed",
-                    ""
-                )}</section>
-                {Pager(null, deployments.Count > PageSize ? nextPage : null)}
-                """
-            ),
-            isLive: true
-        );
+        Html pager = Pager(null, deployments.Count > PageSize ? nextPage : null);
+        Html add = visit.Can(IridiumRoles.Deploy)
+            ? LinkButton(visit.Link("editor"), "New deployment", "primary")
+            : None;
+        Html content = H($"""{TitleBar("Deployments", None, add)}<section class="card">{table}</section>{pager}""");
+        return Layout.Render(visit, "Deployments", "deployments", content, isLive: true);
     }
 
     public static async Task<Html> RenderAsync(Visit visit)
@@ -85,44 +59,27 @@ internal static class DeploymentsPage
                 """
             ));
         Html history = Each(versions.Reverse().Take(ShownVersions), one => VersionRow(visit, one, status, shown));
-        return Layout.Render(
-            visit,
-            current.Name,
-            "deployments",
-            H(
-                $"""
-                <div class="title"><h1><span class="muted wide"><a class="muted" href="{visit.Link(
-                    "deployments"
-                )}">Deployments</a> / </span>{current.Name}</h1>
-                  {VersionBadge(current)}
-                  <div class="row end grow"><a class="button" href="{visit.Link(
-                    "programs",
-                    ("deployment", current.Name)
-                )}">Instances</a>
-                    <a class="button" href="{visit.Link("runs", ("deployment", current.Name))}">Runs</a>
-                    {(visit.Can(IridiumRoles.Deploy) ? Buttons(visit, current, modules.Count > 0) : None)}</div></div>
-                {When(code.Documentation is not null, $"""<p class="muted">{code.Documentation}</p>""")}
-                <div id="result" data-keep aria-live="polite"></div>
-                <div class="totals">{summary.RenderStatuses()}</div>
-                <div class="columns">
-                  <div>{sources.Render()}</div>
-                  <div>{Card("Versions", H($"""<ol class="list">{history}</ol>{LagNote(status)}"""))}
-                    <div>{(
-                    rejections.IsEmpty
-                        ? None
-                        : Card("Instances that rejected the upgrade", H($"""<ul class="list">{rejections}</ul>"""))
-                )}</div>
-                    {(
-                    visit.Can(IridiumRoles.Call) && current.Kind == ProgramKind.Service && shown == current.Version
-                        ? ProgramActions.CallForms(visit, code, current.Name, asksForKey: true)
-                        : None
-                )}
-                    <div>{sources.RenderList()}</div></div>
-                </div>
-                """
-            ),
-            isLive: true
+        Html rejected = rejections.IsEmpty
+            ? None
+            : Card("Instances that rejected the upgrade", H($"""<ul class="list">{rejections}</ul>"""));
+        bool canCall = visit.Can(IridiumRoles.Call) && current.Kind == ProgramKind.Service && shown == current.Version;
+        Html heading = Breadcrumb(visit, "deployments", "Deployments", current.Name);
+        Html content = H(
+            $"""
+            {TitleBar(heading, VersionBadge(current), Buttons(visit, current, isPython: modules.Count > 0))}
+            {When(code.Documentation is not null, $"""<p class="muted">{code.Documentation}</p>""")}
+            <div id="result" data-keep aria-live="polite"></div>
+            <div class="totals">{summary.RenderStatuses()}</div>
+            <div class="columns">
+            <div>{sources.Render()}</div>
+            <div>{Card("Versions", H($"""<ol class="list">{history}</ol>{LagNote(status)}"""))}
+            <div>{rejected}</div>
+            {(canCall ? ProgramActions.CallForms(visit, code, current.Name, asksForKey: true) : None)}
+            <div>{sources.RenderList()}</div></div>
+            </div>
+            """
         );
+        return Layout.Render(visit, current.Name, "deployments", content, isLive: true);
     }
 
     public static async Task<Html> PromoteAsync(Visit visit)
@@ -139,25 +96,18 @@ internal static class DeploymentsPage
         );
     }
 
-    private static Html Buttons(Visit visit, Deployment current, bool isPython) =>
-        H(
-            $"""
-            {(
-                current.Canary is null
-                    ? None
-                    : Button(
-                        visit.Link("promote", ("name", current.Name)),
-                        "Promote",
-                        $"Give version {current.Version} to all keys?"
-                    )
-            )}
-            {(current.Version == 1 ? None : RollbackActions.PlanButton(visit, current))}
-            {When(
-                isPython,
-                $"""<a class="button primary" href="{visit.Link("editor", ("name", current.Name))}">Edit</a>"""
-            )}
-            """
-        );
+    private static Html Buttons(Visit visit, Deployment current, bool isPython)
+    {
+        Html instances = LinkButton(visit.Link("programs", ("deployment", current.Name)), "Instances");
+        Html runs = LinkButton(visit.Link("runs", ("deployment", current.Name)), "Runs");
+        string question = $"Give version {current.Version} to all keys?";
+        Html promote = current.Canary is null
+            ? None
+            : Button(visit.Link("promote", ("name", current.Name)), "Promote", question);
+        Html rollBack = current.Version == 1 ? None : RollbackActions.PlanButton(visit, current);
+        Html edit = isPython ? LinkButton(visit.Link("editor", ("name", current.Name)), "Edit", "primary") : None;
+        return H($"{instances} {runs} {When(visit.Can(IridiumRoles.Deploy), $"{promote} {rollBack} {edit}")}");
+    }
 
     private static Html LagNote(RolloutStatus status) =>
         When(
@@ -170,27 +120,20 @@ internal static class DeploymentsPage
     private static Html VersionRow(Visit visit, Deployment version, RolloutStatus status, int shown)
     {
         long instances = status.Versions.FirstOrDefault(usage => usage.Version == version.Version)?.Instances ?? 0;
-        Html author = When(version.Author is not null, $"""<span class="muted">by {version.Author}</span>""");
+        long total = Math.Max(1, status.Versions.Sum(usage => usage.Instances));
+        string link = visit.Link("deployment", ("name", version.Name), ("version", version.Version));
+        Html rollback = version.RolledBackTo is { } earlier ? Muted($"rollback to v{earlier}") : None;
+        Html author = version.Author is null ? None : Muted($"by {version.Author}");
         Html note = When(
             !author.IsEmpty || version.Note is not null,
             $"""<span class="note">{version.Note} {author}</span>"""
         );
         return H(
             $"""
-            <li aria-current="{version.Version == shown}"><a href="{visit.Link(
-                "deployment",
-                ("name", version.Name),
-                ("version", version.Version)
-            )}"><strong>v{version.Version}</strong>
-              <meter value="{instances}" max="{Math.Max(
-                1,
-                status.Versions.Sum(usage => usage.Instances)
-            )}" aria-label="Share of the instances"></meter>
-              <span class="grow">{instances:N0} {(instances == 1 ? "instance" : "instances")} {When(
-                version.RolledBackTo is not null,
-                $"""<span class="muted">rollback to v{version.RolledBackTo}</span>"""
-            )}</span>
-              {Time(version.DeployedAt)}{note}</a></li>
+            <li aria-current="{version.Version == shown}"><a href="{link}"><strong>v{version.Version}</strong>
+            <meter value="{instances}" max="{total}" aria-label="Share of the instances"></meter>
+            <span class="grow">{Count(instances, "instance")} {rollback}</span>
+            {Time(version.DeployedAt)}{note}</a></li>
             """
         );
     }

@@ -31,6 +31,8 @@ internal static class DraftActions
         Html errors = Each(result.Errors, error => Notice(error, "bad"));
         return H($"{errors}{Each(warnings[true], warning => Notice(warning, "warn"))}{folded}");
 
+        string HintOf(SourceError error) => error.Hint is null ? "" : visit.Wording.Of($"; {error.Hint}");
+
         // The script knows the main module by an empty path, because a new deployment's changes with its name.
         Html Notice(SourceError error, string tone) =>
             H(
@@ -38,10 +40,7 @@ internal static class DraftActions
                 <div class="notice {tone}" data-problem="{(error.File == source.File ? "" : error.File)}"
                   data-line="{error.Line}" data-column="{error.Column}" data-length="{error.Length}">
                   <button type="button">{error.File}:{error.Line}</button>
-                  <span>{error.Kind}: {visit.Wording.Of(error.Message)}{When(
-                    error.Hint is not null,
-                    $"{visit.Wording.Of($"; {error.Hint}")}"
-                )}</span></div>
+                  <span>{error.Kind}: {visit.Wording.Of(error.Message)}{HintOf(error)}</span></div>
                 """
             );
     }
@@ -93,9 +92,8 @@ internal static class DraftActions
         if (outcomes.Count == 0)
             return H(
                 $"""
-                <div class="notice">There are no tests. Choose New file, and name it <code>test_{Draft.NameOf(
-                    visit
-                )}.py</code>.
+                <div class="notice">There are no tests. Choose New file, and name it
+                <code>test_{Draft.NameOf(visit)}.py</code>.
                   A test is a function whose name begins with <code>test_</code>.</div>
                 """
             );
@@ -103,15 +101,9 @@ internal static class DraftActions
         int failed = outcomes.Count(outcome => outcome.HasFailed);
         int skipped = outcomes.Count - passed - failed;
         Html rows = Each(outcomes.OrderBy(outcome => !outcome.HasFailed).Take(MaxShownTests), Test);
-        return H(
-            $"""
-            <div class="notice {(failed > 0 ? "bad" : "good")}"><strong>{passed:N0} passed, {failed:N0} failed{When(
-                skipped > 0,
-                $", {skipped:N0} skipped"
-            )}.</strong></div>
-            <ul class="plan">{rows}</ul>
-            """
-        );
+        Html counts = H($"{passed:N0} passed, {failed:N0} failed{When(skipped > 0, $", {skipped:N0} skipped")}.");
+        Html verdict = Notice(H($"<strong>{counts}</strong>"), failed > 0 ? "bad" : "good");
+        return H($"""{verdict}<ul class="plan">{rows}</ul>""");
 
         Html Test(TestOutcome outcome)
         {

@@ -183,7 +183,7 @@ internal static class EditorPage
                   <button>Run</button><div class="reply" id="trial" aria-live="polite"></div></form>
                 """
             ),
-            H($"""<span class="muted">Nothing is changed or sent</span>""")
+            Muted("Nothing is changed or sent")
         );
     }
 

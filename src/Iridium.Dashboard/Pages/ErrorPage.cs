@@ -23,43 +23,27 @@ internal static class ErrorPage
             return problem;
         if (status == StatusCodes.Status401Unauthorized && options.AllowsTokenSignIn)
             return SignInForm(context, options);
-        return Layout.Render(
-            options,
-            visit,
-            "Error",
-            null,
-            H(
-                $"""
-                        <div class="card centered"><h1>{(
-                            status == StatusCodes.Status404NotFound ? "Not found" : "This page cannot be shown"
-                        )}</h1>{problem}
-                          <a class="button" href="{visit?.Link("") ?? "./"}">Go to the overview</a></div>
-                        """
-            ),
-            isLive: status >= 500
-        );
+        string title = status == StatusCodes.Status404NotFound ? "Not found" : "This page cannot be shown";
+        Html home = Parts.LinkButton(visit?.Link("") ?? "./", "Go to the overview");
+        Html content = H($"""<div class="card centered"><h1>{title}</h1>{problem} {home}</div>""");
+        return Layout.Render(options, visit, "Error", null, content, isLive: status >= 500);
     }
 
-    private static Html SignInForm(HttpContext context, IridiumDashboardOptions options) =>
-        Layout.Render(
-            options,
-            null,
-            "Sign in",
-            "",
-            H(
-                $"""
-                <form class="card centered" method="post" action="sign-in" data-reload>
-                  <h1>Sign in</h1>
-                  <p class="muted">{HintOf(options)}</p>
-                  {(
-                    TokenSignIn.IsSignedIn(context) ? Parts.Problem("The token is invalid, revoked or expired.") : None
-                )}
-                  <label>Token <input name="token" type="password" required autofocus autocomplete="off"></label>
-                  <button class="primary">Sign in</button>
-                </form>
-                """
-            )
+    private static Html SignInForm(HttpContext context, IridiumDashboardOptions options)
+    {
+        Html form = H(
+            $"""
+            <form class="card centered" method="post" action="sign-in" data-reload>
+            <h1>Sign in</h1>
+            <p class="muted">{HintOf(options)}</p>
+            {(TokenSignIn.IsSignedIn(context) ? Parts.Problem("The token is invalid, revoked or expired.") : None)}
+            <label>Token <input name="token" type="password" required autofocus autocomplete="off"></label>
+            <button class="primary">Sign in</button>
+            </form>
+            """
         );
+        return Layout.Render(options, null, "Sign in", "", form);
+    }
 
     /// <summary>A product's customers get their tokens from that product.</summary>
     private static Html HintOf(IridiumDashboardOptions options) =>

@@ -11,6 +11,8 @@ internal static class FailuresPage
     /// <summary>The lines that are shown on each side of the one that fails.</summary>
     private const int ContextLines = 6;
 
+    private const string NoneOpen = "Every failure was seen by its caller, retried or dismissed";
+
     private static readonly string[] Periods = ["1h", "24h", "7d", "30d"];
 
     public static async Task<Html> RenderListAsync(Visit visit)
@@ -43,18 +45,9 @@ internal static class FailuresPage
             ("skip", skip + PageSize)
         );
         Html next = Pager(null, groups.Count > skip + PageSize ? nextPage : null);
-        Html content = H(
-            $"""
-            <div class="title"><h1>Failures</h1>{deployment}
-              <div class="row end grow">{period.RenderPicker(
-                visit,
-                "failures",
-                Periods,
-                ("deployment", query.Deployment)
-            )}</div></div>
-            <div class="lead">{total}</div><section class="card">{list}</section>{next}
-            """
-        );
+        Html picker = period.RenderPicker(visit, "failures", Periods, ("deployment", query.Deployment));
+        Html title = TitleBar("Failures", deployment, picker);
+        Html content = H($"""{title}<div class="lead">{total}</div><section class="card">{list}</section>{next}""");
         return Layout.Render(visit, "Failures", "failures", content, isLive: true);
     }
 
@@ -63,44 +56,23 @@ internal static class FailuresPage
         var period = Period.Of(visit, "24h");
         FailureGroup group = await FindAsync(visit, period.Since);
         Deployment? current = await DeploymentOfAsync(visit, group);
-        Html chart = (
-            Chart.Of("Failures", period, period.Distribute(group.Counts)) with
-            {
-                Style = "failing",
-            }
-        ).Render();
-        Html deployment = When(
-            current is not null,
-            $"""<a href="{visit.Link("deployment", ("name", group.Deployment))}">{group.Deployment}</a>"""
+        Chart chart = Chart.Of("Failures", period, period.Distribute(group.Counts), "failing");
+        Html actions = H($"{OpenPart(visit, group)}{Buttons(visit, group, current, "")}");
+        Html facts = FactCard(
+            ("Deployment", current is null ? None : DeploymentLink(visit, group.Deployment)),
+            ("Versions", string.Join(", ", group.Versions.Select(version => $"v{version}"))),
+            ("First", Time(group.FirstAt)),
+            ("Last", Time(group.LastAt)),
+            ("Last in", ProgramLink(visit, group.LastProgram)),
+            ("Programs", Anchor(ProgramsLink(visit, group), "All that have failed here"))
         );
+        Html picker = period.RenderPicker(visit, "failure", Periods, ("id", group.Id));
         Html content = H(
             $"""
-            <div class="title"><h1><span class="muted wide"><a class="muted" href="{visit.Link(
-                "failures"
-            )}">Failures</a> / </span>{TitleOf(group)}</h1>
-              {FixedBadge(group, current)}<div class="row end grow">{OpenPart(visit, group)}{Buttons(
-                visit,
-                group,
-                current,
-                ""
-            )}</div></div>
-            <div class="notice bad"><strong>{visit.Wording.Of(group)}</strong></div>
-            <dl class="card facts">{Fact("Deployment", deployment)}{Fact(
-                "Versions",
-                string.Join(", ", group.Versions.Select(version => $"v{version}"))
-            )}
-              {Fact("First", Time(group.FirstAt))}{Fact("Last", Time(group.LastAt))}{Fact(
-                "Last in",
-                ProgramLink(visit, group.LastProgram)
-            )}
-              {Fact("Programs", H($"""<a href="{ProgramsLink(visit, group)}">All that have failed here</a>"""))}</dl>
+            {TitleBar(Breadcrumb(visit, "failures", "Failures", TitleOf(group)), FixedBadge(group, current), actions)}
+            <div class="notice bad"><strong>{visit.Wording.Of(group)}</strong></div>{facts}
             <div class="columns"><div>{await SourceAsync(visit, group, current)}</div>
-              <div>{chart}<div class="row end">{period.RenderPicker(
-                visit,
-                "failure",
-                Periods,
-                ("id", group.Id)
-            )}</div></div></div>
+            <div>{chart.Render()}<div class="row end">{picker}</div></div></div>
             """
         );
         return Layout.Render(visit, TitleOf(group), "failures", content, isLive: true);
@@ -120,11 +92,7 @@ internal static class FailuresPage
         };
         long open = await visit.Client.CountProgramsAsync(query, visit.Cancellation);
         if (open == 0)
-            return H(
-                $"""
-                <span class="badge" title="Every failure was seen by its caller, retried or dismissed">None open</span>
-                """
-            );
+            return H($"""<span class="badge" title="{NoneOpen}">None open</span>""");
         string batch = visit.Link(
             "batch",
             ("do", JobAction.Retry),
@@ -146,19 +114,9 @@ internal static class FailuresPage
         Deployment? current = await DeploymentOfAsync(visit, group);
         Html tenant = showsTenant ? Badge(visit.Caller.Tenant, "info") : None;
         Html settled = await RunsPage.SettledBadgeAsync(visit, group.LastProgram, group.LastAt);
-        return H(
-            $"""
-            <li class="group">{Summary(
-                visit,
-                group,
-                current,
-                period,
-                tenant,
-                settled
-            )}<strong class="num">{group.Count:N0}</strong>
-              {DebugButton(visit, group, "small")}</li>
-            """
-        );
+        Html summary = Summary(visit, group, current, period, tenant, settled);
+        Html debug = DebugButton(visit, group, "small");
+        return H($"""<li class="group">{summary}<strong class="num">{group.Count:N0}</strong> {debug}</li>""");
     }
 
     public static string ProgramsLink(Visit visit, FailureGroup group, ProgramStatus? status = null) =>
@@ -189,16 +147,12 @@ internal static class FailuresPage
         Deployment? current = await DeploymentOfAsync(visit, group);
         FailureGroup? counted = await visit.Client.Failures.GetAsync(group.Id, period.Since, visit.Cancellation);
         Html settled = await RunsPage.SettledBadgeAsync(visit, group.LastProgram, group.LastAt);
+        Html buttons = Buttons(visit, group, current, "small");
         return H(
             $"""
             <li class="group" data-path="{group.Id}">{Summary(visit, group, current, period, None, settled)}
               {Chart.Sparkline(period.Distribute(counted?.Counts ?? []))}<strong class="num">{group.Count:N0}</strong>
-              <span class="row end actions">{OpenPart(visit, group)}{Buttons(
-                visit,
-                group,
-                current,
-                "small"
-            )}</span></li>
+              <span class="row end actions">{OpenPart(visit, group)}{buttons}</span></li>
             """
         );
     }
@@ -247,11 +201,8 @@ internal static class FailuresPage
     private static Html Buttons(Visit visit, FailureGroup group, Deployment? current, string style)
     {
         string editor = visit.Link("editor", ("name", group.Deployment), ("file", group.File), ("line", group.Line));
-        Html edit = When(
-            current is not null && group.Line > 0 && visit.Can(IridiumRoles.Deploy),
-            $"""<a class="button {style}" href="{editor}">Edit</a>"""
-        );
-        return H($"{DebugButton(visit, group, style)}{edit}");
+        bool canEdit = current is not null && group.Line > 0 && visit.Can(IridiumRoles.Deploy);
+        return H($"{DebugButton(visit, group, style)}{(canEdit ? LinkButton(editor, "Edit", style) : None)}");
     }
 
     /// <summary>Renders the lines around the failure, in the latest version that has failed there.</summary>
@@ -277,7 +228,7 @@ internal static class FailuresPage
         return Card(
             group.File,
             H($"""<div class="source" data-python tabindex="0">{lines}</div>"""),
-            H($"""<span class="muted">Version {version}</span>""")
+            Muted($"Version {version}")
         );
     }
 }

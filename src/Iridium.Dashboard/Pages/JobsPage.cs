@@ -10,41 +10,19 @@ internal static class JobsPage
     public static async Task<Html> RenderListAsync(Visit visit)
     {
         IReadOnlyList<JobDescription> jobs = await visit.Client.Jobs.ListAsync(visit.Cancellation);
-        Html rows = Each(jobs, job =>
-            H(
-                $"""
-                <tr><td class="name"><a href="{visit.Link("job", ("id", job.Id))}">{TitleOf(job)}</a></td><td>{StatusOf(
-                    job
-                )}</td>
-                  <td class="wide grow">{Meter(
-                    job
-                )} {job.Processed:N0} of {job.Total:N0}</td><td class="num wide">{job.Succeeded:N0}</td>
-                  <td class="num {(
-                    job.Failed > 0 ? "error" : ""
-                )}">{job.Failed:N0}</td><td class="num wide">{job.Skipped:N0}</td>
-                  <td class="wide">{Time(job.CreatedAt)}</td></tr>
-                """
-            )
-        );
-        Html empty = H($"There are no jobs. Batches, upgrades and deletions of many programs appear here.");
         Html table = Table(
-            rows,
-            empty,
-            "Job",
-            "Status",
-            "~Progress",
-            "#~Succeeded",
-            "#Failed",
-            "#~Skipped",
-            "~Started"
+            jobs,
+            H($"There are no jobs. Batches, upgrades and deletions of many programs appear here."),
+            new("Job", job => Anchor(visit.Link("job", ("id", job.Id)), TitleOf(job)), "name"),
+            new("Status", StatusOf),
+            new("~Progress", ProgressOf, "grow"),
+            new("#~Succeeded", job => job.Succeeded),
+            new("#Failed", job => ErrorCount(job.Failed)),
+            new("#~Skipped", job => job.Skipped),
+            new("~Started", job => Time(job.CreatedAt))
         );
-        return Layout.Render(
-            visit,
-            "Jobs",
-            "jobs",
-            H($"""<h1>Jobs</h1><section class="card">{table}</section>"""),
-            isLive: true
-        );
+        Html content = H($"""<h1>Jobs</h1><section class="card">{table}</section>""");
+        return Layout.Render(visit, "Jobs", "jobs", content, isLive: true);
     }
 
     public static async Task<Html> RenderAsync(Visit visit)
@@ -52,35 +30,24 @@ internal static class JobsPage
         JobDescription job = await FindAsync(visit);
         bool isDeletion = job.Action is JobAction.DeleteDeployment or JobAction.DeleteTenant;
         bool canCancel = job.Status == JobStatus.Running && !isDeletion && visit.CanRun(job.Action);
-        Html cancel = canCancel
-            ? Button(
-                visit.Link("cancel-job", ("id", job.Id)),
-                "Cancel",
-                "Cancel this job? What it has done stays done.",
-                "danger"
-            )
-            : None;
+        const string Question = "Cancel this job? What it has done stays done.";
+        Html cancel = canCancel ? Button(visit.Link("cancel-job", ("id", job.Id)), "Cancel", Question, "danger") : None;
+        Html facts = FactCard(
+            ("Progress", ProgressOf(job)),
+            ("Succeeded", H($"{job.Succeeded:N0}")),
+            ("Failed", H($"{job.Failed:N0}")),
+            ("Skipped", H($"{job.Skipped:N0}")),
+            ("Started", Time(job.CreatedAt)),
+            ("Duration", Duration((job.EndedAt ?? DateTimeOffset.UtcNow) - job.CreatedAt)),
+            ("Rate", job.Rate is { } rate ? Format($"{rate:N0} per second") : "No limit"),
+            ("Filter", job.Filter)
+        );
         Html content = H(
             $"""
-            <div class="title"><h1><span class="muted wide"><a class="muted" href="{visit.Link(
-                "jobs"
-            )}">Jobs</a> / </span>{TitleOf(job)}</h1>
-              {StatusOf(job)}<div class="row end grow">{cancel}</div></div>
-            <div id="result" data-keep aria-live="polite"></div><div>{(
-                job.Error is null ? None : Problem(visit.Wording.OfCluster(job.Error))
-            )}</div>
-            <dl class="card facts">{Fact("Progress", H($"{Meter(job)} {job.Processed:N0} of {job.Total:N0}"))}
-              {Fact("Succeeded", H($"{job.Succeeded:N0}"))}{Fact("Failed", H($"{job.Failed:N0}"))}{Fact(
-                "Skipped",
-                H($"{job.Skipped:N0}")
-            )}
-              {Fact("Started", Time(job.CreatedAt))}{Fact(
-                "Duration",
-                Duration((job.EndedAt ?? DateTimeOffset.UtcNow) - job.CreatedAt)
-            )}
-              {Fact("Rate", job.Rate is { } rate ? Format($"{rate:N0} per second") : "No limit")}
-              {(job.Filter is null ? None : Fact("Filter", job.Filter))}</dl>
-            {(IsBatch(job) ? await OutcomesAsync(visit, job) : None)}
+            {TitleBar(Breadcrumb(visit, "jobs", "Jobs", TitleOf(job)), StatusOf(job), cancel)}
+            <div id="result" data-keep aria-live="polite"></div>
+            <div>{(job.Error is null ? None : Problem(visit.Wording.OfCluster(job.Error)))}</div>
+            {facts}{(IsBatch(job) ? await OutcomesAsync(visit, job) : None)}
             """
         );
         return Layout.Render(visit, TitleOf(job), "jobs", content, isLive: job.Status == JobStatus.Running);
@@ -94,21 +61,14 @@ internal static class JobsPage
         return Done(H($"{(isCancelled ? "The job was cancelled." : "The job had already ended.")}"));
     }
 
-    public static Html OutcomeTable(Visit visit, IEnumerable<JobOutcome> outcomes)
-    {
-        Html rows = Each(outcomes, outcome =>
-            H(
-                $"""
-                <tr><td class="name">{ProgramLink(visit, outcome.Program)}</td><td>{Badge(
-                    $"{outcome.Status}",
-                    ToneOf(outcome.Status)
-                )}</td>
-                  <td class="detail">{visit.Wording.Of(outcome.Detail)}</td></tr>
-                """
-            )
+    public static Html OutcomeTable(Visit visit, IEnumerable<JobOutcome> outcomes) =>
+        Table(
+            outcomes,
+            H($"There are no such outcomes."),
+            new("Program", outcome => ProgramLink(visit, outcome.Program), "name"),
+            new("Outcome", outcome => Badge($"{outcome.Status}", ToneOf(outcome.Status))),
+            new("Detail", outcome => visit.Wording.Of(outcome.Detail), "detail")
         );
-        return Table(rows, H($"There are no such outcomes."), "Program", "Outcome", "Detail");
-    }
 
     private static bool IsBatch(JobDescription job) => Batch.Actions.Contains(job.Action);
 
@@ -165,8 +125,13 @@ internal static class JobsPage
             _ => $"{job.Action} programs of {job.Deployment}",
         };
 
-    private static Html Meter(JobDescription job) =>
-        H($"""<meter value="{job.Processed}" max="{Math.Max(1, job.Total)}" aria-label="Progress"></meter>""");
+    private static Html ProgressOf(JobDescription job) =>
+        H(
+            $"""
+            <meter value="{job.Processed}" max="{Math.Max(1, job.Total)}" aria-label="Progress"></meter>
+            {job.Processed:N0} of {job.Total:N0}
+            """
+        );
 
     private static Html StatusOf(JobDescription job) =>
         Badge(

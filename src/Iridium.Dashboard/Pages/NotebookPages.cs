@@ -17,17 +17,20 @@ internal static class NotebookPages
             .Client.Notebooks.ListAsync(visit.Text("after"), visit.Cancellation)
             .Take(PageSize + 1)
             .ToListAsync(visit.Cancellation);
-        Html rows = Each(notebooks.Take(PageSize), notebook => Row(visit, notebook));
         Html empty = H($"There are no notebooks. An agent with code mode creates one for each conversation.");
-        string After(ProgramDescription last) => visit.Link("notebooks", ("after", last.Id.Key));
-        Html next = When(
-            notebooks.Count > PageSize,
-            $"""
-            <footer class="row end"><a class="button small" href="{After(notebooks[PageSize - 1])}">Next</a></footer>
-            """
+        Html table = Table(
+            notebooks.Take(PageSize),
+            empty,
+            new("Name", one => Anchor(visit.Link("notebook", ("name", one.Id.Key)), one.Id.Key)),
+            new("Status", one => Status(one.Status)),
+            new("#Calls", one => one.Calls),
+            new("~Created", one => Time(one.CreatedAt))
         );
-        Html table = Table(rows, empty, "Name", "Status", "#Calls", "~Created");
-        Html content = H($"""<h1>Notebooks</h1><section class="card">{table}{next}</section>""");
+        Html next = Pager(
+            null,
+            notebooks.Count > PageSize ? visit.Link("notebooks", ("after", notebooks[^2].Id.Key)) : null
+        );
+        Html content = H($"""<h1>Notebooks</h1><section class="card">{table}</section>{next}""");
         return Layout.Render(visit, "Notebooks", "notebooks", content, isLive: true);
     }
 
@@ -37,18 +40,9 @@ internal static class NotebookPages
         INotebook notebook = visit.Client.Notebooks.Get(visit.Text("name") ?? "");
         IReadOnlyList<Cell> cells = await notebook.GetCellsAsync(visit.Cancellation);
         Html cards = Each(cells, cell => CellCard(visit, notebook.Id, cell));
-        Html content = H(
-            $"""
-            <div class="title"><h1><span class="muted wide"><a class="muted" href="{visit.Link(
-                "notebooks"
-            )}">Notebooks</a> / </span>{notebook.Name}</h1>
-              <div class="row end grow"><a class="button" href="{visit.Link(
-                "program",
-                notebook.Id
-            )}">Variables and timeline</a></div></div>
-            {(cells.Count == 0 ? Empty(H($"The notebook has run no cell yet.")) : cards)}
-            """
-        );
+        Html details = LinkButton(visit.Link("program", notebook.Id), "Variables and timeline");
+        Html title = TitleBar(Breadcrumb(visit, "notebooks", "Notebooks", notebook.Name), None, details);
+        Html content = H($"{title}{(cells.Count == 0 ? Empty(H($"The notebook has run no cell yet.")) : cards)}");
         return Layout.Render(visit, notebook.Name, "notebooks", content);
     }
 
@@ -57,16 +51,6 @@ internal static class NotebookPages
         When(
             program.Key.Length > 0 && visit.Client.Notebooks.Get(program.Key).Id == program,
             $"""<a class="button" href="{visit.Link("notebook", ("name", program.Key))}">Cells</a>"""
-        );
-
-    private static Html Row(Visit visit, ProgramDescription notebook) =>
-        H(
-            $"""
-            <tr><td><a href="{visit.Link("notebook", ("name", notebook.Id.Key))}">{notebook.Id.Key}</a></td><td>{Status(
-                notebook.Status
-            )}</td>
-              <td class="num">{notebook.Calls:N0}</td><td class="wide">{Time(notebook.CreatedAt)}</td></tr>
-            """
         );
 
     private static Html CellCard(Visit visit, ProgramId program, Cell cell)
@@ -85,16 +69,13 @@ internal static class NotebookPages
         );
         Html code = H($"{lines}{Invisible.Escape($"{source.From(SeparateLines)}")}");
         Html calls = H($"{Each(result.ToolCalls, CallRow)}{Each(result.Pending, PendingRow)}");
+        string? error = result.Error?.Traceback is { Length: > 0 } traceback ? traceback : result.Error?.Message;
         Html content = H(
             $"""
             <pre class="cell code" tabindex="0" data-python>{code}</pre>
             {When(!calls.IsEmpty, $"""<ul class="list">{calls}</ul>""")}
             {Block(visit.Wording.Of(result.Output), "")}{Block(result.Value, "returned")}
-            {(
-                result.Error is { } error
-                    ? Block(visit.Wording.Of(error.Traceback.Length > 0 ? error.Traceback : error.Message), "error")
-                    : None
-            )}
+            {Block(visit.Wording.Of(error), "error")}
             """
         );
         // The debugger runs back from the end of the history to the cell's first statement.
@@ -105,9 +86,7 @@ internal static class NotebookPages
                 .FirstOrDefault(index => source[index].Span.TrimStart() is [not ('#' or '`'), ..]);
         string debug = visit.Link("debug", program, ("do", "reverse"), ("break", $"<cell {cell.Number}>:{line}"));
         Html aside = H(
-            $"""
-            <span class="row">{Time(cell.StartedAt)}{status}<a class="button small" href="{debug}">Debug</a></span>
-            """
+            $"""<span class="row">{Time(cell.StartedAt)}{status}{LinkButton(debug, "Debug", "small")}</span>"""
         );
         return Card($"Cell {cell.Number}", content, aside);
     }

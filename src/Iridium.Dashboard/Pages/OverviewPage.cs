@@ -44,27 +44,19 @@ internal static class OverviewPage
                 $"{Problem(visit.Wording.Of(outage))}{Charts(live)}{FailureCard(failures, Period.Parse(Live), None)}"
             );
         }
+        string own = visit.Link("", ("since", period.Text));
+        string all = $"./?scope=all&since={Uri.EscapeDataString(period.Text)}";
         Html scope = When(
             visit.SeesCluster,
             $"""
-            <div class="segments" role="group" aria-label="Scope"><a class="button" href="{visit.Link(
-                "",
-                ("since", period.Text)
-            )}" aria-current="{!isAll}">This tenant</a>
-              <a class="button" href="./?scope=all&amp;since={Uri.EscapeDataString(
-                period.Text
-            )}" aria-current="{isAll}">All tenants</a></div>
+            <div class="segments" role="group" aria-label="Scope">
+            <a class="button" href="{own}" aria-current="{!isAll}">This tenant</a>
+            <a class="button" href="{all}" aria-current="{isAll}">All tenants</a></div>
             """
         );
         Html content = H(
             $"""
-            <div class="title"><h1>Overview</h1>{scope}
-              <div class="row end grow">{period.RenderPicker(
-                visit,
-                "",
-                Periods,
-                ("scope", isAll ? "all" : null)
-            )}</div></div>
+            {TitleBar("Overview", scope, period.RenderPicker(visit, "", Periods, ("scope", isAll ? "all" : null)))}
             <div>{MissingNotice(visit, members, activity)}</div><div>{body}</div>
             {(visit.SeesCluster ? Card("Nodes", Nodes(visit, members, activity)) : None)}
             """
@@ -91,7 +83,7 @@ internal static class OverviewPage
         );
         Html groups = await GroupRowsAsync([visit], period, showsTenant: false);
         string failures = visit.Link("failures", ("since", groups.IsEmpty ? "30d" : period.Text));
-        Html all = H($"""<a class="button small" href="{failures}">Show all</a>""");
+        Html all = LinkButton(failures, "Show all", "small");
         SummaryView summary = await counting;
         Html programs = H(
             $"""{summary.RenderStatuses()}<ul class="list lines">{await summary.RenderLinesAsync()}</ul>"""
@@ -99,9 +91,8 @@ internal static class OverviewPage
         return H(
             $"""
             {Charts(charts)}<div class="columns"><div>{FailureCard(H($"{groups}{scripts}"), period, all)}</div>
-              <div><div>{(summary.Summary.Total > 0 ? Card("Programs", programs) : None)}</div>{await DeploymentsAsync(
-                visit
-            )}</div></div>
+              <div><div>{(summary.Summary.Total > 0 ? Card("Programs", programs) : None)}</div>
+            {await DeploymentsAsync(visit)}</div></div>
             """
         );
     }
@@ -119,22 +110,23 @@ internal static class OverviewPage
             .Take(FailingTenants)
             .Select(tenant => visit.InTenant(tenant.Tenant));
         Html groups = await GroupRowsAsync(failing, period, showsTenant: true);
-        Html rows = Each(history.Tenants, tenant => TenantRow(visit.InTenant(tenant.Tenant), tenant, period));
         Html tenants = Table(
-            rows,
+            history.Tenants,
             H($"No tenant was active {period.Phrase}."),
-            "Tenant",
-            "#Failures",
-            "#Calls",
-            "#~Fuel"
+            new(
+                "Tenant",
+                one => Anchor(visit.InTenant(one.Tenant).Link("", ("since", period.Text)), one.Tenant),
+                "grow"
+            ),
+            new("#Failures", one => ErrorCount(one.Failures)),
+            new("#Calls", one => one.Calls),
+            new("#~Fuel", one => FuelLink(visit.InTenant(one.Tenant), one.Fuel))
         );
         return H(
             $"""
             {Charts(StoredCharts(history, period))}
-            <div class="columns"><div>{FailureCard(groups, period, None)}</div><div>{Card(
-                "Most active tenants",
-                tenants
-            )}</div></div>
+            <div class="columns"><div>{FailureCard(groups, period, None)}</div>
+            <div>{Card("Most active tenants", tenants)}</div></div>
             """
         );
     }
@@ -201,10 +193,8 @@ internal static class OverviewPage
     private static Html FailureRow(Visit visit, RecentFailure recent) =>
         H(
             $"""
-            <li class="group"><span class="grow"><a class="heading" href="{visit.Link(
-                "program",
-                recent.Program
-            )}">{recent.Program.Name}</a>
+            <li class="group"><span class="grow">
+            <a class="heading" href="{visit.Link("program", recent.Program)}">{recent.Program.Name}</a>
               <span class="clip error">{visit.Wording.Of(recent.Failure)}</span></span>{Time(recent.Failure.Time)}</li>
             """
         );
@@ -215,43 +205,24 @@ internal static class OverviewPage
             .Client.ListDeploymentsAsync(visit.Cancellation)
             .Take(ShownDeployments + 1)
             .ToListAsync(visit.Cancellation);
-        Html rows = Each(first.Take(ShownDeployments), deployment =>
-            H(
+        Html rows = Each(first.Take(ShownDeployments), one => H(
                 $"""
-                <li><a href="{visit.Link(
-                    "deployment",
-                    ("name", deployment.Name)
-                )}"><span class="grow clip">{deployment.Name}</span>{VersionBadge(deployment)}{Time(
-                    deployment.DeployedAt
-                )}</a></li>
+                <li><a href="{visit.Link("deployment", ("name", one.Name))}"><span class="grow clip">{one.Name}</span>
+                {VersionBadge(one)}{Time(one.DeployedAt)}</a></li>
                 """
-            )
-        );
+            ));
         Html hint = When(visit.SeesCluster, $" Start with <code>iridium deploy cart.py</code>.");
         return Card(
             "Deployments",
             rows.IsEmpty ? Empty(H($"Nothing is deployed yet.{hint}")) : H($"""<ul class="list">{rows}</ul>"""),
-            first.Count > ShownDeployments
-                ? H($"""<a class="button small" href="{visit.Link("deployments")}">Show all</a>""")
-                : When(
-                    visit.Can(IridiumRoles.Deploy),
-                    $"""<a class="button small" href="{visit.Link("editor")}">New</a>"""
-                )
+            first.Count > ShownDeployments ? LinkButton(visit.Link("deployments"), "Show all", "small")
+                : visit.Can(IridiumRoles.Deploy) ? LinkButton(visit.Link("editor"), "New", "small")
+                : None
         );
     }
 
-    private static Html TenantRow(Visit visit, TenantActivity tenant, Period period) =>
-        H(
-            $"""
-            <tr><td class="grow"><a href="{visit.Link("", ("since", period.Text))}">{tenant.Tenant}</a></td>
-              <td class="num {(
-                tenant.Failures > 0 ? "error" : ""
-            )}">{tenant.Failures:N0}</td><td class="num">{tenant.Calls:N0}</td>
-              <td class="num wide"><a href="{visit.Link("tenant")}" title="Usage by day">{Compact(
-                tenant.Fuel
-            )}</a></td></tr>
-            """
-        );
+    private static Html FuelLink(Visit visit, long fuel) =>
+        H($"""<a href="{visit.Link("tenant")}" title="Usage by day">{Compact(fuel)}</a>""");
 
     private static Html Nodes(Visit visit, ImmutableArray<ClusterMember> known, IReadOnlyList<NodeActivity> activity)
     {
@@ -306,14 +277,8 @@ internal static class OverviewPage
     private static Chart[] StoredCharts(UsageHistory history, Period period) =>
         [
             Chart.Of("Calls", period, [.. history.Intervals.Select(one => (double)one.Calls)]),
-            Chart.Of("Fuel", period, [.. history.Intervals.Select(one => (double)one.Fuel)]) with
-            {
-                Style = "second",
-            },
-            Chart.Of("Failures", period, [.. history.Intervals.Select(one => (double)one.Failures)]) with
-            {
-                Style = "failing",
-            },
+            Chart.Of("Fuel", period, [.. history.Intervals.Select(one => (double)one.Fuel)], "second"),
+            Chart.Of("Failures", period, [.. history.Intervals.Select(one => (double)one.Failures)], "failing"),
         ];
 
     /// <returns>The calls, the latency and the failures.</returns>

@@ -3,6 +3,9 @@ using Iridium.Palladium.Errors;
 
 namespace Iridium.Dashboard.Pages;
 
+/// <param name="Style">Further classes of its cells.</param>
+internal sealed record Column<T>(string Heading, Func<T, object?> Cell, string Style = "");
+
 /// <summary>The small pieces that pages share.</summary>
 internal static class Parts
 {
@@ -24,16 +27,55 @@ internal static class Parts
                 """
             );
 
-    private static Html ColumnHeading(string column)
+    /// <summary>Renders a row for each item. A whole number in a column of numbers gets its separators.</summary>
+    public static Html Table<T>(IEnumerable<T> items, Html empty, params Column<T>[] columns)
     {
-        string alignment = column.Contains('#') ? "num" : "";
-        string visibility = column.Contains('~') ? "wide" : "";
-        Html text =
-            column.Length == 0 ? H($"""<span class="unseen">Actions</span>""") : H($"{column.TrimStart('#', '~')}");
-        return H($"""<th scope="col" class="{alignment} {visibility}">{text}</th>""");
+        Html rows = Each(items, item => H($"<tr>{Each(columns, column => Cell(column, column.Cell(item)))}</tr>"));
+        return Table(rows, empty, [.. columns.Select(column => column.Heading)]);
+
+        static Html Cell(Column<T> column, object? value)
+        {
+            Html text = column.Heading.Contains('#') ? H($"{value:N0}") : H($"{value}");
+            return H($"""<td class="{StyleOf(column.Heading)} {column.Style}">{text}</td>""");
+        }
     }
 
+    private static string StyleOf(string column) =>
+        $"{(column.Contains('#') ? "num" : "")} {(column.Contains('~') ? "wide" : "")}";
+
+    private static Html ColumnHeading(string column)
+    {
+        Html text =
+            column.Length == 0 ? H($"""<span class="unseen">Actions</span>""") : H($"{column.TrimStart('#', '~')}");
+        return H($"""<th scope="col" class="{StyleOf(column)}">{text}</th>""");
+    }
+
+    /// <summary>The first line of a page: its heading with a badge, and its actions at the end.</summary>
+    public static Html TitleBar(object heading, Html badge, Html actions) =>
+        H($"""<div class="title"><h1>{heading}</h1>{badge}<div class="row end grow">{actions}</div></div>""");
+
+    /// <summary>The heading of one item, after a link to its list.</summary>
+    public static Html Breadcrumb(Visit visit, string list, string listTitle, string item) =>
+        H($"""<span class="muted wide"><a class="muted" href="{visit.Link(list)}">{listTitle}</a> / </span>{item}""");
+
+    public static Html Anchor(string link, string text) => H($"""<a href="{link}">{text}</a>""");
+
+    public static Html LinkButton(string link, string text, string style = "") =>
+        H($"""<a class="{$"button {style}".TrimEnd()}" href="{link}">{text}</a>""");
+
+    public static Html Muted(string? text) => H($"""<span class="muted">{text}</span>""");
+
+    /// <summary>A number of failures, which stands out unless it is zero.</summary>
+    public static Html ErrorCount(long count) => H($"""<span class="{(count > 0 ? "error" : "")}">{count:N0}</span>""");
+
     public static Html Empty(Html text) => H($"""<p class="empty">{text}</p>""");
+
+    /// <summary>A card of names and values. A fact whose value is null is left out.</summary>
+    public static Html FactCard(params (string Name, object? Value)[] facts)
+    {
+        Html rows = Each(facts.Where(fact => fact.Value is not null), fact => Fact(fact.Name, fact.Value));
+        return H($"""<dl class="card facts">{rows}</dl>""");
+    }
 
     public static Html Fact(string name, object? value) => H($"<div><dt>{name}</dt><dd>{value ?? "–"}</dd></div>");
 
@@ -43,7 +85,9 @@ internal static class Parts
         return H($"""<div class="notice bad" role="alert"><strong>{message}</strong>{more}</div>""");
     }
 
-    public static Html Done(Html text) => H($"""<div class="notice good">{text}</div>""");
+    public static Html Notice(Html text, string tone = "") => H($"""<div class="notice {tone}">{text}</div>""");
+
+    public static Html Done(Html text) => Notice(text, "good");
 
     public static Html Icon(string path) =>
         H($"""<svg class="glyph" viewBox="0 0 24 24" aria-hidden="true"><path d="{path}"/></svg>""");
@@ -65,6 +109,9 @@ internal static class Parts
 
     public static Html ProgramLink(Visit visit, string name) =>
         When(name.Length > 0, $"""<a href="{visit.Link("program", ("name", name))}">{Invisible.Escape(name)}</a>""");
+
+    public static Html DeploymentLink(Visit visit, string name) =>
+        Anchor(visit.Link("deployment", ("name", name)), name);
 
     /// <summary>Returns a number with its noun, such as "1 program" or "1,200 programs".</summary>
     public static string Count(long count, string noun, string? plural = null) =>

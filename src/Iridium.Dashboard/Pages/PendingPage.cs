@@ -64,9 +64,8 @@ internal static class PendingPage
             H(
                 $"""
                 <div class="pending"><p>{call.Description}</p>
-                <p class="muted">From {ProgramLink(visit, call.Program)}, {Time(call.CreatedAt)}. It expires {Time(
-                    call.ExpiresAt
-                )}.</p>
+                <p class="muted">From {ProgramLink(visit, call.Program)}, {Time(call.CreatedAt)}.
+                It expires {Time(call.ExpiresAt)}.</p>
                 <pre tabindex="0">{Invisible.Escape(ProgramActions.Indent(call.Arguments))}</pre>
                 {(visit.Can(IridiumRoles.Approve) ? Forms(visit, call) : None)}</div>
                 """
@@ -89,9 +88,8 @@ internal static class PendingPage
             <form class="call" method="post" action="{visit.Link("complete", ("id", call.Id))}" data-target="{call.Id}">
             {result}<button class="primary">{(isApproval ? "Approve" : "Complete")}</button></form>
             <form class="call" method="post" action="{visit.Link("fail", ("id", call.Id))}" data-target="{call.Id}">
-            <label class="grow">{(
-                isApproval ? "Reason for a rejection" : "Error message"
-            )} <input name="message" maxlength="2000" autocomplete="off"></label>
+            <label class="grow">{(isApproval ? "Reason for a rejection" : "Error message")}
+            <input name="message" maxlength="2000" autocomplete="off"></label>
             <button class="danger">{(isApproval ? "Reject" : "Fail")}</button></form>
             </div>
             <div id="{call.Id}" aria-live="polite"></div>

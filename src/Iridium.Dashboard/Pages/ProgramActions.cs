@@ -62,11 +62,8 @@ internal static class ProgramActions
         );
         return H(
             $"""
-            {When(program.IsDurable, $"""<a class="button primary" href="{visit.Link("debug", id)}">Debug</a>""")}
-            {When(
-                program.IsDurable,
-                $"""<a class="button" href="{visit.Link("runs", ("program", id.Name))}">Runs</a>"""
-            )}
+            {(program.IsDurable ? LinkButton(visit.Link("debug", id), "Debug", "primary") : None)}
+            {(program.IsDurable ? LinkButton(visit.Link("runs", ("program", id.Name)), "Runs") : None)}
             {move}
             {(canOperate ? ResumeButtons(visit, program) : None)}
             {RetryActions.RenderButtons(visit, program)}
@@ -114,10 +111,8 @@ internal static class ProgramActions
             "Input",
             H(
                 $"""
-                <form class="call" method="post" action="{visit.Link(
-                    "input",
-                    program.Id
-                )}"><label class="grow">Line <input name="line" autocomplete="off"></label>
+                <form class="call" method="post" action="{visit.Link("input", program.Id)}">
+                <label class="grow">Line <input name="line" autocomplete="off"></label>
                   <button>Send</button><div class="reply" data-keep aria-live="polite"></div></form>
                 """
             )
@@ -183,10 +178,8 @@ internal static class ProgramActions
         }
         // A workflow can wait for days, and the page must not.
         var options = new CallOptions { Timeout = TimeSpan.FromSeconds(5) };
-        Html link = When(
-            visit.Field("key").Length > 0,
-            $"""<a href="{visit.Link("program", program.Id)}">Open {program.Id.Name}</a>"""
-        );
+        Html link =
+            visit.Field("key").Length > 0 ? Anchor(visit.Link("program", program.Id), $"Open {program.Id.Name}") : None;
         try
         {
             JsonElement result = await program.CallAsync<JsonElement>(

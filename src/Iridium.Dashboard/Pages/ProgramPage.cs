@@ -56,14 +56,13 @@ internal static class ProgramPage
         state ??= State.None;
         Html waiting = await WaitingCardAsync(visit, program, state);
         Html buttons = await ProgramActions.ButtonsAsync(visit, program);
+        Html heading = Breadcrumb(visit, "programs", "Programs", program.Id.Name);
         Html lastFailure = program.LastFailure is { } failure
             ? FailureNotice(visit, program, failure, settled, isOld: laterVersion == program.Version)
             : None;
         Html content = H(
             $"""
-            <div class="title"><h1><span class="muted wide"><a class="muted"
-              href="{visit.Link("programs")}">Programs</a> / </span>{program.Id.Name}</h1>{Status(program.Status)}
-              <div class="row end grow">{NotebookPages.LinkFrom(visit, program.Id)}{buttons}</div></div>
+            {TitleBar(heading, Status(program.Status), H($"{NotebookPages.LinkFrom(visit, program.Id)}{buttons}"))}
             <div id="result" data-keep data-follow="{program.IsDurable}" aria-live="polite"></div>
             {Facts(visit, program)}
             <div>{problem}{lastFailure}
@@ -84,27 +83,18 @@ internal static class ProgramPage
 
     private static Html Facts(Visit visit, ProgramDescription program)
     {
-        Html deployment = H(
-            $"""
-            <a href="{visit.Link("deployment", ("name", program.Deployment))}">{program.Deployment}</a>
-            <span class="muted">v{program.Version}</span>
-            """
-        );
+        Html deployment = H($"{DeploymentLink(visit, program.Deployment)} {Muted($"v{program.Version}")}");
         Html pending = When(program.Pending > 0, $" completed, {program.Pending:N0} pending");
-        return H(
-            $"""
-            <dl class="card facts">
-              {Fact("Deployment", program.Deployment.Length == 0 ? program.File : deployment)}
-              {Fact("Kind", $"{program.Kind}, {(program.IsDurable ? "durable" : "in memory")}")}
-              {(visit.SeesCluster ? Fact("Node", program.Node) : None)}
-              {Fact("Calls", H($"{program.Calls:N0}{pending}"))}
-              {Fact("Fuel", H($"{program.Fuel:N0}"))}
-              {Fact("Created", Time(program.CreatedAt))}
-              {(program.Labels.Count == 0 ? None : Fact("Labels", LabelLinks(visit, program)))}
-              {(program.WaitingAt is null ? None : Fact("Waits at", program.WaitingAt.ToString()))}
-              {(program.Detail is null ? None : Fact("Now", DetailOf(visit, program)))}
-            </dl>
-            """
+        return FactCard(
+            ("Deployment", program.Deployment.Length == 0 ? program.File : deployment),
+            ("Kind", $"{program.Kind}, {(program.IsDurable ? "durable" : "in memory")}"),
+            ("Node", visit.SeesCluster ? program.Node ?? "–" : null),
+            ("Calls", H($"{program.Calls:N0}{pending}")),
+            ("Fuel", H($"{program.Fuel:N0}")),
+            ("Created", Time(program.CreatedAt)),
+            ("Labels", program.Labels.Count == 0 ? null : LabelLinks(visit, program)),
+            ("Waits at", program.WaitingAt?.ToString()),
+            ("Now", program.Detail is null ? null : DetailOf(visit, program))
         );
     }
 
@@ -179,10 +169,7 @@ internal static class ProgramPage
     {
         Html function = When(failure.Function.Length > 0, $"in {failure.Function}(), ");
         Html version = When(isOld, $", before version {program.Version}");
-        Html debug = When(
-            program.IsDurable,
-            $"""<a class="button" href="{visit.Link("debug", program.Id, ("do", "failure"))}">Debug this failure</a>"""
-        );
+        Html debug = LinkButton(visit.Link("debug", program.Id, ("do", "failure")), "Debug this failure");
         Html traceback = When(
             failure.Traceback.Length > 0,
             $"<details><summary>Traceback</summary><pre>{visit.Wording.Of(failure.Traceback)}</pre></details>"
@@ -192,7 +179,7 @@ internal static class ProgramPage
             <div class="notice {(isOld || !settled.IsEmpty ? "" : "bad")}"><div class="row">
               <span class="grow"><strong>{visit.Wording.Of(failure)}</strong>
                 <span class="muted">{function}{Time(failure.Time)}{version}</span> {settled}</span>
-              {debug}</div>
+              {(program.IsDurable ? debug : None)}</div>
               {traceback}</div>
             """
         );

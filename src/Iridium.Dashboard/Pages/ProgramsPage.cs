@@ -102,12 +102,11 @@ internal sealed class ProgramsPage
             _filter.IsEmpty && _visit.Text("after") is null
                 ? [.. (await _visit.Client.ListScriptsAsync(_visit.Cancellation)).Scripts.TakeLast(PageSize)]
                 : [];
+        Html statuses = _filter.Where is null ? summary.RenderStatuses(isFilter: true) : None;
         Html content = H(
             $"""
             <h1>Programs</h1>{await FormAsync()}
-            <div class="row totals">{removable}{(
-                _filter.Where is null ? summary.RenderStatuses(isFilter: true) : None
-            )}</div>
+            <div class="row totals">{removable}{statuses}</div>
             <div>{When(!lines.IsEmpty, $"""<ul class="card list lines">{lines}</ul>""")}</div>
             <div>{await listing}</div>
             {(scripts.Length > 0 ? Card("Unnamed scripts", Rows(scripts, None, isSelectable: false)) : None)}

@@ -48,14 +48,13 @@ internal static class RollbackActions
             ("version", plan.FromVersion),
             ("allow-failures", plan.HasFailures ? "true" : null)
         );
+        string label = plan.HasFailures ? "Roll back despite the failures" : $"Roll back to version {earlier}";
         Html confirmation = When(
             !plan.HasRejections,
             $"""
             <label class="grow">Note <input name="note" maxlength="{DeployOptions.MaxNoteLength}" placeholder="Why"
               autocomplete="off"></label>
-            <button class="danger" formaction="{link}">{(
-                plan.HasFailures ? "Roll back despite the failures" : $"Roll back to version {earlier}"
-            )}</button>
+            <button class="danger" formaction="{link}">{label}</button>
             """
         );
         return Card(
@@ -66,7 +65,7 @@ internal static class RollbackActions
                   <div class="reply">{PlanView.Render(visit, plan)}</div>{confirmation}</form>
                 """
             ),
-            H($"""<span class="muted">A rollback does not undo migrations</span>""")
+            Muted("A rollback does not undo migrations")
         );
     }
 }

@@ -56,6 +56,7 @@ internal sealed class SearchView(Visit visit, string[] variables)
                 ("error", error),
             ]
         );
+        string budget = _progress.Status == SearchStatus.OutOfFuel ? "fuel" : "bytes";
         Html state = _progress.Status switch
         {
             SearchStatus.Completed => H(
@@ -64,19 +65,16 @@ internal sealed class SearchView(Visit visit, string[] variables)
             SearchStatus.Running => H(
                 $"""
                 <meter value="{examined}" max="{total}" aria-label="Programs examined"></meter>
-                <span class="grow"><strong>{matched:N0}</strong> match so far, after {examined:N0} of {Count(
-                    total,
-                    "program"
-                )}.</span>
+                <span class="grow"><strong>{matched:N0}</strong> match so far, after {examined:N0} of
+                {Count(total, "program")}.</span>
                 <button class="small" data-stop hidden>Stop</button>
                 <a class="button small" data-continue href="{next}">Continue</a>
                 """
             ),
             _ => H(
                 $"""
-                <span class="grow error">The search ran out of {(
-                    _progress.Status == SearchStatus.OutOfFuel ? "fuel" : "bytes"
-                )} at {_progress.Last}, with {Count(matched, "match", "matches")}.
+                <span class="grow error">The search ran out of {budget} at {_progress.Last},
+                with {Count(matched, "match", "matches")}.
                   Check that the filter does not loop, or add other filters.</span>
                 <a class="button small" href="{next}">Continue after it</a>
                 """

@@ -64,19 +64,14 @@ internal static class TenantPage
                 Style = "third",
             },
         ];
+        Html status = tenant.IsSuspended ? Badge("Suspended", "warn") : None;
         Html content = H(
             $"""
-            <div class="title"><h1><span class="muted">Tenant</span> {name}</h1>{(
-                tenant.IsSuspended ? Badge("Suspended", "warn") : None
-            )}</div>
+            <div class="title"><h1><span class="muted">Tenant</span> {name}</h1>{status}</div>
             <div class="charts">{Each(charts, chart => chart.Render())}</div>
-            <div class="columns"><div>{Card(
-                "Usage by day",
-                DayTable(history, tenant.Usage),
-                H($"<span class=\"muted\">UTC</span>")
-            )}
-                {Card("Grants", GrantFacts(tenant.Grants))}{Card("Secrets", SecretTable(secrets))}</div>
-              <div>{Card("Limits", Limits(tenant))}{(visit.SeesCluster ? Workers(visit, tenant) : None)}</div></div>
+            <div class="columns"><div>{Card("Usage by day", DayTable(history, tenant.Usage), Muted("UTC"))}
+            {Card("Grants", GrantFacts(tenant.Grants))}{Card("Secrets", SecretTable(secrets))}</div>
+            <div>{Card("Limits", Limits(tenant))}{(visit.SeesCluster ? Workers(visit, tenant) : None)}</div></div>
             """
         );
         return Layout.Render(visit, $"Tenant {name}", "tenant", content, isLive: true);
@@ -101,24 +96,17 @@ internal static class TenantPage
 
     private static Html DayTable(UsageHistory history, TenantUsage total)
     {
-        IEnumerable<UsageInterval> days = history
-            .Intervals.SkipWhile(day => day is { Fuel: 0, StoredBytes: 0 })
-            .Reverse();
-        Html rows = Each(days, day => H(
-                $"""
-                <tr><td>{day.Start:yyyy-MM-dd}</td><td class="num">{day.Calls:N0}</td><td class="num">{day.Fuel:N0}</td>
-                  <td class="num wide">{day.Failures:N0}</td><td class="num wide">{Bytes(day.StoredBytes)}</td></tr>
-                """
-            ));
-        return H(
-            $"""
-            {Table(rows, H($"Nothing has been used yet."), "Day", "#Calls", "#Fuel", "#~Failures", "#~Stored")}
-            <footer class="muted">Since the tenant was created: {Count(
-                total.Calls,
-                "call"
-            )} and {total.Fuel:N0} fuel. Fuel measures computation.</footer>
-            """
+        Html table = Table(
+            history.Intervals.SkipWhile(day => day is { Fuel: 0, StoredBytes: 0 }).Reverse(),
+            H($"Nothing has been used yet."),
+            new("Day", day => H($"{day.Start:yyyy-MM-dd}")),
+            new("#Calls", day => day.Calls),
+            new("#Fuel", day => day.Fuel),
+            new("#~Failures", day => day.Failures),
+            new("#~Stored", day => Bytes(day.StoredBytes))
         );
+        Html sum = H($"Since the tenant was created: {Count(total.Calls, "call")} and {total.Fuel:N0} fuel.");
+        return H($"""{table}<footer class="muted">{sum} Fuel measures computation.</footer>""");
     }
 
     private static Html Limits(TenantDescription tenant)
@@ -170,47 +158,31 @@ internal static class TenantPage
         );
     }
 
-    private static Html SecretTable(IReadOnlyList<SecretDescription> secrets)
-    {
-        Html rows = Each(secrets, secret => H(
-                $"""
-                <tr><td><code>{secret.Name}</code></td>
-                  <td>{secret.Use.Host} {string.Join(", ", secret.Use.Paths ?? [])}</td>
-                  <td class="wide">{secret.Use.Place}</td><td class="wide">{Time(secret.UpdatedAt)}</td></tr>
-                """
-            ));
-        return Table(rows, H($"There are no secrets."), "Name", "Sent to", "~Place", "~Changed");
-    }
+    private static Html SecretTable(IReadOnlyList<SecretDescription> secrets) =>
+        Table(
+            secrets,
+            H($"There are no secrets."),
+            new("Name", secret => H($"<code>{secret.Name}</code>")),
+            new("Sent to", secret => $"{secret.Use.Host} {string.Join(", ", secret.Use.Paths ?? [])}"),
+            new("~Place", secret => secret.Use.Place),
+            new("~Changed", secret => Time(secret.UpdatedAt))
+        );
 
     private static Html Workers(Visit visit, TenantDescription tenant)
     {
         string? shared = tenant.Isolation is { Kind: IsolationKind.Shared } ? tenant.Isolation.ToString() : null;
-        Html rows = Each(
+        Html table = Table(
             visit.Cluster.Status.Workers.Where(worker => worker.Owner == (shared ?? tenant.Name)),
-            worker =>
-                H(
-                    $"""
-                    <tr><td>{worker.ProcessId} {(
-                        worker.IsReady && !worker.IsConfined ? Badge("Not confined", "warn") : None
-                    )}</td>
-                      <td class="num">{(worker.RunsTools ? "Tools" : Format($"{worker.Programs:N0}"))}</td>
-                      <td class="num">{Bytes(worker.MemoryBytes)}</td><td class="num">{Duration(
-                        worker.CpuTime
-                    )}</td></tr>
-                    """
-                )
+            H($"This node runs no worker process for the tenant."),
+            new("Process", worker => H($"{worker.ProcessId} {WarningOf(worker)}")),
+            new("#Programs", worker => worker.RunsTools ? "Tools" : worker.Programs),
+            new("#Memory", worker => Bytes(worker.MemoryBytes)),
+            new("#CPU", worker => Duration(worker.CpuTime))
         );
-        return Card(
-            $"Workers on {visit.Cluster.Alias}",
-            Table(
-                rows,
-                H($"This node runs no worker process for the tenant."),
-                "Process",
-                "#Programs",
-                "#Memory",
-                "#CPU"
-            ),
-            H($"""<span class="muted">Isolation: {tenant.Isolation?.ToString() ?? "default"}</span>""")
-        );
+        Html isolation = Muted($"Isolation: {tenant.Isolation?.ToString() ?? "default"}");
+        return Card($"Workers on {visit.Cluster.Alias}", table, isolation);
+
+        static Html WarningOf(WorkerDescription worker) =>
+            worker.IsReady && !worker.IsConfined ? Badge("Not confined", "warn") : None;
     }
 }

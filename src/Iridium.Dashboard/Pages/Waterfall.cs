@@ -32,10 +32,9 @@ internal sealed class Waterfall
         );
         return H(
             $"""
-            <div class="scale"><span class="axis"><span>{Period.Clock(_axis.Start)}</span>{When(
-                _axis.IsShortened,
-                $"<span>long pauses are shortened</span>"
-            )}<span>+{Duration(_axis.Length)}</span></span></div>
+            <div class="scale"><span class="axis"><span>{Period.Clock(_axis.Start)}</span>
+            {When(_axis.IsShortened, $"<span>long pauses are shortened</span>")}
+            <span>+{Duration(_axis.Length)}</span></span></div>
             <ol class="timeline">{rows}</ol>
             """
         );

@@ -82,10 +82,8 @@ internal sealed record Period(string Text, string? Name, DateTimeOffset Since, D
         return H(
             $"""
             <div class="segments" role="group" aria-label="Period">{links}</div>
-            <form class="joined" data-since="{visit.Link(
-                page,
-                query
-            )}"><input type="time" required aria-label="Since this time of day"><button>Since</button></form>
+            <form class="joined" data-since="{visit.Link(page, query)}">
+            <input type="time" required aria-label="Since this time of day"><button>Since</button></form>
             """
         );
     }
