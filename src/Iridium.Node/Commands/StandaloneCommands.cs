@@ -61,8 +61,6 @@ internal sealed class StandaloneCommands(Func<string, string?> variable)
                 StandardStreams.Input,
                 run.Output,
                 run.Errors,
-                TimeProvider.System,
-                new Random(),
                 run.Settings.Json,
                 isTerminal: !Console.IsOutputRedirected
             )
@@ -194,15 +192,7 @@ internal sealed class StandaloneCommands(Func<string, string?> variable)
             Console.CancelKeyPress += (_, pressed) => pressed.Cancel = recorded.Interrupt();
             return await recorded.RunAsync(file, run.Arguments);
         }
-        var live = new DebugCommand(
-            StandardStreams.Input,
-            run.Output,
-            run.Errors,
-            TimeProvider.System,
-            new Random(),
-            isTerminal,
-            prompts
-        )
+        var live = new DebugCommand(StandardStreams.Input, run.Output, run.Errors, isTerminal, prompts)
         {
             Dependencies = _dependencies.Read(run.Words),
         };

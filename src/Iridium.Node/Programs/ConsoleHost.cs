@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using Iridium.Node.Terminal;
 using Iridium.Node.Text;
@@ -9,14 +10,7 @@ namespace Iridium.Node.Programs;
 /// <param name="isTerminal">
 /// Whether the output is a terminal, on which the program's control characters are escaped.
 /// </param>
-internal sealed class ConsoleHost(
-    LineReader input,
-    TextWriter output,
-    TextWriter errors,
-    TimeProvider time,
-    Random random,
-    bool isTerminal
-)
+internal sealed class ConsoleHost(LineReader input, TextWriter output, TextWriter errors, bool isTerminal)
 {
     /// <summary>JSON input is often a single line. This is half of a program's default memory.</summary>
     private const int MaxLineCharacters = 16 << 20;
@@ -26,8 +20,12 @@ internal sealed class ConsoleHost(
 
     private long _firstUnseen;
 
+    public TextWriter Output => output;
+
+    public TextWriter Errors => errors;
+
     /// <summary>The program's arguments. For Python, the first is the program's name.</summary>
-    public IReadOnlyList<string> Arguments { get; init; } = [];
+    public IReadOnlyList<string> Arguments { get; set; } = [];
 
     /// <inheritdoc cref="RunCommand.Environment"/>
     public IReadOnlyList<string> Environment { get; init; } = [];
@@ -43,7 +41,7 @@ internal sealed class ConsoleHost(
             if (effect is VmEffect.Print print)
                 Print(print.Text, print.IsError);
         effects.Clear();
-        if (_firstUnseen != 0 && time.GetElapsedTime(_firstUnseen) > FlushInterval)
+        if (_firstUnseen != 0 && Stopwatch.GetElapsedTime(_firstUnseen) > FlushInterval)
             Flush();
     }
 
@@ -76,9 +74,9 @@ internal sealed class ConsoleHost(
             case HostRequestKind.Argument when Environment.ElementAtOrDefault(~request.Index) is { } variable:
                 return new HostReply.Text(variable);
             case HostRequestKind.Clock:
-                return new HostReply.Milliseconds((time.GetUtcNow() - DateTimeOffset.UnixEpoch).TotalMilliseconds);
+                return new HostReply.Milliseconds((DateTimeOffset.UtcNow - DateTimeOffset.UnixEpoch).TotalMilliseconds);
             case HostRequestKind.Random:
-                return new HostReply.Number((int)random.NextInt64(int.MinValue, 1L + int.MaxValue));
+                return new HostReply.Number((int)Random.Shared.NextInt64(int.MinValue, 1L + int.MaxValue));
             default:
                 return new HostReply.End();
         }
@@ -112,6 +110,6 @@ internal sealed class ConsoleHost(
         output.Write(text);
         EndsLine = text[^1] == '\n';
         if (_firstUnseen == 0)
-            _firstUnseen = time.GetTimestamp();
+            _firstUnseen = Stopwatch.GetTimestamp();
     }
 }

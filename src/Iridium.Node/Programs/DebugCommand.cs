@@ -15,15 +15,7 @@ namespace Iridium.Node.Programs;
 /// until its end.
 /// </summary>
 /// <param name="prompts">Whether to show a prompt for each command.</param>
-public sealed class DebugCommand(
-    TextReader input,
-    TextWriter output,
-    TextWriter errors,
-    TimeProvider time,
-    Random random,
-    bool isTerminal,
-    bool prompts
-)
+public sealed class DebugCommand(TextReader input, TextWriter output, TextWriter errors, bool isTerminal, bool prompts)
 {
     /// <summary>Enough to show a few iterations of a loop.</summary>
     private const int TraceLength = 64;
@@ -64,7 +56,7 @@ public sealed class DebugCommand(
         _file = file with { Lines = [.. file.Lines, .. PythonListing.Lines(file.Image)] };
         if (IsPython)
             arguments = [path, .. arguments];
-        _host = new ConsoleHost(_input, output, errors, time, random, isTerminal) { Arguments = arguments };
+        _host = new ConsoleHost(_input, output, errors, isTerminal) { Arguments = arguments };
         Restart();
         while (ReadCommand() is { } line)
         {

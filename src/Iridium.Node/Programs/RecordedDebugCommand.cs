@@ -40,7 +40,7 @@ public sealed class RecordedDebugCommand(
             return await RunArchiveAsync(path, arguments);
         if (LoadedProgram.Load(path, errors, dependencies: Dependencies) is not { } file)
             return ExitCode.NotAProgram;
-        var console = new ConsoleHost(_input, output, errors, TimeProvider.System, Random.Shared, isTerminal);
+        var console = new ConsoleHost(_input, output, errors, isTerminal);
         _running = new CancellationTokenSource();
         return await new HostedScript(console, Config.Empty, long.MaxValue).RecordAsync(
             new ProgramImage(path, file.Image.ToBytes()),

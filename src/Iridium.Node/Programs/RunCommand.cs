@@ -48,15 +48,7 @@ internal sealed partial class ProgramJson : JsonSerializerContext;
 /// <param name="isTerminal">
 /// Whether the output is a terminal, on which the program's control characters are escaped.
 /// </param>
-public sealed class RunCommand(
-    TextReader input,
-    TextWriter output,
-    TextWriter errors,
-    TimeProvider time,
-    Random random,
-    bool json,
-    bool isTerminal
-)
+public sealed class RunCommand(TextReader input, TextWriter output, TextWriter errors, bool json, bool isTerminal)
 {
     /// <summary>The user's configuration file, if there is one.</summary>
     public Config? Config { get; init; }
@@ -83,27 +75,17 @@ public sealed class RunCommand(
         Limits limits = LimitsOf(options);
         if (LoadedProgram.Load(path, errors, limits, Dependencies) is not { } file)
             return ExitCode.NotAProgram;
+        TextWriter printed = json ? new StringWriter() : output;
+        TextWriter messages = json ? new StringWriter() : errors;
+        var host = new ConsoleHost(new LineReader(input), printed, messages, isTerminal) { Environment = Environment };
         if (HostedScript.IsNeededFor(file.Image, Config))
-            return RunHosted(path, file.Image, arguments, interrupted);
+            return RunHosted(new ProgramImage(path, file.Image.ToBytes()), arguments, host, interrupted);
         limits = limits with { InstructionFuel = Math.Min(limits.InstructionFuel, Fuel ?? long.MaxValue) };
-        var machine = Machine.Create(file.Image, limits, NewId());
+        var machine = Machine.Create(file.Image, limits, Guid.NewGuid());
         machine.Backstop = new ThreadBackstop();
-        using var printed = new StringWriter();
-        using var printedErrors = new StringWriter();
-        var host = new ConsoleHost(
-            new LineReader(input),
-            json ? printed : output,
-            json ? printedErrors : errors,
-            time,
-            random,
-            isTerminal
-        )
-        {
-            // sys.argv[0] is the program's name.
-            Arguments = machine is AssemblyMachine ? arguments : [path, .. arguments],
-            Environment = Environment,
-        };
-        ImmutableArray<VmEvent> events = [VmEvent.Started(machine, time.GetUtcNow())];
+        // sys.argv[0] is the program's name.
+        host.Arguments = machine is AssemblyMachine ? arguments : [path, .. arguments];
+        ImmutableArray<VmEvent> events = [VmEvent.Started(machine, DateTimeOffset.UtcNow)];
         RunResult result;
         try
         {
@@ -118,12 +100,12 @@ public sealed class RunCommand(
             return ExitCode.Internal;
         }
         if (result.Ended)
-            events = events.Add(VmEvent.Ended(machine, result, time.GetUtcNow()));
+            events = events.Add(VmEvent.Ended(machine, result, DateTimeOffset.UtcNow));
         if (json)
         {
             if (ReasonOf(path, machine, result) is { } reason)
-                printedErrors.Write(reason);
-            ProgramOutcome outcome = OutcomeOf(path, result, machine.FuelUsed, printed, printedErrors);
+                messages.Write(reason);
+            ProgramOutcome outcome = OutcomeOf(path, result, machine.FuelUsed, host);
             WriteJson(
                 machine is AssemblyMachine assembly
                     ? outcome with
@@ -144,42 +126,26 @@ public sealed class RunCommand(
     }
 
     private ExitCode RunHosted(
-        string path,
-        VerifiedImage image,
+        ProgramImage image,
         ImmutableArray<string> arguments,
+        ConsoleHost console,
         CancellationToken interrupted
     )
     {
-        using var printed = new StringWriter();
-        using var printedErrors = new StringWriter();
-        TextWriter messages = json ? printedErrors : errors;
-        var console = new ConsoleHost(
-            new LineReader(input),
-            json ? printed : output,
-            messages,
-            time,
-            random,
-            isTerminal
-        );
-        HostedOutcome outcome = new HostedScript(console, Config ?? Config.Empty, Fuel ?? long.MaxValue)
-            .RunAsync(
-                new ProgramImage(path, image.ToBytes()),
-                new SpawnOptions { Arguments = arguments, Environment = Environment },
-                interrupted
-            )
-            .GetAwaiter()
-            .GetResult();
+        var script = new HostedScript(console, Config ?? Config.Empty, Fuel ?? long.MaxValue);
+        var options = new SpawnOptions { Arguments = arguments, Environment = Environment };
+        HostedOutcome outcome = script.RunAsync(image, options, interrupted).GetAwaiter().GetResult();
         RunResult result = outcome.Exit?.Result ?? default;
         if (!result.Ended)
             console.FreshLine();
         console.Flush();
         foreach (ProgramTimer timer in outcome.DroppedTimers)
-            messages.WriteLine(
+            console.Errors.WriteLine(
                 TextSanitizer.Of(
                     $"The timer for {timer.Function}() of {timer.Program} was dropped: only a node waits for timers."
                 )
             );
-        messages.Write(
+        console.Errors.Write(
             outcome.Exit switch
             {
                 null when interrupted.IsCancellationRequested => "Interrupted.\n",
@@ -190,7 +156,7 @@ public sealed class RunCommand(
             }
         );
         if (json)
-            WriteJson(OutcomeOf(path, result, outcome.Fuel, printed, printedErrors));
+            WriteJson(OutcomeOf(image.File, result, outcome.Fuel, console));
         return CodeOf(result, interrupted);
     }
 
@@ -262,16 +228,9 @@ public sealed class RunCommand(
         host.Flush();
         if (machine is PythonMachine { Values.WasReportedByExceptHook: true })
             return;
-        if (ReasonOf(path, machine, result) is { } reason)
-        {
-            errors.Write(reason);
-            if (isPython)
-                return;
-        }
-        else if (isPython)
-        {
+        errors.Write(ReasonOf(path, machine, result));
+        if (isPython)
             return;
-        }
         if (result.Stop == Stop.Crashed)
         {
             errors.Write(CrashReport.Of(machine, events).ToText());
@@ -304,21 +263,15 @@ public sealed class RunCommand(
             : $"{traceback}{Path.GetFileName(path)} ended with {PythonTraceback.MessageOf(machine).Split('\n')[0]}\n";
     }
 
-    private static ProgramOutcome OutcomeOf(
-        string path,
-        RunResult result,
-        long fuel,
-        StringWriter printed,
-        StringWriter printedErrors
-    ) =>
+    private static ProgramOutcome OutcomeOf(string path, RunResult result, long fuel, ConsoleHost captured) =>
         new(
             path,
             result.Ended ? result.Stop.ToString() : "Interrupted",
             result.Code,
             result.Fault == Fault.None ? null : result.Fault.ToString(),
             fuel,
-            printed.ToString(),
-            printedErrors.ToString(),
+            $"{captured.Output}",
+            $"{captured.Errors}",
             [],
             []
         );
@@ -327,12 +280,5 @@ public sealed class RunCommand(
     {
         output.WriteLine(JsonSerializer.Serialize(outcome, ProgramJson.Default.ProgramOutcome));
         output.Flush();
-    }
-
-    private Guid NewId()
-    {
-        Span<byte> bytes = stackalloc byte[16];
-        random.NextBytes(bytes);
-        return new Guid(bytes);
     }
 }

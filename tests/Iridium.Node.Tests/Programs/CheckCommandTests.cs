@@ -121,15 +121,7 @@ public sealed class CheckCommandTests : IDisposable
         string source = _folder.File("hello.py", "print('hello')\n");
         Assert.Equal(ExitCode.Ok, BuildCommand.Run(source, image: null, isShown: false, _output, _errors));
         using var printed = new StringWriter();
-        var run = new RunCommand(
-            TextReader.Null,
-            printed,
-            _errors,
-            TimeProvider.System,
-            new Random(1),
-            json: false,
-            isTerminal: false
-        );
+        var run = new RunCommand(TextReader.Null, printed, _errors, json: false, isTerminal: false);
         Assert.Equal(ExitCode.Ok, run.Run(Path.ChangeExtension(source, ".pie"), [], default));
         Assert.Equal("hello\n", printed.ToString());
     }

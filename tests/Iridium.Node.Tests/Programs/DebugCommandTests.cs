@@ -28,8 +28,6 @@ public sealed class DebugCommandTests : IDisposable
             new StringReader(string.Join('\n', commands)),
             _output,
             _errors,
-            TimeProvider.System,
-            new Random(1),
             isTerminal: false,
             prompts: false
         ).Run(_folder.File("p.iasm", program), []);
@@ -136,7 +134,7 @@ public sealed class DebugCommandTests : IDisposable
     {
         string path = _folder.File("p.py", "def half(n):\n    m = n // 2\n    return m / 0\nhalf(14)");
         var commands = new StringReader("break half\nbreak p.py:3\nc\nr\nc\nr\ntrace\nlist\nc");
-        new DebugCommand(commands, _output, _errors, TimeProvider.System, new(1), false, false).Run(path, []);
+        new DebugCommand(commands, _output, _errors, false, false).Run(path, []);
         Assert.Equal("", _errors.ToString());
         Assert.Matches(
             @"(?s)\(p.py:2\)\n  n = 14\n.*\(p.py:3\)\n  n = 14\n  m = 7\n.*floordiv .* \$1=7\n"

@@ -219,10 +219,11 @@ public sealed class DependencyTests : IDisposable
     }
 
     private ExitCode Run(string main, PythonDependencies dependencies) =>
-        new RunCommand(TextReader.Null, _output, _output, TimeProvider.System, new(1), false, false)
-        {
-            Dependencies = dependencies,
-        }.Run(main, [], default);
+        new RunCommand(TextReader.Null, _output, _output, false, false) { Dependencies = dependencies }.Run(
+            main,
+            [],
+            default
+        );
 
     private string Write(string name, string text = "")
     {

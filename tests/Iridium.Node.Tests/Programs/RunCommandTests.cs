@@ -17,12 +17,7 @@ public sealed class RunCommandTests : IDisposable
         bool json = false,
         bool isTerminal = false,
         CancellationToken interrupted = default
-    ) =>
-        new RunCommand(TextReader.Null, _output, _errors, TimeProvider.System, new Random(1), json, isTerminal).Run(
-            file,
-            [],
-            interrupted
-        );
+    ) => new RunCommand(TextReader.Null, _output, _errors, json, isTerminal).Run(file, [], interrupted);
 
     private ExitCode RunText(string text, bool json = false, bool isTerminal = false) =>
         Run(_folder.File("p.iasm", text), json, isTerminal);
@@ -65,15 +60,7 @@ public sealed class RunCommandTests : IDisposable
     [Fact]
     public void The_till_of_the_readme_adds_up_what_is_bought()
     {
-        var run = new RunCommand(
-            new StringReader("tea 3.50\ngreen tea 4\n\n"),
-            _output,
-            _errors,
-            TimeProvider.System,
-            new Random(1),
-            false,
-            false
-        );
+        var run = new RunCommand(new StringReader("tea 3.50\ngreen tea 4\n\n"), _output, _errors, false, false);
         Assert.Equal(ExitCode.Ok, run.Run(Path.Combine(AppContext.BaseDirectory, "till.py"), [], default));
         Assert.Equal("tea, that makes 3.50\ngreen tea, that makes 7.50\nThank you: 7.50\n", _output.ToString());
     }
@@ -169,7 +156,7 @@ public sealed class RunCommandTests : IDisposable
     {
         foreach (string busy in (string[])["while True: pass", "input()"])
         {
-            var run = new RunCommand(TextReader.Null, _output, _errors, TimeProvider.System, new(1), false, false)
+            var run = new RunCommand(TextReader.Null, _output, _errors, false, false)
             {
                 Rearm = () => CancellationToken.None,
             };
@@ -180,25 +167,18 @@ public sealed class RunCommandTests : IDisposable
     }
 
     private ExitCode RunPython(string text, long? fuel, params ReadOnlySpan<string> arguments) =>
-        new RunCommand(
-            new StringReader("Ada\n"),
-            _output,
-            _errors,
-            TimeProvider.System,
-            new Random(1),
-            json: false,
-            isTerminal: false
-        )
-        {
-            Fuel = fuel,
-        }.Run(_folder.File("p.py", text), [.. arguments], default);
+        new RunCommand(new StringReader("Ada\n"), _output, _errors, json: false, isTerminal: false) { Fuel = fuel }.Run(
+            _folder.File("p.py", text),
+            [.. arguments],
+            default
+        );
 
     [Theory]
     [InlineData("x = []\nwhile True: x = [x]", "iridium.vm.max-heap-bytes")]
     [InlineData("while True: print(1)", "iridium.vm.output.total")]
     public void A_limit_names_its_setting(string text, string setting)
     {
-        var run = new RunCommand(TextReader.Null, _output, _errors, TimeProvider.System, new(1), false, false)
+        var run = new RunCommand(TextReader.Null, _output, _errors, false, false)
         {
             Config = "iridium.vm { max-heap-bytes = 1MiB, output.total = 100 }",
         };
@@ -220,7 +200,7 @@ public sealed class RunCommandTests : IDisposable
     [InlineData("a\n\n", "'a\\n\\n'")]
     public void A_program_gets_its_input_as_it_is_and_only_the_variables_that_are_named(string input, string read)
     {
-        var run = new RunCommand(new StringReader(input), _output, _errors, TimeProvider.System, new(1), false, false)
+        var run = new RunCommand(new StringReader(input), _output, _errors, false, false)
         {
             Environment = ["STAGE=a=b"],
         };
