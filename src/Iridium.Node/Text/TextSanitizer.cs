@@ -12,11 +12,7 @@ public static class TextSanitizer
 {
     private const string Tab = "    ";
 
-    public static string Of(string text)
-    {
-        int index = IndexOfUnsafe(text);
-        return index < 0 ? text : Escaped(text, index);
-    }
+    public static string Of(string text) => text.All(IsSafe) ? text : Escaped(text);
 
     /// <summary>Returns whether a character may reach a screen. <see cref="Of"/> checks surrogates in pairs.</summary>
     private static bool IsSafe(char character) =>
@@ -30,38 +26,20 @@ public static class TextSanitizer
             _ => true,
         };
 
-    private static int IndexOfUnsafe(string text)
+    private static string Escaped(string text)
     {
+        var result = new StringBuilder(text.Length);
         for (int index = 0; index < text.Length; index++)
-        {
-            if (!IsSafe(text[index]))
-                return index;
-        }
-        return -1;
-    }
-
-    private static string Escaped(string text, int start)
-    {
-        var result = new StringBuilder(text, 0, start, text.Length + 16);
-        for (int index = start; index < text.Length; index++)
         {
             char character = text[index];
             if (character == '\t')
-            {
                 result.Append(Tab);
-            }
             else if (IsSafe(character))
-            {
                 result.Append(character);
-            }
             else if (IsVisiblePair(text, index))
-            {
                 result.Append(character).Append(text[++index]);
-            }
             else
-            {
-                result.Append("\\u").Append(((int)character).ToString("X4"));
-            }
+                result.Append($"\\u{(int)character:X4}");
         }
         return result.ToString();
     }
