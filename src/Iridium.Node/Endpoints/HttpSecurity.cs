@@ -151,11 +151,9 @@ internal sealed class HttpSecurity
         {
             var chain = new X509Certificate2Collection();
             chain.ImportFromPemFile(file);
-            using X509Certificate2 ephemeral = X509Certificate2.CreateFromPemFile(file, keyFile);
-            // Windows cannot use a key that was loaded from PEM for TLS.
             return new()
             {
-                ServerCertificate = X509CertificateLoader.LoadPkcs12(ephemeral.Export(X509ContentType.Pkcs12), null),
+                ServerCertificate = NodeCertificate.LoadWithKey(file, keyFile),
                 ServerCertificateChain = chain,
             };
         }

@@ -24,15 +24,8 @@ internal sealed record NodeCertificate(X509Certificate2 Certificate, X509Certifi
         {
             var authorities = new X509Certificate2Collection();
             authorities.ImportFromPemFile(Path.Combine(folder, AuthorityFile));
-            using X509Certificate2 ephemeral = X509Certificate2.CreateFromPemFile(
-                Path.Combine(folder, CertificateFile),
-                Path.Combine(folder, KeyFile)
-            );
-            // Windows cannot use a key that was loaded from PEM for TLS.
-            var loaded = new NodeCertificate(
-                X509CertificateLoader.LoadPkcs12(ephemeral.Export(X509ContentType.Pkcs12), null),
-                authorities
-            );
+            X509Certificate2 own = LoadWithKey(Path.Combine(folder, CertificateFile), Path.Combine(folder, KeyFile));
+            var loaded = new NodeCertificate(own, authorities);
             return loaded.WhyNotTrusted(loaded.Certificate) is { } reason
                 ? throw new UserErrorException(
                     $"the node's certificate is not valid under {AuthorityFile}: {reason}",
@@ -46,6 +39,14 @@ internal sealed record NodeCertificate(X509Certificate2 Certificate, X509Certifi
         {
             throw new UserErrorException($"the node's certificate cannot be loaded: {failure.Message}", folder, Next);
         }
+    }
+
+    /// <param name="keyFile">Null if the key is in the certificate's file.</param>
+    public static X509Certificate2 LoadWithKey(string file, string? keyFile)
+    {
+        using X509Certificate2 ephemeral = X509Certificate2.CreateFromPemFile(file, keyFile);
+        // Windows cannot use a key that was loaded from PEM for TLS.
+        return X509CertificateLoader.LoadPkcs12(ephemeral.Export(X509ContentType.Pkcs12), null);
     }
 
     /// <summary>
