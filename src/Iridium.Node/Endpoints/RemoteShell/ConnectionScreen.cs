@@ -5,7 +5,6 @@ using System.Text;
 using System.Threading.Channels;
 using Iridium.Node.Options;
 using Iridium.Node.Shell;
-using Iridium.Node.Terminal;
 using Iridium.Node.Text;
 
 namespace Iridium.Node.Endpoints;

@@ -1,6 +1,5 @@
 using Iridium.Node.Options;
 using Iridium.Node.Shell;
-using Iridium.Node.Terminal;
 using Microsoft.AspNetCore.Connections;
 
 namespace Iridium.Node.Endpoints;
