@@ -212,11 +212,15 @@ internal sealed class BatchActions(
             return Decided(program, JobOutcomeStatus.Skipped, BatchReceipt.Ended.Detail);
         if (tenant.CallRate?.TryTake() == false)
             return new BatchDecision(program, Status: null);
-        var retrier = new Retrier(context, node, store) { Matches = MatchesAgainAsync, IsOfBatch = true };
+        var retrier = new Retrier(context, node, store, CancellationToken.None)
+        {
+            Matches = MatchesAgainAsync,
+            IsOfBatch = true,
+        };
         RetryOptions options = batch.RetryOptions with { IdempotencyKey = $"job {job.Description.Id}" };
         // A program that no longer matches is still searched for the key, because this job may have retried it.
         string? where = matches ? batch.Where : Retrier.NoProgram;
-        Task<RetryResult?> retry = retrier.RetryAsync(row, options, where, CancellationToken.None);
+        Task<RetryResult?> retry = retrier.RetryAsync(row, options, where);
         (JobOutcomeStatus status, string detail) = await OutcomeOfAsync(retry).ConfigureAwait(false);
         return Decided(program, status, detail);
 

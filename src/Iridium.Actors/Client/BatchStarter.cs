@@ -8,7 +8,7 @@ using Iridium.Actors.Persistence;
 namespace Iridium.Actors.Client;
 
 /// <summary>Validates a batch, and previews it or starts its job.</summary>
-internal sealed class BatchStarter(string tenant, ClientContext context)
+internal sealed class BatchStarter(string tenant, ClientContext context, CancellationToken cancellationToken)
 {
     private const int MaxArgumentBytes = 64 << 10;
 
@@ -18,15 +18,15 @@ internal sealed class BatchStarter(string tenant, ClientContext context)
 
     private const int PageSize = 256;
 
-    public async Task<JobDescription> StartAsync(Batch batch, CancellationToken cancellationToken)
+    public async Task<JobDescription> StartAsync(Batch batch)
     {
-        BatchDefinition definition = await DefineAsync(batch, cancellationToken).ConfigureAwait(false);
+        BatchDefinition definition = await DefineAsync(batch).ConfigureAwait(false);
         (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         Tenant owner = await node.Tenants.GetAsync(tenant).ConfigureAwait(false);
         if (batch.Action is JobAction.Call or JobAction.Retry)
             CallAdmission.Check(owner);
         string deployment = batch.Query.Deployment!;
-        ListedProgram? newest = await FindNewestAsync(definition, cancellationToken).ConfigureAwait(false);
+        ListedProgram? newest = await FindNewestAsync(definition).ConfigureAwait(false);
         long total = await new BatchSelector(tenant, context, definition)
             .CountCandidatesAsync(cancellationToken)
             .ConfigureAwait(false);
@@ -52,10 +52,10 @@ internal sealed class BatchStarter(string tenant, ClientContext context)
         return started?.Description ?? throw NotFound(deployment);
     }
 
-    public async Task<BatchPreview> PreviewAsync(Batch batch, bool dryRun, CancellationToken cancellationToken)
+    public async Task<BatchPreview> PreviewAsync(Batch batch, bool dryRun)
     {
-        BatchDefinition definition = await DefineAsync(batch, cancellationToken).ConfigureAwait(false);
-        await FindNewestAsync(definition, cancellationToken).ConfigureAwait(false);
+        BatchDefinition definition = await DefineAsync(batch).ConfigureAwait(false);
+        await FindNewestAsync(definition).ConfigureAwait(false);
         var selector = new BatchSelector(tenant, context, definition);
         bool hasTrials = dryRun && batch.Action is JobAction.Call or JobAction.Retry;
         int wanted = hasTrials ? MaxTrials : SampleSize;
@@ -77,7 +77,7 @@ internal sealed class BatchStarter(string tenant, ClientContext context)
         }
         ImmutableArray<JobOutcome>.Builder trials = ImmutableArray.CreateBuilder<JobOutcome>();
         foreach (ListedProgram program in hasTrials ? first : [])
-            trials.Add(await TryAsync(definition, program.Record, cancellationToken).ConfigureAwait(false));
+            trials.Add(await TryAsync(definition, program.Record).ConfigureAwait(false));
         SearchProgress? search = selector.Search;
         if (search is { Status: SearchStatus.Running })
             search = search with { Status = SearchStatus.Completed, Candidates = search.Examined };
@@ -132,7 +132,7 @@ internal sealed class BatchStarter(string tenant, ClientContext context)
             throw new ProgramRejectedException(reserved);
     }
 
-    private async Task<BatchDefinition> DefineAsync(Batch batch, CancellationToken cancellationToken)
+    private async Task<BatchDefinition> DefineAsync(Batch batch)
     {
         Validate(batch);
         ProgramQuery query = IridiumClient.Validate(batch.Query with { After = null, Order = ProgramOrder.Name });
@@ -187,7 +187,7 @@ internal sealed class BatchStarter(string tenant, ClientContext context)
 
     /// <summary>Returns the deployment's latest program, and compiles the filter for it.</summary>
     /// <exception cref="Palladium.InvalidScriptException">The filter has errors.</exception>
-    private async Task<ListedProgram?> FindNewestAsync(BatchDefinition definition, CancellationToken cancellationToken)
+    private async Task<ListedProgram?> FindNewestAsync(BatchDefinition definition)
     {
         var query = new ProgramQuery { Deployment = definition.Query.Deployment, Order = ProgramOrder.Newest };
         ListedProgram? newest = await new ProgramLister(tenant, context)
@@ -201,22 +201,14 @@ internal sealed class BatchStarter(string tenant, ClientContext context)
         return newest;
     }
 
-    private async Task<JobOutcome> TryAsync(
-        BatchDefinition definition,
-        ProgramRecord program,
-        CancellationToken cancellationToken
-    )
+    private async Task<JobOutcome> TryAsync(BatchDefinition definition, ProgramRecord program)
     {
         (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         if (definition.Action == JobAction.Retry)
         {
             RetryOptions options = definition.RetryOptions with { DryRun = true };
-            Task<RetryResult?> retry = new Retrier(context, node, store) { IsOfBatch = true }.RetryAsync(
-                program,
-                options,
-                null,
-                cancellationToken
-            );
+            var retrier = new Retrier(context, node, store, cancellationToken) { IsOfBatch = true };
+            Task<RetryResult?> retry = retrier.RetryAsync(program, options, where: null);
             (JobOutcomeStatus status, string detail) = await BatchActions.OutcomeOfAsync(retry).ConfigureAwait(false);
             return Outcome(status, detail);
         }

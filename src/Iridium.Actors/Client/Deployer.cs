@@ -30,9 +30,17 @@ internal sealed record Candidate(StoredVersion Code, Rollout? Current, StoredVer
 }
 
 /// <summary>
-/// Adds versions to one deployment: it checks a version, runs its plan, stores it, and announces it to all nodes.
+/// One change of a deployment: it checks a version, runs its plan, stores it, and announces it to all nodes.
 /// </summary>
-internal sealed class Deployer(string tenant, string name, ClientContext context, NodeServices node, ProgramStore store)
+internal sealed class Deployer(
+    string tenant,
+    string name,
+    DeployOptions options,
+    ClientContext context,
+    NodeServices node,
+    ProgramStore store,
+    CancellationToken cancellationToken
+)
 {
     private const string Advice = "Choose another name, or delete it first.";
 
@@ -50,44 +58,35 @@ internal sealed class Deployer(string tenant, string name, ClientContext context
     public static async Task<Deployer> OpenAsync(
         string tenant,
         string name,
+        DeployOptions? options,
         ClientContext context,
         CancellationToken cancellationToken
     )
     {
         (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        return new Deployer(tenant, name, context, node, store);
+        return new Deployer(tenant, name, options ?? new DeployOptions(), context, node, store, cancellationToken);
     }
 
-    public static Task<Deployment> DescribeAsync(NodeServices node, DeploymentRecord record) =>
-        node.Catalog.DescribeAsync(record);
-
     /// <exception cref="ProgramNotFoundException">There is no such deployment.</exception>
-    public async Task<Rollout> ReadAsync(CancellationToken cancellationToken) =>
+    public async Task<Rollout> ReadAsync() =>
         await Rollout.ReadAsync(store, tenant, name).WaitAsync(cancellationToken).ConfigureAwait(false)
         ?? throw new ProgramNotFoundException($"There is no deployment '{name}'.");
 
     /// <param name="script">
     /// The settings of a durable script; null for a service, or to keep the deployment's settings.
     /// </param>
-    public async Task<Candidate> PrepareAsync(
-        ProgramImage image,
-        DeployOptions options,
-        Template? script,
-        CancellationToken cancellationToken
-    ) =>
-        await PrepareAsync(
-                image,
-                options,
-                script,
-                await Rollout.ReadAsync(store, tenant, name).WaitAsync(cancellationToken).ConfigureAwait(false),
-                rolledBackTo: 0,
-                cancellationToken
-            )
-            .ConfigureAwait(false);
-
-    public async Task<Candidate> PrepareRollbackAsync(DeployOptions options, CancellationToken cancellationToken)
+    public async Task<Candidate> PrepareAsync(ProgramImage image, Template? script = null)
     {
-        Rollout current = await ReadAsync(cancellationToken).ConfigureAwait(false);
+        Rollout? current = await Rollout
+            .ReadAsync(store, tenant, name)
+            .WaitAsync(cancellationToken)
+            .ConfigureAwait(false);
+        return await PrepareAsync(image, script, current, rolledBackTo: 0).ConfigureAwait(false);
+    }
+
+    public async Task<Candidate> PrepareRollbackAsync()
+    {
+        Rollout current = await ReadAsync().ConfigureAwait(false);
         DeploymentRecord earlier = (
             current.Latest.Canary is null
                 ? await store.Deployments.FindAsync(tenant, name, current.Latest.Version - 1).ConfigureAwait(false)
@@ -98,15 +97,10 @@ internal sealed class Deployer(string tenant, string name, ClientContext context
             );
         Template template = await node.Catalog.GetTemplateAsync(tenant, earlier.Template.Hex).ConfigureAwait(false);
         var image = new ProgramImage(template.File, await store.Blobs.GetAsync(earlier.Image).ConfigureAwait(false));
-        return await PrepareAsync(image, options, template, current, earlier.Version, cancellationToken)
-            .ConfigureAwait(false);
+        return await PrepareAsync(image, template, current, earlier.Version).ConfigureAwait(false);
     }
 
-    public async Task<DeploymentPlan> PlanAsync(
-        Candidate candidate,
-        DeployOptions options,
-        CancellationToken cancellationToken
-    )
+    public async Task<DeploymentPlan> PlanAsync(Candidate candidate)
     {
         int from = candidate.Current?.Latest.Version ?? 0;
         if (candidate.IsUnchanged)
@@ -116,35 +110,23 @@ internal sealed class Deployer(string tenant, string name, ClientContext context
                 FromVersion = from,
                 ToVersion = from,
             };
-        await CheckMigrationsAsync(candidate, cancellationToken).ConfigureAwait(false);
-        DeploymentPlan plan = await new Planner(tenant, context, node, store, candidate, options)
-            .RunAsync(cancellationToken)
-            .ConfigureAwait(false);
-        return plan with
-        {
-            UndefinedNames = await FindUndefinedNamesAsync(candidate, cancellationToken).ConfigureAwait(false),
-        };
+        await CheckMigrationsAsync(candidate).ConfigureAwait(false);
+        var planner = new Planner(tenant, context, node, store, candidate, options, cancellationToken);
+        DeploymentPlan plan = await planner.RunAsync().ConfigureAwait(false);
+        return plan with { UndefinedNames = await FindUndefinedNamesAsync(candidate).ConfigureAwait(false) };
     }
 
-    public async Task<Deployment> DeployAsync(
-        Candidate candidate,
-        DeployOptions options,
-        CancellationToken cancellationToken
-    )
+    public async Task<Deployment> DeployAsync(Candidate candidate)
     {
         if (candidate.IsUnchanged)
-            return await SetCanaryAsync(candidate.Current!.Latest, options.CanaryPercent, cancellationToken)
-                .ConfigureAwait(false);
+            return await SetCanaryAsync(candidate.Current!.Latest, options.CanaryPercent).ConfigureAwait(false);
         DeploymentPlan? plan = null;
         if (options.SkipPlan)
-            await CheckMigrationsAsync(candidate, cancellationToken).ConfigureAwait(false);
+            await CheckMigrationsAsync(candidate).ConfigureAwait(false);
         else
-            plan = await PlanAsync(candidate, options, cancellationToken).ConfigureAwait(false);
-        PlanGate.Check(
-            plan ?? await PlanWithoutCopiesAsync(candidate, cancellationToken).ConfigureAwait(false),
-            options
-        );
-        (Template template, Blob? image) = await AddBaseAsync(candidate.Code, cancellationToken).ConfigureAwait(false);
+            plan = await PlanAsync(candidate).ConfigureAwait(false);
+        PlanGate.Check(plan ?? await PlanWithoutCopiesAsync(candidate).ConfigureAwait(false), options);
+        (Template template, Blob? image) = await AddBaseAsync(candidate.Code).ConfigureAwait(false);
         var record = new DeploymentRecord(
             tenant,
             name,
@@ -161,10 +143,10 @@ internal sealed class Deployer(string tenant, string name, ClientContext context
         };
         cancellationToken.ThrowIfCancellationRequested();
         if (!await store.Deployments.AddAsync(record).ConfigureAwait(false))
-            return await OnOvertakenAsync(record, template, cancellationToken).ConfigureAwait(false);
+            return await OnOvertakenAsync(record, template).ConfigureAwait(false);
         if (record.Version > 1)
-            await AnnounceAsync(cancellationToken).ConfigureAwait(false);
-        return await DescribeAsync(node, record).ConfigureAwait(false) with
+            await AnnounceAsync().ConfigureAwait(false);
+        return await node.Catalog.DescribeAsync(record).ConfigureAwait(false) with
         {
             IsNew = true,
             Plan = record.Version > 1 ? plan : null,
@@ -175,11 +157,7 @@ internal sealed class Deployer(string tenant, string name, ClientContext context
     /// Resizes or promotes a canary. It announces the version even if nothing changes, because an earlier attempt may
     /// have failed before it did.
     /// </summary>
-    public async Task<Deployment> SetCanaryAsync(
-        DeploymentRecord latest,
-        int? percent,
-        CancellationToken cancellationToken
-    )
+    public async Task<Deployment> SetCanaryAsync(DeploymentRecord latest, int? percent)
     {
         if (latest.Canary is null && percent is not null)
             throw new DeploymentRejectedException(
@@ -192,19 +170,13 @@ internal sealed class Deployer(string tenant, string name, ClientContext context
         )
             throw Overtaken();
         if (latest.Version > 1)
-            await AnnounceAsync(cancellationToken).ConfigureAwait(false);
-        return await DescribeAsync(
-                node,
-                latest with
-                {
-                    Canary = percent is { } share ? latest.Canary! with { Percent = share } : null,
-                }
-            )
-            .ConfigureAwait(false);
+            await AnnounceAsync().ConfigureAwait(false);
+        Canary? canary = percent is { } share ? latest.Canary! with { Percent = share } : null;
+        return await node.Catalog.DescribeAsync(latest with { Canary = canary }).ConfigureAwait(false);
     }
 
     /// <summary>Waits until every node that may run programs has offered them the stored versions.</summary>
-    public async Task AnnounceAsync(CancellationToken cancellationToken)
+    public async Task AnnounceAsync()
     {
         if (await context.AnnounceAsync(tenant, new RefreshDeployment(name), cancellationToken).ConfigureAwait(false))
             return;
@@ -245,24 +217,18 @@ internal sealed class Deployer(string tenant, string name, ClientContext context
     }
 
     /// <summary>Undefined names are found without trying anything, so they count even if the plan is skipped.</summary>
-    private async Task<DeploymentPlan> PlanWithoutCopiesAsync(
-        Candidate candidate,
-        CancellationToken cancellationToken
-    ) =>
+    private async Task<DeploymentPlan> PlanWithoutCopiesAsync(Candidate candidate) =>
         new()
         {
             Deployment = name,
             FromVersion = candidate.Template.Version - 1,
             ToVersion = candidate.Template.Version,
-            UndefinedNames = await FindUndefinedNamesAsync(candidate, cancellationToken).ConfigureAwait(false),
+            UndefinedNames = await FindUndefinedNamesAsync(candidate).ConfigureAwait(false),
         };
 
     /// <inheritdoc cref="DeploymentPlan.UndefinedNames"/>
     /// <remarks>The first version of a script is run as any script is, and fails when it reaches such a name.</remarks>
-    private async Task<ImmutableArray<string>> FindUndefinedNamesAsync(
-        Candidate candidate,
-        CancellationToken cancellationToken
-    )
+    private async Task<ImmutableArray<string>> FindUndefinedNamesAsync(Candidate candidate)
     {
         if (candidate.Previous is null && candidate.Template.ProgramKind != ProgramKind.Service)
             return [];
@@ -282,7 +248,7 @@ internal sealed class Deployer(string tenant, string name, ClientContext context
     /// Has a worker compute a service's <see cref="VersionBase"/>, and makes that part of the image. It is then stored,
     /// billed, verified, exported and deleted as code is, and whatever has a snapshot also has its base.
     /// </summary>
-    private async Task<StoredVersion> AddBaseAsync(StoredVersion code, CancellationToken cancellationToken)
+    private async Task<StoredVersion> AddBaseAsync(StoredVersion code)
     {
         if (code.Template.ProgramKind != ProgramKind.Service)
             return code;
@@ -300,7 +266,7 @@ internal sealed class Deployer(string tenant, string name, ClientContext context
         return new StoredVersion(new Template(code.Template) { Image = image.Hash }, image);
     }
 
-    private async Task<ImageSummary> ExamineAsync(Blob image, CancellationToken cancellationToken)
+    private async Task<ImageSummary> ExamineAsync(Blob image)
     {
         TenantTools tools = await node.ToolsOfAsync(tenant).ConfigureAwait(false);
         return (await tools.AskAsync<Examined>(new Examine(image), cancellationToken).ConfigureAwait(false)).Summary;
@@ -311,11 +277,9 @@ internal sealed class Deployer(string tenant, string name, ClientContext context
     /// </param>
     private async Task<Candidate> PrepareAsync(
         ProgramImage image,
-        DeployOptions options,
         Template? settings,
         Rollout? current,
-        int rolledBackTo,
-        CancellationToken cancellationToken
+        int rolledBackTo
     )
     {
         Validate(options);
@@ -328,10 +292,10 @@ internal sealed class Deployer(string tenant, string name, ClientContext context
         // A rollback's image has a base, which was computed with other settings.
         image = image with { Bytes = ImageFormat.WithBase(image.Bytes, []) };
         Blob blob = node.Catalog.Intern(tenant, image.Bytes);
-        ImageSummary summary = await ExamineAsync(blob, cancellationToken).ConfigureAwait(false);
+        ImageSummary summary = await ExamineAsync(blob).ConfigureAwait(false);
         StoredVersion? previous = current is null
             ? null
-            : await LoadPreviousAsync(current.Latest, image, summary, options, cancellationToken).ConfigureAwait(false);
+            : await LoadPreviousAsync(current.Latest, image, summary).ConfigureAwait(false);
         settings ??= previous?.Template ?? new Template { Kind = (int)ProgramKind.Service };
         var template = Template.For(summary, blob.Hash, image.File, settings.ProgramKind);
         template.Restart = settings.Restart;
@@ -358,8 +322,7 @@ internal sealed class Deployer(string tenant, string name, ClientContext context
             candidate = candidate with { IsRepair = !await HasObstacleAsync(template).ConfigureAwait(false) };
         if (candidate.IsUnchanged)
             return candidate;
-        string? obstacle = await FindObstacleAsync(candidate, summary, options, cancellationToken)
-            .ConfigureAwait(false);
+        string? obstacle = await FindObstacleAsync(candidate, summary).ConfigureAwait(false);
         if (obstacle is not null)
             throw new DeploymentRejectedException(obstacle);
         return candidate;
@@ -373,9 +336,7 @@ internal sealed class Deployer(string tenant, string name, ClientContext context
     private async Task<StoredVersion> LoadPreviousAsync(
         DeploymentRecord latest,
         ProgramImage image,
-        ImageSummary summary,
-        DeployOptions options,
-        CancellationToken cancellationToken
+        ImageSummary summary
     )
     {
         var original = Template.For(summary, Template.HashOf(image.Bytes.Span), image.File, ProgramKind.Service);
@@ -388,8 +349,7 @@ internal sealed class Deployer(string tenant, string name, ClientContext context
         bool needsRepair = isDamaged || await IsDamagedAsync(latest.Image).ConfigureAwait(false);
         // The same build computes the same base again, within the same limits.
         if (needsRepair && original.Image != latest.Image.Hex)
-            (original, repaired) = await AddBaseAsync(new StoredVersion(original, repaired), cancellationToken)
-                .ConfigureAwait(false);
+            (original, repaired) = await AddBaseAsync(new StoredVersion(original, repaired)).ConfigureAwait(false);
         if (await IsDamagedAsync(new BlobHash(original.Image)).ConfigureAwait(false))
             await store.Blobs.PutAsync(repaired!.Bytes, new BlobOwner(tenant, name)).ConfigureAwait(false);
         if (isDamaged && original.Image == latest.Image.Hex)
@@ -401,10 +361,7 @@ internal sealed class Deployer(string tenant, string name, ClientContext context
         Template template = await node.Catalog.GetTemplateAsync(tenant, latest.Template.Hex).ConfigureAwait(false);
         try
         {
-            return new StoredVersion(
-                template,
-                await node.Catalog.GetImageAsync(tenant, template.Image).ConfigureAwait(false)
-            );
+            return await node.Catalog.GetVersionAsync(tenant, latest.Template.Hex).ConfigureAwait(false);
         }
         catch (StoreDamagedException damage) when (!options.Force)
         {
@@ -424,12 +381,7 @@ internal sealed class Deployer(string tenant, string name, ClientContext context
     private async Task<bool> IsDamagedAsync(BlobHash blob) =>
         await store.Blobs.FindDamageAsync(blob).ConfigureAwait(false) is not null;
 
-    private async Task<string?> FindObstacleAsync(
-        Candidate candidate,
-        ImageSummary summary,
-        DeployOptions options,
-        CancellationToken cancellationToken
-    )
+    private async Task<string?> FindObstacleAsync(Candidate candidate, ImageSummary summary)
     {
         if (candidate.Previous is not (var previous, var image))
         {
@@ -441,8 +393,7 @@ internal sealed class Deployer(string tenant, string name, ClientContext context
                     ? TakenByProgram
                 : null;
         }
-        bool arePython =
-            summary.IsPython && (await ExamineAsync(image!, cancellationToken).ConfigureAwait(false)).IsPython;
+        bool arePython = summary.IsPython && (await ExamineAsync(image!).ConfigureAwait(false)).IsPython;
         return previous.ProgramKind != candidate.Template.ProgramKind
                 ? $"The name '{name}' is taken by a service, which cannot become a script. {Advice}"
             : !arePython
@@ -455,7 +406,7 @@ internal sealed class Deployer(string tenant, string name, ClientContext context
     /// An instance that is behind goes straight to the latest version, so that must still have the migrations which it
     /// has not run.
     /// </summary>
-    private async Task CheckMigrationsAsync(Candidate candidate, CancellationToken cancellationToken)
+    private async Task CheckMigrationsAsync(Candidate candidate)
     {
         if (candidate.Current is null || candidate.Template.RolledBackTo > 0)
             return;
@@ -468,19 +419,18 @@ internal sealed class Deployer(string tenant, string name, ClientContext context
         ];
         if (dropped.Length == 0)
             return;
-        foreach (
-            int version in await store
-                .Deployments.ListUsedVersionsAsync(tenant, name)
-                .WaitAsync(cancellationToken)
-                .ConfigureAwait(false)
-        )
+        IReadOnlyList<int> versions = await store
+            .Deployments.ListUsedVersionsAsync(tenant, name)
+            .WaitAsync(cancellationToken)
+            .ConfigureAwait(false);
+        foreach (int version in versions)
         {
             if (await store.Deployments.FindAsync(tenant, name, version).ConfigureAwait(false) is not { } record)
                 continue;
             Template used = await node.Catalog.GetTemplateAsync(tenant, record.Template.Hex).ConfigureAwait(false);
             if (dropped.Except(used.Migrations).FirstOrDefault() is not { } missed)
                 continue;
-            if (await FindStragglerAsync(version, cancellationToken).ConfigureAwait(false) is not { } straggler)
+            if (await FindStragglerAsync(version).ConfigureAwait(false) is not { } straggler)
                 continue;
             throw new DeploymentRejectedException(
                 $"The new source drops the migration {missed}(), which {straggler.Id} has not run: it is still "
@@ -495,54 +445,41 @@ internal sealed class Deployer(string tenant, string name, ClientContext context
     /// Returns an instance that is on a version. Active ones are given time to upgrade first, because the previous
     /// deploy did not wait for them.
     /// </summary>
-    private async Task<ProgramRecord?> FindStragglerAsync(int version, CancellationToken cancellationToken)
+    private async Task<ProgramRecord?> FindStragglerAsync(int version)
     {
-        IReadOnlyList<ProgramRecord> active = await ListAsync(ProgramStatus.Running, MaxAwaitedInstances)
-            .ConfigureAwait(false);
-        await Task.WhenAll(
-                active
-                    .Where(program => program.State.HeldVersion == 0)
-                    .Select(program =>
-                        node.Transmitter.SendAsync(
-                            program.Id,
-                            new Upgrade(),
-                            context.Options.Node.ListTimeout,
-                            cancellationToken
-                        )
-                    )
-                    .ToArray<Task>()
+        var query = new ProgramQuery
+        {
+            Deployment = name,
+            Version = version,
+            IsAlive = true,
+        };
+        IReadOnlyList<ProgramRecord> active = await ListAsync(
+                query with
+                {
+                    Status = ProgramStatus.Running,
+                },
+                MaxAwaitedInstances
             )
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return await ListAsync(null, 1).ConfigureAwait(false) is [var found] ? found : null;
+            .ConfigureAwait(false);
+        TimeSpan timeout = context.Options.Node.ListTimeout;
+        IEnumerable<Task> upgrades = active
+            .Where(program => program.State.HeldVersion == 0)
+            .Select(program => node.Transmitter.SendAsync(program.Id, new Upgrade(), timeout, cancellationToken));
+        await Task.WhenAll(upgrades).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return await ListAsync(query, 1).ConfigureAwait(false) is [var found] ? found : null;
 
-        Task<IReadOnlyList<ProgramRecord>> ListAsync(ProgramStatus? status, int limit) =>
-            store
-                .Catalog.ListAsync(
-                    tenant,
-                    new ProgramQuery
-                    {
-                        Deployment = name,
-                        Version = version,
-                        Status = status,
-                        IsAlive = true,
-                    },
-                    limit
-                )
-                .WaitAsync(cancellationToken);
+        Task<IReadOnlyList<ProgramRecord>> ListAsync(ProgramQuery wanted, int limit) =>
+            store.Catalog.ListAsync(tenant, wanted, limit).WaitAsync(cancellationToken);
     }
 
     /// <summary>Several processes that start together deploy the same source, which is not a conflict.</summary>
-    private async Task<Deployment> OnOvertakenAsync(
-        DeploymentRecord record,
-        Template template,
-        CancellationToken cancellationToken
-    )
+    private async Task<Deployment> OnOvertakenAsync(DeploymentRecord record, Template template)
     {
         DeploymentRecord winner = await store.Deployments.FindAsync(tenant, name).ConfigureAwait(false)
             ?? throw (record.Version == 1 ? new DeploymentRejectedException(TakenByProgram) : Overtaken());
         Template won = await node.Catalog.GetTemplateAsync(tenant, winner.Template.Hex).ConfigureAwait(false);
         return winner.Canary == record.Canary && won.IsEquivalentTo(template)
-            ? await SetCanaryAsync(winner, winner.Canary?.Percent, cancellationToken).ConfigureAwait(false)
+            ? await SetCanaryAsync(winner, winner.Canary?.Percent).ConfigureAwait(false)
             : throw Overtaken();
     }
 

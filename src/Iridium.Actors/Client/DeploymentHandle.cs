@@ -18,14 +18,13 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
     public async Task<IReadOnlyList<Deployment>> ListVersionsAsync(CancellationToken cancellationToken = default)
     {
         (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        IReadOnlyList<DeploymentRecord> records = await store
+            .Deployments.ListVersionsAsync(tenant, name)
+            .WaitAsync(cancellationToken)
+            .ConfigureAwait(false);
         List<Deployment> versions = [];
-        foreach (
-            DeploymentRecord record in await store
-                .Deployments.ListVersionsAsync(tenant, name)
-                .WaitAsync(cancellationToken)
-                .ConfigureAwait(false)
-        )
-            versions.Add(await Deployer.DescribeAsync(node, record).ConfigureAwait(false));
+        foreach (DeploymentRecord record in records)
+            versions.Add(await node.Catalog.DescribeAsync(record).ConfigureAwait(false));
         return versions.Count > 0 ? versions : throw NotFound(null);
     }
 
@@ -40,8 +39,7 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
 
         async Task<ProgramImage> ReadAsync(ProgramStore store)
         {
-            DeploymentRecord record = await store.Deployments.FindAsync(tenant, name, version).ConfigureAwait(false)
-                ?? throw NotFound(version);
+            DeploymentRecord record = await RequireAsync(store, version).ConfigureAwait(false);
             Deployment deployment = await node.Catalog.DescribeAsync(record).ConfigureAwait(false);
             return new ProgramImage(deployment.File, await store.Blobs.GetAsync(record.Image).ConfigureAwait(false));
         }
@@ -132,11 +130,7 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
     public async Task<RolloutStatus> GetStatusAsync(CancellationToken cancellationToken = default)
     {
         (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        DeploymentRecord latest = await store
-            .Deployments.FindAsync(tenant, name)
-            .WaitAsync(cancellationToken)
-            .ConfigureAwait(false)
-            ?? throw NotFound(null);
+        DeploymentRecord latest = await RequireAsync(store, null).WaitAsync(cancellationToken).ConfigureAwait(false);
         IReadOnlyList<VersionUsage> versions = await store
             .Deployments.CountInstancesAsync(tenant, name, latest.Version)
             .WaitAsync(cancellationToken)
@@ -153,7 +147,7 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
             .ToArrayAsync(cancellationToken)
             .ConfigureAwait(false);
         return new RolloutStatus(
-            await Deployer.DescribeAsync(node, latest).ConfigureAwait(false),
+            await node.Catalog.DescribeAsync(latest).ConfigureAwait(false),
             [.. versions],
             [.. rejections]
         );
@@ -184,7 +178,7 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
         string function,
         JsonElement arguments = default,
         CancellationToken cancellationToken = default
-    ) => new DraftRunner(tenant, name, context).TryCallAsync(source, key, function, arguments, cancellationToken);
+    ) => new DraftRunner(tenant, name, source, context, cancellationToken).TryCallAsync(key, function, arguments);
 
     /// <summary>
     /// Runs the tests of undeployed source in a worker of the tenant, in virtual time and without host functions. The
@@ -201,7 +195,7 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
     public Task<IReadOnlyList<TestOutcome>> RunTestsAsync(
         ProgramSource source,
         CancellationToken cancellationToken = default
-    ) => new DraftRunner(tenant, name, context).RunTestsAsync(source, cancellationToken);
+    ) => new DraftRunner(tenant, name, source, context, cancellationToken).RunTestsAsync();
 
     public async Task<DeploymentPlan> PlanAsync(
         ProgramSource source,
@@ -209,20 +203,13 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
         CancellationToken cancellationToken = default
     )
     {
+        var client = new IridiumClient(tenant, context);
         ProgramImage image = (
-            await new IridiumClient(tenant, context)
-                .CompileAsync(name, source, options, cancellationToken)
-                .ConfigureAwait(false)
+            await client.CompileAsync(name, source, options, cancellationToken).ConfigureAwait(false)
         ).GetImage();
-        options ??= new DeployOptions();
-        Deployer deployer = await OpenAsync(cancellationToken).ConfigureAwait(false);
-        return await deployer
-            .PlanAsync(
-                await deployer.PrepareAsync(image, options, null, cancellationToken).ConfigureAwait(false),
-                options,
-                cancellationToken
-            )
-            .ConfigureAwait(false);
+        Deployer deployer = await OpenAsync(options, cancellationToken).ConfigureAwait(false);
+        Candidate candidate = await deployer.PrepareAsync(image).ConfigureAwait(false);
+        return await deployer.PlanAsync(candidate).ConfigureAwait(false);
     }
 
     public async Task<DeploymentPlan> PlanRollbackAsync(
@@ -230,15 +217,9 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
         CancellationToken cancellationToken = default
     )
     {
-        options ??= new DeployOptions();
-        Deployer deployer = await OpenAsync(cancellationToken).ConfigureAwait(false);
-        return await deployer
-            .PlanAsync(
-                await deployer.PrepareRollbackAsync(options, cancellationToken).ConfigureAwait(false),
-                options,
-                cancellationToken
-            )
-            .ConfigureAwait(false);
+        Deployer deployer = await OpenAsync(options, cancellationToken).ConfigureAwait(false);
+        Candidate candidate = await deployer.PrepareRollbackAsync().ConfigureAwait(false);
+        return await deployer.PlanAsync(candidate).ConfigureAwait(false);
     }
 
     public async Task<Deployment> RollbackAsync(
@@ -246,27 +227,16 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
         CancellationToken cancellationToken = default
     )
     {
-        options ??= new DeployOptions();
-        Deployer deployer = await OpenAsync(cancellationToken).ConfigureAwait(false);
-        return await deployer
-            .DeployAsync(
-                await deployer.PrepareRollbackAsync(options, cancellationToken).ConfigureAwait(false),
-                options,
-                cancellationToken
-            )
-            .ConfigureAwait(false);
+        Deployer deployer = await OpenAsync(options, cancellationToken).ConfigureAwait(false);
+        Candidate candidate = await deployer.PrepareRollbackAsync().ConfigureAwait(false);
+        return await deployer.DeployAsync(candidate).ConfigureAwait(false);
     }
 
     public async Task<Deployment> PromoteAsync(CancellationToken cancellationToken = default)
     {
-        Deployer deployer = await OpenAsync(cancellationToken).ConfigureAwait(false);
-        return await deployer
-            .SetCanaryAsync(
-                (await deployer.ReadAsync(cancellationToken).ConfigureAwait(false)).Latest,
-                null,
-                cancellationToken
-            )
-            .ConfigureAwait(false);
+        Deployer deployer = await OpenAsync(options: null, cancellationToken).ConfigureAwait(false);
+        Rollout current = await deployer.ReadAsync().ConfigureAwait(false);
+        return await deployer.SetCanaryAsync(current.Latest, percent: null).ConfigureAwait(false);
     }
 
     /// <summary>
@@ -297,10 +267,10 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
         IridiumJobs.ValidateRate(instancesPerSecond, nameof(instancesPerSecond));
         (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         CallAdmission.Check(await node.Tenants.GetAsync(tenant).ConfigureAwait(false));
-        var deployer = new Deployer(tenant, name, context, node, store);
-        DeploymentRecord latest = (await deployer.ReadAsync(cancellationToken).ConfigureAwait(false)).Latest;
+        Deployer deployer = await OpenAsync(options: null, cancellationToken).ConfigureAwait(false);
+        DeploymentRecord latest = (await deployer.ReadAsync().ConfigureAwait(false)).Latest;
         // Active instances that try again need the watches that they have now.
-        await deployer.AnnounceAsync(cancellationToken).ConfigureAwait(false);
+        await deployer.AnnounceAsync().ConfigureAwait(false);
         if (node.Session is { IsStandalone: true, HasLease: false })
             await node.Session.DemandAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
         IReadOnlyList<VersionUsage> versions = await store
@@ -334,23 +304,21 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
         return await tools.AskAsync<T>(PrepareAsync, cancellationToken).ConfigureAwait(false);
 
         async Task<WorkerRequest> PrepareAsync() =>
-            request(await LoadImageAsync(node, version, cancellationToken).ConfigureAwait(false));
-    }
+            request(await node.Session.ReadAsync(ReadImageAsync, cancellationToken).ConfigureAwait(false));
 
-    private async Task<Blob> LoadImageAsync(NodeServices node, int? version, CancellationToken cancellationToken)
-    {
-        return await node.Session.ReadAsync(ReadAsync, cancellationToken).ConfigureAwait(false);
-
-        async Task<Blob> ReadAsync(ProgramStore store)
+        async Task<Blob> ReadImageAsync(ProgramStore store)
         {
-            DeploymentRecord record = await store.Deployments.FindAsync(tenant, name, version).ConfigureAwait(false)
-                ?? throw NotFound(version);
+            DeploymentRecord record = await RequireAsync(store, version).ConfigureAwait(false);
             return await node.Catalog.GetImageAsync(tenant, record.Image.Hex).ConfigureAwait(false);
         }
     }
 
-    private Task<Deployer> OpenAsync(CancellationToken cancellationToken) =>
-        Deployer.OpenAsync(tenant, name, context, cancellationToken);
+    private Task<Deployer> OpenAsync(DeployOptions? options, CancellationToken cancellationToken) =>
+        Deployer.OpenAsync(tenant, name, options, context, cancellationToken);
+
+    /// <param name="version">Null for the latest.</param>
+    private async Task<DeploymentRecord> RequireAsync(ProgramStore store, int? version) =>
+        await store.Deployments.FindAsync(tenant, name, version).ConfigureAwait(false) ?? throw NotFound(version);
 
     private ProgramNotFoundException NotFound(int? version) =>
         new(

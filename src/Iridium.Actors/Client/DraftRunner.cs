@@ -9,7 +9,13 @@ using Iridium.Palladium.Code;
 namespace Iridium.Actors.Client;
 
 /// <summary>Runs a deployment's undeployed source in its tenant's worker, and charges the tenant for it.</summary>
-internal sealed class DraftRunner(string tenant, string name, ClientContext context)
+internal sealed class DraftRunner(
+    string tenant,
+    string name,
+    ProgramSource source,
+    ClientContext context,
+    CancellationToken cancellationToken
+)
 {
     /// <summary>The heaps that an upgrade holds at once: the copy, the merged one and the upgraded one.</summary>
     private const int CopiesPerTrial = 3;
@@ -21,18 +27,12 @@ internal sealed class DraftRunner(string tenant, string name, ClientContext cont
         }
     );
 
-    public async Task<DraftResult> TryCallAsync(
-        ProgramSource source,
-        string key,
-        string function,
-        JsonElement arguments,
-        CancellationToken cancellationToken
-    )
+    public async Task<DraftResult> TryCallAsync(string key, string function, JsonElement arguments)
     {
         ArgumentNullException.ThrowIfNull(function);
         var id = ProgramId.Create(tenant, name, key);
         (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        Candidate candidate = await CompileAsync(source, node, store, cancellationToken).ConfigureAwait(false);
+        Candidate candidate = await CompileAsync().ConfigureAwait(false);
         Handler? handler = Handler.Parse(candidate.Template.Handlers).FirstOrDefault(one => one.Function == function);
         byte[] bound = handler is null
             ? await context
@@ -76,10 +76,7 @@ internal sealed class DraftRunner(string tenant, string name, ClientContext cont
         }
     }
 
-    public async Task<IReadOnlyList<TestOutcome>> RunTestsAsync(
-        ProgramSource source,
-        CancellationToken cancellationToken
-    )
+    public async Task<IReadOnlyList<TestOutcome>> RunTestsAsync()
     {
         ProgramSource.Validate(source);
         var client = new IridiumClient(tenant, context);
@@ -118,19 +115,15 @@ internal sealed class DraftRunner(string tenant, string name, ClientContext cont
         return stored;
     }
 
-    private async Task<Candidate> CompileAsync(
-        ProgramSource source,
-        NodeServices node,
-        ProgramStore store,
-        CancellationToken cancellationToken
-    )
+    private async Task<Candidate> CompileAsync()
     {
         CompilationResult compiled = await new IridiumClient(tenant, context)
             .CompileAsync(name, source, null, cancellationToken)
             .ConfigureAwait(false);
-        Candidate candidate = await new Deployer(tenant, name, context, node, store)
-            .PrepareAsync(compiled.GetImage(), new DeployOptions(), null, cancellationToken)
+        Deployer deployer = await Deployer
+            .OpenAsync(tenant, name, null, context, cancellationToken)
             .ConfigureAwait(false);
+        Candidate candidate = await deployer.PrepareAsync(compiled.GetImage()).ConfigureAwait(false);
         return candidate.Template.ProgramKind == ProgramKind.Service
             ? candidate
             : throw new ProgramRejectedException($"'{name}' is a script, so it has no functions to call.");

@@ -132,13 +132,7 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
     {
         Names.ValidateDeployment(name, nameof(name));
         CompilationResult compiled = await CompileAsync(name, source, options, cancellationToken).ConfigureAwait(false);
-        Deployment deployed = await DeployAsync(
-                name,
-                compiled.GetImage(),
-                options ?? new DeployOptions(),
-                null,
-                cancellationToken
-            )
+        Deployment deployed = await DeployAsync(name, compiled.GetImage(), options, null, cancellationToken)
             .ConfigureAwait(false);
         return deployed with { Warnings = compiled.Warnings };
     }
@@ -183,7 +177,7 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
                 .WaitAsync(cancellationToken)
                 .ConfigureAwait(false);
             foreach (DeploymentRecord record in page)
-                yield return await Deployer.DescribeAsync(node, record).ConfigureAwait(false);
+                yield return await node.Catalog.DescribeAsync(record).ConfigureAwait(false);
             if (page.Count < Page)
                 yield break;
             after = page[^1].Name;
@@ -266,8 +260,12 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         if (options.Node is { } alias && node.Membership.View.Find(alias) is null)
             throw new NodeUnavailableException($"There is no node {alias} in the cluster.");
         if (options.Name is { } name)
-            return await SpawnDurableAsync(name, image, settings, options.Node, cancellationToken)
-                .ConfigureAwait(false);
+        {
+            ProgramHandle durable = GetProgram(name);
+            await DeployAsync(name, image, options: null, settings, cancellationToken).ConfigureAwait(false);
+            await durable.StartAsync(options.Node, cancellationToken).ConfigureAwait(false);
+            return durable;
+        }
         context.CheckSize("The image is", image.Bytes.Length);
         CallAdmission.Check(await node.Tenants.GetAsync(tenant).ConfigureAwait(false));
         var spawned = (Spawned)
@@ -554,33 +552,19 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         }
     }
 
-    private async Task<ProgramHandle> SpawnDurableAsync(
-        string name,
-        ProgramImage image,
-        Template settings,
-        string? node,
-        CancellationToken cancellationToken
-    )
-    {
-        ProgramHandle handle = GetProgram(name);
-        await DeployAsync(name, image, new DeployOptions(), settings, cancellationToken).ConfigureAwait(false);
-        await handle.StartAsync(node, cancellationToken).ConfigureAwait(false);
-        return handle;
-    }
-
     /// <param name="script">The settings of a durable script; otherwise null.</param>
     private async Task<Deployment> DeployAsync(
         string name,
         ProgramImage image,
-        DeployOptions options,
+        DeployOptions? options,
         Template? script,
         CancellationToken cancellationToken
     )
     {
-        Deployer deployer = await Deployer.OpenAsync(tenant, name, context, cancellationToken).ConfigureAwait(false);
-        Candidate candidate = await deployer
-            .PrepareAsync(image, options, script, cancellationToken)
+        Deployer deployer = await Deployer
+            .OpenAsync(tenant, name, options, context, cancellationToken)
             .ConfigureAwait(false);
-        return await deployer.DeployAsync(candidate, options, cancellationToken).ConfigureAwait(false);
+        Candidate candidate = await deployer.PrepareAsync(image, script).ConfigureAwait(false);
+        return await deployer.DeployAsync(candidate).ConfigureAwait(false);
     }
 }

@@ -20,7 +20,7 @@ internal sealed class IridiumJobs(string? owner, ClientContext context) : IIridi
     }
 
     public Task<JobDescription> StartAsync(Batch batch, CancellationToken cancellationToken = default) =>
-        Starter().StartAsync(batch, cancellationToken);
+        Starter(cancellationToken).StartAsync(batch);
 
     /// <summary>
     /// Counts the programs that a batch would act on, and changes nothing. The fuel that it uses is charged to the
@@ -36,7 +36,7 @@ internal sealed class IridiumJobs(string? owner, ClientContext context) : IIridi
         Batch batch,
         bool dryRun = false,
         CancellationToken cancellationToken = default
-    ) => Starter().PreviewAsync(batch, dryRun, cancellationToken);
+    ) => Starter(cancellationToken).PreviewAsync(batch, dryRun);
 
     public async IAsyncEnumerable<JobOutcome> ListOutcomesAsync(
         string id,
@@ -143,11 +143,10 @@ internal sealed class IridiumJobs(string? owner, ClientContext context) : IIridi
         return true;
     }
 
-    private BatchStarter Starter() =>
-        new(
-            owner ?? throw new InvalidOperationException("A batch belongs to a tenant. Use IridiumClient.Jobs."),
-            context
-        );
+    private BatchStarter Starter(CancellationToken cancellationToken) =>
+        owner is null
+            ? throw new InvalidOperationException("A batch belongs to a tenant. Use IridiumClient.Jobs.")
+            : new BatchStarter(owner, context, cancellationToken);
 
     private static JobNotFoundException NotFound(string id) =>
         new($"There is no job '{id}'. A job is kept for a limited time after it has ended, and not beyond its tenant.");

@@ -15,7 +15,8 @@ internal sealed class Planner(
     NodeServices node,
     ProgramStore store,
     Candidate candidate,
-    DeployOptions options
+    DeployOptions options,
+    CancellationToken cancellationToken
 )
 {
     /// <summary>The catalog rows of each version that a sample is drawn from.</summary>
@@ -44,7 +45,7 @@ internal sealed class Planner(
 
     private string Name => candidate.Template.Deployment;
 
-    public async Task<DeploymentPlan> RunAsync(CancellationToken cancellationToken)
+    public async Task<DeploymentPlan> RunAsync()
     {
         IReadOnlyList<VersionUsage> versions = await store
             .Deployments.CountInstancesAsync(tenant, Name, 0)
@@ -58,11 +59,11 @@ internal sealed class Planner(
             options.PlanInstances == int.MaxValue ? DateTimeOffset.MaxValue : node.Clock.Now + TimeLimit;
         try
         {
-            await foreach (ProgramRecord program in PickAsync(versions, cancellationToken).ConfigureAwait(false))
+            await foreach (ProgramRecord program in PickAsync(versions).ConfigureAwait(false))
             {
                 try
                 {
-                    await TryAsync(program, plan, cancellationToken).ConfigureAwait(false);
+                    await TryAsync(program, plan).ConfigureAwait(false);
                 }
                 catch (Exception unreadable)
                     when (unreadable
@@ -86,7 +87,7 @@ internal sealed class Planner(
                 }
             }
             if (plan.Rejected == 0 && candidate.Template.ProgramKind == ProgramKind.Service)
-                plan.Add(await TryNewInstanceAsync(limits, cancellationToken).ConfigureAwait(false));
+                plan.Add(await TryNewInstanceAsync(limits).ConfigureAwait(false));
         }
         finally
         {
@@ -96,35 +97,25 @@ internal sealed class Planner(
     }
 
     /// <remarks>It reserves no memory, so that a deploy does not wait for the memory that programs hold.</remarks>
-    private Task<StartTried> TryNewInstanceAsync(RecordedLimits limits, CancellationToken cancellationToken)
+    private Task<StartTried> TryNewInstanceAsync(RecordedLimits limits)
     {
-        var request = new TryStart(
-            new ProgramId(tenant, Name),
+        WorkerRequest request = new TryStart(
+            new(tenant, Name),
             candidate.Code,
             limits,
             node.RuntimeOptions,
             node.Clock.Now
         );
-        return _copies.AskAsync<StartTried>(
-            bytes: null,
-            _ => Task.FromResult<WorkerRequest>(request),
-            cancellationToken
-        );
+        return _copies.AskAsync<StartTried>(bytes: null, _ => Task.FromResult(request), cancellationToken);
     }
 
     /// <summary>A canary is planned for all keys, because its promotion has no plan of its own.</summary>
-    private IAsyncEnumerable<ProgramRecord> PickAsync(
-        IReadOnlyList<VersionUsage> versions,
-        CancellationToken cancellationToken
-    )
+    private IAsyncEnumerable<ProgramRecord> PickAsync(IReadOnlyList<VersionUsage> versions)
     {
+        var query = new ProgramQuery { Deployment = Name };
         IAsyncEnumerable<ProgramRecord> Read(int? version) =>
             store
-                .Catalog.ReadAllAsync(
-                    tenant,
-                    new ProgramQuery { Deployment = Name, Version = version },
-                    cancellationToken
-                )
+                .Catalog.ReadAllAsync(tenant, query with { Version = version }, cancellationToken)
                 .Where(program => !program.State.Status.IsFinal);
 
         if (options.PlanInstances >= versions.Sum(version => version.Instances))
@@ -149,7 +140,7 @@ internal sealed class Planner(
             .Select(one => one.Item);
     }
 
-    private async Task TryAsync(ProgramRecord program, PlanBuilder plan, CancellationToken cancellationToken)
+    private async Task TryAsync(ProgramRecord program, PlanBuilder plan)
     {
         bool hasHistory = false;
         UpgradeTried tried = await _copies

@@ -343,12 +343,10 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
         ProgramRecord record = await FindAsync(cancellationToken).ConfigureAwait(false);
         (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         CallAdmission.Check(await node.Tenants.GetAsync(id.Tenant).ConfigureAwait(false));
-        var retrier = new Retrier(context, node, store);
+        var retrier = new Retrier(context, node, store, cancellationToken);
         if (!options.Again)
-            return (await retrier.RetryAsync(record, options, where: null, cancellationToken).ConfigureAwait(false))!;
-        RetryVerdict.Found failed = await retrier
-            .FindAsync(record, options.Call, cancellationToken)
-            .ConfigureAwait(false);
+            return (await retrier.RetryAsync(record, options, where: null).ConfigureAwait(false))!;
+        RetryVerdict.Found failed = await retrier.FindAsync(record, options.Call).ConfigureAwait(false);
         RetryResult result = RetryRules.ResultOf(id, failed.Summary, record.Origin.Version);
         return options.DryRun
             ? result
@@ -363,8 +361,8 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
         ArgumentNullException.ThrowIfNull(point);
         ProgramRecord record = await FindNamedAsync("can be restored", cancellationToken).ConfigureAwait(false);
         (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        await new Restorer(id, context, node, store)
-            .RestoreAsync(record, point, cancellationToken)
+        await new Restorer(id, context, node, store, cancellationToken)
+            .RestoreAsync(record, point)
             .ConfigureAwait(false);
     }
 

@@ -8,38 +8,30 @@ namespace Iridium.Actors.Client;
 /// Returns a durable program to a point in its history. It works on the store alone, so that it can also help a program
 /// that cannot be activated.
 /// </summary>
-internal sealed class Restorer(ProgramId id, ClientContext context, NodeServices node, ProgramStore store)
+internal sealed class Restorer(
+    ProgramId id,
+    ClientContext context,
+    NodeServices node,
+    ProgramStore store,
+    CancellationToken cancellationToken
+)
 {
     /// <summary>How long the program stays inactive if this node fails during the restore.</summary>
     private static readonly TimeSpan Exclusion = TimeSpan.FromSeconds(30);
 
-    public async Task RestoreAsync(ProgramRecord program, RestorePoint point, CancellationToken cancellationToken)
+    public async Task RestoreAsync(ProgramRecord program, RestorePoint point)
     {
         Tenant tenant = await node.Tenants.GetAsync(id.Tenant).ConfigureAwait(false);
         CallAdmission.Check(tenant);
         var tools = new TenantTools(node.Workers, tenant);
+        RecordedHistory? history = null;
         try
         {
-            RecordedHistory? history = null;
-            PastFound past = await tools
-                .AskAsync<PastFound>(
-                    async () =>
-                    {
-                        history = await HistoryLoader
-                            .LoadAsync(node, store, program, allowsDamage: true)
-                            .WaitAsync(cancellationToken)
-                            .ConfigureAwait(false);
-                        return new FindPast(history, point);
-                    },
-                    cancellationToken
-                )
-                .ConfigureAwait(false);
-            Template restored = history!
-                .Versions.FirstOrDefault(version => version.Template.Hash == past.Template)
-                ?.Template
+            PastFound past = await tools.AskAsync<PastFound>(PrepareAsync, cancellationToken).ConfigureAwait(false);
+            Template restored = history!.FindTemplate(past.Template)
                 ?? throw new InvalidDataException("The state belongs to none of its versions.");
             await RequireVersionAsync(restored, point).ConfigureAwait(false);
-            ProgramRecord fenced = await FenceAsync(program.Instance, cancellationToken).ConfigureAwait(false);
+            ProgramRecord fenced = await FenceAsync(program.Instance).ConfigureAwait(false);
             try
             {
                 // An activation that misses this finds out before it commits, and within seconds before it answers.
@@ -62,6 +54,15 @@ internal sealed class Restorer(ProgramId id, ClientContext context, NodeServices
                 $"The history of '{id}' cannot be replayed, so nothing was changed. {unreadable.Message}"
             );
         }
+
+        async Task<WorkerRequest> PrepareAsync()
+        {
+            history = await HistoryLoader
+                .LoadAsync(node, store, program, allowsDamage: true)
+                .WaitAsync(cancellationToken)
+                .ConfigureAwait(false);
+            return new FindPast(history, point);
+        }
     }
 
     /// <summary>A node can still have the code of a version that the store has dropped.</summary>
@@ -69,10 +70,8 @@ internal sealed class Restorer(ProgramId id, ClientContext context, NodeServices
     {
         if (template.Deployment.Length == 0)
             return;
-        if (
-            await store.Deployments.FindAsync(id.Tenant, template.Deployment, template.Version).ConfigureAwait(false)
-            is null
-        )
+        Task<DeploymentRecord?> version = store.Deployments.FindAsync(id.Tenant, template.Deployment, template.Version);
+        if (await version.ConfigureAwait(false) is null)
             throw new ProgramRejectedException(
                 $"At {point}, '{id}' ran version {template.Version} of '{template.Deployment}', which has been pruned "
                     + "or deleted, so nothing was changed. Choose a later point, or recover the program from a backup."
@@ -80,7 +79,7 @@ internal sealed class Restorer(ProgramId id, ClientContext context, NodeServices
     }
 
     /// <summary>Takes the program's row from its activation, if it has one, and keeps others from starting.</summary>
-    private async Task<ProgramRecord> FenceAsync(long instance, CancellationToken cancellationToken)
+    private async Task<ProgramRecord> FenceAsync(long instance)
     {
         while (true)
         {
@@ -128,9 +127,7 @@ internal sealed class Restorer(ProgramId id, ClientContext context, NodeServices
                 CancellationToken.None
             )
             .ConfigureAwait(false);
-        if (
-            new StepCheck(isDurable: true, stored.LastSequence, stored.OutputEnd, fuel: 0).Check(taken) is { } violation
-        )
+        if (StepCheck.Check(taken, stored) is { } violation)
             throw new InvalidDataException($"The worker's answer is impossible: {violation}.");
         if (hasLostEntries)
             await store.History.MarkLostAsync(fenced.Instance, stored.LastSequence).ConfigureAwait(false);

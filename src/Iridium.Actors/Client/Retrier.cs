@@ -20,7 +20,12 @@ namespace Iridium.Actors.Client;
 /// read, and the caller makes its call anew.
 /// </para>
 /// </remarks>
-internal sealed class Retrier(ClientContext context, NodeServices node, ProgramStore store)
+internal sealed class Retrier(
+    ClientContext context,
+    NodeServices node,
+    ProgramStore store,
+    CancellationToken cancellationToken
+)
 {
     /// <summary>The filter by which a retry only finds an earlier one with the same idempotency key.</summary>
     public const string NoProgram = "False";
@@ -49,12 +54,7 @@ internal sealed class Retrier(ClientContext context, NodeServices node, ProgramS
     /// <param name="where">A Python expression that the program's variables must satisfy; null for none.</param>
     /// <returns>Null if the program does not satisfy it, or <see cref="Matches"/>.</returns>
     /// <exception cref="RetryRejectedException">The retry is not safe.</exception>
-    public async Task<RetryResult?> RetryAsync(
-        ProgramRecord program,
-        RetryOptions options,
-        string? where,
-        CancellationToken cancellationToken
-    )
+    public async Task<RetryResult?> RetryAsync(ProgramRecord program, RetryOptions options, string? where)
     {
         var order = new RetryOrder(RetryMode.Resume, options.Call?.Key)
         {
@@ -66,7 +66,7 @@ internal sealed class Retrier(ClientContext context, NodeServices node, ProgramS
         DateTimeOffset patience = node.Clock.Now + node.Options.Limits.CallTimeout / 2;
         for (int attempts = 0; attempts < MaxAttempts; )
         {
-            var plan = new Plan(options.IdempotencyKey, options.RepeatStep, cancellationToken);
+            var plan = new Plan(options.IdempotencyKey, options.RepeatStep);
             RetryResult? result = await PlanAsync(plan, program, order).ConfigureAwait(false);
             if (result is null || options.DryRun)
                 return result;
@@ -97,14 +97,10 @@ internal sealed class Retrier(ClientContext context, NodeServices node, ProgramS
 
     /// <summary>Finds a failed call, so that it can be sent again.</summary>
     /// <exception cref="RetryRejectedException">There is none.</exception>
-    public async Task<RetryVerdict.Found> FindAsync(
-        ProgramRecord program,
-        CallId? call,
-        CancellationToken cancellationToken
-    )
+    public async Task<RetryVerdict.Found> FindAsync(ProgramRecord program, CallId? call)
     {
         var order = new RetryOrder(RetryMode.Again, call?.Key);
-        Trial trial = await TryAsync(program, order, cancellationToken).ConfigureAwait(false);
+        Trial trial = await TryAsync(program, order).ConfigureAwait(false);
         return trial.Verdict as RetryVerdict.Found ?? throw FailureOf(trial);
     }
 
@@ -115,7 +111,7 @@ internal sealed class Retrier(ClientContext context, NodeServices node, ProgramS
 
     private async Task<RetryResult?> PlanAsync(Plan plan, ProgramRecord program, RetryOrder order)
     {
-        Trial trial = await TryAsync(program, order, plan.Cancellation).ConfigureAwait(false);
+        Trial trial = await TryAsync(program, order).ConfigureAwait(false);
         switch (trial.Verdict)
         {
             case RetryVerdict.Unmatched when order.Filter is not null:
@@ -191,7 +187,7 @@ internal sealed class Retrier(ClientContext context, NodeServices node, ProgramS
             request = await PlanCalleeAsync(plan, program, call, request).ConfigureAwait(false);
         // The commit is guarded by the history for which the callees were examined.
         if (!ReferenceEquals(request, trial.Request))
-            trial = await AskAsync(program, () => Task.FromResult(request), plan.Cancellation).ConfigureAwait(false);
+            trial = await AskAsync(program, () => Task.FromResult(request)).ConfigureAwait(false);
         Change change = ChangeOf(trial, trial.Verdict as RetryVerdict.Prepared ?? throw FailureOf(trial));
         plan.Changes.Add(change);
         return change;
@@ -270,7 +266,7 @@ internal sealed class Retrier(ClientContext context, NodeServices node, ProgramS
             return null;
         string key = CallKey.Of(caller.Sender, call.Message, null).ToString();
         var order = new RetryOrder(mode, key) { IdempotencyKey = plan.Key, RepeatsStep = plan.RepeatsStep };
-        Trial trial = await TryAsync(callee, order, plan.Cancellation).ConfigureAwait(false);
+        Trial trial = await TryAsync(callee, order).ConfigureAwait(false);
         return trial.Verdict switch
         {
             RetryVerdict.Rejected { Reason: RetryRejection.NoFailure or RetryRejection.HistoryGone } => null,
@@ -294,13 +290,13 @@ internal sealed class Retrier(ClientContext context, NodeServices node, ProgramS
         }
     }
 
-    private async Task<Trial> TryAsync(ProgramRecord program, RetryOrder order, CancellationToken cancellationToken)
+    private async Task<Trial> TryAsync(ProgramRecord program, RetryOrder order)
     {
         RetryRules.RequireRetryable(program);
         try
         {
             OfferedVersion? target = await FindTargetAsync(program).ConfigureAwait(false);
-            return await AskAsync(program, () => PrepareAsync(target), cancellationToken).ConfigureAwait(false);
+            return await AskAsync(program, () => PrepareAsync(target)).ConfigureAwait(false);
         }
         catch (Exception damaged) when (damaged is InvalidDataException or StoreDamagedException)
         {
@@ -318,11 +314,7 @@ internal sealed class Retrier(ClientContext context, NodeServices node, ProgramS
         }
     }
 
-    private async Task<Trial> AskAsync(
-        ProgramRecord program,
-        Func<Task<TryRetry>> prepare,
-        CancellationToken cancellationToken
-    )
+    private async Task<Trial> AskAsync(ProgramRecord program, Func<Task<TryRetry>> prepare)
     {
         var copies = new TenantCopies(program.Id.Tenant, context, () =>
             new NodeUnavailableException("The retry got no memory for its copies. Try again later.")
@@ -364,9 +356,7 @@ internal sealed class Retrier(ClientContext context, NodeServices node, ProgramS
     private Change ChangeOf(Trial trial, RetryVerdict.Prepared prepared)
     {
         ProgramRecord program = trial.Program;
-        Template template = trial
-            .Request.History.Versions.FirstOrDefault(one => one.Template.Hash == prepared.Template)
-            ?.Template
+        Template template = trial.Request.History.FindTemplate(prepared.Template)
             ?? throw TenantCopies.Impossible("the state belongs to none of the program's versions");
         IReadOnlyList<ReadOnlyMemory<byte>> blobs = [];
         if (prepared.IsUpgraded)
@@ -482,7 +472,7 @@ internal sealed class Retrier(ClientContext context, NodeServices node, ProgramS
 
     /// <summary>The commits of one retry, and what it has examined.</summary>
     /// <param name="Key">The idempotency key, which each of its programs records.</param>
-    private sealed record Plan(string? Key, bool RepeatsStep, CancellationToken Cancellation)
+    private sealed record Plan(string? Key, bool RepeatsStep)
     {
         /// <summary>Callees come before their callers.</summary>
         public List<Change> Changes { get; } = [];

@@ -66,9 +66,7 @@ internal static class RetryRules
             RetryVerdict.Prepared prepared => Check(prepared.Summary)
                 ?? StepCheck.Check(prepared.Resting)
                 ?? StepCheck.Check(prepared.LinkedImage)
-                ?? new StepCheck(isDurable: true, stored.LastSequence, stored.OutputEnd, fuel: 0).Check(
-                    prepared.Commit
-                ),
+                ?? StepCheck.Check(prepared.Commit, stored),
             RetryVerdict.Found found when !AreShort([found.IdempotencyKey]) => TooLong,
             RetryVerdict.Found found => Check(found.Summary),
             RetryVerdict.Repeated repeated => Check(repeated.Summary),

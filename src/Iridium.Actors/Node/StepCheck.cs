@@ -95,6 +95,10 @@ internal sealed class StepCheck(bool isDurable, long sequenceNr, long outputEnd,
         return areResultsValid ? null : "a result has an invalid key or time";
     }
 
+    /// <summary>Checks the commit by which a restore or a retry continues a stored history.</summary>
+    public static string? Check(RuntimeCommit commit, StoredHistory stored) =>
+        new StepCheck(isDurable: true, stored.LastSequence, stored.OutputEnd, fuel: 0).Check(commit);
+
     public static string? Check(RestingProgram? resting) =>
         resting is null ? null : Check(resting.WaitsAt) ?? Check(new StepNotice.TasksChanged(resting.Tasks));
 

@@ -48,7 +48,10 @@ internal sealed record RecordedHistory(
     ImmutableArray<StoredVersion> Versions,
     StoredHistory Stored,
     RuntimeOptions Options
-);
+)
+{
+    public Template? FindTemplate(string hash) => Versions.FirstOrDefault(one => one.Template.Hash == hash)?.Template;
+}
 
 /// <summary>The first message of a worker. It is sent before the worker has seen any tenant's data.</summary>
 /// <param name="Engine">The build of the VM and its library, which must be the node's.</param>
