@@ -18,9 +18,7 @@ internal sealed class ArchiveClient(string tenant, ClientContext context)
     {
         (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         var exporter = new Exporter(store, tenant, options, destination);
-        return await exporter
-            .RunAsync(node.Clock.Now, fenced => AnnounceAsync(node, fenced), cancellationToken)
-            .ConfigureAwait(false);
+        return await exporter.RunAsync(node.Clock.Now, AnnounceAsync, cancellationToken).ConfigureAwait(false);
     }
 
     public async Task<ImportSummary> ImportAsync(
@@ -86,22 +84,11 @@ internal sealed class ArchiveClient(string tenant, ClientContext context)
     /// <remarks>
     /// A node that misses the message is fenced at its next commit, and reads the change with its lease.
     /// </remarks>
-    private async Task AnnounceAsync(NodeServices node, IReadOnlyList<ProgramRecord> fenced)
+    private async Task AnnounceAsync(IReadOnlyList<ProgramRecord> fenced)
     {
         if (fenced.Count == 0)
             await RefreshAsync().ConfigureAwait(false);
-        IEnumerable<Task> releases =
-            from program in fenced
-            let owner = node.Membership.View.Find(program.State.Owner!.Value)
-            where owner is not null
-            select node.Transmitter.SendToNodeAsync(
-                owner.Profile.Alias,
-                tenant,
-                new Release(program.Id.Name),
-                context.Options.Node.ListTimeout,
-                CancellationToken.None
-            );
-        await Task.WhenAll(releases).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAll(fenced.Select(context.ReleaseAsync)).ConfigureAwait(false);
     }
 
     private Task RefreshAsync() => context.BroadcastAsync(tenant, new RefreshTenant(), CancellationToken.None);

@@ -239,7 +239,7 @@ internal sealed class BatchActions(
             Instance = row.Instance,
             FailsWhenSuspended = true,
         };
-        IResponse? response = await SendAsync(request, RequestTimeout).ConfigureAwait(false);
+        IResponse? response = await node.Transmitter.TrySendAsync(request, RequestTimeout).ConfigureAwait(false);
         // An earlier transmission may have had its effect before the program stopped answering.
         if ((response as BatchReceipt ?? await FindReceiptAsync(row).ConfigureAwait(false)) is { } receipt)
             return await ConcludeAsync(program, row, receipt).ConfigureAwait(false);
@@ -324,7 +324,7 @@ internal sealed class BatchActions(
         string key = BatchRequest.CallKeyOf(job.Id).ToString();
         var request = new PendingRequest(row.Id, new GetResult(key, Waits: true)) { FailsWhenSuspended = true };
         IResponse? response = (await FindResultAsync(row, key).ConfigureAwait(false))?.ToResponse()
-            ?? await SendAsync(request, context.Options.Limits.CallTimeout).ConfigureAwait(false);
+            ?? await node.Transmitter.TrySendAsync(request, context.Options.Limits.CallTimeout).ConfigureAwait(false);
         // Without an answer, it is not known whether the call is still running.
         if (IsOutage(response) || (response is null && !request.IsAccepted))
             return Postpone(program, request.BusyReason);
@@ -347,19 +347,6 @@ internal sealed class BatchActions(
         catch (InvalidResultException)
         {
             return "a result that has no JSON form";
-        }
-    }
-
-    /// <returns>Null if there was no final response in time.</returns>
-    private async Task<IResponse?> SendAsync(PendingRequest request, TimeSpan timeout)
-    {
-        try
-        {
-            return await node.Transmitter.SendAsync(request, timeout, CancellationToken.None).ConfigureAwait(false);
-        }
-        catch (IridiumTimeoutException)
-        {
-            return null;
         }
     }
 

@@ -44,10 +44,10 @@ internal sealed class CellWait(CallId cell, CellOptions options, IridiumClient c
         CancellationToken cancellationToken
     )
     {
-        IResponse log = await context
-            .RequestAsync(notebook, new ReadCells(key), cancellationToken)
+        var log = await context
+            .RequestAsync<Returned>(notebook, new ReadCells(key), cancellationToken)
             .ConfigureAwait(false);
-        return NotebookState.Parser.ParseFrom(((Returned)log).Value).Cells;
+        return NotebookState.Parser.ParseFrom(log.Value).Cells;
     }
 
     /// <summary>Notes which cell the caller's request is about.</summary>
@@ -69,8 +69,10 @@ internal sealed class CellWait(CallId cell, CellOptions options, IridiumClient c
         try
         {
             var look = new ReadUpdates(0, long.MaxValue, int.MaxValue, 0, 0, 0);
-            IResponse updates = await context.RequestAsync(_program.Id, look, cancellationToken).ConfigureAwait(false);
-            _outputOffset = ((Updates)updates).End;
+            var updates = await context
+                .RequestAsync<Updates>(_program.Id, look, cancellationToken)
+                .ConfigureAwait(false);
+            _outputOffset = updates.End;
         }
         catch (Exception absent) when (absent is ProgramNotFoundException or ProgramEndedException)
         {

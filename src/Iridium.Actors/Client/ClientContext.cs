@@ -83,20 +83,15 @@ internal sealed class ClientContext(NodeAccessor accessor, IridiumOptions option
     }
 
     /// <summary>Sends a request that changes nothing or can be repeated, and throws if it fails.</summary>
-    public async Task<IResponse> RequestAsync(
-        ProgramId program,
-        IRequest request,
-        CancellationToken cancellationToken,
-        TimeSpan? timeout = null
-    )
+    public async Task<T> RequestAsync<T>(ProgramId program, IRequest request, CancellationToken cancellationToken)
+        where T : IResponse
     {
         NodeServices node = await accessor.GetAsync(cancellationToken).ConfigureAwait(false);
         var pending = new PendingRequest(program, request) { FailsWhenSuspended = true };
-        return (
-            await node
-                .Transmitter.SendAsync(pending, timeout ?? options.Limits.CallTimeout, cancellationToken)
-                .ConfigureAwait(false)
-        ).ThrowIfFailed();
+        IResponse response = await node
+            .Transmitter.SendAsync(pending, options.Limits.CallTimeout, cancellationToken)
+            .ConfigureAwait(false);
+        return (T)response.ThrowIfFailed();
     }
 
     /// <summary>Sends a request to every node, this one included.</summary>
@@ -109,25 +104,29 @@ internal sealed class ClientContext(NodeAccessor accessor, IridiumOptions option
     )
     {
         NodeServices node = await accessor.GetAsync(cancellationToken).ConfigureAwait(false);
-        return await Task.WhenAll(
-                node.Membership.View.Nodes.DistinctBy(peer => peer.Profile.Alias)
-                    .Select(async peer =>
-                        (
-                            peer,
-                            await AskAsync(
-                                    node,
-                                    peer,
-                                    tenant,
-                                    request,
-                                    timeout?.Invoke(peer) ?? options.Node.ListTimeout,
-                                    cancellationToken
-                                )
-                                .ConfigureAwait(false)
-                        )
-                    )
-            )
-            .ConfigureAwait(false);
+        Peer[] peers = [.. node.Membership.View.Nodes.DistinctBy(peer => peer.Profile.Alias)];
+        var responses = peers.Select(peer => AskAsync(peer, tenant, request, timeout?.Invoke(peer), cancellationToken));
+        return [.. peers.Zip(await Task.WhenAll(responses).ConfigureAwait(false))];
     }
+
+    /// <summary>Sends a request to every node, and returns the responses of one type that arrive in time.</summary>
+    public async Task<T[]> GatherAsync<T>(
+        string tenant,
+        INodeRequest request,
+        TimeSpan timeout,
+        CancellationToken cancellationToken
+    )
+    {
+        var replies = await BroadcastAsync(tenant, request, cancellationToken, _ => timeout).ConfigureAwait(false);
+        return [.. replies.Select(reply => reply.Response).OfType<T>()];
+    }
+
+    /// <summary>Ends the activation that had a row. One that misses this is fenced at its next commit.</summary>
+    /// <param name="before">The row as it was before it was taken.</param>
+    public Task ReleaseAsync(ProgramRecord before) =>
+        before.State.Owner is { } id && accessor.Current!.Membership.View.Find(id) is { } owner
+            ? AskAsync(owner, before.Id.Tenant, new Release(before.Id.Name))
+            : Task.CompletedTask;
 
     /// <summary>
     /// Repeats a request until every member has acknowledged it, or has no lease. A node drops its activations before
@@ -145,15 +144,13 @@ internal sealed class ClientContext(NodeAccessor accessor, IridiumOptions option
         if (node.Session.HasRival)
             await Task.Delay(options.Membership.LeaseDuration, node.Environment.Time, cancellationToken)
                 .ConfigureAwait(false);
-        return (await Task.WhenAll(node.Membership.View.Nodes.Select(TellAsync)).ConfigureAwait(false)).All(isTold =>
-            isTold
-        );
+        bool[] areTold = await Task.WhenAll(node.Membership.View.Nodes.Select(TellAsync)).ConfigureAwait(false);
+        return !areTold.Contains(false);
 
         async Task<bool> TellAsync(Peer peer)
         {
             while (
-                await AskAsync(node, peer, tenant, request, options.Node.ListTimeout, cancellationToken)
-                    .ConfigureAwait(false)
+                await AskAsync(peer, tenant, request, timeout: null, cancellationToken).ConfigureAwait(false)
                     is not Done
                 && node.Membership.View.HasLease(peer)
             )
@@ -281,25 +278,18 @@ internal sealed class ClientContext(NodeAccessor accessor, IridiumOptions option
     }
 
     /// <returns>Null if the node has failed, or has not replied in time.</returns>
-    private static async Task<IResponse?> AskAsync(
-        NodeServices node,
+    private async Task<IResponse?> AskAsync(
         Peer peer,
         string tenant,
         INodeRequest request,
-        TimeSpan timeout,
-        CancellationToken cancellationToken
+        TimeSpan? timeout = null,
+        CancellationToken cancellationToken = default
     )
     {
-        try
-        {
-            IResponse response = await node
-                .Transmitter.SendToNodeAsync(peer.Profile.Alias, tenant, request, timeout, cancellationToken)
-                .ConfigureAwait(false);
-            return response is Failed ? null : response;
-        }
-        catch (IridiumTimeoutException)
-        {
-            return null;
-        }
+        var pending = new PendingRequest(new ProgramId(tenant, "", peer.Profile.Alias), request);
+        IResponse? response = await accessor
+            .Current!.Transmitter.TrySendAsync(pending, timeout ?? options.Node.ListTimeout, cancellationToken)
+            .ConfigureAwait(false);
+        return response is Failed ? null : response;
     }
 }

@@ -26,10 +26,8 @@ internal sealed class InteractiveSession(IActorRef vm, ProgramHandle program) : 
     )
     {
         ArgumentNullException.ThrowIfNull(source);
-        return (
-            (PromptNames)
-                await AskAsync(new PromptRequest.FindUnknownNames(source), cancellationToken).ConfigureAwait(false)
-        ).Names;
+        var find = new PromptRequest.FindUnknownNames(source);
+        return ((PromptNames)await AskAsync(find, cancellationToken).ConfigureAwait(false)).Names;
     }
 
     /// <summary>Compiles a source and starts it. The task does not wait for its end.</summary>
@@ -45,10 +43,8 @@ internal sealed class InteractiveSession(IActorRef vm, ProgramHandle program) : 
     )
     {
         ArgumentNullException.ThrowIfNull(source);
-        return OutcomeOf(
-            await AskAsync(new PromptRequest.Evaluate(source, [.. programs ?? []]), cancellationToken)
-                .ConfigureAwait(false)
-        );
+        var evaluate = new PromptRequest.Evaluate(source, [.. programs ?? []]);
+        return OutcomeOf(await AskAsync(evaluate, cancellationToken).ConfigureAwait(false));
     }
 
     /// <summary>Returns how the latest evaluation has ended.</summary>
@@ -70,9 +66,8 @@ internal sealed class InteractiveSession(IActorRef vm, ProgramHandle program) : 
     {
         if (!Enum.IsDefined(part) || part == VmPart.All)
             throw new ArgumentOutOfRangeException(nameof(part), part, "This part cannot be shown.");
-        return (
-            (PromptViewed)await AskAsync(new PromptRequest.View(part), cancellationToken).ConfigureAwait(false)
-        ).View;
+        var view = new PromptRequest.View(part);
+        return ((PromptViewed)await AskAsync(view, cancellationToken).ConfigureAwait(false)).View;
     }
 
     /// <summary>Clears a part of the VM.</summary>
@@ -92,9 +87,8 @@ internal sealed class InteractiveSession(IActorRef vm, ProgramHandle program) : 
     public async Task<ImmutableArray<string>> CompleteAsync(string typed, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(typed);
-        return (
-            (PromptNames)await AskAsync(new PromptRequest.Complete(typed), cancellationToken).ConfigureAwait(false)
-        ).Names;
+        var complete = new PromptRequest.Complete(typed);
+        return ((PromptNames)await AskAsync(complete, cancellationToken).ConfigureAwait(false)).Names;
     }
 
     public async ValueTask DisposeAsync()

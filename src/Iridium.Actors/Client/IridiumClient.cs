@@ -268,14 +268,9 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         }
         context.CheckSize("The image is", image.Bytes.Length);
         CallAdmission.Check(await node.Tenants.GetAsync(tenant).ConfigureAwait(false));
-        var spawned = (Spawned)
-            await context
-                .RequestAsync(
-                    new ProgramId(tenant, "", options.Node ?? node.Alias),
-                    new Spawn(settings.ToByteArray(), image.Bytes.ToArray()),
-                    cancellationToken
-                )
-                .ConfigureAwait(false);
+        var host = new ProgramId(tenant, "", options.Node ?? node.Alias);
+        var spawn = new Spawn(settings.ToByteArray(), image.Bytes.ToArray());
+        var spawned = await context.RequestAsync<Spawned>(host, spawn, cancellationToken).ConfigureAwait(false);
         return new ProgramHandle(spawned.Program, context);
     }
 
@@ -414,17 +409,13 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
     /// Returns this tenant's calls, latencies and failures of the last few minutes, from each node that replies within
     /// a second.
     /// </summary>
-    public async Task<IReadOnlyList<NodeActivity>> GetActivityAsync(CancellationToken cancellationToken = default) =>
-        [
-            .. (
-                await context
-                    .BroadcastAsync(tenant, new GetActivity(), cancellationToken, _ => TimeSpan.FromSeconds(1))
-                    .ConfigureAwait(false)
-            )
-                .Select(one => one.Response)
-                .OfType<RecentActivity>()
-                .Select(recent => recent.Activity),
-        ];
+    public async Task<IReadOnlyList<NodeActivity>> GetActivityAsync(CancellationToken cancellationToken = default)
+    {
+        RecentActivity[] replies = await context
+            .GatherAsync<RecentActivity>(tenant, new GetActivity(), TimeSpan.FromSeconds(1), cancellationToken)
+            .ConfigureAwait(false);
+        return [.. replies.Select(recent => recent.Activity)];
+    }
 
     /// <summary>Lists the unnamed scripts of all nodes, including those that ended recently.</summary>
     public async Task<ScriptList> ListScriptsAsync(CancellationToken cancellationToken = default)

@@ -142,7 +142,7 @@ internal sealed class IridiumCluster : IIridiumCluster
         if (view.Find(node) is not null && !hasSuccessor)
             throw new NodeUnavailableException($"No other node can take the programs of {node}.");
         await _context
-            .RequestAsync(new ProgramId(ProgramId.DefaultTenant, "", node), new Drain(), cancellationToken)
+            .RequestAsync<IResponse>(new ProgramId(ProgramId.DefaultTenant, "", node), new Drain(), cancellationToken)
             .ConfigureAwait(false);
     }
 

@@ -46,10 +46,11 @@ internal sealed class IridiumNotebooks(IridiumClient client, ClientContext conte
     public async Task CancelRequestAsync(string requestId, CancellationToken cancellationToken = default)
     {
         Names.ValidateNonEmpty(requestId, nameof(requestId), "request's id");
-        var replies = await context
-            .BroadcastAsync(client.Tenant, new CancelCellRequest(requestId), cancellationToken)
+        var cancel = new CancelCellRequest(requestId);
+        CellOfRequest[] cells = await context
+            .GatherAsync<CellOfRequest>(client.Tenant, cancel, context.Options.Node.ListTimeout, cancellationToken)
             .ConfigureAwait(false);
-        foreach (CellOfRequest cell in replies.Select(reply => reply.Response).OfType<CellOfRequest>())
+        foreach (CellOfRequest cell in cells)
             await Get(cell.Notebook).CancelAsync(cell.Key, cancellationToken).ConfigureAwait(false);
     }
 

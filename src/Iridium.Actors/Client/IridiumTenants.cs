@@ -227,16 +227,9 @@ internal sealed class IridiumTenants(ClientContext context) : IIridiumTenants
 
     private async Task<Usage> ReadUnrecordedAsync(string tenant, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        Usage[] parts =
-        [
-            .. (
-                await context
-                    .BroadcastAsync(tenant, new GetUsage(), cancellationToken, _ => timeout)
-                    .ConfigureAwait(false)
-            )
-                .Select(one => one.Response)
-                .OfType<Usage>(),
-        ];
+        Usage[] parts = await context
+            .GatherAsync<Usage>(tenant, new GetUsage(), timeout, cancellationToken)
+            .ConfigureAwait(false);
         RequestUsage[] requests = [.. parts.Select(usage => usage.Requests).OfType<RequestUsage>()];
         return new Usage(Calls: parts.Sum(usage => usage.Calls), Fuel: parts.Sum(usage => usage.Fuel))
         {

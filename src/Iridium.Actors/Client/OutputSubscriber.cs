@@ -26,30 +26,19 @@ internal sealed class OutputSubscriber(ProgramId id, ClientContext context)
                 : null;
         if (stored is { State.Owner: null } passivated)
         {
-            await foreach (
-                OutputChunk chunk in ReadStoredAsync(
-                        node,
-                        passivated.Instance,
-                        offset,
-                        long.MaxValue,
-                        cancellationToken
-                    )
-                    .ConfigureAwait(false)
-            )
+            var all = ReadStoredAsync(node, passivated.Instance, offset, long.MaxValue, cancellationToken);
+            await foreach (OutputChunk chunk in all.ConfigureAwait(false))
                 yield return chunk;
             yield break;
         }
         for (long end = long.MaxValue; offset < end; )
         {
-            var updates = (Updates)
-                await context
-                    .RequestAsync(id, new ReadUpdates(0, offset, int.MaxValue, 0, 0, 0), cancellationToken)
-                    .ConfigureAwait(false);
+            var read = new ReadUpdates(0, offset, int.MaxValue, 0, 0, 0);
+            var updates = await context.RequestAsync<Updates>(id, read, cancellationToken).ConfigureAwait(false);
             // A program that keeps printing must not keep the subscriber forever.
             end = updates.Output.IsEmpty ? 0 : Math.Min(end, updates.End);
-            await foreach (
-                OutputChunk chunk in OutputOf(node, updates, offset, cancellationToken).ConfigureAwait(false)
-            )
+            IAsyncEnumerable<OutputChunk> output = OutputOf(node, updates, offset, cancellationToken);
+            await foreach (OutputChunk chunk in output.ConfigureAwait(false))
             {
                 offset = chunk.End;
                 yield return chunk;
@@ -84,9 +73,8 @@ internal sealed class OutputSubscriber(ProgramId id, ClientContext context)
                     yield return updates.Owner;
                 if (last is not null && updates.Run > Math.Max(1, cursor.Run) && updates.Restarts)
                     yield return new ProgramRestarted(updates.Run);
-                await foreach (
-                    OutputChunk chunk in OutputOf(node, updates, cursor.Offset, cancellationToken).ConfigureAwait(false)
-                )
+                IAsyncEnumerable<OutputChunk> output = OutputOf(node, updates, cursor.Offset, cancellationToken);
+                await foreach (OutputChunk chunk in output.ConfigureAwait(false))
                     yield return chunk;
                 if (updates.InputRequest != 0 && updates.InputRequest != cursor.InputRequest)
                     yield return new InputRequested();
@@ -151,10 +139,8 @@ internal sealed class OutputSubscriber(ProgramId id, ClientContext context)
     {
         if (updates.StoredAs != 0 && offset < updates.Start)
         {
-            await foreach (
-                OutputChunk chunk in ReadStoredAsync(node, updates.StoredAs, offset, updates.Start, cancellationToken)
-                    .ConfigureAwait(false)
-            )
+            var older = ReadStoredAsync(node, updates.StoredAs, offset, updates.Start, cancellationToken);
+            await foreach (OutputChunk chunk in older.ConfigureAwait(false))
                 yield return chunk;
         }
         foreach (OutputChunk chunk in updates.Output)
@@ -169,48 +155,29 @@ internal sealed class OutputSubscriber(ProgramId id, ClientContext context)
         [EnumeratorCancellation] CancellationToken cancellationToken
     )
     {
-        while (offset < end && node.Session.Store is { } store)
+        if (node.Session.Store is not { } store)
+            yield break;
+        while (offset < end)
         {
-            IReadOnlyList<OutputChunk> page = await ReadPageAsync(
-                    node.Session,
-                    store,
-                    instance,
-                    offset,
-                    isFollowing: end < long.MaxValue,
-                    cancellationToken
-                )
-                .ConfigureAwait(false);
+            IReadOnlyList<OutputChunk> page;
+            try
+            {
+                page = await store
+                    .Output.ReadAsync(instance, offset, StorePage)
+                    .WaitAsync(cancellationToken)
+                    .ConfigureAwait(false);
+            }
+            // A reader that follows the program waits through an outage of the store, as the program does.
+            catch (StoreUnavailableException) when (end < long.MaxValue)
+            {
+                await node.Session.PauseAsync(cancellationToken).ConfigureAwait(false);
+                continue;
+            }
             if (page.Count == 0)
                 yield break;
             foreach (OutputChunk chunk in page.Where(chunk => chunk.Offset < end))
                 yield return Clip(chunk, offset, end);
             offset = page[^1].End;
-        }
-    }
-
-    /// <param name="isFollowing">Whether to wait through an outage of the store, as the program does.</param>
-    private static async Task<IReadOnlyList<OutputChunk>> ReadPageAsync(
-        StoreSession session,
-        ProgramStore store,
-        long instance,
-        long offset,
-        bool isFollowing,
-        CancellationToken cancellationToken
-    )
-    {
-        while (true)
-        {
-            try
-            {
-                return await store
-                    .Output.ReadAsync(instance, offset, StorePage)
-                    .WaitAsync(cancellationToken)
-                    .ConfigureAwait(false);
-            }
-            catch (StoreUnavailableException) when (isFollowing)
-            {
-                await session.PauseAsync(cancellationToken).ConfigureAwait(false);
-            }
         }
     }
 

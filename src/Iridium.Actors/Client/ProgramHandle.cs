@@ -30,9 +30,7 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
         if (node is not null)
             await RequireNodeAsync(node, cancellationToken).ConfigureAwait(false);
         var request = new PendingRequest(id, new Invoke("", [], CallMode.Call)) { Creation = new Creation(null, node) };
-        (
-            await DeliverAsync(request, 0, context.Options.Limits.CallTimeout, cancellationToken).ConfigureAwait(false)
-        ).ThrowIfFailed();
+        (await DeliverAsync(request, 0, options: null, cancellationToken).ConfigureAwait(false)).ThrowIfFailed();
     }
 
     public Task<T> CallAsync<T>(
@@ -88,12 +86,7 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
 
     /// <param name="instance">The only instance that may answer; 0 for any.</param>
     public Task<IResponse> EvaluateAsync(Query query, long instance, CancellationToken cancellationToken) =>
-        DeliverAsync(
-            new(id, query) { Instance = instance },
-            query.Expression.Length,
-            TimeoutOf(null),
-            cancellationToken
-        );
+        DeliverAsync(new(id, query) { Instance = instance }, query.Expression.Length, options: null, cancellationToken);
 
     public async IAsyncEnumerable<T> FollowAsync<T>(
         string expression,
@@ -181,15 +174,14 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
     public async Task<ProgramDescription> DescribeAsync(CancellationToken cancellationToken = default)
     {
         if (id.Node is null)
-            return (
-                await new ProgramLister(id.Tenant, context)
-                    .DescribeAsync([await FindAsync(cancellationToken).ConfigureAwait(false)], cancellationToken)
-                    .ConfigureAwait(false)
-            )[0];
-        var found = (Descriptions)
-            await context
-                .RequestAsync(new ProgramId(id.Tenant, "", id.Node), new Describe([id]), cancellationToken)
-                .ConfigureAwait(false);
+        {
+            ProgramRecord record = await FindAsync(cancellationToken).ConfigureAwait(false);
+            var lister = new ProgramLister(id.Tenant, context);
+            return (await lister.DescribeAsync([record], cancellationToken).ConfigureAwait(false))[0];
+        }
+        var found = await context
+            .RequestAsync<Descriptions>(new ProgramId(id.Tenant, "", id.Node), new Describe([id]), cancellationToken)
+            .ConfigureAwait(false);
         return found.Programs.FirstOrDefault() ?? throw NotFound();
     }
 
@@ -204,10 +196,8 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
     {
         ArgumentOutOfRangeException.ThrowIfNegative(traceInstructions);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(traceInstructions, Inspect.MaxTrace);
-        return (
-            (Inspected)
-                await context.RequestAsync(id, new Inspect(traceInstructions), cancellationToken).ConfigureAwait(false)
-        ).Inspection;
+        var inspect = new Inspect(traceInstructions);
+        return (await context.RequestAsync<Inspected>(id, inspect, cancellationToken).ConfigureAwait(false)).Inspection;
     }
 
     /// <summary>Returns the variables of a Python program's main module. This activates it.</summary>
@@ -225,9 +215,8 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
     )
     {
         ArgumentNullException.ThrowIfNull(query?.Path, nameof(query));
-        return (
-            (Variables)await context.RequestAsync(id, new ReadVariables(query), cancellationToken).ConfigureAwait(false)
-        ).Page;
+        var read = new ReadVariables(query);
+        return (await context.RequestAsync<Variables>(id, read, cancellationToken).ConfigureAwait(false)).Page;
     }
 
     /// <summary>
@@ -242,16 +231,9 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
         try
         {
             Tenant tenant = await node.Tenants.GetAsync(id.Tenant).ConfigureAwait(false);
-            return await RemoteHistory
-                .OpenAsync(
-                    node.Workers,
-                    tenant,
-                    () => HistoryLoader.LoadAsync(node, store, record),
-                    reached,
-                    record.Instance,
-                    cancellationToken
-                )
-                .ConfigureAwait(false);
+            var history = new RemoteHistory(node, store, tenant, record, reached);
+            await history.OpenAsync(cancellationToken).ConfigureAwait(false);
+            return history;
         }
         catch (Exception unreadable) when (unreadable is InvalidDataException or ReplayDivergenceException)
         {
@@ -276,7 +258,7 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
                 $"Node {node} needs {Compatibility.Describe(template.OldestLevel)}, for '{id}'."
             );
         await store.SetPreferredNodeAsync(record.Instance, node).WaitAsync(cancellationToken).ConfigureAwait(false);
-        await context.RequestAsync(id, new MoveTo(node), cancellationToken).ConfigureAwait(false);
+        await context.RequestAsync<IResponse>(id, new MoveTo(node), cancellationToken).ConfigureAwait(false);
     }
 
     public async Task ResumeAsync(bool skip = false, CancellationToken cancellationToken = default)
@@ -370,7 +352,7 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
     {
         if (id.Node is null && await TerminateInCatalogAsync(cancellationToken).ConfigureAwait(false))
             return;
-        await context.RequestAsync(id, new Terminate(), cancellationToken).ConfigureAwait(false);
+        await context.RequestAsync<IResponse>(id, new Terminate(), cancellationToken).ConfigureAwait(false);
     }
 
     public async Task<bool> DeleteAsync(CancellationToken cancellationToken = default)
@@ -414,7 +396,7 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
             Event = failed.IsSerial is { } isSerial ? new EventMark(Delivery: 0, isSerial) : null,
         };
         var request = new PendingRequest(id, invoke);
-        IResponse response = await DeliverAsync(request, invoke.Arguments.Length, TimeoutOf(null), cancellationToken)
+        IResponse response = await DeliverAsync(request, invoke.Arguments.Length, options: null, cancellationToken)
             .ConfigureAwait(false);
         response.ThrowIfFailed();
         await store.Runs.MarkRetriedAsync(record.Instance, failed.Run).ConfigureAwait(false);
@@ -469,12 +451,7 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
                 Creation = Link is null ? OwnCreation ?? Creation.FromDeployment : null,
                 IsTrusted = OwnCreation is not null,
             };
-            IResponse response = await DeliverAsync(
-                    request,
-                    invoke.Arguments.Length,
-                    TimeoutOf(options),
-                    cancellationToken
-                )
+            IResponse response = await DeliverAsync(request, invoke.Arguments.Length, options, cancellationToken)
                 .ConfigureAwait(false);
             return await result(context, request, response.ThrowIfFailed(), cancellationToken).ConfigureAwait(false);
         }
@@ -508,22 +485,13 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
         };
     }
 
-    private TimeSpan TimeoutOf(CallOptions? options)
+    private async Task WriteAsync(string? line, CancellationToken cancellationToken)
     {
-        TimeSpan timeout = options?.Timeout ?? context.Options.Limits.CallTimeout;
-        return timeout > MaxTimeout ? Timeout.InfiniteTimeSpan : timeout;
-    }
-
-    private async Task WriteAsync(string? line, CancellationToken cancellationToken) =>
+        var request = new PendingRequest(id, new WriteLine(line));
         (
-            await DeliverAsync(
-                    new PendingRequest(id, new WriteLine(line)),
-                    line?.Length ?? 0,
-                    TimeoutOf(null),
-                    cancellationToken
-                )
-                .ConfigureAwait(false)
+            await DeliverAsync(request, line?.Length ?? 0, options: null, cancellationToken).ConfigureAwait(false)
         ).ThrowIfFailed();
+    }
 
     /// <summary>
     /// Submits a call, line or query and waits for its response. If the wait ends first, a call or line is still
@@ -532,10 +500,13 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
     private async Task<IResponse> DeliverAsync(
         PendingRequest request,
         int bytes,
-        TimeSpan timeout,
+        CallOptions? options,
         CancellationToken cancellationToken
     )
     {
+        TimeSpan timeout = options?.Timeout ?? context.Options.Limits.CallTimeout;
+        if (timeout > MaxTimeout)
+            timeout = Timeout.InfiniteTimeSpan;
         long began = context.Time.GetTimestamp();
         request.FailsWhenSuspended = true;
         NodeServices node = await context

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Iridium.Actors.Node;
+using Iridium.Actors.Persistence;
 using Iridium.Actors.Workers;
 
 namespace Iridium.Actors.Client;
@@ -8,7 +9,14 @@ namespace Iridium.Actors.Client;
 /// A history that a worker replays. This side keeps only the position, because a few stored kilobytes can unpack to
 /// many megabytes. If the worker has dropped the history, it is read again, so this needs no disposing.
 /// </summary>
-internal sealed class RemoteHistory : IProgramHistory
+/// <param name="reached">The fuel that the program is known to have used.</param>
+internal sealed class RemoteHistory(
+    NodeServices node,
+    ProgramStore store,
+    Tenant tenant,
+    ProgramRecord program,
+    long reached
+) : IProgramHistory
 {
     /// <summary>Many readers want only the latest entries, and each further one can need a replay.</summary>
     private const int FirstPage = 4;
@@ -16,23 +24,9 @@ internal sealed class RemoteHistory : IProgramHistory
     /// <summary>Bounds one answer of the worker.</summary>
     private const int MaxPage = 256;
 
-    private readonly WorkerPool _pool;
-    private readonly Tenant _tenant;
-    private readonly Func<Task<RecordedHistory>> _load;
-    private readonly long _reached;
-    private readonly long _instance;
     private readonly long _session = Random.Shared.NextInt64();
     private long? _lastSequence;
     private HistoryMoved _state = null!;
-
-    private RemoteHistory(WorkerPool pool, Tenant tenant, Func<Task<RecordedHistory>> load, long reached, long instance)
-    {
-        _pool = pool;
-        _tenant = tenant;
-        _load = load;
-        _reached = reached;
-        _instance = instance;
-    }
 
     public long Start => _state.Start;
 
@@ -60,20 +54,9 @@ internal sealed class RemoteHistory : IProgramHistory
 
     public ImmutableArray<ProgramTimer> Timers => _state.Timers;
 
-    /// <param name="reached">The fuel that the program is known to have used.</param>
-    public static async Task<IProgramHistory> OpenAsync(
-        WorkerPool pool,
-        Tenant tenant,
-        Func<Task<RecordedHistory>> load,
-        long reached,
-        long instance,
-        CancellationToken cancellationToken
-    )
-    {
-        var history = new RemoteHistory(pool, tenant, load, reached, instance);
-        history._state = await history.SendAsync(position: null, cancellationToken).ConfigureAwait(false);
-        return history;
-    }
+    /// <summary>Has a worker load the history. It must precede all other calls.</summary>
+    public async Task OpenAsync(CancellationToken cancellationToken) =>
+        _state = await SendAsync(position: null, cancellationToken).ConfigureAwait(false);
 
     public void GoTo(long position) => Move(new HistoryCommand.GoTo(position), CancellationToken.None);
 
@@ -147,7 +130,7 @@ internal sealed class RemoteHistory : IProgramHistory
     private Task<T> RunAsync<T>(UseHistory request, CancellationToken cancellationToken)
         where T : WorkerResponse
     {
-        return _pool.AskAsync<T>(_tenant.ToolsWorker, _tenant.Name, request, cancellationToken, ReopenAsync);
+        return node.Workers.AskAsync<T>(tenant.ToolsWorker, tenant.Name, request, cancellationToken, ReopenAsync);
 
         async Task ReopenAsync()
         {
@@ -159,11 +142,14 @@ internal sealed class RemoteHistory : IProgramHistory
     /// <summary>Gives the worker the history, without what has been added since it was first read.</summary>
     private Task<HistoryMoved> SendAsync(long? position, CancellationToken cancellationToken)
     {
-        return new TenantTools(_pool, _tenant).AskAsync<HistoryMoved>(PrepareAsync, cancellationToken);
+        return new TenantTools(node.Workers, tenant).AskAsync<HistoryMoved>(PrepareAsync, cancellationToken);
 
         async Task<WorkerRequest> PrepareAsync()
         {
-            RecordedHistory history = await _load().WaitAsync(cancellationToken).ConfigureAwait(false);
+            RecordedHistory history = await HistoryLoader
+                .LoadAsync(node, store, program)
+                .WaitAsync(cancellationToken)
+                .ConfigureAwait(false);
             long last = _lastSequence ??= history.Stored.LastSequence;
             StoredHistory stored = history.Stored with
             {
@@ -173,7 +159,7 @@ internal sealed class RemoteHistory : IProgramHistory
             };
             return position is not null && stored is { Snapshots: [], Entries: [] }
                 ? throw Expired()
-                : new OpenHistory(_session, history with { Stored = stored }, _reached, _instance, position);
+                : new OpenHistory(_session, history with { Stored = stored }, reached, program.Instance, position);
         }
     }
 

@@ -436,34 +436,11 @@ internal sealed class Retrier(
         ProgramCommit[] commits = [.. plan.Changes.Select(change => change.Commit)];
         if (!await store.Writer.TryCommitTogetherAsync(commits).ConfigureAwait(false))
             return false;
-        await Task.WhenAll(plan.Changes.Select(change => ReleaseAsync(change.Before))).ConfigureAwait(false);
+        await Task.WhenAll(plan.Changes.Select(change => context.ReleaseAsync(change.Before))).ConfigureAwait(false);
         // The scheduler does this too, if this node fails first.
         foreach (Change change in plan.Changes.Where(one => one.Commit.State!.WakeAt <= node.Clock.Now))
             await node.Transmitter.WakeAsync(change.Before.Id).ConfigureAwait(false);
         return true;
-    }
-
-    /// <summary>Ends the activation that had the row. One that misses this is fenced at its next commit.</summary>
-    private async Task ReleaseAsync(ProgramRecord before)
-    {
-        if (node.Membership.View.Nodes.FirstOrDefault(peer => peer.Profile.Id == before.State.Owner) is not { } owner)
-            return;
-        try
-        {
-            await node
-                .Transmitter.SendToNodeAsync(
-                    owner.Profile.Alias,
-                    before.Id.Tenant,
-                    new Release(before.Id.Name),
-                    node.Options.Node.ListTimeout,
-                    CancellationToken.None
-                )
-                .ConfigureAwait(false);
-        }
-        catch (IridiumTimeoutException)
-        {
-            // The retry is committed, whether or not that node replies.
-        }
     }
 
     private sealed record Trial(ProgramRecord Program, TryRetry Request, RetryVerdict Verdict);

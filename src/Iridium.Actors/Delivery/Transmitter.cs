@@ -117,6 +117,24 @@ internal sealed class Transmitter(long node, int actors, NodeEnvironment environ
         CancellationToken cancellationToken
     ) => SendAsync(new ProgramId(tenant, "", alias), body, timeout, cancellationToken);
 
+    /// <summary>Sends a request whose timeout is no error.</summary>
+    /// <returns>Null if there was no final response in time.</returns>
+    public async Task<IResponse?> TrySendAsync(
+        PendingRequest request,
+        TimeSpan timeout,
+        CancellationToken cancellationToken = default
+    )
+    {
+        try
+        {
+            return await SendAsync(request, timeout, cancellationToken).ConfigureAwait(false);
+        }
+        catch (IridiumTimeoutException)
+        {
+            return null;
+        }
+    }
+
     /// <summary>Makes one attempt to activate a program.</summary>
     /// <returns><see cref="Done"/> if it is active, and <see cref="Busy"/> if another attempt may succeed.</returns>
     public async Task<IResponse> WakeAsync(ProgramId program)

@@ -115,17 +115,10 @@ internal sealed class UpgradeStep(
         int target = rollout.For(program.Id).Version;
         if (UpgradePolicy.Examine(program, target) is { } known)
             return known;
-        try
-        {
-            IResponse response = await transmitter
-                .SendAsync(program.Id, new Upgrade(), callTimeout, CancellationToken.None)
-                .ConfigureAwait(false);
-            return UpgradePolicy.OutcomeOf(response, program, target)
-                ?? throw new StoreUnavailableException(((Failed)response).Message);
-        }
-        catch (IridiumTimeoutException)
-        {
+        var request = new PendingRequest(program.Id, new Upgrade());
+        if (await transmitter.TrySendAsync(request, callTimeout).ConfigureAwait(false) is not { } response)
             return UpgradePolicy.NotUpgraded(program);
-        }
+        return UpgradePolicy.OutcomeOf(response, program, target)
+            ?? throw new StoreUnavailableException(((Failed)response).Message);
     }
 }
