@@ -170,18 +170,13 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
     )
     {
         (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        for (string? after = null; ; )
-        {
-            IReadOnlyList<DeploymentRecord> page = await store
-                .Deployments.ListAsync(tenant, after, Page)
-                .WaitAsync(cancellationToken)
-                .ConfigureAwait(false);
-            foreach (DeploymentRecord record in page)
-                yield return await node.Catalog.DescribeAsync(record).ConfigureAwait(false);
-            if (page.Count < Page)
-                yield break;
-            after = page[^1].Name;
-        }
+        var records = Paging.ReadAllAsync<DeploymentRecord>(
+            Page,
+            last => store.Deployments.ListAsync(tenant, last?.Name, Page),
+            cancellationToken
+        );
+        await foreach (DeploymentRecord record in records.ConfigureAwait(false))
+            yield return await node.Catalog.DescribeAsync(record).ConfigureAwait(false);
     }
 
     public async Task<bool> DeleteDeploymentAsync(string name, CancellationToken cancellationToken = default)

@@ -51,18 +51,13 @@ internal sealed class IridiumJobs(string? owner, ClientContext context) : IIridi
             throw new ArgumentException("Names do not contain control characters.", nameof(after));
         JobRecord job = await FindAsync(id, cancellationToken).ConfigureAwait(false) ?? throw NotFound(id);
         (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        while (true)
-        {
-            IReadOnlyList<JobOutcome> page = await store
-                .Batches.ListOutcomesAsync(job, status, after ?? "", OutcomePage)
-                .WaitAsync(cancellationToken)
-                .ConfigureAwait(false);
-            foreach (JobOutcome outcome in page)
-                yield return outcome;
-            if (page.Count < OutcomePage)
-                yield break;
-            after = page[^1].Program;
-        }
+        var outcomes = Paging.ReadAllAsync<JobOutcome>(
+            OutcomePage,
+            last => store.Batches.ListOutcomesAsync(job, status, last?.Program ?? after ?? "", OutcomePage),
+            cancellationToken
+        );
+        await foreach (JobOutcome outcome in outcomes.ConfigureAwait(false))
+            yield return outcome;
     }
 
     public async Task<IReadOnlyList<JobDescription>> ListAsync(CancellationToken cancellationToken = default)

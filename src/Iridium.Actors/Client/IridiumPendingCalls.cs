@@ -147,18 +147,23 @@ internal sealed class IridiumPendingCalls(IridiumClient client, ClientContext co
     )
     {
         (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        while (true)
-        {
-            IReadOnlyList<StoredPendingCall> page = await store
-                .PendingCalls.ListAsync(Tenant, query, node.Clock.Now, Page)
-                .WaitAsync(cancellationToken)
-                .ConfigureAwait(false);
-            foreach (StoredPendingCall stored in page)
-                yield return stored;
-            if (page.Count < Page)
-                yield break;
-            query = query with { After = page[^1].Row.Id };
-        }
+        await foreach (
+            var stored in Paging
+                .ReadAllAsync<StoredPendingCall>(Page, ReadAfter, cancellationToken)
+                .ConfigureAwait(false)
+        )
+            yield return stored;
+
+        Task<IReadOnlyList<StoredPendingCall>> ReadAfter(StoredPendingCall? last) =>
+            store.PendingCalls.ListAsync(
+                Tenant,
+                query with
+                {
+                    After = last?.Row.Id ?? query.After,
+                },
+                node.Clock.Now,
+                Page
+            );
     }
 
     private async Task WaitForRestAsync(ProgramId id, CancellationToken cancellationToken)

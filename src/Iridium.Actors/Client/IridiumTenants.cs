@@ -78,22 +78,13 @@ internal sealed class IridiumTenants(ClientContext context) : IIridiumTenants
     )
     {
         (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        for (string? after = null; ; )
+        await foreach (
+            var page in store.Tenants.ReadAllAsync(Page, cancellationToken).Chunk(Page).ConfigureAwait(false)
+        )
         {
-            IReadOnlyList<TenantDescription> page = await store
-                .Tenants.ListAsync(after, Page)
-                .WaitAsync(cancellationToken)
-                .ConfigureAwait(false);
-            foreach (
-                TenantDescription tenant in await Task.WhenAll(
-                        page.Select(stored => WithLiveUsageAsync(stored, cancellationToken))
-                    )
-                    .ConfigureAwait(false)
-            )
+            var described = Task.WhenAll(page.Select(stored => WithLiveUsageAsync(stored, cancellationToken)));
+            foreach (TenantDescription tenant in await described.ConfigureAwait(false))
                 yield return tenant;
-            if (page.Count < Page)
-                yield break;
-            after = page[^1].Name;
         }
     }
 

@@ -83,23 +83,14 @@ internal sealed class IridiumTokens(ProgramStore? store, TimeProvider time, Node
             : null;
     }
 
-    public async IAsyncEnumerable<AccessToken> ListAsync(
-        [EnumeratorCancellation] CancellationToken cancellationToken = default
-    )
+    public IAsyncEnumerable<AccessToken> ListAsync(CancellationToken cancellationToken = default)
     {
-        for (string? after = null; store is not null; )
-        {
-            IReadOnlyList<TokenRecord> page = await ReadAsync(
-                    one => one.Tokens.ListAsync(after, PageSize),
-                    cancellationToken
-                )
-                .ConfigureAwait(false);
-            foreach (TokenRecord record in page)
-                yield return record.Token;
-            if (page.Count < PageSize)
-                yield break;
-            after = page[^1].Token.Id;
-        }
+        return store is null
+            ? AsyncEnumerable.Empty<AccessToken>()
+            : Paging.ReadAllAsync<TokenRecord>(PageSize, ReadAfter, cancellationToken).Select(record => record.Token);
+
+        Task<IReadOnlyList<TokenRecord>> ReadAfter(TokenRecord? last) =>
+            ReadAsync(one => one.Tokens.ListAsync(last?.Token.Id, PageSize), cancellationToken);
     }
 
     public async Task<bool> RevokeAsync(string id, CancellationToken cancellationToken = default)

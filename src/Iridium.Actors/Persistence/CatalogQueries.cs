@@ -45,24 +45,16 @@ internal sealed class CatalogQueries(SqlDatabase database)
         database.ReadAsync(transaction => ListAsync(transaction, tenant, query, limit), subject: query);
 
     /// <summary>Reads all rows that match a query, page by page.</summary>
-    public async IAsyncEnumerable<ProgramRecord> ReadAllAsync(
+    public IAsyncEnumerable<ProgramRecord> ReadAllAsync(
         string tenant,
         ProgramQuery query,
-        [EnumeratorCancellation] CancellationToken cancellationToken
-    )
-    {
-        while (true)
-        {
-            IReadOnlyList<ProgramRecord> page = await ListAsync(tenant, query, PageSize)
-                .WaitAsync(cancellationToken)
-                .ConfigureAwait(false);
-            foreach (ProgramRecord program in page)
-                yield return program;
-            if (page.Count < PageSize)
-                yield break;
-            query = query with { After = page[^1].Id.Name };
-        }
-    }
+        CancellationToken cancellationToken
+    ) =>
+        Paging.ReadAllAsync<ProgramRecord>(
+            PageSize,
+            last => ListAsync(tenant, query with { After = last?.Id.Name ?? query.After }, PageSize),
+            cancellationToken
+        );
 
     /// <remarks>
     /// The status <see cref="ProgramStatus.Running"/> finds every active program, and no other status does.

@@ -38,24 +38,19 @@ internal sealed class StoreVerifier(SqlDatabase database, VerifyOptions options,
         }
         else
         {
-            await ForEachTenantAsync(tenant => Task.FromResult(_total += tenant.Usage.Programs)).ConfigureAwait(false);
-            await ForEachTenantAsync(tenant => VerifyTenantAsync(tenant.Name)).ConfigureAwait(false);
+            await foreach (
+                TenantDescription tenant in _tenants.ReadAllAsync(Page, cancellationToken).ConfigureAwait(false)
+            )
+                _total += tenant.Usage.Programs;
+            await foreach (
+                TenantDescription tenant in _tenants.ReadAllAsync(Page, cancellationToken).ConfigureAwait(false)
+            )
+                await VerifyTenantAsync(tenant.Name).ConfigureAwait(false);
             await VerifyTenantReferencesAsync().ConfigureAwait(false);
             foreach (StoreTable table in StoreTable.All.Except(StoreTable.Billed))
                 await VerifyOwnersAsync(table.Name).ConfigureAwait(false);
         }
         return new StoreVerification(_programs, _unrepaired, _repaired, [.. _findings]);
-    }
-
-    private async Task ForEachTenantAsync(Func<TenantDescription, Task> action)
-    {
-        string? after = null;
-        while (await _tenants.ListAsync(after, Page).ConfigureAwait(false) is [.., var last] page)
-        {
-            foreach (TenantDescription tenant in page)
-                await action(tenant).ConfigureAwait(false);
-            after = last.Name;
-        }
     }
 
     private async Task VerifyTenantAsync(string tenant)

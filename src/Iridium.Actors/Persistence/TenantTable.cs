@@ -73,6 +73,9 @@ internal sealed class TenantTable(SqlDatabase database)
             Read
         );
 
+    public IAsyncEnumerable<TenantDescription> ReadAllAsync(int pageSize, CancellationToken cancellationToken) =>
+        Paging.ReadAllAsync<TenantDescription>(pageSize, last => ListAsync(last?.Name, pageSize), cancellationToken);
+
     public static async ValueTask<TenantUsage> ReadUsageAsync(SqlTransaction transaction, long tenant) =>
         (await transaction.QueryAsync($"{Select} WHERE id = {tenant}", Read).ConfigureAwait(false))[0].Usage;
 
