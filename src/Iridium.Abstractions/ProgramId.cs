@@ -79,4 +79,17 @@ public sealed record ProgramId
 
     /// <summary>Returns <see cref="Name"/>.</summary>
     public override string ToString() => Name;
+
+    /// <summary>Like <see cref="Parse"/>, but returns null if an argument breaks its rule.</summary>
+    internal static ProgramId? TryParse(string tenant, string name)
+    {
+        try
+        {
+            return Parse(tenant, name);
+        }
+        catch (ArgumentException)
+        {
+            return null;
+        }
+    }
 }

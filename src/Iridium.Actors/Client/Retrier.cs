@@ -276,19 +276,10 @@ internal sealed class Retrier(
         };
     }
 
-    private async Task<ProgramRecord?> FindAsync(string tenant, string name)
-    {
-        try
-        {
-            return ProgramId.Parse(tenant, name) is { Node: null } id
-                ? await store.FindProgramAsync(id).ConfigureAwait(false)
-                : null;
-        }
-        catch (ArgumentException)
-        {
-            throw TenantCopies.Impossible("it names an invalid program");
-        }
-    }
+    private Task<ProgramRecord?> FindAsync(string tenant, string name) =>
+        store.FindProgramAsync(
+            ProgramId.TryParse(tenant, name) ?? throw TenantCopies.Impossible("it names an invalid program")
+        );
 
     private async Task<Trial> TryAsync(ProgramRecord program, RetryOrder order)
     {

@@ -149,15 +149,8 @@ internal sealed class ProgramOperations(
 
     private async Task<HostResultData> FindAsync(string name)
     {
-        ProgramId program;
-        try
-        {
-            program = ProgramId.Parse(Id.Tenant, name);
-        }
-        catch (ArgumentException)
-        {
+        if (ProgramId.TryParse(Id.Tenant, name) is not { } program)
             return HostResultData.None;
-        }
         ProgramStore store = await session.GetAsync().ConfigureAwait(false);
         return await store.FindProgramAsync(program).ConfigureAwait(false) is { State.Status.IsFinal: false }
             ? HostResultData.OfProgram(name)

@@ -62,17 +62,7 @@ internal sealed class ProgramPlacer(
     }
 
     /// <summary>The name can come from the state of an imported program, and so may never have been checked.</summary>
-    private static bool IsValid(ProgramId program)
-    {
-        try
-        {
-            return ProgramId.Parse(program.Tenant, program.Name) == program;
-        }
-        catch (ArgumentException)
-        {
-            return false;
-        }
-    }
+    private static bool IsValid(ProgramId program) => ProgramId.TryParse(program.Tenant, program.Name) == program;
 
     private static Placement WaitForMemory(Tenant tenant) =>
         Wait($"programs of tenant {tenant.Name} are waiting for memory");

@@ -126,17 +126,7 @@ internal sealed class StepCheck(bool isDurable, long sequenceNr, long outputEnd,
         }
     }
 
-    private static bool IsProgram(string name)
-    {
-        try
-        {
-            return ProgramId.Parse(ProgramId.DefaultTenant, name) is not null;
-        }
-        catch (ArgumentException)
-        {
-            return false;
-        }
-    }
+    private static bool IsProgram(string name) => ProgramId.TryParse(ProgramId.DefaultTenant, name) is not null;
 
     private static bool Follows(OutputChunk chunk, long end) =>
         chunk.Offset >= end && chunk.Offset - end <= MaxIncrease;
