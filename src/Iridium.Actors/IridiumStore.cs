@@ -76,13 +76,11 @@ public static class IridiumStore
             return await database
                 .InspectAsync(async transaction =>
                 {
-                    int version = await StoreSchema.ReadVersionAsync(transaction, parsed).ConfigureAwait(false);
+                    int version = await StoreSchema.ReadVersionAsync(transaction, parsed);
                     return new StoreReport(
                         $"{parsed}",
                         version,
-                        version < StoreSchema.Version
-                            ? []
-                            : [.. await LeaseTable.DescribeAsync(transaction).ConfigureAwait(false)]
+                        version < StoreSchema.Version ? [] : [.. await LeaseTable.DescribeAsync(transaction)]
                     );
                 })
                 .WaitAsync(cancellationToken)

@@ -54,18 +54,15 @@ internal sealed class BatchTable(SqlDatabase database)
     ) => database.WriteAsync<JobRecord?>("job", async transaction =>
         {
             JobDescription batch = job.Description;
-            if (await TenantTable.LockAsync(transaction, batch.Tenant).ConfigureAwait(false) is not { } tenant)
+            if (await TenantTable.LockAsync(transaction, batch.Tenant) is not { } tenant)
                 return null;
-            if (
-                key is not null
-                && await FindAsync(transaction, job, key, fingerprint).ConfigureAwait(false) is { } first
-            )
+            if (key is not null && await FindAsync(transaction, job, key, fingerprint) is { } first)
                 return first;
             SqlText isDeployed =
                 $"SELECT 1 FROM iridium_deployment WHERE tenant = {tenant} AND name = {batch.Deployment} LIMIT 1";
-            if (!await transaction.FindAsync<bool>(isDeployed).ConfigureAwait(false))
+            if (!await transaction.FindAsync<bool>(isDeployed))
                 return null;
-            await JobTable.RequireRoomAsync(transaction, job, maxRunning).ConfigureAwait(false);
+            await JobTable.RequireRoomAsync(transaction, job, maxRunning);
             JobRecord started = job with { TenantId = tenant };
             JobTable.Insert(transaction, started, key is null ? "" : key + fingerprint);
             transaction.Add(
@@ -137,9 +134,9 @@ internal sealed class BatchTable(SqlDatabase database)
         {
             if (job.Description.Action == JobAction.Delete)
                 DeletionLog.Hold(transaction);
-            if (!await JobTable.TryTakeStepAsync(transaction, job).ConfigureAwait(false))
+            if (!await JobTable.TryTakeStepAsync(transaction, job))
                 return [];
-            List<BatchDecision> outcomes = await PerformAsync(transaction, job, decisions).ConfigureAwait(false);
+            List<BatchDecision> outcomes = await PerformAsync(transaction, job, decisions);
             foreach (BatchDecision decision in decisions)
                 Write(transaction, job, decision, hasOutcome: outcomes.Contains(decision));
             var counts = new JobCounts(
@@ -181,8 +178,7 @@ internal sealed class BatchTable(SqlDatabase database)
         DeletePageAsync(transaction, $"job IN {jobs}");
 
     private static async ValueTask<bool> DeletePageAsync(SqlTransaction transaction, SqlText condition) =>
-        await transaction.ExecuteAsync(Db.DeletePage("iridium_outcome", condition, MaxPurgedRows)).ConfigureAwait(false)
-        == MaxPurgedRows;
+        await transaction.ExecuteAsync(Db.DeletePage("iridium_outcome", condition, MaxPurgedRows)) == MaxPurgedRows;
 
     private static async ValueTask<JobRecord?> FindAsync(
         SqlTransaction transaction,
@@ -191,15 +187,13 @@ internal sealed class BatchTable(SqlDatabase database)
         string fingerprint
     )
     {
-        List<(JobRecord Job, string Goal)> found = await transaction
-            .QueryAsync(
-                $"""
-                SELECT {JobTable.Columns}, goal FROM iridium_job
-                WHERE owner = {job.Owner} AND {JobTable.IsBatch} AND {JobTable.IsKept} AND goal LIKE {key + "%"}
-                """,
-                row => (JobTable.Read(row), row.Text("goal"))
-            )
-            .ConfigureAwait(false);
+        List<(JobRecord Job, string Goal)> found = await transaction.QueryAsync(
+            $"""
+            SELECT {JobTable.Columns}, goal FROM iridium_job
+            WHERE owner = {job.Owner} AND {JobTable.IsBatch} AND {JobTable.IsKept} AND goal LIKE {key + "%"}
+            """,
+            row => (JobTable.Read(row), row.Text("goal"))
+        );
         if (found is not [var first, ..])
             return null;
         return first.Goal == key + fingerprint
@@ -223,10 +217,10 @@ internal sealed class BatchTable(SqlDatabase database)
             .ToDictionary(decision => decision.Program.Instance);
         if (changes.Count == 0)
             return outcomes;
-        List<LockedProgram> locked = await CatalogTable.LockAsync(transaction, changes.Keys).ConfigureAwait(false);
+        List<LockedProgram> locked = await CatalogTable.LockAsync(transaction, changes.Keys);
         locked.RemoveAll(program => HasChanged(program.Record, changes[program.Instance]));
         bool deletes = job.Description.Action == JobAction.Delete;
-        if (deletes && !await EventTable.TryDeleteAsync(transaction, locked).ConfigureAwait(false))
+        if (deletes && !await EventTable.TryDeleteAsync(transaction, locked))
             locked.Clear();
         HashSet<long> valid = [.. locked.Select(program => program.Instance)];
         outcomes.RemoveAll(decision => decision.Row is not null && !valid.Contains(decision.Program.Instance));

@@ -52,14 +52,12 @@ internal sealed class BlobTable(SqlDatabase database)
                 if (!owner.RequiresTenant)
                     TenantTable.Create(transaction, owner.Tenant);
                 SqlText exists = $"SELECT 1 FROM iridium_tenant WHERE name = {owner.Tenant} {Db.Share}";
-                if (!await transaction.FindAsync<bool>(exists).ConfigureAwait(false))
+                if (!await transaction.FindAsync<bool>(exists))
                     throw new ProgramNotFoundException($"The tenant {owner.Tenant} has been deleted.");
                 SqlStatement[] uses = [.. hashes.Zip(blobs, (hash, blob) => Put(transaction, hash, blob, owner))];
-                await transaction.FlushAsync().ConfigureAwait(false);
+                await transaction.FlushAsync();
                 if (uses.Any(use => use.Changes > 0))
-                    await TenantTable
-                        .RequireRoomAsync(transaction, owner.Tenant, maxStoredBytes, "The code")
-                        .ConfigureAwait(false);
+                    await TenantTable.RequireRoomAsync(transaction, owner.Tenant, maxStoredBytes, "The code");
                 return hashes;
             })
             .ConfigureAwait(false);

@@ -30,8 +30,8 @@ internal sealed class CatalogQueries(SqlDatabase database)
         {
             ProgramRecord[] all =
             [
-                .. await ListAsync(transaction, tenant, first, limit).ConfigureAwait(false),
-                .. await ListAsync(transaction, tenant, second, limit).ConfigureAwait(false),
+                .. await ListAsync(transaction, tenant, first, limit),
+                .. await ListAsync(transaction, tenant, second, limit),
             ];
             return [.. all.DistinctBy(row => row.Id).Order(ComparerOf(first.Order)).Take(limit)];
         }
@@ -72,7 +72,7 @@ internal sealed class CatalogQueries(SqlDatabase database)
         bool hasStatus = query.IsAlive || query.Status is not (null or ProgramStatus.Suspended);
         List<long>? origins = query.Deployment is null
             ? null
-            : await OriginTable.ListAsync(transaction, tenant, query.Deployment, query.Version).ConfigureAwait(false);
+            : await OriginTable.ListAsync(transaction, tenant, query.Deployment, query.Version);
 
         // An index is in the order of names only within one origin or one status, so the first pages of those ranges
         // are merged.
@@ -115,7 +115,7 @@ internal sealed class CatalogQueries(SqlDatabase database)
         }
         else
             AddPage(OfTenant(), "name");
-        await transaction.FlushAsync().ConfigureAwait(false);
+        await transaction.FlushAsync();
         if (pages is [var only])
             return only.Rows;
         IEnumerable<ProgramRecord> all = pages.SelectMany(page => page.Rows);
@@ -159,7 +159,7 @@ internal sealed class CatalogQueries(SqlDatabase database)
             new CatalogFilter(query).Where($"p.suspension IS NOT NULL AND ({wrong})"),
             "suspended"
         );
-        await transaction.FlushAsync().ConfigureAwait(false);
+        await transaction.FlushAsync();
         return Math.Max(0, all.Rows[0] - hidden.Rows[0]);
 
         SqlQuery<long> Count(CatalogFilter filter, string index)

@@ -27,7 +27,7 @@ internal static class CatalogSummary
         SqlQuery<Group> suspended = Suspended(
             $"{ImportTable.IsPublished("p")} AND p.status < {StoredStatus.FirstStopped:literal}"
         );
-        await transaction.FlushAsync().ConfigureAwait(false);
+        await transaction.FlushAsync();
         IEnumerable<Group> all = narrow is null
             ? ranges.Select(range => new Group(null, range.Code, range.Rows.Rows[0]))
             : placed.Rows;

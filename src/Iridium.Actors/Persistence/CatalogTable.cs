@@ -148,22 +148,20 @@ internal static class CatalogTable
         transaction.Add<long>(
             $"SELECT instance FROM iridium_program WHERE instance IN {instances} ORDER BY instance {Db.Lock}"
         );
-        return await transaction
-            .QueryAsync(
-                $"""
-                SELECT p.tenant, p.origin, p.billed_bytes, t.name AS tenant_name, {Columns}
-                FROM iridium_program p JOIN iridium_origin o ON o.id = p.origin JOIN iridium_tenant t ON t.id = p.tenant
-                    WHERE p.instance IN {instances}
-                """,
-                row => new LockedProgram(
-                    row.Long("instance"),
-                    row.Long("tenant"),
-                    row.Long("origin"),
-                    row.Long("billed_bytes"),
-                    Read(row, row.Text("tenant_name"))
-                )
+        return await transaction.QueryAsync(
+            $"""
+            SELECT p.tenant, p.origin, p.billed_bytes, t.name AS tenant_name, {Columns}
+            FROM iridium_program p JOIN iridium_origin o ON o.id = p.origin JOIN iridium_tenant t ON t.id = p.tenant
+                WHERE p.instance IN {instances}
+            """,
+            row => new LockedProgram(
+                row.Long("instance"),
+                row.Long("tenant"),
+                row.Long("origin"),
+                row.Long("billed_bytes"),
+                Read(row, row.Text("tenant_name"))
             )
-            .ConfigureAwait(false);
+        );
     }
 
     public static ProgramRecord Read(SqlRow row, string tenant) =>

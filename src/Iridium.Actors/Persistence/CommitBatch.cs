@@ -30,9 +30,9 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
         foreach (PendingCommit commit in commits)
             commit.Reset();
         if (mode == CommitMode.Optimistic)
-            await WriteOptimisticallyAsync(commits).ConfigureAwait(false);
+            await WriteOptimisticallyAsync(commits);
         else
-            await WriteCheckedAsync(commits).ConfigureAwait(false);
+            await WriteCheckedAsync(commits);
         return true;
     }
 
@@ -52,14 +52,14 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
     private async ValueTask WriteOptimisticallyAsync(List<PendingCommit> commits)
     {
         foreach (PendingCommit[] same in ByOrigin(commits))
-            transaction.Require(await HoldOriginAsync(same).ConfigureAwait(false));
+            transaction.Require(await HoldOriginAsync(same));
         foreach (PendingCommit commit in commits)
         {
             Guard(commit);
             if (!commit.IsOnlyGuard)
                 transaction.Require(commit.Guard!);
         }
-        await WriteRestAsync(commits).ConfigureAwait(false);
+        await WriteRestAsync(commits);
         foreach (PendingCommit[] creations in ByTenant(commits.Where(commit => commit.IsLimited)))
         {
             transaction.Subject = creations;
@@ -80,19 +80,19 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
     {
         Dictionary<OriginKey, SqlQuery<long>> origins = [];
         foreach (PendingCommit[] same in ByOrigin(commits))
-            origins[same[0].Origin!] = await HoldOriginAsync(same).ConfigureAwait(false);
+            origins[same[0].Origin!] = await HoldOriginAsync(same);
         if (origins.Count > 0)
-            await transaction.FlushAsync().ConfigureAwait(false);
+            await transaction.FlushAsync();
         List<PendingCommit> possible = commits.FindAll(commit =>
             commit.Origin is null || origins[commit.Origin].Count > 0
         );
         foreach (PendingCommit commit in possible.Where(commit => !commit.IsLimited))
             Guard(commit);
-        await GuardLimitedAsync([.. possible.Where(commit => commit.IsLimited)]).ConfigureAwait(false);
-        await transaction.FlushAsync().ConfigureAwait(false);
+        await GuardLimitedAsync([.. possible.Where(commit => commit.IsLimited)]);
+        await transaction.FlushAsync();
 
         List<PendingCommit> accepted = commits.FindAll(commit => commit.Outcome == CommitOutcome.Committed);
-        await WriteRestAsync(accepted).ConfigureAwait(false);
+        await WriteRestAsync(accepted);
         foreach (PendingCommit[] rejected in ByOrigin(commits.Except(accepted)))
         {
             transaction.Subject = rejected;
@@ -108,7 +108,7 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
             return;
         transaction.Subject = creations;
         long limit = creations.Min(creation => creation.Commit.MaxPrograms);
-        long programs = await TenantTable.LockQuotaAsync(transaction, creations[0].Tenant, limit).ConfigureAwait(false);
+        long programs = await TenantTable.LockQuotaAsync(transaction, creations[0].Tenant, limit);
         long room = limit - programs;
         while (room > 0 && creations.Length > 0)
         {
@@ -117,7 +117,7 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
             creations = creations[tried.Length..];
             foreach (PendingCommit creation in tried)
                 Guard(creation);
-            await transaction.FlushAsync().ConfigureAwait(false);
+            await transaction.FlushAsync();
             room -= tried.Count(creation => creation is { Outcome: CommitOutcome.Committed, HasEnded: false });
         }
         foreach (PendingCommit creation in creations)
@@ -134,7 +134,7 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
         if (commits.Select(commit => commit.Commit.OriginBlobs).FirstOrDefault(blobs => blobs is [_, ..]) is { } blobs)
         {
             // The blobs can be large, so they are sent only for a new origin.
-            await transaction.FlushAsync().ConfigureAwait(false);
+            await transaction.FlushAsync();
             foreach (ReadOnlyMemory<byte> blob in insert.Changes > 0 ? blobs : [])
                 BlobTable.Put(
                     transaction,
@@ -177,7 +177,7 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
                 prunings.Add(WriteSnapshot(commit, snapshot));
         }
         if (prunings.Count > 0)
-            await transaction.FlushAsync().ConfigureAwait(false);
+            await transaction.FlushAsync();
         foreach (Action prune in prunings)
             prune();
         foreach (PendingCommit[] commits in ByTenant(accepted.Where(commit => commit.ChangesTenant)))

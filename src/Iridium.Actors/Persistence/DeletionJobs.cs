@@ -110,24 +110,24 @@ internal sealed class DeletionJobs(SqlDatabase database)
     {
         string name = job.Description.Deployment!;
         DeletionLog.Hold(transaction, isAlone: true);
-        if (await TenantTable.LockAsync(transaction, job.Description.Tenant).ConfigureAwait(false) is not { } id)
+        if (await TenantTable.LockAsync(transaction, job.Description.Tenant) is not { } id)
             return (true, null);
-        if (!await EventTable.TryDeleteAsync(transaction, id, name).ConfigureAwait(false))
+        if (!await EventTable.TryDeleteAsync(transaction, id, name))
         {
-            await JobTable.RequireRoomAsync(transaction, job, maxJobs).ConfigureAwait(false);
+            await JobTable.RequireRoomAsync(transaction, job, maxJobs);
             return (false, null);
         }
 
         // This waits for the creations and upgrades in flight, so the next statement sees their origins.
         SqlStatement versions = DeploymentTable.Delete(transaction, id, name);
         SqlStatement origins = transaction.Add($"{HideOrigins(job.Id)} WHERE tenant = {id} AND deployment = {name}");
-        await transaction.FlushAsync().ConfigureAwait(false);
+        await transaction.FlushAsync();
         if (versions.Changes + origins.Changes == 0)
-            return (true, await JobTable.JoinAsync(transaction, job).ConfigureAwait(false));
+            return (true, await JobTable.JoinAsync(transaction, job));
         FailureTable.HideDeployment(transaction, id, name);
-        await JobTable.CancelForDeletionAsync(transaction, job).ConfigureAwait(false);
+        await JobTable.CancelForDeletionAsync(transaction, job);
         BatchTable.Erase(transaction, job.Description.Tenant, name);
-        await JobTable.RequireRoomAsync(transaction, job, maxJobs).ConfigureAwait(false);
+        await JobTable.RequireRoomAsync(transaction, job, maxJobs);
         return (true, Start(transaction, job with { TenantId = id }));
     }
 
@@ -137,11 +137,9 @@ internal sealed class DeletionJobs(SqlDatabase database)
         DeletionLog.Hold(transaction, isAlone: true);
 
         // The suspension keeps the scheduler from the tenant's timers and watches.
-        List<long> hidden = await transaction
-            .QueryAsync<long>($"{HideTenant} WHERE name = {tenant} RETURNING id")
-            .ConfigureAwait(false);
+        List<long> hidden = await transaction.QueryAsync<long>($"{HideTenant} WHERE name = {tenant} RETURNING id");
         if (hidden is not [long id])
-            return await JobTable.JoinAsync(transaction, job).ConfigureAwait(false);
+            return await JobTable.JoinAsync(transaction, job);
 
         // The job takes over from the deletions of the tenant's deployments.
         transaction.Add($"{HideOrigins(job.Id)} WHERE tenant = {id}");
@@ -164,17 +162,15 @@ internal sealed class DeletionJobs(SqlDatabase database)
 
     private static async ValueTask<int> DeleteProgramsAsync(SqlTransaction transaction, JobRecord job, int limit)
     {
-        List<long> page = await transaction
-            .QueryAsync<long>(
-                $"""
-                SELECT instance FROM iridium_program
-                WHERE origin IN (SELECT id FROM iridium_origin WHERE deleted_by = {job.Id}) LIMIT {limit}
-                """
-            )
-            .ConfigureAwait(false);
+        List<long> page = await transaction.QueryAsync<long>(
+            $"""
+            SELECT instance FROM iridium_program
+            WHERE origin IN (SELECT id FROM iridium_origin WHERE deleted_by = {job.Id}) LIMIT {limit}
+            """
+        );
         if (page.Count == 0)
             return 0;
-        List<LockedProgram> programs = await Deletions.LockAsync(transaction, page).ConfigureAwait(false);
+        List<LockedProgram> programs = await Deletions.LockAsync(transaction, page);
         Deletions.Delete(transaction, programs);
         JobTable.Count(transaction, job, new JobCounts(Succeeded: programs.Count));
         return page.Count;
@@ -186,15 +182,15 @@ internal sealed class DeletionJobs(SqlDatabase database)
     {
         // A store that has gone back to before the deletion has the tenant again, under the same id.
         SqlText isRunning = $"SELECT 1 FROM iridium_job WHERE id = {job.Id} AND ended_at IS NULL";
-        if (!await transaction.FindAsync<bool>(isRunning).ConfigureAwait(false))
+        if (!await transaction.FindAsync<bool>(isRunning))
             return false;
-        if (await FailureTable.PurgeAsync(transaction, job.TenantId).ConfigureAwait(false))
+        if (await FailureTable.PurgeAsync(transaction, job.TenantId))
             return true;
-        if (await BatchTable.PurgeAsync(transaction, job).ConfigureAwait(false))
+        if (await BatchTable.PurgeAsync(transaction, job))
             return true;
-        List<long> origins = await transaction
-            .QueryAsync<long>($"SELECT id FROM iridium_origin WHERE deleted_by = {job.Id} LIMIT {PageSize}")
-            .ConfigureAwait(false);
+        List<long> origins = await transaction.QueryAsync<long>(
+            $"SELECT id FROM iridium_origin WHERE deleted_by = {job.Id} LIMIT {PageSize}"
+        );
         OriginTable.DeleteUnused(transaction, [.. origins]);
         if (job.Description.Action != JobAction.DeleteTenant)
             return origins.Count == PageSize;
@@ -204,9 +200,9 @@ internal sealed class DeletionJobs(SqlDatabase database)
                 .All.Where(table => table.IsDeletedWithTenant)
                 .Select(table => transaction.Add(Db.DeletePage(table.Name, $"tenant = {job.TenantId}", PageSize))),
         ];
-        List<string> deployments = await transaction
-            .QueryAsync<string>($"SELECT name FROM iridium_deployment WHERE tenant = {job.TenantId} LIMIT {PageSize}")
-            .ConfigureAwait(false);
+        List<string> deployments = await transaction.QueryAsync<string>(
+            $"SELECT name FROM iridium_deployment WHERE tenant = {job.TenantId} LIMIT {PageSize}"
+        );
         foreach (string name in deployments.Distinct())
             DeploymentTable.Delete(transaction, job.TenantId, name);
         return origins.Count == PageSize
@@ -217,7 +213,7 @@ internal sealed class DeletionJobs(SqlDatabase database)
     private static async ValueTask<bool> CompleteAsync(SqlTransaction transaction, JobRecord job, DateTimeOffset now)
     {
         SqlStatement end = JobTable.End(transaction, job, JobStatus.Completed, error: null, now);
-        await transaction.FlushAsync().ConfigureAwait(false);
+        await transaction.FlushAsync();
         if (end.Changes == 0)
             return false;
         if (job.Description.Action == JobAction.DeleteTenant)

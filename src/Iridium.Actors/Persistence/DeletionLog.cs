@@ -163,13 +163,11 @@ internal static class DeletionLog
     /// <summary>Records an archive's deletions. Those for which the tenant has no room count for every name.</summary>
     public static async ValueTask ImportAsync(SqlTransaction transaction, string tenant, List<Deletion> deletions)
     {
-        long rows = await transaction
-            .FindAsync<long>(
-                $"""
-                SELECT COUNT(*) FROM (SELECT 1 FROM iridium_deletion WHERE tenant = {tenant} LIMIT {MaxExported}) kept
-                """
-            )
-            .ConfigureAwait(false);
+        long rows = await transaction.FindAsync<long>(
+            $"""
+            SELECT COUNT(*) FROM (SELECT 1 FROM iridium_deletion WHERE tenant = {tenant} LIMIT {MaxExported}) kept
+            """
+        );
         foreach ((int index, Deletion deletion) in deletions.Index())
         {
             (long subject, bool isReplacement) =

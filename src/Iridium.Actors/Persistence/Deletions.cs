@@ -60,10 +60,10 @@ internal sealed class Deletions(SqlDatabase database)
 
         async ValueTask<bool> TryDeleteAsync(SqlTransaction transaction)
         {
-            programs = await LockAsync(transaction, [instance]).ConfigureAwait(false);
+            programs = await LockAsync(transaction, [instance]);
             if (isReplacement)
                 Delete(transaction, programs, isReplacement);
-            else if (await EventTable.TryDeleteAsync(transaction, programs).ConfigureAwait(false))
+            else if (await EventTable.TryDeleteAsync(transaction, programs))
                 DeleteWithChildren(transaction, programs);
             else
                 return false;
@@ -125,7 +125,7 @@ internal sealed class Deletions(SqlDatabase database)
             """;
         return database.WriteIfAnyAsync("delete", holder, async (transaction, holders) =>
         {
-            List<LockedProgram> locked = await LockAsync(transaction, holders).ConfigureAwait(false);
+            List<LockedProgram> locked = await LockAsync(transaction, holders);
             DeletionLog.Add(transaction, locked);
             foreach (LockedProgram program in locked)
             {
@@ -251,30 +251,28 @@ internal sealed class Deletions(SqlDatabase database)
         transaction.Add<long>(
             $"SELECT instance FROM iridium_tombstone WHERE instance IN {page} ORDER BY instance {Db.Lock}"
         );
-        bool hadOrphans = await DeleteOrphansAsync(transaction, page).ConfigureAwait(false);
+        bool hadOrphans = await DeleteOrphansAsync(transaction, page);
         List<SqlStatement> deletions =
         [
             .. DataTables.Select(table => transaction.Add(Db.DeletePage(table, $"instance IN {page}", MaxPurgedRows))),
         ];
         transaction.Add($"DELETE FROM iridium_tombstone WHERE instance IN {page} AND {HasNoData} AND NOT {HasOrphans}");
-        await transaction.FlushAsync().ConfigureAwait(false);
+        await transaction.FlushAsync();
         return hadOrphans || page.Length == PageSize || deletions.Exists(deletion => deletion.Changes == MaxPurgedRows);
     }
 
     /// <returns>Whether there were any.</returns>
     private static async ValueTask<bool> DeleteOrphansAsync(SqlTransaction transaction, long[] page)
     {
-        List<long> orphans = await transaction
-            .QueryAsync<long>(
-                $"""
-                SELECT c.instance FROM iridium_tombstone CROSS JOIN iridium_program c
-                WHERE iridium_tombstone.instance IN {page} AND {IsOrphan} LIMIT {PageSize}
-                """
-            )
-            .ConfigureAwait(false);
+        List<long> orphans = await transaction.QueryAsync<long>(
+            $"""
+            SELECT c.instance FROM iridium_tombstone CROSS JOIN iridium_program c
+            WHERE iridium_tombstone.instance IN {page} AND {IsOrphan} LIMIT {PageSize}
+            """
+        );
         if (orphans.Count == 0)
             return false;
-        List<LockedProgram> locked = await CatalogTable.LockAsync(transaction, orphans).ConfigureAwait(false);
+        List<LockedProgram> locked = await CatalogTable.LockAsync(transaction, orphans);
         DeleteWithChildren(transaction, locked);
         // Nodes find the activations of deleted programs with their next leases.
         IEnumerable<LockedProgram> active = locked.Where(program => program.Record.State.Owner is not null);

@@ -40,8 +40,8 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
     public Task<bool> AddAsync(DeploymentRecord deployment) => database.WriteAsync("deploy", async transaction =>
         {
             (_, string name, int version, _, _, _) = deployment;
-            long tenant = await TenantTable.CreateAndLockAsync(transaction, deployment.Tenant).ConfigureAwait(false);
-            if (version == 1 && await DeploymentNames.IsTakenAsync(transaction, tenant, name).ConfigureAwait(false))
+            long tenant = await TenantTable.CreateAndLockAsync(transaction, deployment.Tenant);
+            if (version == 1 && await DeploymentNames.IsTakenAsync(transaction, tenant, name))
                 return false;
             SqlText versions = $"FROM iridium_deployment WHERE tenant = {tenant} AND name = {name}";
             SqlText suspension = $"""
@@ -50,7 +50,7 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
                 """;
             SqlText followsLatest = $"{version - 1} = COALESCE((SELECT MAX(version) {versions}), 0)";
             SqlText insert = $"{Insert(tenant, deployment, suspension)} WHERE {followsLatest}";
-            if (await transaction.ExecuteAsync(insert).ConfigureAwait(false) == 0)
+            if (await transaction.ExecuteAsync(insert) == 0)
                 return false;
             VersionPruning.Schedule(transaction, tenant, deployment, options.KeptVersions);
             Revisions.Advance(transaction, deployment.Tenant);
@@ -80,7 +80,7 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
     public Task<bool> SetCanaryAsync(DeploymentRecord deployment, int? percent) =>
         database.WriteAsync("deploy", async transaction =>
         {
-            if (await TenantTable.LockAsync(transaction, deployment.Tenant).ConfigureAwait(false) is not { } tenant)
+            if (await TenantTable.LockAsync(transaction, deployment.Tenant) is not { } tenant)
                 return false;
             SqlText isDeployment = $"tenant = {tenant} AND name = {deployment.Name}";
             SqlText update = $"""
@@ -89,7 +89,7 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
                     AND NOT EXISTS (SELECT 1 FROM iridium_deployment
                         WHERE {isDeployment} AND version > {deployment.Version})
                 """;
-            if (await transaction.ExecuteAsync(update).ConfigureAwait(false) == 0)
+            if (await transaction.ExecuteAsync(update) == 0)
                 return false;
             Revisions.Advance(transaction, deployment.Tenant);
             return true;

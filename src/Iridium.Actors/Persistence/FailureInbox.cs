@@ -77,11 +77,10 @@ internal sealed class FailureInbox(SqlDatabase database)
             """,
             ReadEntry
         );
-        List<(string Id, string Deployment)> existing = await transaction
-            .QueryAsync($"SELECT id, deployment FROM iridium_failure WHERE tenant = {tenant} AND last_at > 0", row =>
-                (row.Text("id"), row.Text("deployment"))
-            )
-            .ConfigureAwait(false);
+        List<(string Id, string Deployment)> existing = await transaction.QueryAsync(
+            $"SELECT id, deployment FROM iridium_failure WHERE tenant = {tenant} AND last_at > 0",
+            row => (row.Text("id"), row.Text("deployment"))
+        );
         Dictionary<string, string> groups = existing.ToDictionary(group => group.Id, group => group.Deployment);
         Entry[] admitted = [.. entries.Rows.Where(entry => entry.Deployment is not null).Select(Admit)];
         foreach (IGrouping<string, Entry> same in admitted.GroupBy(entry => entry.Group))

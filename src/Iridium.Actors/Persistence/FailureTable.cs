@@ -57,22 +57,20 @@ internal sealed class FailureTable(SqlDatabase database)
     public Task<FailureGroup?> FindAsync(string tenant, string id, DateTimeOffset? since) =>
         database.ReadAsync(async transaction =>
         {
-            if (await ReadAsync(transaction, tenant, since, $"f.id = {id}").ConfigureAwait(false) is not [var group])
+            if (await ReadAsync(transaction, tenant, since, $"f.id = {id}") is not [var group])
                 return null;
-            List<FailureCount> counts = await transaction
-                .QueryAsync(
-                    $"""
-                    SELECT ends_at, minutes, CAST(SUM(times) AS BIGINT) AS times FROM iridium_failure_count
-                    WHERE failure = {group.Number} AND ends_at > {since ?? DateTimeOffset.UnixEpoch}
-                    GROUP BY ends_at, minutes ORDER BY ends_at
-                    """,
-                    row => new FailureCount(
-                        row.Time("ends_at").AddMinutes(-row.Int("minutes")),
-                        row.Time("ends_at"),
-                        row.Long("times")
-                    )
+            List<FailureCount> counts = await transaction.QueryAsync(
+                $"""
+                SELECT ends_at, minutes, CAST(SUM(times) AS BIGINT) AS times FROM iridium_failure_count
+                WHERE failure = {group.Number} AND ends_at > {since ?? DateTimeOffset.UnixEpoch}
+                GROUP BY ends_at, minutes ORDER BY ends_at
+                """,
+                row => new FailureCount(
+                    row.Time("ends_at").AddMinutes(-row.Int("minutes")),
+                    row.Time("ends_at"),
+                    row.Long("times")
                 )
-                .ConfigureAwait(false);
+            );
             return (FailureGroup?)(group with { Counts = [.. counts] });
         });
 
@@ -121,7 +119,7 @@ internal sealed class FailureTable(SqlDatabase database)
                 AND NOT EXISTS (SELECT 1 FROM iridium_failure_count c WHERE c.failure = iridium_failure.number)
             """
         );
-        await transaction.FlushAsync().ConfigureAwait(false);
+        await transaction.FlushAsync();
         return occurrences.Changes == PageSize || counts.Changes == PageSize;
     }
 
@@ -146,9 +144,9 @@ internal sealed class FailureTable(SqlDatabase database)
                 .WriteAsync("sweep", async transaction =>
                 {
                     TenantTable.Lock(transaction, tenant);
-                    await MergeMinutesAsync(transaction, tenant, now - MinuteRetention).ConfigureAwait(false);
-                    await ExpireAsync(transaction, tenant, expiry).ConfigureAwait(false);
-                    return await PurgeAsync(transaction, tenant).ConfigureAwait(false);
+                    await MergeMinutesAsync(transaction, tenant, now - MinuteRetention);
+                    await ExpireAsync(transaction, tenant, expiry);
+                    return await PurgeAsync(transaction, tenant);
                 })
                 .ConfigureAwait(false);
         }
@@ -157,16 +155,14 @@ internal sealed class FailureTable(SqlDatabase database)
 
     private static async ValueTask MergeMinutesAsync(SqlTransaction transaction, long tenant, DateTimeOffset before)
     {
-        List<(string Group, DateTimeOffset End, int Version, long Times)> minutes = await transaction
-            .QueryAsync(
-                $"""
-                {DeleteCounts(tenant, minutes: 1, before)}
-                RETURNING COALESCE((SELECT f.id FROM iridium_failure f WHERE f.number = failure), '') AS id,
-                    ends_at, version, times
-                """,
-                row => (row.Text("id"), row.Time("ends_at"), row.Int("version"), row.Long("times"))
-            )
-            .ConfigureAwait(false);
+        List<(string Group, DateTimeOffset End, int Version, long Times)> minutes = await transaction.QueryAsync(
+            $"""
+            {DeleteCounts(tenant, minutes: 1, before)}
+            RETURNING COALESCE((SELECT f.id FROM iridium_failure f WHERE f.number = failure), '') AS id,
+                ends_at, version, times
+            """,
+            row => (row.Text("id"), row.Time("ends_at"), row.Int("version"), row.Long("times"))
+        );
         foreach ((string group, DateTimeOffset end, int version, long times) in minutes)
             Count(transaction, tenant, group, EndOfInterval(end.AddMinutes(-1), Hour), Hour, version, times);
     }
@@ -174,15 +170,13 @@ internal sealed class FailureTable(SqlDatabase database)
     private static async ValueTask ExpireAsync(SqlTransaction transaction, long tenant, DateTimeOffset before)
     {
         transaction.Add(DeleteCounts(tenant, Hour, before));
-        List<string> expired = await transaction
-            .QueryAsync<string>(
-                $"SELECT id FROM iridium_failure WHERE tenant = {tenant} AND last_at > 0 AND last_at < {before} LIMIT 1"
-            )
-            .ConfigureAwait(false);
+        List<string> expired = await transaction.QueryAsync<string>(
+            $"SELECT id FROM iridium_failure WHERE tenant = {tenant} AND last_at > 0 AND last_at < {before} LIMIT 1"
+        );
         if (expired is not [var id])
             return;
         SqlStatement members = LabelTable.RemoveFromFailureGroup(transaction, tenant, id, PageSize);
-        await transaction.FlushAsync().ConfigureAwait(false);
+        await transaction.FlushAsync();
         if (members.Changes < PageSize)
             transaction.Add($"{Hide} WHERE tenant = {tenant} AND id = {id}");
     }
@@ -204,19 +198,17 @@ internal sealed class FailureTable(SqlDatabase database)
     )
     {
         // One statement reads the groups and their counts, so that they are of the same moment.
-        List<FailureGroup> versions = await transaction
-            .QueryAsync(
-                $"""
-                SELECT f.place, f.id, f.deployment, f.type, f.number, f.first_at, f.last_at, f.program, f.message,
-                    c.version, CAST(COALESCE(SUM(c.times), 0) AS BIGINT) AS times
-                FROM iridium_failure f LEFT JOIN iridium_failure_count c ON c.failure = f.number
-                    AND c.ends_at > {since ?? DateTimeOffset.UnixEpoch}
-                WHERE f.tenant = {TenantTable.IdOf(tenant)} AND f.last_at > 0 AND {condition}
-                GROUP BY f.number, c.version ORDER BY f.number, c.version
-                """,
-                ReadVersion
-            )
-            .ConfigureAwait(false);
+        List<FailureGroup> versions = await transaction.QueryAsync(
+            $"""
+            SELECT f.place, f.id, f.deployment, f.type, f.number, f.first_at, f.last_at, f.program, f.message,
+                c.version, CAST(COALESCE(SUM(c.times), 0) AS BIGINT) AS times
+            FROM iridium_failure f LEFT JOIN iridium_failure_count c ON c.failure = f.number
+                AND c.ends_at > {since ?? DateTimeOffset.UnixEpoch}
+            WHERE f.tenant = {TenantTable.IdOf(tenant)} AND f.last_at > 0 AND {condition}
+            GROUP BY f.number, c.version ORDER BY f.number, c.version
+            """,
+            ReadVersion
+        );
         return
         [
             .. versions

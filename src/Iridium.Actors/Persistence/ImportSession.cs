@@ -82,19 +82,19 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
 
     private async ValueTask<bool> PublishAsync(SqlTransaction transaction)
     {
-        await LockAsync(transaction).ConfigureAwait(false);
-        long staged = await transaction
-            .FindAsync<long>($"SELECT COUNT(*) FROM iridium_deployment WHERE suspension = {Id}")
-            .ConfigureAwait(false);
+        await LockAsync(transaction);
+        long staged = await transaction.FindAsync<long>(
+            $"SELECT COUNT(*) FROM iridium_deployment WHERE suspension = {Id}"
+        );
         bool hasLostVersions = staged != _stagedVersions;
         if (_joined is not null)
         {
-            List<DeploymentRecord> versions = await ReadVersionsAsync(transaction, _joined.Name).ConfigureAwait(false);
+            List<DeploymentRecord> versions = await ReadVersionsAsync(transaction, _joined.Name);
             hasLostVersions |= !versions.Exists(version => version.DeployedAt == _joined.DeployedAt);
         }
         if (hasLostVersions)
             throw DeploymentDeleted();
-        if (await DeploymentNames.FindConflictAsync(transaction, _tenantId, Id).ConfigureAwait(false) is { } name)
+        if (await DeploymentNames.FindConflictAsync(transaction, _tenantId, Id) is { } name)
             throw new ProgramRejectedException(
                 $"The name '{name}' would belong to both a deployment and a program that another one started. "
                     + $"{Unchanged} Delete one of them, or import under another tenant."
@@ -106,15 +106,15 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
 
     private async ValueTask LockAsync(SqlTransaction transaction)
     {
-        long? tenantId = await TenantTable.LockAsync(transaction, tenant).ConfigureAwait(false);
+        long? tenantId = await TenantTable.LockAsync(transaction, tenant);
         if (tenantId != _tenantId)
             throw new ProgramRejectedException($"The tenant {tenant} was deleted during the import. {Unchanged}");
-        if (!await ImportTable.TryRenewAsync(transaction, Id).ConfigureAwait(false))
+        if (!await ImportTable.TryRenewAsync(transaction, Id))
             throw new ProgramRejectedException(
                 $"The import was abandoned, because this node did not reach the store for too long. {Unchanged} "
                     + "Import again."
             );
-        if (!await ImportTable.TryStepAsync(transaction, Id, _stagedBatches).ConfigureAwait(false))
+        if (!await ImportTable.TryStepAsync(transaction, Id, _stagedBatches))
             throw new ProgramRejectedException(
                 $"The store has gone back in time, and has lost a part of the import. {Unchanged} Import again."
             );
@@ -124,28 +124,28 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
     private async ValueTask<(int, DeploymentRecord?)> WriteAsync(SqlTransaction transaction, ImportBatch batch)
     {
         DeletionLog.Hold(transaction);
-        await LockAsync(transaction).ConfigureAwait(false);
-        (int, DeploymentRecord? Joined) versions = await WriteVersionsAsync(transaction, batch).ConfigureAwait(false);
-        await CheckOriginsAsync(transaction, batch, _joined ?? versions.Joined).ConfigureAwait(false);
-        Dictionary<OriginKey, long> origins = await WriteOriginsAsync(transaction, batch).ConfigureAwait(false);
+        await LockAsync(transaction);
+        (int, DeploymentRecord? Joined) versions = await WriteVersionsAsync(transaction, batch);
+        await CheckOriginsAsync(transaction, batch, _joined ?? versions.Joined);
+        Dictionary<OriginKey, long> origins = await WriteOriginsAsync(transaction, batch);
         List<SqlStatement> rows = batch.Parts.ConvertAll(part =>
             part.IsFirst
                 ? Insert(transaction, part, origins[OriginKey.Of(part.Program.Record)])
                 : Extend(transaction, part)
         );
-        await transaction.FlushAsync().ConfigureAwait(false);
+        await transaction.FlushAsync();
         if (rows.FindIndex(row => row.Changes == 0) is >= 0 and var conflict)
-            throw await ExplainAsync(transaction, batch.Parts[conflict]).ConfigureAwait(false);
+            throw await ExplainAsync(transaction, batch.Parts[conflict]);
         foreach (Action<SqlTransaction> insert in batch.Parts.SelectMany(part => part.Inserts))
             insert(transaction);
         foreach (Action<SqlTransaction, long, long> insert in batch.Rows)
             insert(transaction, _tenantId, Id);
         // These stay if the import fails. Until they expire, they can only fail a request that is older.
         if (batch.Deletions.Count > 0)
-            await DeletionLog.ImportAsync(transaction, tenant, batch.Deletions).ConfigureAwait(false);
+            await DeletionLog.ImportAsync(transaction, tenant, batch.Deletions);
         foreach ((BlobHash hash, ReadOnlyMemory<byte> data) in batch.Blobs)
             BlobTable.Put(transaction, hash, data, ImportTable.OwnerOf(tenant, Id));
-        await AddUsageAsync(transaction, batch).ConfigureAwait(false);
+        await AddUsageAsync(transaction, batch);
         return versions;
     }
 
@@ -155,8 +155,7 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
         DeploymentRecord? joined = null;
         foreach (IGrouping<string, DeploymentRecord> deployment in batch.Versions.GroupBy(version => version.Name))
         {
-            List<DeploymentRecord> existing = await ReadVersionsAsync(transaction, deployment.Key)
-                .ConfigureAwait(false);
+            List<DeploymentRecord> existing = await ReadVersionsAsync(transaction, deployment.Key);
             joined = existing.LastOrDefault();
             if (joined is not null && !JoinsDeployment)
                 throw DeploymentExists(deployment.Key);
@@ -185,8 +184,7 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
         {
             if (deployment.Key == joined?.Name && deployment.All(origin => origin.Version <= joined.Version))
                 continue;
-            List<DeploymentRecord> existing = await ReadVersionsAsync(transaction, deployment.Key)
-                .ConfigureAwait(false);
+            List<DeploymentRecord> existing = await ReadVersionsAsync(transaction, deployment.Key);
             if (existing.Count > 0)
                 throw DeploymentExists(deployment.Key);
         }
@@ -206,7 +204,7 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
         Dictionary<OriginKey, SqlQuery<long>> held = [];
         foreach (OriginKey key in batch.Origins)
             held[key] = OriginTable.AddAndHold(transaction, key);
-        await transaction.FlushAsync().ConfigureAwait(false);
+        await transaction.FlushAsync();
         return held.ToDictionary(one => one.Key, one => one.Value.Rows is [long id] ? id : throw DeploymentDeleted());
     }
 
@@ -263,15 +261,13 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
         ProgramRecord program = part.Program.Record;
         SqlText select =
             $"SELECT name, suspension FROM iridium_program WHERE {CatalogTable.IsVisible} AND tenant = {_tenantId}";
-        List<(string Name, long? Suspension)> rivals = await transaction
-            .QueryAsync(
-                $"""
-                {select} AND name = {program.Id.Name} UNION ALL {select} AND sender = {program.Sender}
-                UNION ALL {select} AND instance = {program.Sender}
-                """,
-                row => (row.Text("name"), row.LongOrNull("suspension"))
-            )
-            .ConfigureAwait(false);
+        List<(string Name, long? Suspension)> rivals = await transaction.QueryAsync(
+            $"""
+            {select} AND name = {program.Id.Name} UNION ALL {select} AND sender = {program.Sender}
+            UNION ALL {select} AND instance = {program.Sender}
+            """,
+            row => (row.Text("name"), row.LongOrNull("suspension"))
+        );
         if (!part.IsFirst || rivals is not [var rival, ..])
             return new ProgramRejectedException(
                 $"'{program.Id}' is being deleted. "
@@ -299,11 +295,11 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
         TenantTable.AddUsage(transaction, _tenantId, added, billed: [], created);
         if (quotas.MaxPrograms is { } limit)
         {
-            long programs = await TenantTable.LockQuotaAsync(transaction, tenant, limit).ConfigureAwait(false);
+            long programs = await TenantTable.LockQuotaAsync(transaction, tenant, limit);
             if (programs > limit)
                 throw Exceeded($"{limit:N0} programs (max-programs)");
         }
-        TenantUsage usage = await TenantTable.ReadUsageAsync(transaction, _tenantId).ConfigureAwait(false);
+        TenantUsage usage = await TenantTable.ReadUsageAsync(transaction, _tenantId);
         if (usage.StoredBytes > quotas.MaxStoredBytes)
             throw Exceeded($"{quotas.MaxStoredBytes:N0} stored bytes (max-stored-bytes)");
     }

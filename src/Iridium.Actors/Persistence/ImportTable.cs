@@ -64,15 +64,15 @@ internal static class ImportTable
 
     /// <summary>Locks the import's row, unless it has been abandoned.</summary>
     public static async ValueTask<bool> TryRenewAsync(SqlTransaction transaction, long id) =>
-        await transaction
-            .ExecuteAsync($"UPDATE iridium_import SET renewed_at = {Db.Now} WHERE id = {id} AND renewed_at > 0")
-            .ConfigureAwait(false) > 0;
+        await transaction.ExecuteAsync(
+            $"UPDATE iridium_import SET renewed_at = {Db.Now} WHERE id = {id} AND renewed_at > 0"
+        ) > 0;
 
     /// <summary>Counts a transaction of the import, unless the store has lost an earlier one.</summary>
     public static async ValueTask<bool> TryStepAsync(SqlTransaction transaction, long id, long earlierSteps) =>
-        await transaction
-            .ExecuteAsync($"UPDATE iridium_import SET steps = steps + 1 WHERE id = {id} AND steps = {earlierSteps}")
-            .ConfigureAwait(false) > 0;
+        await transaction.ExecuteAsync(
+            $"UPDATE iridium_import SET steps = steps + 1 WHERE id = {id} AND steps = {earlierSteps}"
+        ) > 0;
 
     /// <summary>Keeps an import alive while its archive arrives slowly.</summary>
     public static async Task KeepRenewingAsync(SqlDatabase database, long id, CancellationToken cancellationToken)
@@ -117,11 +117,11 @@ internal static class ImportTable
             INSERT INTO iridium_tenant (name, is_provisional) VALUES ({tenant}, 1)
             ON CONFLICT (name) DO UPDATE SET is_provisional = iridium_tenant.is_provisional RETURNING id
             """;
-        long locked = await transaction.FindAsync<long>(upsert).ConfigureAwait(false);
+        long locked = await transaction.FindAsync<long>(upsert);
         SqlText insert = $"""
             INSERT INTO iridium_import (id, tenant, renewed_at) VALUES ({id}, {locked}, {Db.Now}) ON CONFLICT DO NOTHING
             """;
-        return await transaction.ExecuteAsync(insert).ConfigureAwait(false) > 0 ? locked : null;
+        return await transaction.ExecuteAsync(insert) > 0 ? locked : null;
     }
 
     /// <summary>Removes the tenant that a failed import has added, unless a script has used it meanwhile.</summary>
@@ -158,21 +158,19 @@ internal static class ImportTable
                 SELECT id FROM iridium_tenant WHERE id = (SELECT tenant FROM iridium_import WHERE id = {id}) {Db.Lock}
                 """
             );
-            List<long> tenants = await transaction
-                .QueryAsync<long>(
-                    $"""
-                    UPDATE iridium_import SET renewed_at = 0 WHERE id = {id} AND {Db.Now} - renewed_at > {silence.Ticks}
-                    RETURNING tenant
-                    """
-                )
-                .ConfigureAwait(false);
+            List<long> tenants = await transaction.QueryAsync<long>(
+                $"""
+                UPDATE iridium_import SET renewed_at = 0 WHERE id = {id} AND {Db.Now} - renewed_at > {silence.Ticks}
+                RETURNING tenant
+                """
+            );
             if (tenants is not [long tenant])
                 return false;
-            if (await RemoveRowsAsync(transaction, id, tenant).ConfigureAwait(false))
+            if (await RemoveRowsAsync(transaction, id, tenant))
                 return true;
-            bool isProvisional = await transaction
-                .FindAsync<bool>($"SELECT is_provisional FROM iridium_tenant WHERE id = {tenant}")
-                .ConfigureAwait(false);
+            bool isProvisional = await transaction.FindAsync<bool>(
+                $"SELECT is_provisional FROM iridium_tenant WHERE id = {tenant}"
+            );
             Delete(transaction, id, tenant);
             if (isProvisional)
                 RemoveTenantIfUnused(transaction, tenant);
@@ -187,17 +185,17 @@ internal static class ImportTable
         [
             .. tables.Select(table => transaction.Add(Db.DeletePage(table, $"suspension = {id}", PageSize))),
         ];
-        List<long> programs = await transaction
-            .QueryAsync<long>($"SELECT instance FROM iridium_program WHERE suspension = {id} LIMIT {PageSize}")
-            .ConfigureAwait(false);
+        List<long> programs = await transaction.QueryAsync<long>(
+            $"SELECT instance FROM iridium_program WHERE suspension = {id} LIMIT {PageSize}"
+        );
         if (programs.Count > 0)
         {
-            Deletions.Delete(transaction, await CatalogTable.LockAsync(transaction, programs).ConfigureAwait(false));
+            Deletions.Delete(transaction, await CatalogTable.LockAsync(transaction, programs));
             return true;
         }
-        List<string> deployments = await transaction
-            .QueryAsync<string>($"SELECT name FROM iridium_deployment WHERE suspension = {id} LIMIT {PageSize}")
-            .ConfigureAwait(false);
+        List<string> deployments = await transaction.QueryAsync<string>(
+            $"SELECT name FROM iridium_deployment WHERE suspension = {id} LIMIT {PageSize}"
+        );
         foreach (string name in deployments.Distinct())
         {
             SqlText isStaged = $"tenant = {tenant} AND name = {name} AND suspension = {id}";

@@ -44,10 +44,10 @@ internal sealed class JobTable(SqlDatabase database)
     public Task<JobRecord> StartAsync(JobRecord job, string goal, int? maxRunning = null) =>
         database.WriteAsync("job", async transaction =>
         {
-            await TenantTable.LockAsync(transaction, job.Description.Tenant).ConfigureAwait(false);
-            if (await JoinAsync(transaction, job, goal).ConfigureAwait(false) is { } running)
+            await TenantTable.LockAsync(transaction, job.Description.Tenant);
+            if (await JoinAsync(transaction, job, goal) is { } running)
                 return running;
-            await RequireRoomAsync(transaction, job, maxRunning).ConfigureAwait(false);
+            await RequireRoomAsync(transaction, job, maxRunning);
             Insert(transaction, job, goal);
             return job;
         });
@@ -70,7 +70,7 @@ internal sealed class JobTable(SqlDatabase database)
     public Task RecordStepAsync(JobRecord job, JobCounts outcomes, JobSelection? next, DateTimeOffset now) =>
         database.WriteAsync("job", async transaction =>
         {
-            if (!await TryTakeStepAsync(transaction, job).ConfigureAwait(false))
+            if (!await TryTakeStepAsync(transaction, job))
                 return false;
             Count(transaction, job, outcomes);
             if (next is null)
@@ -91,9 +91,9 @@ internal sealed class JobTable(SqlDatabase database)
     /// <summary>Locks a job to record its next step. A job that was cancelled still counts what the step did.</summary>
     /// <returns>False if another node has recorded that step.</returns>
     public static async ValueTask<bool> TryTakeStepAsync(SqlTransaction transaction, JobRecord job) =>
-        await transaction
-            .ExecuteAsync($"UPDATE iridium_job SET step = step + 1 WHERE id = {job.Id} AND step = {job.Step}")
-            .ConfigureAwait(false) == 1;
+        await transaction.ExecuteAsync(
+            $"UPDATE iridium_job SET step = step + 1 WHERE id = {job.Id} AND step = {job.Step}"
+        ) == 1;
 
     public Task SetRateAsync(JobRecord job, int? rate) =>
         database.ExecuteAsync(
@@ -113,7 +113,7 @@ internal sealed class JobTable(SqlDatabase database)
         SqlText ended = $"SELECT id FROM iridium_job WHERE ended_at <= {cutoff} LIMIT {limit}";
         return database.WriteIfAnyAsync("sweep", ended, async (transaction, page) =>
         {
-            if (await BatchTable.DeleteOutcomesAsync(transaction, page).ConfigureAwait(false))
+            if (await BatchTable.DeleteOutcomesAsync(transaction, page))
                 return true;
             transaction.Add($"DELETE FROM iridium_job WHERE id IN {page}");
             return page.Length == limit;
@@ -126,9 +126,9 @@ internal sealed class JobTable(SqlDatabase database)
     {
         if (maxRunning is null)
             return;
-        long count = await transaction
-            .FindAsync<long>($"SELECT COUNT(*) FROM iridium_job WHERE owner = {job.Owner} AND {IsRunning}")
-            .ConfigureAwait(false);
+        long count = await transaction.FindAsync<long>(
+            $"SELECT COUNT(*) FROM iridium_job WHERE owner = {job.Owner} AND {IsRunning}"
+        );
         if (count >= maxRunning)
             throw new QuotaExceededException(
                 $"Tenant {job.Owner} has {count:N0} running jobs; its limit is {maxRunning:N0} (MaxConcurrentJobs). "
@@ -155,16 +155,14 @@ internal sealed class JobTable(SqlDatabase database)
     public static async ValueTask<JobRecord?> JoinAsync(SqlTransaction transaction, JobRecord job, string goal = "")
     {
         JobDescription wanted = job.Description;
-        List<JobRecord> found = await transaction
-            .QueryAsync(
-                $"""
-                {Select} WHERE owner = {job.Owner ?? ""} AND {IsRunning} AND kind = {(long)wanted.Action}
-                    AND tenant = {wanted.Tenant} AND deployment = {wanted.Deployment ?? ""}
-                    AND goal = {goal} ORDER BY id DESC LIMIT 1
-                """,
-                Read
-            )
-            .ConfigureAwait(false);
+        List<JobRecord> found = await transaction.QueryAsync(
+            $"""
+            {Select} WHERE owner = {job.Owner ?? ""} AND {IsRunning} AND kind = {(long)wanted.Action}
+                AND tenant = {wanted.Tenant} AND deployment = {wanted.Deployment ?? ""}
+                AND goal = {goal} ORDER BY id DESC LIMIT 1
+            """,
+            Read
+        );
         return found.SingleOrDefault();
     }
 
@@ -209,12 +207,10 @@ internal sealed class JobTable(SqlDatabase database)
     public static async ValueTask CancelForDeletionAsync(SqlTransaction transaction, JobRecord deletion)
     {
         JobDescription deleted = deletion.Description;
-        List<JobRecord> running = await transaction
-            .QueryAsync(
-                $"{Select} WHERE owner = {deleted.Tenant} AND deployment = {deleted.Deployment} AND {IsRunning}",
-                Read
-            )
-            .ConfigureAwait(false);
+        List<JobRecord> running = await transaction.QueryAsync(
+            $"{Select} WHERE owner = {deleted.Tenant} AND deployment = {deleted.Deployment} AND {IsRunning}",
+            Read
+        );
         foreach (JobRecord job in running.Where(job => !job.IsDeletion))
             End(transaction, job, JobStatus.Cancelled, "The deployment was deleted.", deleted.CreatedAt);
     }

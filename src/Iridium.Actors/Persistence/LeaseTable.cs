@@ -71,7 +71,7 @@ internal sealed class LeaseTable(SqlDatabase database)
     public Task<NodeReading> AcquireAsync(NodeRecord node, Func<IReadOnlyList<NodeRecord>, bool> isAllowed) =>
         WriteAsync(async transaction =>
         {
-            Reading before = await LockAsync(transaction).ConfigureAwait(false);
+            Reading before = await LockAsync(transaction);
             if (!isAllowed(before.Result.Nodes))
                 return before;
             Register(transaction, node);
@@ -100,7 +100,7 @@ internal sealed class LeaseTable(SqlDatabase database)
         (Verdict Verdict, SqlStatement Statement)[] written = await database
             .WriteAsync(Operation, async transaction =>
             {
-                Reading table = await LockAsync(transaction).ConfigureAwait(false);
+                Reading table = await LockAsync(transaction);
                 return decide(table.Result.Nodes).Select(verdict => (verdict, Write(transaction, verdict))).ToArray();
             })
             .ConfigureAwait(false);
@@ -149,21 +149,19 @@ internal sealed class LeaseTable(SqlDatabase database)
     public Task<int> ReleaseAsync(long node, DateTimeOffset now, int limit) =>
         database.WriteAsync("release", async transaction =>
         {
-            List<long> page = await transaction
-                .QueryAsync<long>($"SELECT instance FROM iridium_program WHERE owner = {node} LIMIT {limit}")
-                .ConfigureAwait(false);
+            List<long> page = await transaction.QueryAsync<long>(
+                $"SELECT instance FROM iridium_program WHERE owner = {node} LIMIT {limit}"
+            );
             if (page.Count == 0)
                 return 0;
             // The lock keeps the node from taking a new lease meanwhile, under which it would activate programs again.
-            List<OwnerStatus> owner = await transaction
-                .QueryAsync(
-                    $"SELECT is_revoked, has_crashed FROM iridium_node WHERE id = {node} {Db.Lock}",
-                    ToOwnerStatus
-                )
-                .ConfigureAwait(false);
+            List<OwnerStatus> owner = await transaction.QueryAsync(
+                $"SELECT is_revoked, has_crashed FROM iridium_node WHERE id = {node} {Db.Lock}",
+                ToOwnerStatus
+            );
             if (owner is [OwnerStatus.HasLease])
                 return 0;
-            List<LockedProgram> owned = await CatalogTable.LockAsync(transaction, page).ConfigureAwait(false);
+            List<LockedProgram> owned = await CatalogTable.LockAsync(transaction, page);
             owned.RemoveAll(program => program.Record.State.Owner != node);
             foreach (LockedProgram program in owned)
             {
@@ -193,7 +191,7 @@ internal sealed class LeaseTable(SqlDatabase database)
     {
         transaction.Lock(AdvisoryLock.Members);
         var table = new Reading(transaction, _revisions);
-        await transaction.FlushAsync().ConfigureAwait(false);
+        await transaction.FlushAsync();
         return table;
     }
 

@@ -97,7 +97,7 @@ internal sealed class PendingCallTable(SqlDatabase database)
         {
             SqlStatement owned = LockIfOwned(transaction, row, owner);
             SqlStatement insert = InsertStart(transaction, row);
-            await transaction.FlushAsync().ConfigureAwait(false);
+            await transaction.FlushAsync();
             return owned.Count > 0 ? insert.Changes > 0 : throw NotOwned();
         });
 
@@ -145,13 +145,11 @@ internal sealed class PendingCallTable(SqlDatabase database)
                 """
             );
             SqlQuery<StoredPendingCall> stored = Find(transaction, call.Row, call.CreatedAt);
-            await transaction.FlushAsync().ConfigureAwait(false);
+            await transaction.FlushAsync();
             if (owned.Count == 0 || stored.Rows is not [var found])
                 throw NotOwned();
             if (insert.Changes > 0)
-                await TenantTable
-                    .RequireRoomAsync(transaction, found.Call.Tenant, maxStoredBytes, "The pending call")
-                    .ConfigureAwait(false);
+                await TenantTable.RequireRoomAsync(transaction, found.Call.Tenant, maxStoredBytes, "The pending call");
             return found;
         });
 
@@ -214,7 +212,7 @@ internal sealed class PendingCallTable(SqlDatabase database)
                 """
             );
             SqlQuery<StoredPendingCall> stored = Find(transaction, row, now);
-            await transaction.FlushAsync().ConfigureAwait(false);
+            await transaction.FlushAsync();
             return stored.Rows.SingleOrDefault();
         });
 
@@ -235,14 +233,12 @@ internal sealed class PendingCallTable(SqlDatabase database)
                     result = {decision.Result}
                 WHERE {OfRow(pending.Row)} AND status = 0 AND expires_at > {now}
                 """;
-            if (await transaction.ExecuteAsync(update).ConfigureAwait(false) == 0)
+            if (await transaction.ExecuteAsync(update) == 0)
                 return false;
             var program = new ProgramId(pending.Call.Tenant, pending.Call.Program);
             WatchTable.Put(transaction, WatchRecord.OfDecision(program, pending.Row), isDue: true);
             if (decision.Result?.Length > SmallResultBytes)
-                await TenantTable
-                    .RequireRoomAsync(transaction, program.Tenant, maxStoredBytes, "The result")
-                    .ConfigureAwait(false);
+                await TenantTable.RequireRoomAsync(transaction, program.Tenant, maxStoredBytes, "The result");
             return true;
         });
 

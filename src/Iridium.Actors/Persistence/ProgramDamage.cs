@@ -62,7 +62,7 @@ internal sealed class ProgramDamage(ProgramRows rows, List<ResultRow> corruptRes
     /// </remarks>
     public async ValueTask<bool> RepairAsync(SqlTransaction transaction)
     {
-        List<LockedProgram> locked = await CatalogTable.LockAsync(transaction, [_instance]).ConfigureAwait(false);
+        List<LockedProgram> locked = await CatalogTable.LockAsync(transaction, [_instance]);
         if (_history.IsRecoverable)
             DiscardDamagedHistory(transaction);
         if (_lastCorruptOutput is not null)

@@ -136,14 +136,11 @@ internal sealed class ProgramScanner(SqlDatabase database)
     )
     {
         SqlText following = $"FROM iridium_call WHERE instance = {instance} AND key > {after} ORDER BY key";
-        List<long> sizes = await transaction
-            .QueryAsync<long>($"SELECT length(data) {following} LIMIT {ResultPage}")
-            .ConfigureAwait(false);
-        return await transaction
-            .QueryAsync($"SELECT sequence, {ResultRow.Columns} {following} LIMIT {CountFitting(sizes)}", row =>
-                (row.Long("sequence"), ResultRow.Read(row))
-            )
-            .ConfigureAwait(false);
+        List<long> sizes = await transaction.QueryAsync<long>($"SELECT length(data) {following} LIMIT {ResultPage}");
+        return await transaction.QueryAsync(
+            $"SELECT sequence, {ResultRow.Columns} {following} LIMIT {CountFitting(sizes)}",
+            row => (row.Long("sequence"), ResultRow.Read(row))
+        );
     }
 
     private static async ValueTask<Dictionary<long, ProgramRows>> ReadBatchAsync(
@@ -152,7 +149,7 @@ internal sealed class ProgramScanner(SqlDatabase database)
         bool readsResults
     )
     {
-        Dictionary<long, ProgramRows> programs = await ReadCatalogAsync(transaction, instances).ConfigureAwait(false);
+        Dictionary<long, ProgramRows> programs = await ReadCatalogAsync(transaction, instances);
         long[] found = [.. programs.Keys];
         SqlText ordered = $"WHERE instance IN {found} ORDER BY instance";
         Collect($"{HistoryTables.SelectEntries} {ordered}, sequence", (rows, row) =>
@@ -204,25 +201,23 @@ internal sealed class ProgramScanner(SqlDatabase database)
         long[] instances
     )
     {
-        List<ProgramRows> programs = await transaction
-            .QueryAsync(
-                $"""
-                SELECT t.name AS tenant, {CatalogTable.Columns}, p.proven, p.output_end, p.counted_bytes, p.actual_bytes
-                FROM (SELECT *, {HistoryTables.ProvenSequence} AS proven, {ActualBytes} AS actual_bytes,
-                        CAST(billed_bytes + {StoredBytes.Unbilled} AS BIGINT) AS counted_bytes
-                    FROM iridium_program WHERE instance IN {instances}) p
-                JOIN iridium_origin o ON o.id = p.origin JOIN iridium_tenant t ON t.id = p.tenant
-                WHERE o.deleted_by IS NULL
-                """,
-                row => new ProgramRows(
-                    CatalogTable.Read(row, row.Text("tenant")),
-                    row.Long("proven"),
-                    row.Long("output_end"),
-                    row.Long("counted_bytes"),
-                    row.Long("actual_bytes")
-                )
+        List<ProgramRows> programs = await transaction.QueryAsync(
+            $"""
+            SELECT t.name AS tenant, {CatalogTable.Columns}, p.proven, p.output_end, p.counted_bytes, p.actual_bytes
+            FROM (SELECT *, {HistoryTables.ProvenSequence} AS proven, {ActualBytes} AS actual_bytes,
+                    CAST(billed_bytes + {StoredBytes.Unbilled} AS BIGINT) AS counted_bytes
+                FROM iridium_program WHERE instance IN {instances}) p
+            JOIN iridium_origin o ON o.id = p.origin JOIN iridium_tenant t ON t.id = p.tenant
+            WHERE o.deleted_by IS NULL
+            """,
+            row => new ProgramRows(
+                CatalogTable.Read(row, row.Text("tenant")),
+                row.Long("proven"),
+                row.Long("output_end"),
+                row.Long("counted_bytes"),
+                row.Long("actual_bytes")
             )
-            .ConfigureAwait(false);
+        );
         return programs.ToDictionary(rows => rows.Program.Instance);
     }
 }

@@ -80,7 +80,7 @@ internal sealed class ResultTable(SqlDatabase database)
             [
                 .. keys.Select(key => transaction.Add<long>($"SELECT length(data) {Retained(key)}")),
             ];
-            await transaction.FlushAsync().ConfigureAwait(false);
+            await transaction.FlushAsync();
             List<SqlQuery<StoredResult>?> fitting = [];
             long bytes = 0;
             foreach ((string key, SqlQuery<long> size) in keys.Zip(sizes))
@@ -153,18 +153,17 @@ internal sealed class ResultTable(SqlDatabase database)
         DateTimeOffset until
     )
     {
-        List<LockedProgram> programs = await CatalogTable.LockAsync(transaction, instances).ConfigureAwait(false);
+        List<LockedProgram> programs = await CatalogTable.LockAsync(transaction, instances);
         // The unary plus keeps the search off the primary key, where it would read all results of each program.
         SqlText page = Db.DeletePage(
             "iridium_call",
             $"expires_at <= {until} AND +instance IN {instances} ORDER BY expires_at",
             SweepPage
         );
-        List<(long Instance, long Bytes)> deleted = await transaction
-            .QueryAsync($"{page} RETURNING instance, CAST({StoredBytes.OfResult} AS BIGINT) AS bytes", row =>
-                (row.Long("instance"), row.Long("bytes"))
-            )
-            .ConfigureAwait(false);
+        List<(long Instance, long Bytes)> deleted = await transaction.QueryAsync(
+            $"{page} RETURNING instance, CAST({StoredBytes.OfResult} AS BIGINT) AS bytes",
+            row => (row.Long("instance"), row.Long("bytes"))
+        );
         foreach (var ofProgram in deleted.GroupBy(result => result.Instance))
         {
             long bytes = ofProgram.Sum(result => result.Bytes);

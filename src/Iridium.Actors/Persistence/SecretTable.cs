@@ -35,7 +35,7 @@ internal sealed class SecretTable(SqlDatabase database)
     /// <summary>Fails a transaction that has locked a tenant in order to share its worker, if it has secrets.</summary>
     public static async ValueTask RequireNoneAsync(SqlTransaction transaction, long tenant)
     {
-        long count = await CountAsync(transaction, tenant).ConfigureAwait(false);
+        long count = await CountAsync(transaction, tenant);
         if (count > 0)
             throw new SecretRejectedException(
                 $"The tenant has {count:N0} secret(s), and a tenant in a shared worker cannot have any. Its isolation "
@@ -60,7 +60,7 @@ internal sealed class SecretTable(SqlDatabase database)
     public Task SetAsync(StoredSecret secret, long? maxStoredBytes) =>
         database.WriteAsync("secret", async transaction =>
         {
-            long tenant = await TenantTable.CreateAndLockAsync(transaction, secret.Tenant).ConfigureAwait(false);
+            long tenant = await TenantTable.CreateAndLockAsync(transaction, secret.Tenant);
             SqlStatement shared = transaction.Add<long>(
                 $"SELECT id FROM iridium_tenant WHERE id = {tenant} AND isolation LIKE 'shared:%'"
             );
@@ -75,7 +75,7 @@ internal sealed class SecretTable(SqlDatabase database)
                     AND s.name <> {secret.Name}
                 """
             );
-            long count = await CountAsync(transaction, tenant).ConfigureAwait(false);
+            long count = await CountAsync(transaction, tenant);
             if (shared.Count > 0)
                 throw SharedWorker(secret.Tenant);
             if (count > MaxSecrets)
@@ -95,9 +95,7 @@ internal sealed class SecretTable(SqlDatabase database)
                 };
             // A credential that has leaked must be replaceable even when the tenant is over its limit.
             if (replaced.Count == 0)
-                await TenantTable
-                    .RequireRoomAsync(transaction, secret.Tenant, maxStoredBytes, "The secret")
-                    .ConfigureAwait(false);
+                await TenantTable.RequireRoomAsync(transaction, secret.Tenant, maxStoredBytes, "The secret");
             return true;
         });
 

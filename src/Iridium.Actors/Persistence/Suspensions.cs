@@ -31,7 +31,7 @@ internal sealed class Suspensions(SqlDatabase database)
     ) => database.WriteAsync("suspend", async transaction =>
         {
             long[] instances = [.. programs.Select(program => program.Instance)];
-            List<LockedProgram> locked = await CatalogTable.LockAsync(transaction, instances).ConfigureAwait(false);
+            List<LockedProgram> locked = await CatalogTable.LockAsync(transaction, instances);
             transaction.Add(
                 $"""
                 UPDATE iridium_program SET suspension = {suspension}, epoch = {suspension}, owner = NULL,
@@ -55,7 +55,7 @@ internal sealed class Suspensions(SqlDatabase database)
         SqlStatement update = await database
             .WriteAsync("resume", async transaction =>
             {
-                await CatalogTable.LockAsync(transaction, instances).ConfigureAwait(false);
+                await CatalogTable.LockAsync(transaction, instances);
                 return Resume(transaction, instances);
             })
             .ConfigureAwait(false);
@@ -115,13 +115,13 @@ internal sealed class Suspensions(SqlDatabase database)
             int changes = await database
                 .WriteAsync("suspend", async transaction =>
                 {
-                    await TenantTable.LockAsync(transaction, tenant).ConfigureAwait(false);
+                    await TenantTable.LockAsync(transaction, tenant);
                     // Until anything is resumed, the new deployments of a tenant that has moved are suspended too.
                     if (deployment is null || suspension is null)
                         transaction.Add($"UPDATE iridium_tenant SET moved_by = {suspension} WHERE name = {tenant}");
-                    int marked = await transaction
-                        .ExecuteAsync($"UPDATE iridium_deployment SET suspension = {suspension} WHERE {Db.Rows(page)}")
-                        .ConfigureAwait(false);
+                    int marked = await transaction.ExecuteAsync(
+                        $"UPDATE iridium_deployment SET suspension = {suspension} WHERE {Db.Rows(page)}"
+                    );
                     if (marked > 0)
                         Revisions.Advance(transaction, tenant);
                     return marked;

@@ -93,7 +93,7 @@ internal sealed class Sweeper(ProgramStore store, StoreOptions options)
         return store.Database.WriteIfAnyAsync("delete", any, async (transaction, _) =>
         {
             transaction.AllowReserve();
-            return await transaction.ExecuteAsync(deletion).ConfigureAwait(false) == PageSize;
+            return await transaction.ExecuteAsync(deletion) == PageSize;
         });
     }
 
@@ -106,7 +106,7 @@ internal sealed class Sweeper(ProgramStore store, StoreOptions options)
             """;
         return store.Database.WriteIfAnyAsync("sweep", ended, async (transaction, page) =>
         {
-            List<LockedProgram> programs = await Deletions.LockAsync(transaction, page).ConfigureAwait(false);
+            List<LockedProgram> programs = await Deletions.LockAsync(transaction, page);
             Deletions.Delete(
                 transaction,
                 programs.FindAll(program =>
@@ -139,14 +139,14 @@ internal sealed class Sweeper(ProgramStore store, StoreOptions options)
             $"SELECT instance FROM iridium_program WHERE oldest_at < {cutoff} ORDER BY oldest_at LIMIT {Programs}";
         return store.Database.WriteIfAnyAsync("sweep", aged, async (transaction, page) =>
         {
-            List<LockedProgram> programs = await CatalogTable.LockAsync(transaction, page).ConfigureAwait(false);
+            List<LockedProgram> programs = await CatalogTable.LockAsync(transaction, page);
             var histories = programs.ConvertAll(program =>
                 HistoryRetention.FindBounds(transaction, program.Instance, options.MaxHistoryBytes, cutoff)
             );
             var outputs = programs.ConvertAll(program =>
                 OutputTable.FindFirstSince(transaction, program.Instance, cutoff)
             );
-            await transaction.FlushAsync().ConfigureAwait(false);
+            await transaction.FlushAsync();
             foreach ((LockedProgram program, var history, var output) in programs.Zip(histories, outputs))
             {
                 long instance = program.Instance;

@@ -77,7 +77,7 @@ internal sealed class TenantTable(SqlDatabase database)
         Paging.ReadAllAsync<TenantDescription>(pageSize, last => ListAsync(last?.Name, pageSize), cancellationToken);
 
     public static async ValueTask<TenantUsage> ReadUsageAsync(SqlTransaction transaction, long tenant) =>
-        (await transaction.QueryAsync($"{Select} WHERE id = {tenant}", Read).ConfigureAwait(false))[0].Usage;
+        (await transaction.QueryAsync($"{Select} WHERE id = {tenant}", Read))[0].Usage;
 
     /// <summary>
     /// Locks a tenant's row, which serializes the changes to its limits and deployments. Commits do not take the lock.
@@ -151,9 +151,9 @@ internal sealed class TenantTable(SqlDatabase database)
     {
         if (maxBytes is null)
             return;
-        long stored = await transaction
-            .FindAsync<long>($"SELECT {StoredBytesOfTenant} FROM iridium_tenant WHERE name = {tenant}")
-            .ConfigureAwait(false);
+        long stored = await transaction.FindAsync<long>(
+            $"SELECT {StoredBytesOfTenant} FROM iridium_tenant WHERE name = {tenant}"
+        );
         if (stored > maxBytes)
             throw new QuotaExceededException(
                 $"{subject} was not stored: tenant {tenant} would store {stored:N0} bytes, and its limit is "
@@ -197,7 +197,7 @@ internal sealed class TenantTable(SqlDatabase database)
     /// <summary>Creates the tenant if necessary, and changes its settings.</summary>
     public Task UpdateAsync(string tenant, TenantChange change) => database.WriteAsync("tenant", async transaction =>
         {
-            long id = await CreateAndLockAsync(transaction, tenant).ConfigureAwait(false);
+            long id = await CreateAndLockAsync(transaction, tenant);
             if (change.IsSuspended is { } value)
                 transaction.Add($"UPDATE iridium_tenant SET is_suspended = {value} WHERE id = {id}");
             if (change.RevokesLinks)
@@ -205,7 +205,7 @@ internal sealed class TenantTable(SqlDatabase database)
             if (change.Grants is { } grants)
                 transaction.Add($"UPDATE iridium_tenant SET grants = {grants.ToStored()} WHERE id = {id}");
             if (change.Isolation is { Kind: IsolationKind.Shared })
-                await SecretTable.RequireNoneAsync(transaction, id).ConfigureAwait(false);
+                await SecretTable.RequireNoneAsync(transaction, id);
             if (change.SetsIsolation)
                 transaction.Add(
                     $"UPDATE iridium_tenant SET isolation = {change.Isolation?.ToString()} WHERE id = {id}"

@@ -17,7 +17,7 @@ internal sealed class TokenTable(SqlDatabase database)
         {
             AccessToken token = record.Token;
             if (token.Tenant is { } tenant)
-                await TenantTable.CreateAndLockAsync(transaction, tenant).ConfigureAwait(false);
+                await TenantTable.CreateAndLockAsync(transaction, tenant);
             return transaction.Add(
                 $"""
                 INSERT INTO iridium_token (id, name, roles, tenant, created_at, expires_at, is_revoked, secret_hash)

@@ -30,24 +30,22 @@ internal sealed record UsageRecount(long Tenant, long Repairs, TenantUsage Count
     ) =>
         database.ReadAsync(async transaction =>
         {
-            List<(long Id, long Repairs)> found = await transaction
-                .QueryAsync($"SELECT id, recounts FROM iridium_tenant WHERE name = {tenant}", row =>
-                    (row.Long("id"), row.Long("recounts"))
-                )
-                .ConfigureAwait(false);
+            List<(long Id, long Repairs)> found = await transaction.QueryAsync(
+                $"SELECT id, recounts FROM iridium_tenant WHERE name = {tenant}",
+                row => (row.Long("id"), row.Long("recounts"))
+            );
             if (found is not [var (id, repairs)])
                 return null;
-            TenantUsage counted = await TenantTable.ReadUsageAsync(transaction, id).ConfigureAwait(false);
+            TenantUsage counted = await TenantTable.ReadUsageAsync(transaction, id);
             long programs = 0;
             long bytes = 0;
             for (string? after = ""; after is not null && !cancellationToken.IsCancellationRequested; )
             {
                 transaction.RenewDeadline();
-                List<(long Programs, long Bytes, string? Last)> page = await transaction
-                    .QueryAsync(SumPage(id, after, pageSize), row =>
-                        (row.Long("programs"), row.Long("bytes"), row.TextOrNull("last_name"))
-                    )
-                    .ConfigureAwait(false);
+                List<(long Programs, long Bytes, string? Last)> page = await transaction.QueryAsync(
+                    SumPage(id, after, pageSize),
+                    row => (row.Long("programs"), row.Long("bytes"), row.TextOrNull("last_name"))
+                );
                 programs += page[0].Programs;
                 bytes += page[0].Bytes;
                 after = page[0].Programs == pageSize ? page[0].Last : null;
@@ -57,12 +55,10 @@ internal sealed record UsageRecount(long Tenant, long Repairs, TenantUsage Count
                 transaction.RenewDeadline();
                 SqlText sum =
                     $"SELECT CAST({SqlText.Raw(table.Sum())} AS BIGINT) FROM iridium_tenant t WHERE t.id = {id}";
-                bytes += await transaction.FindAsync<long>(sum).ConfigureAwait(false);
+                bytes += await transaction.FindAsync<long>(sum);
             }
             // A newer release may bill tables that this one cannot count, and a repair would take those bytes away.
-            int schema = await transaction
-                .FindAsync<int>($"SELECT MAX(version) FROM iridium_schema")
-                .ConfigureAwait(false);
+            int schema = await transaction.FindAsync<int>($"SELECT MAX(version) FROM iridium_schema");
             if (schema > StoreSchema.Version)
                 bytes = counted.StoredBytes;
             TenantUsage actual = counted with { Programs = programs, StoredBytes = bytes };
@@ -75,7 +71,7 @@ internal sealed record UsageRecount(long Tenant, long Repairs, TenantUsage Count
             SqlStatement fence = transaction.Add(
                 $"UPDATE iridium_tenant SET recounts = recounts + 1 WHERE id = {Tenant} AND recounts = {Repairs}"
             );
-            await transaction.FlushAsync().ConfigureAwait(false);
+            await transaction.FlushAsync();
             var difference = new TenantUsage
             {
                 Programs = Actual.Programs - Counted.Programs,

@@ -62,7 +62,7 @@ internal sealed class UsageSamples(SqlDatabase database)
                 SELECT CAST(SUM(u.stored_bytes) AS BIGINT) FROM iridium_tenant t JOIN iridium_usage u ON u.tenant = t.id
                 WHERE {owned}
                 """;
-            long storedBytes = await transaction.FindAsync<long>(stored).ConfigureAwait(false);
+            long storedBytes = await transaction.FindAsync<long>(stored);
             return new UsageHistory
             {
                 Intervals = [.. ToIntervals(gains, IndexOf(since, interval), current, interval, storedBytes).Reverse()],
@@ -164,11 +164,10 @@ internal sealed class UsageSamples(SqlDatabase database)
     /// <returns>The ids of the tenants. One that is locked is left for the next minute.</returns>
     private static async ValueTask<long[]> SampleAsync(SqlTransaction transaction, long after, DateTimeOffset end)
     {
-        List<(long Id, long Calls, long Fuel, long Bytes)> tenants = await transaction
-            .QueryAsync($"SELECT t.id, {Gains} {Changed(after)} LIMIT {PageSize} {Db.SkipLocked}", row =>
-                (row.Long("id"), row.Long("calls"), row.Long("fuel"), row.Long("stored_bytes"))
-            )
-            .ConfigureAwait(false);
+        List<(long Id, long Calls, long Fuel, long Bytes)> tenants = await transaction.QueryAsync(
+            $"SELECT t.id, {Gains} {Changed(after)} LIMIT {PageSize} {Db.SkipLocked}",
+            row => (row.Long("id"), row.Long("calls"), row.Long("fuel"), row.Long("stored_bytes"))
+        );
         DateTimeOffset endOfHour = FailureTable.EndOfInterval(end.AddMinutes(-1), Hour);
         foreach ((long id, long calls, long fuel, long bytes) in tenants)
         {

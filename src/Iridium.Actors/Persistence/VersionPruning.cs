@@ -86,34 +86,32 @@ internal static class VersionPruning
 
         // The lock waits for the creations and restores in flight, so the next statement sees their programs.
         transaction.Add<long>($"SELECT 1 FROM iridium_deployment WHERE {isVersion} {Db.Exclusive}");
-        var found = await transaction
-            .QueryAsync(
-                $"""
-                SELECT unused_since, awaited_at,
-                    CASE WHEN EXISTS (SELECT 1 {Origins}) THEN 1 ELSE 0 END AS was_used,
-                    CASE WHEN suspension IS NOT NULL OR EXISTS (SELECT 1 {Origins}
-                            AND EXISTS (SELECT 1 FROM iridium_program p WHERE p.origin = o.id))
-                        OR version = (SELECT CASE WHEN latest.canary_percent > 0 THEN latest.stable_version END
-                            FROM iridium_deployment latest WHERE latest.tenant = {version.Tenant}
-                            AND latest.name = {version.Name}
-                            ORDER BY latest.version DESC LIMIT 1)
-                            THEN 1 ELSE 0 END AS is_in_use
-                FROM iridium_deployment d WHERE {isVersion} AND check_at IS NOT NULL
-                """,
-                row =>
-                    (
-                        UnusedSince: row.TimeOrNull("unused_since"),
-                        AwaitedAt: row.TimeOrNull("awaited_at"),
-                        WasUsed: row.Bool("was_used"),
-                        IsInUse: row.Bool("is_in_use")
-                    )
-            )
-            .ConfigureAwait(false);
+        var found = await transaction.QueryAsync(
+            $"""
+            SELECT unused_since, awaited_at,
+                CASE WHEN EXISTS (SELECT 1 {Origins}) THEN 1 ELSE 0 END AS was_used,
+                CASE WHEN suspension IS NOT NULL OR EXISTS (SELECT 1 {Origins}
+                        AND EXISTS (SELECT 1 FROM iridium_program p WHERE p.origin = o.id))
+                    OR version = (SELECT CASE WHEN latest.canary_percent > 0 THEN latest.stable_version END
+                        FROM iridium_deployment latest WHERE latest.tenant = {version.Tenant}
+                        AND latest.name = {version.Name}
+                        ORDER BY latest.version DESC LIMIT 1)
+                        THEN 1 ELSE 0 END AS is_in_use
+            FROM iridium_deployment d WHERE {isVersion} AND check_at IS NOT NULL
+            """,
+            row =>
+                (
+                    UnusedSince: row.TimeOrNull("unused_since"),
+                    AwaitedAt: row.TimeOrNull("awaited_at"),
+                    WasUsed: row.Bool("was_used"),
+                    IsInUse: row.Bool("is_in_use")
+                )
+        );
         if (found is not [var state])
             return false;
         bool isAwaited =
             state is { IsInUse: false, WasUsed: true }
-            && await HasWaitingProgramAsync(transaction, version, state.UnusedSince ?? now).ConfigureAwait(false);
+            && await HasWaitingProgramAsync(transaction, version, state.UnusedSince ?? now);
         DateTimeOffset? awaitedAt =
             state.IsInUse ? null
             : isAwaited ? now

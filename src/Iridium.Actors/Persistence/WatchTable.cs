@@ -39,10 +39,8 @@ internal sealed class WatchTable(SqlDatabase database)
                     {SqlText.If(caller is not null, callerExists)} {Db.Share}
                 ON CONFLICT DO NOTHING
                 """;
-            if (await transaction.ExecuteAsync(insert).ConfigureAwait(false) > 0)
-                await TenantTable
-                    .RequireRoomAsync(transaction, watch.Watched.Tenant, maxStoredBytes, "The watch")
-                    .ConfigureAwait(false);
+            if (await transaction.ExecuteAsync(insert) > 0)
+                await TenantTable.RequireRoomAsync(transaction, watch.Watched.Tenant, maxStoredBytes, "The watch");
             return true;
         });
 
@@ -72,7 +70,7 @@ internal sealed class WatchTable(SqlDatabase database)
                     LIMIT {PageSize})
                 """
             );
-            await transaction.FlushAsync().ConfigureAwait(false);
+            await transaction.FlushAsync();
             return update.Changes == PageSize;
         });
 

@@ -10,6 +10,17 @@ public sealed class ContentionTests : StoreTest
     private static readonly TimeSpan Bound = TimeSpan.FromSeconds(25);
 
     [PostgreSqlFact]
+    public async Task A_transaction_does_not_run_in_the_context_of_its_caller()
+    {
+        await Store.OpenAsync();
+        TaskScheduler caller = new ConcurrentExclusiveSchedulerPair().ExclusiveScheduler;
+        Task<TaskScheduler> reading = await new TaskFactory(caller).StartNew(() =>
+            Store.Database.ReadAsync(_ => ValueTask.FromResult(TaskScheduler.Current))
+        );
+        Assert.Same(TaskScheduler.Default, await reading);
+    }
+
+    [PostgreSqlFact]
     public async Task Calls_and_creations_commit_in_one_round_trip()
     {
         using var proxy = new PostgresProxy(Database.Location);

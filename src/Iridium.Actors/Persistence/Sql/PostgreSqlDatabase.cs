@@ -63,6 +63,9 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
 
     protected internal override async Task<T> RunAsync<T>(Func<SqlTransaction, ValueTask<T>> body, bool isWrite)
     {
+        // The body does not configure its awaits, so it must leave the context of a user interface or an actor.
+        if (SynchronizationContext.Current is not null || TaskScheduler.Current != TaskScheduler.Default)
+            await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         using var timeout = new CancellationTokenSource(Timeout);
         if (!isWrite)
             await _readers.WaitAsync(timeout.Token).ConfigureAwait(false);

@@ -12,7 +12,7 @@ namespace Iridium.Actors.Persistence.Sql;
 /// </summary>
 /// <remarks>
 /// A transaction's body may be run again after a rollback, and must await nothing except its
-/// <see cref="SqlTransaction"/>.
+/// <see cref="SqlTransaction"/>. It never runs in its caller's context, so it needs no <c>ConfigureAwait</c>.
 /// </remarks>
 internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IAsyncDisposable
 {

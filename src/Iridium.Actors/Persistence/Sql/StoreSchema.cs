@@ -18,14 +18,12 @@ internal static class StoreSchema
     /// <exception cref="StoreUnavailableException">This release cannot use the schema.</exception>
     public static async ValueTask<int> ReadVersionAsync(SqlTransaction transaction, StoreLocation location)
     {
-        List<string> tables = await transaction
-            .QueryAsync<string>(
-                $"""
-                SELECT name FROM ({Db.Tables}) t WHERE name IN ('iridium_schema', 'iridium_program', 'iridium_journal',
-                    'iridium_image')
-                """
-            )
-            .ConfigureAwait(false);
+        List<string> tables = await transaction.QueryAsync<string>(
+            $"""
+            SELECT name FROM ({Db.Tables}) t WHERE name IN ('iridium_schema', 'iridium_program', 'iridium_journal',
+                'iridium_image')
+            """
+        );
         if (tables.Count == 0)
             return 0;
         if (!tables.Contains("iridium_schema"))
@@ -36,12 +34,10 @@ internal static class StoreSchema
                     + "Choose another location, or delete the store if you no longer need its programs."
             );
         }
-        int version = await transaction
-            .FindAsync<int>($"SELECT MAX(version) FROM iridium_schema")
-            .ConfigureAwait(false);
+        int version = await transaction.FindAsync<int>($"SELECT MAX(version) FROM iridium_schema");
         if (version <= Version)
             return version;
-        int oldest = await transaction.FindAsync<int>($"SELECT oldest_level FROM iridium_store").ConfigureAwait(false);
+        int oldest = await transaction.FindAsync<int>($"SELECT oldest_level FROM iridium_store");
         return oldest <= Compatibility.Level
             ? version
             : throw new StoreUnavailableException(
@@ -54,7 +50,7 @@ internal static class StoreSchema
     public static async ValueTask<bool> MigrateAsync(SqlTransaction transaction, StoreLocation location)
     {
         transaction.Lock(AdvisoryLock.Schema);
-        int current = await ReadVersionAsync(transaction, location).ConfigureAwait(false);
+        int current = await ReadVersionAsync(transaction, location);
         if (current == 0)
             transaction.Add(SqlText.Raw(CreateVersionTable));
         for (int version = current + 1; version <= Version; version++)
@@ -67,11 +63,9 @@ internal static class StoreSchema
 
     public static async ValueTask<(string Id, long Generation)> ReadIdentityAsync(SqlTransaction transaction) =>
         (
-            await transaction
-                .QueryAsync($"SELECT id, generation FROM iridium_store", row =>
-                    (row.Text("id"), row.Long("generation"))
-                )
-                .ConfigureAwait(false)
+            await transaction.QueryAsync($"SELECT id, generation FROM iridium_store", row =>
+                (row.Text("id"), row.Long("generation"))
+            )
         ).Single();
 
     /// <summary>Returns all migrations as one script. PostgreSQL's skips those that are already applied.</summary>
