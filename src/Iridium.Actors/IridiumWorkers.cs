@@ -27,8 +27,7 @@ internal static class IridiumWorkers
         );
         pool.SetSupervisor(start => _ = WorkerActor.RunAsync(start, pool, ActorRefs.Nobody));
         WorkerKey key = new Tenant(ProgramId.DefaultTenant, options, NodeEnvironment.Default).WorkerFor(
-            TenantIsolation.Dedicated,
-            WorkerRole.Programs
+            TenantIsolation.Dedicated
         );
         return await pool.ProbeAsync(key).WaitAsync(cancellationToken).ConfigureAwait(false) is { } lost
             ? throw WorkerRequests.ToException(lost)

@@ -28,7 +28,6 @@ internal sealed class ArchiveRules
     private readonly HashSet<string> _startedModules = [];
     private readonly HashSet<string> _deployments = [];
     private ArchiveHeader? _header;
-    private ArchiveEnd? _end;
     private ProgramRules? _program;
     private bool _hasDeletions;
 
@@ -261,6 +260,5 @@ internal sealed class ArchiveRules
     {
         _program?.CheckEnd();
         Require(end.Programs == Programs, "its number of programs is wrong");
-        _end = end;
     }
 }

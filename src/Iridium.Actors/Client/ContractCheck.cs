@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Iridium.Actors.Diagnostics;
-using Iridium.Actors.HostModules;
 using Iridium.Actors.Node;
 using Iridium.Actors.Persistence;
 using Iridium.Palladium.Errors;

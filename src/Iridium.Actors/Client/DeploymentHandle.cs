@@ -2,7 +2,6 @@ using System.Text.Json;
 using Akka.Actor;
 using Iridium.Actors.Node;
 using Iridium.Actors.Persistence;
-using Iridium.Actors.Protocol;
 using Iridium.Palladium;
 using Iridium.Vm.Image;
 
@@ -28,25 +27,8 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
         return versions.Count > 0 ? versions : throw NotFound(null);
     }
 
-    /// <summary>
-    /// Returns the compiled code of a version.
-    /// </summary>
-    /// <param name="version">The version number; <see langword="null"/> for the latest.</param>
-    public async Task<ProgramImage> GetImageAsync(int? version = null, CancellationToken cancellationToken = default)
-    {
-        NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
-        return await node.Session.ReadAsync(ReadAsync, cancellationToken).ConfigureAwait(false);
-
-        async Task<ProgramImage> ReadAsync(ProgramStore store)
-        {
-            DeploymentRecord record = await RequireAsync(store, version).ConfigureAwait(false);
-            Deployment deployment = await node.Catalog.DescribeAsync(record).ConfigureAwait(false);
-            return new ProgramImage(deployment.File, await store.Blobs.GetAsync(record.Image).ConfigureAwait(false));
-        }
-    }
-
     /// <summary>Describes the functions of a version, which a worker of the tenant reads from its code.</summary>
-    /// <inheritdoc cref="GetImageAsync"/>
+    /// <param name="version">The version number; <see langword="null"/> for the latest.</param>
     public async Task<DeploymentInterface> GetInterfaceAsync(
         int? version = null,
         CancellationToken cancellationToken = default
@@ -60,7 +42,7 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
     /// Returns the JSON Schemas of a version's functions, in source order. The list ends early if it would be larger
     /// than 1 MiB.
     /// </summary>
-    /// <inheritdoc cref="GetImageAsync"/>
+    /// <inheritdoc cref="GetInterfaceAsync"/>
     public async Task<IReadOnlyList<FunctionSchemas>> GetSchemasAsync(
         int? version = null,
         CancellationToken cancellationToken = default
@@ -95,7 +77,7 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
     }
 
     /// <summary>Returns a version's own source files, the main module first. Assembly has none.</summary>
-    /// <inheritdoc cref="GetImageAsync"/>
+    /// <inheritdoc cref="GetInterfaceAsync"/>
     public async Task<IReadOnlyList<PythonModule>> GetModulesAsync(
         int? version = null,
         CancellationToken cancellationToken = default

@@ -2,7 +2,6 @@ using System.Text.Json;
 using Google.Protobuf;
 using Iridium.Actors.Node;
 using Iridium.Actors.Persistence;
-using Iridium.Actors.Protocol;
 using Iridium.Palladium;
 using Iridium.Palladium.Code;
 

@@ -1,5 +1,4 @@
 using Iridium.Actors.Node;
-using Iridium.Actors.Protocol;
 using Iridium.Palladium;
 
 namespace Iridium.Actors.Client;

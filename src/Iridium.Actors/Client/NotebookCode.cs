@@ -1,7 +1,6 @@
 using System.Globalization;
 using Iridium.Actors.Node;
 using Iridium.Actors.Persistence;
-using Iridium.Actors.Protocol;
 using Iridium.Actors.Workers;
 using Iridium.Palladium;
 using Iridium.Vm.Image;

@@ -1,6 +1,4 @@
 using System.Globalization;
-using Iridium.Actors.Node;
-using Iridium.Actors.Protocol;
 using Iridium.Palladium;
 
 namespace Iridium.Actors.Client;

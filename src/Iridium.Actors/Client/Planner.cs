@@ -1,7 +1,6 @@
 using System.Numerics;
 using Iridium.Actors.Node;
 using Iridium.Actors.Persistence;
-using Iridium.Actors.Protocol;
 
 namespace Iridium.Actors.Client;
 

@@ -1,7 +1,6 @@
 using Iridium.Actors.Diagnostics;
 using Iridium.Actors.Node;
 using Iridium.Actors.Persistence;
-using Iridium.Actors.Protocol;
 
 namespace Iridium.Actors.Client;
 

@@ -1,8 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
-using System.Text.Json;
 using Iridium.Palladium;
-using Iridium.Palladium.Library;
 using Iridium.Palladium.Syntax;
 
 namespace Iridium.Actors.HostModules;

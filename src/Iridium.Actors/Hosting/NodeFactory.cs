@@ -5,7 +5,6 @@ using Iridium.Actors.Cluster;
 using Iridium.Actors.Delivery;
 using Iridium.Actors.Node;
 using Iridium.Actors.Persistence;
-using Iridium.Actors.Protocol;
 using Iridium.Actors.Workers;
 using Iridium.Palladium;
 using Microsoft.Extensions.DependencyInjection;
@@ -167,7 +166,7 @@ internal sealed class NodeFactory(
     /// <summary>Starts a worker, which is the only way to learn whether this system confines one.</summary>
     private static void RequireConfinement(NodeServices node)
     {
-        WorkerKey key = node.Tenants[ProgramId.DefaultTenant].WorkerFor(TenantIsolation.Dedicated, WorkerRole.Programs);
+        WorkerKey key = node.Tenants[ProgramId.DefaultTenant].WorkerFor(TenantIsolation.Dedicated);
         if (node.Workers.ProbeAsync(key).GetAwaiter().GetResult() is { } lost)
             throw new NodeUnavailableException(
                 $"The node does not start, because its first worker has ended: {lost.Reason}."

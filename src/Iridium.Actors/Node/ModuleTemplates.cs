@@ -1,6 +1,5 @@
 using System.Runtime.CompilerServices;
 using Iridium.Actors.Persistence;
-using Iridium.Actors.Protocol;
 using Iridium.Palladium.Exchange;
 
 namespace Iridium.Actors.Node;

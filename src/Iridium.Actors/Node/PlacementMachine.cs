@@ -1,6 +1,5 @@
 using Iridium.Actors.Diagnostics;
 using Iridium.Actors.Persistence;
-using Iridium.Actors.Protocol;
 
 namespace Iridium.Actors.Node;
 

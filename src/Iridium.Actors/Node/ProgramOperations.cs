@@ -1,7 +1,6 @@
 using Iridium.Actors.Cluster;
 using Iridium.Actors.Delivery;
 using Iridium.Actors.Persistence;
-using Iridium.Actors.Protocol;
 using Iridium.Palladium.Exchange;
 
 namespace Iridium.Actors.Node;

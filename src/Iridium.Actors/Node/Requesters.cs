@@ -1,5 +1,3 @@
-using Iridium.Actors.Protocol;
-
 namespace Iridium.Actors.Node;
 
 /// <summary>A request and the address for its reply.</summary>

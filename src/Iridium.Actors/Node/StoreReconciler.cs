@@ -2,7 +2,6 @@ using System.Diagnostics;
 using Iridium.Actors.Delivery;
 using Iridium.Actors.Diagnostics;
 using Iridium.Actors.Persistence;
-using Iridium.Actors.Protocol;
 using Microsoft.Extensions.Logging;
 
 namespace Iridium.Actors.Node;

@@ -242,11 +242,11 @@ internal sealed class Tenant
         return true;
     }
 
-    /// <summary>Returns the worker that it would use with an isolation.</summary>
-    public WorkerKey WorkerFor(TenantIsolation isolation, WorkerRole role)
+    /// <summary>Returns the worker that its programs would use with an isolation.</summary>
+    public WorkerKey WorkerFor(TenantIsolation isolation)
     {
         if (isolation.Kind == IsolationKind.InProcess)
-            return new WorkerKey(IsolationKind.InProcess, "", role, HeapBytes: 0, MaxFrameBytes: 0);
+            return new WorkerKey(IsolationKind.InProcess, "", WorkerRole.Programs, HeapBytes: 0, MaxFrameBytes: 0);
         // The size of a shared worker must not depend on which of its tenants asks.
         bool isDedicated = isolation.Kind == IsolationKind.Dedicated;
         long reserved = isDedicated ? MemoryShare : _budgetBytes;
@@ -259,7 +259,7 @@ internal sealed class Tenant
         return new WorkerKey(
             isolation.Kind,
             isolation.Pool ?? Name,
-            role,
+            WorkerRole.Programs,
             heap,
             (int)Math.Min(frame, int.MaxValue / 2)
         );
@@ -268,7 +268,7 @@ internal sealed class Tenant
     [MemberNotNull(nameof(ProgramsWorker), nameof(ToolsWorker))]
     private void ChooseWorkers()
     {
-        ProgramsWorker = WorkerFor(EffectiveIsolation, WorkerRole.Programs);
+        ProgramsWorker = WorkerFor(EffectiveIsolation);
         ToolsWorker = ProgramsWorker with { Role = WorkerRole.Tools };
     }
 

@@ -1,6 +1,5 @@
 using Iridium.Actors.Delivery;
 using Iridium.Actors.Persistence;
-using Iridium.Actors.Protocol;
 
 namespace Iridium.Actors.Node;
 

@@ -1,6 +1,5 @@
 using Iridium.Actors.Delivery;
 using Iridium.Actors.Persistence;
-using Iridium.Actors.Protocol;
 using Microsoft.Extensions.Logging;
 
 namespace Iridium.Actors.Node;
