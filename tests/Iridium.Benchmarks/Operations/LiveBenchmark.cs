@@ -128,7 +128,13 @@ internal sealed class LiveBenchmark : IBenchmark
 
     private static async Task<ToolService> StartAsync(BenchmarkStore store, string alias)
     {
-        var node = new ToolService(store.Location, store.Folder, alias);
+        // The compiler's thread would end when it is idle, and its CPU time could then not be told from the rest.
+        var node = new ToolService(
+            store.Location,
+            store.Folder,
+            alias,
+            ("DOTNET_TC_BackgroundWorkerTimeoutMs", "FFFFFF")
+        );
         node.WaitUntilReady();
         (
             await node.Client.PutAsJsonAsync("/api/deployments/counter", new { source = Source })
@@ -141,8 +147,8 @@ internal sealed class LiveBenchmark : IBenchmark
 
     /// <summary>Measures the node's own process, once it has been idle for as long as the measurement takes.</summary>
     /// <remarks>
-    /// Until then, programs are passivated, and .NET optimizes the code that the calls and the first keep-alive
-    /// comments have run. That takes several times the CPU of an idle node.
+    /// Until then, its programs are being passivated. .NET can go on optimizing for minutes, which happens once in a
+    /// process, and does not count.
     /// </remarks>
     private static async Task<(double Megabytes, double CpuPercent)> ObserveAsync(
         ToolService node,
@@ -151,10 +157,13 @@ internal sealed class LiveBenchmark : IBenchmark
     {
         TimeSpan duration = IdleTime * Math.Min(1, options.Scale);
         await Task.Delay(duration);
-        double before = ProcessTree.CpuMilliseconds(node.Process.Id);
+        double before = CpuMilliseconds();
         await Task.Delay(duration);
-        double used = ProcessTree.CpuMilliseconds(node.Process.Id) - before;
+        double used = CpuMilliseconds() - before;
         return (ProcessTree.Megabytes(node.Process.Id, "Pss"), 100 * used / duration.TotalMilliseconds);
+
+        double CpuMilliseconds() =>
+            ProcessTree.CpuMilliseconds(node.Process.Id) - ProcessTree.CompilerMilliseconds(node.Process.Id);
     }
 
     /// <summary>A bare connection, so that the client takes little of the machine.</summary>
