@@ -10,7 +10,7 @@ internal static class BytesLike
         Is(value) ? PlainData.Bytes(PlainData.Unwrap(value))
         : value.Ref is MemoryView view ? view.Content
         : value.Ref is ArrayObject array ? array.Data.Bytes
-        : throw ProgramErrors.Type($"a bytes-like object is required, not '{Classes.Of(value).FullName}'");
+        : throw ProgramErrors.Type($"a bytes-like object is required, not '{value.TypeName}'");
 
     public static bool Is(Value value) => PlainData.Unwrap(value).Ref is BytesObject or ByteArrayObject;
 
@@ -23,9 +23,7 @@ internal static class BytesLike
             ByteArrayObject bytes => bytes.Bytes,
             ArrayObject array => array.Data.Bytes,
             MemoryView view => view.WritableContent,
-            _ => throw ProgramErrors.Type(
-                $"argument must be read-write bytes-like object, not {Classes.Of(value).FullName}"
-            ),
+            _ => throw ProgramErrors.Type($"argument must be read-write bytes-like object, not {value.TypeName}"),
         };
 
     /// <summary>The plain value, or a copy of the bytes of a <c>memoryview</c> or an <c>array</c>.</summary>
@@ -55,7 +53,6 @@ internal static class BytesLike
     }
 
     /// <summary>Reads one byte given as an integer.</summary>
-    /// <param name="value">The argument.</param>
     /// <param name="what">The subject of the error message: <c>byte</c> or <c>bytes</c>.</param>
     public static byte OneOf(Value value, string what = "byte")
     {

@@ -82,7 +82,6 @@ internal static class Iterables
     /// Completes a call after <see cref="TryGet"/> fails. The prelude collects the items in a list and retries the
     /// call.
     /// </summary>
-    /// <param name="call">The call to complete.</param>
     /// <param name="place">The index of the iterable argument.</param>
     public static Value Leave(ref NativeCall call, int place) =>
         call.Machine.Outcome != NativeOutcome.Nothing ? default
@@ -94,10 +93,10 @@ internal static class Iterables
     public static Value Leave(ref NativeCall call, int place, string notIterable) =>
         IsIterable(call.Machine, call[place]) || call.Machine.Outcome != NativeOutcome.Nothing
             ? Leave(ref call, place)
-            : call.Raise(ErrorKind.TypeError, notIterable);
+            : call.TypeError(notIterable);
 
     public static Value RaiseNotIterable(ref NativeCall call, Value value) =>
-        call.Raise(ErrorKind.TypeError, $"'{Classes.Of(value).FullName}' object is not iterable");
+        call.TypeError($"'{value.TypeName}' object is not iterable");
 
     /// <summary>Whether <c>iter(value)</c> would succeed.</summary>
     public static bool IsIterable(ValueMachine machine, Value value) =>

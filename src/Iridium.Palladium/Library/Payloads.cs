@@ -8,10 +8,9 @@ namespace Iridium.Palladium.Library;
 internal static class Payloads
 {
     public static MemberTable Table { get; } =
-        new() { { "__getnewargs__", "self, /", static (ref call) => new TupleObject(PlainData.Unwrap(call[0])) } };
+        new() { { "__getnewargs__", "self, /", (ref call) => new TupleObject(PlainData.Unwrap(call[0])) } };
 
     /// <summary>Completes a call of <c>__new__</c>.</summary>
-    /// <param name="call">The call to complete.</param>
     /// <param name="type">The called class: the built-in type or a subclass.</param>
     /// <param name="value">The built-in value. Unbound if user code must produce it or an exception was raised.</param>
     public static Value Give(ref NativeCall call, ClassObject type, Value value)

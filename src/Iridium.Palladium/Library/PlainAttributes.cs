@@ -23,9 +23,6 @@ internal static class PlainAttributes
         };
 
     /// <summary>Whether an instance attribute can be set directly.</summary>
-    /// <param name="machine">Looks up class members.</param>
-    /// <param name="type">The class.</param>
-    /// <param name="name">The attribute.</param>
     /// <param name="isRaw">Whether to bypass the class's <c>__setattr__</c>.</param>
     public static bool CanSet(ValueMachine machine, ClassObject type, string name, bool isRaw) =>
         type.Allows(name)

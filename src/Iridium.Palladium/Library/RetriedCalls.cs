@@ -5,7 +5,6 @@ namespace Iridium.Palladium.Library;
 /// <summary>Retries a native call after user code has converted an argument to plain data.</summary>
 internal static class RetriedCalls
 {
-    /// <param name="call">The call to complete.</param>
     /// <param name="prelude">
     /// The prelude function that converts the argument and retries the call with positional arguments.
     /// </param>

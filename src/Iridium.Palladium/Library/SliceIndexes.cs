@@ -72,7 +72,6 @@ internal readonly record struct SliceIndexes(int Start, int Step, int Count)
     /// <summary>Resolves bounds as <c>find</c> and <c>index</c> do. The start can be beyond the end.</summary>
     /// <param name="start">The first index.</param>
     /// <param name="end">The exclusive end.</param>
-    /// <param name="length">The length of the sequence.</param>
     /// <param name="takesNone">Whether None is allowed for either bound.</param>
     /// <exception cref="ProgramError">A bound is not an integer.</exception>
     public static (int Start, int End) Bounds(Value start, Value end, int length, bool takesNone = true)

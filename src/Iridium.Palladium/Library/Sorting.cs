@@ -11,10 +11,7 @@ internal static class Sorting
     private const int ShortRun = 24;
 
     /// <summary>Sorts items by their keys.</summary>
-    /// <param name="heap">The heap to charge.</param>
     /// <param name="keys">The key of each item, or the items themselves.</param>
-    /// <param name="items">The items to sort.</param>
-    /// <param name="isReversed">Whether to sort in descending order.</param>
     /// <param name="raises">Whether unorderable keys raise a TypeError instead of returning false.</param>
     /// <returns>False, with no change, if comparing the keys needs user code.</returns>
     public static bool TrySort(

@@ -52,7 +52,6 @@ internal static class FloatText
     }
 
     /// <summary>Formats like <c>repr</c>.</summary>
-    /// <param name="buffer">Receives the text.</param>
     /// <param name="number">A finite number.</param>
     /// <param name="least">
     /// The minimum number of decimal places. The parts of a complex number have no <c>.0</c>.

@@ -42,7 +42,6 @@ internal readonly record struct FormatSpecification()
     /// <summary>The presentation type, such as <c>f</c> or <c>x</c>, or 0 if not given.</summary>
     public char Type { get; init; }
 
-    /// <param name="text">The specification.</param>
     /// <param name="type">The name of the value's type, for error messages.</param>
     /// <param name="align">The type's default alignment.</param>
     /// <exception cref="Iridium.Vm.Values.ProgramError">ValueError: the specification is invalid.</exception>

@@ -34,9 +34,7 @@ internal static class NumberText
         AppendNumber(ref buffer, number < 0, "", digits[..length], length, specification, 3);
     }
 
-    /// <param name="buffer">Receives the text.</param>
     /// <param name="number">Any <c>int</c>.</param>
-    /// <param name="specification">The format.</param>
     /// <param name="least">The minimum number of digits, padded with zeros regardless of the width.</param>
     public static void Append(
         ref TextBuffer buffer,
@@ -240,7 +238,6 @@ internal static class NumberText
         number.Release();
     }
 
-    /// <param name="buffer">Receives the text.</param>
     /// <param name="number">Supplies the sign.</param>
     /// <param name="text">The formatted magnitude.</param>
     /// <param name="specification">The sign, width, fill and grouping.</param>
@@ -275,8 +272,6 @@ internal static class NumberText
         text.Release();
     }
 
-    /// <param name="buffer">Receives the text.</param>
-    /// <param name="isNegative">Whether to write a minus sign.</param>
     /// <param name="prefix">A prefix such as <c>0x</c>.</param>
     /// <param name="text">The number without its sign.</param>
     /// <param name="digits">The number of digits to group, which precede any point or exponent.</param>

@@ -36,10 +36,8 @@ internal ref struct PercentFormat
             ? result.Finish(ref call, "fill_percent")
             : default;
 
-    /// <param name="machine">Looks up the methods of types.</param>
     /// <param name="text">The left operand. Bytes are passed as Latin-1 characters.</param>
     /// <param name="values">The right operand.</param>
-    /// <param name="isBytes">Whether the result is bytes.</param>
     /// <param name="result">The text, if there is no error.</param>
     /// <returns>False after raising an error in the machine.</returns>
     public static bool TryWrite(ValueMachine machine, string text, Value values, bool isBytes, out PendingText result)
@@ -270,7 +268,7 @@ internal ref struct PercentFormat
             if (PlainData.Unwrap(value).Ref is not (BytesObject or ByteArrayObject))
                 throw ProgramErrors.Type(
                     "%b requires a bytes-like object, or an object that implements __bytes__, not "
-                        + $"'{Classes.Of(value).FullName}'"
+                        + $"'{value.TypeName}'"
                 );
             string bytes = buffer.Heap.Meter.ScratchLatin1(PlainData.Bytes(PlainData.Unwrap(value)));
             ValueFormat.AppendText(ref buffer, bytes, specification);
@@ -318,7 +316,7 @@ internal ref struct PercentFormat
         if (!plain.IsIntegral)
             throw ProgramErrors.Type(
                 _isBytes
-                    ? $"%c requires an integer in range(256) or a single byte, not {Classes.Of(value).FullName}"
+                    ? $"%c requires an integer in range(256) or a single byte, not {value.TypeName}"
                     : "%c requires int or char"
             );
         if (plain.Bits < 0 || plain.Bits > (_isBytes ? 255 : 0x10FFFF))
@@ -336,7 +334,7 @@ internal ref struct PercentFormat
             if (!isInteger && !plain.IsFloat)
             {
                 if (!_machine.Members.FindMember(value, "__float__").IsBound)
-                    Fail(ErrorKind.TypeError, $"must be real number, not {Classes.Of(value).FullName}");
+                    Fail(ErrorKind.TypeError, $"must be real number, not {value.TypeName}");
                 return false;
             }
             double number = plain.IsFloat ? plain.Float : PlainData.ToFloat(PlainData.Integer(plain));
@@ -351,10 +349,7 @@ internal ref struct PercentFormat
             if (!isHexadecimal && _machine.Members.FindMember(value, "__int__").IsBound)
                 return false;
             string wanted = isHexadecimal ? "an integer" : "a real number";
-            Fail(
-                ErrorKind.TypeError,
-                $"%{CodePoints.Of(type)} format: {wanted} is required, not {Classes.Of(value).FullName}"
-            );
+            Fail(ErrorKind.TypeError, $"%{CodePoints.Of(type)} format: {wanted} is required, not {value.TypeName}");
             return false;
         }
         if (plain.IsIntegral && !isHexadecimal && specification.Precision < 0)

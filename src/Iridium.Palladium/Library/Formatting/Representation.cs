@@ -12,9 +12,6 @@ internal static class Representation
     private const int MaxDepth = 10_000;
 
     /// <summary>Appends the result of <c>repr</c>.</summary>
-    /// <param name="buffer">Receives the text.</param>
-    /// <param name="machine">Looks up the methods of types.</param>
-    /// <param name="value">Any value.</param>
     /// <param name="isOwn">Whether to bypass a user-defined <c>__repr__</c> of the value itself.</param>
     /// <returns>
     /// False if the value or a nested one needs user code, or if an exception was raised. The buffer then holds partial
@@ -185,7 +182,7 @@ internal static class Representation
                     "<cell",
                     Address(item),
                     ": ",
-                    Classes.Of(content).FullName,
+                    content.TypeName,
                     " object",
                     Address(content),
                     ">",
@@ -207,7 +204,7 @@ internal static class Representation
                     "<built-in method ",
                     function.Name,
                     " of ",
-                    Classes.Of(method.Self).FullName,
+                    method.Self.TypeName,
                     " object",
                     Address(item),
                     ">",

@@ -59,7 +59,7 @@ internal static class ValueFormat
             return Fail(
                 machine,
                 ErrorKind.TypeError,
-                $"unsupported format string passed to {Classes.Of(value).FullName}.__format__"
+                $"unsupported format string passed to {value.TypeName}.__format__"
             );
         return true;
     }

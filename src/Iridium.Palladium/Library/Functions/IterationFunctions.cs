@@ -10,33 +10,29 @@ internal static class IterationFunctions
         new()
         {
             { "len", "obj, /", Length },
-            { "all", "iterable, /", static (ref call) => FindByTruth(ref call, "all_items", endsWith: false) },
-            { "any", "iterable, /", static (ref call) => FindByTruth(ref call, "any_item", endsWith: true) },
-            { "max", "*args, key=None, default=", static (ref call) => Choose(ref call, "max", ">") },
-            { "min", "*args, key=None, default=", static (ref call) => Choose(ref call, "min", "<") },
+            { "all", "iterable, /", (ref call) => FindByTruth(ref call, "all_items", endsWith: false) },
+            { "any", "iterable, /", (ref call) => FindByTruth(ref call, "any_item", endsWith: true) },
+            { "max", "*args, key=None, default=", (ref call) => Choose(ref call, "max", ">") },
+            { "min", "*args, key=None, default=", (ref call) => Choose(ref call, "min", "<") },
             { "sorted", "iterable, /, *, key=None, reverse=False", Sorted },
             { "sum", "iterable, /, start=0", Sum },
-            {
-                "_first_items",
-                "source, count, /",
-                static (ref call) => new FirstItemsIterator(call[0], call.Integer(1))
-            },
+            { "_first_items", "source, count, /", (ref call) => new FirstItemsIterator(call[0], call.Integer(1)) },
             {
                 "_sort_by_keys",
                 "items, keys, reverse, /",
-                static (ref call) =>
+                (ref call) =>
                     SortByKeys(ref call, call.Object<ListObject>(0), call.Object<ListObject>(1), call[2].Bits != 0)
             },
             {
                 "_sort",
                 "items, key, reverse, /",
-                static (ref call) => Sort(ref call, call.Object<ListObject>(0), call[1], call[2].Bits != 0)
+                (ref call) => Sort(ref call, call.Object<ListObject>(0), call[1], call[2].Bits != 0)
             },
             { "_swap_items", "first, second, /", ListMembers.SwapItems },
             {
                 "_keys_of",
                 "key, items, /",
-                static (ref call) =>
+                (ref call) =>
                     DirectCalls.TryMap(ref call, call[0], call.Object<ListObject>(1).Items) is { } keys ? keys
                     : call.Machine.Outcome == NativeOutcome.Nothing ? Value.None
                     : default
@@ -48,12 +44,12 @@ internal static class IterationFunctions
             {
                 "_total",
                 "total, /",
-                static (ref call) => call[0].Ref is RunningTotal total ? total.ChargeResult(call.Meter) : call[0]
+                (ref call) => call[0].Ref is RunningTotal total ? total.ChargeResult(call.Meter) : call[0]
             },
             {
                 "_new_total",
                 "start, /",
-                static (ref call) =>
+                (ref call) =>
                     call[0].Object is null or BigIntegerObject && call[0].Ref is not string
                         ? new RunningTotal(call[0])
                         : CheckStart(ref call, call[0])
@@ -75,7 +71,7 @@ internal static class IterationFunctions
         }
         Value method = call.Machine.Members.FindMember(value, "__len__");
         if (!method.IsBound)
-            return call.Raise(ErrorKind.TypeError, $"object of type '{Classes.Of(value).FullName}' has no len()");
+            return call.TypeError($"object of type '{value.TypeName}' has no len()");
         return method.Ref is NativeFunction ? call.Call(method, value) : call.Defer("length_by_method", method, value);
     }
 
@@ -99,17 +95,14 @@ internal static class IterationFunctions
     {
         var given = call.Object<TupleObject>(0);
         if (given.Count == 0)
-            return call.Raise(ErrorKind.TypeError, $"{name} expected at least 1 argument, got 0");
+            return call.TypeError($"{name} expected at least 1 argument, got 0");
         if (given.Count > 1 && call.Has(2))
-            return call.Raise(
-                ErrorKind.TypeError,
-                $"Cannot specify a default for {name}() with multiple positional arguments"
-            );
+            return call.TypeError($"Cannot specify a default for {name}() with multiple positional arguments");
         Value source = given.Count == 1 ? given[0] : given;
         if (call[1].Ref is FunctionObject || !Iterables.TryGet(ref call, source, out ReadOnlySpan<Value> items))
             return ChooseInPrelude(ref call, name, source);
         if (items.IsEmpty)
-            return call.Has(2) ? call[2] : call.Raise(ErrorKind.ValueError, $"{name}() iterable argument is empty");
+            return call.Has(2) ? call[2] : call.ValueError($"{name}() iterable argument is empty");
         ReadOnlySpan<Value> keys = items;
         if (!call[1].IsNone)
         {
@@ -174,7 +167,7 @@ internal static class IterationFunctions
     private static Value SortByKeys(ref NativeCall call, ListObject items, ListObject keys, bool isReversed)
     {
         if (keys.Count != items.Count)
-            return call.Raise(ErrorKind.ValueError, "list modified during sort");
+            return call.ValueError("list modified during sort");
         if (StepwiseSort.IsNeeded(call.Meter, keys.Items))
             return call.Defer("sorted_in_steps", items, keys, isReversed);
         return Sorting.TrySort(call.Heap, keys.Items, items.Items, isReversed)
@@ -185,9 +178,9 @@ internal static class IterationFunctions
     private static Value CheckStart(ref NativeCall call, Value start) =>
         start.Ref switch
         {
-            string => call.Raise(ErrorKind.TypeError, "sum() can't sum strings [use ''.join(seq) instead]"),
-            BytesObject => call.Raise(ErrorKind.TypeError, "sum() can't sum bytes [use b''.join(seq) instead]"),
-            ByteArrayObject => call.Raise(ErrorKind.TypeError, "sum() can't sum bytearray [use b''.join(seq) instead]"),
+            string => call.TypeError("sum() can't sum strings [use ''.join(seq) instead]"),
+            BytesObject => call.TypeError("sum() can't sum bytes [use b''.join(seq) instead]"),
+            ByteArrayObject => call.TypeError("sum() can't sum bytearray [use b''.join(seq) instead]"),
             _ => start,
         };
 

@@ -11,11 +11,11 @@ internal static class NumberFunctions
         new()
         {
             { "abs", "x, /", Absolute },
-            { "bin", "number, /", static (ref call) => ToBase(ref call, "0b", 1) },
+            { "bin", "number, /", (ref call) => ToBase(ref call, "0b", 1) },
             { "chr", "i, /", Character },
             { "divmod", "x, y, /", Divide },
-            { "hex", "number, /", static (ref call) => ToBase(ref call, "0x", 4) },
-            { "oct", "number, /", static (ref call) => ToBase(ref call, "0o", 3) },
+            { "hex", "number, /", (ref call) => ToBase(ref call, "0x", 4) },
+            { "oct", "number, /", (ref call) => ToBase(ref call, "0o", 3) },
             { "ord", "c, /", Order },
             { "pow", "base, exp, mod=None", Power },
             { "round", "number, ndigits=", Round },
@@ -30,7 +30,7 @@ internal static class NumberFunctions
             return Math.Abs(value.Float);
         return call.Machine.Members.FindMember(value, "__abs__") is { IsBound: true } method
             ? call.Call(method, value)
-            : call.Raise(ErrorKind.TypeError, $"bad operand type for abs(): '{Classes.Of(value).FullName}'");
+            : call.TypeError($"bad operand type for abs(): '{value.TypeName}'");
     }
 
     private static Value Round(ref NativeCall call)
@@ -44,10 +44,7 @@ internal static class NumberFunctions
                 return rounded;
         }
         if (call.Machine.Members.FindMember(value, "__round__") is not { IsBound: true } method)
-            return call.Raise(
-                ErrorKind.TypeError,
-                $"type {Classes.Of(value).FullName} doesn't define __round__ method"
-            );
+            return call.TypeError($"type {value.TypeName} doesn't define __round__ method");
         return call.Has(1) && !call[1].IsNone ? call.Call(method, value, call[1]) : call.Call(method, value);
     }
 
@@ -67,7 +64,7 @@ internal static class NumberFunctions
         if (!arePlain || call.Machine.Members.FindUserMember(Classes.Of(call[0]), "__pow__").IsBound)
             return call[0].Ref is InstanceObject
                 ? call.Defer("power_modulo", call[0], call[1], call[2])
-                : call.Raise(ErrorKind.TypeError, "pow() 3rd argument not allowed unless all arguments are integers");
+                : call.TypeError("pow() 3rd argument not allowed unless all arguments are integers");
         return Value.Of(
             IntegerArithmetic.Power(
                 call.Meter,
@@ -83,10 +80,7 @@ internal static class NumberFunctions
         if (!IntegerMembers.IsInteger(call[0]))
             return call.Machine.Members.FindMember(call[0], "__index__").IsBound
                 ? call.Defer("write_index", call.Function!, call[0])
-                : call.Raise(
-                    ErrorKind.TypeError,
-                    $"'{Classes.Of(call[0]).FullName}' object cannot be interpreted as an integer"
-                );
+                : call.TypeError($"'{call[0].TypeName}' object cannot be interpreted as an integer");
         BigInteger number = PlainData.Integer(PlainData.Unwrap(call[0]));
         string digits = NumberText.ToPowerOfTwo(BigInteger.Abs(number), bits, call.Meter);
         return call.Meter.Interpolate($"{(number.Sign < 0 ? "-" : "")}{prefix}{digits}");
@@ -111,11 +105,8 @@ internal static class NumberFunctions
                 return (long)PlainData.Bytes(value)[0];
         }
         else
-            return call.Raise(
-                ErrorKind.TypeError,
-                $"ord() expected string of length 1, but {Classes.Of(value).FullName} found"
-            );
-        return call.Raise(ErrorKind.TypeError, $"ord() expected a character, but string of length {length} found");
+            return call.TypeError($"ord() expected string of length 1, but {value.TypeName} found");
+        return call.TypeError($"ord() expected a character, but string of length {length} found");
     }
 
     private static Value Character(ref NativeCall call)
@@ -124,7 +115,7 @@ internal static class NumberFunctions
             return RetriedCalls.After(ref call, "with_index", 0);
         long code = call[0].Ref is BigIntegerObject ? -1 : call.Integer(0);
         if (code is < 0 or > 0x10FFFF)
-            return call.Raise(ErrorKind.ValueError, "chr() arg not in range(0x110000)");
+            return call.ValueError("chr() arg not in range(0x110000)");
         return code < 0x10000 ? CodePoints.Of((char)code) : char.ConvertFromUtf32((int)code);
     }
 }

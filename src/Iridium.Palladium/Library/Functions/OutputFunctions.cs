@@ -15,8 +15,8 @@ internal static class OutputFunctions
             { "format", "value, format_spec='', /", Format },
             { "print", "*args, sep=None, end=None, file=None, flush=False", Print },
             { "input", "prompt='', /", Input },
-            { "_read_line", "", static (ref call) => call.RequestFromHost(HostRequestKind.Line) },
-            { "_to_ascii", "text, /", static (ref call) => Literals.ToAscii(call.Heap, call.String(0)) },
+            { "_read_line", "", (ref call) => call.RequestFromHost(HostRequestKind.Line) },
+            { "_to_ascii", "text, /", (ref call) => Literals.ToAscii(call.Heap, call.String(0)) },
             { "_make_instance", "cls, value, /", Payloads.Wrap },
             { "_parts", "value, /", Parts },
         };
@@ -60,8 +60,6 @@ internal static class OutputFunctions
             : call.Defer(prelude, value);
 
     /// <summary>Implements <c>str</c>, deferring to user code if necessary.</summary>
-    /// <param name="call">The call to complete.</param>
-    /// <param name="value">Any value.</param>
     /// <param name="isOwn">Whether to bypass a user-defined <c>__str__</c> of the value itself.</param>
     public static Value Text(ref NativeCall call, Value value, bool isOwn = false)
     {
@@ -111,10 +109,7 @@ internal static class OutputFunctions
     private static Value Format(ref NativeCall call)
     {
         if (PlainData.Unwrap(call[1]).Ref is not string specification)
-            return call.Raise(
-                ErrorKind.TypeError,
-                $"format() argument 2 must be str, not {Classes.Of(call[1]).FullName}"
-            );
+            return call.TypeError($"format() argument 2 must be str, not {call[1].TypeName}");
         return Format(ref call, call[0], specification);
     }
 
@@ -191,7 +186,7 @@ internal static class OutputFunctions
             return none;
         if (PlainData.Unwrap(call[index]).Ref is string text)
             return text;
-        call.Raise(ErrorKind.TypeError, $"{name} must be None or a string, not {Classes.Of(call[index]).FullName}");
+        call.TypeError($"{name} must be None or a string, not {call[index].TypeName}");
         return null;
     }
 
@@ -229,7 +224,7 @@ internal static class OutputFunctions
     private static Value Parts(ref NativeCall call)
     {
         if (call[0].Object is not { } container || !CompoundText.IsCompound(container))
-            return call.Raise(ErrorKind.TypeError, "expected a container");
+            return call.TypeError("expected a container");
         var parts = new ListObject(call.Meter);
         if (call.Machine.Introspection.IsInProgress("repr_by_parts", container))
         {

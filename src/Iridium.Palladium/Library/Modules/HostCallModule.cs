@@ -17,19 +17,19 @@ internal static class HostCallModule
                 {
                     "imported",
                     "name, /",
-                    static (ref call) => call.Machine.Modules.Find(call.Name(0)) is { } module ? module : Value.None
+                    (ref call) => call.Machine.Modules.Find(call.Name(0)) is { } module ? module : Value.None
                 },
                 {
                     "ask",
                     "function, /, *arguments",
-                    static (ref call) => call.RequestFromHost(new TupleObject(call.String(0), call[1]))
+                    (ref call) => call.RequestFromHost(new TupleObject(call.String(0), call[1]))
                 },
                 {
                     "ask_async",
                     "function, /, *arguments, **named",
-                    static (ref call) => TasksModule.InLoop(ref call, "call_host", call[0], call[1], call[2])
+                    (ref call) => TasksModule.InLoop(ref call, "call_host", call[0], call[1], call[2])
                 },
-                { "in_coroutine", "", static (ref call) => IsCalledByCoroutine(ref call) },
+                { "in_coroutine", "", (ref call) => IsCalledByCoroutine(ref call) },
             }
         );
 

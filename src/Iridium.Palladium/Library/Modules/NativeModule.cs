@@ -1,4 +1,3 @@
-using System.Collections.ObjectModel;
 using Iridium.Palladium.Library.Modules.Collections;
 using Iridium.Palladium.Library.Modules.Functions;
 using Iridium.Palladium.Library.Modules.Heaps;
@@ -12,7 +11,6 @@ namespace Iridium.Palladium.Library.Modules;
 
 /// <summary>A module implemented in C#.</summary>
 /// <param name="Name">The import name.</param>
-/// <param name="Members">The module's members.</param>
 internal sealed record NativeModule(string Name, MemberTable Members)
 {
     /// <summary>All native modules. Add a line here for a new one.</summary>
@@ -57,8 +55,7 @@ internal sealed record NativeModule(string Name, MemberTable Members)
     ];
 
     /// <summary>The members of the types that the module defines.</summary>
-    public IReadOnlyDictionary<ClassObject, MemberTable> Types { get; init; } =
-        ReadOnlyDictionary<ClassObject, MemberTable>.Empty;
+    public Dictionary<ClassObject, MemberTable> Types { get; init; } = [];
 
     /// <summary>
     /// Fuel for each call of its functions and methods, where the typical one takes as long as dozens of instructions.

@@ -8,7 +8,6 @@ namespace Iridium.Palladium.Library;
 /// </summary>
 internal static class Comparisons
 {
-    /// <param name="table">The type's member table.</param>
     /// <param name="isComparable">Whether the type can be compared with a value.</param>
     /// <param name="isOrdered">Whether the type supports ordering as well as equality.</param>
     [Bounded("It builds a static table.")]
@@ -24,7 +23,7 @@ internal static class Comparisons
 
     /// <summary>Adds a <c>__hash__</c> that hashes an immutable type's contents, ignoring subclass overrides.</summary>
     public static void AddHash(MemberTable table) =>
-        table.Add("__hash__", "self, /", static (ref call) =>
+        table.Add("__hash__", "self, /", (ref call) =>
             PlainData.TryHash(call.Heap, PlainData.Unwrap(call[0]), call.Heap.Seed, out long hash)
                 ? hash
                 : call.Defer("hash_items", call[0])
@@ -47,6 +46,6 @@ internal static class Comparisons
             return SingletonObject.NotImplemented;
         return PlainData.TryOrderContent(call.Heap, left, right, symbol, out bool holds) ? holds
             : PlainData.AreOrderedByItems(left, right) ? call.Defer("compare_items", left, right, symbol)
-            : call.Raise(ErrorKind.TypeError, PlainData.DescribeUnordered(left, right, symbol));
+            : call.TypeError(PlainData.DescribeUnordered(left, right, symbol));
     }
 }

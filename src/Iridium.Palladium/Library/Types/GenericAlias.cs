@@ -28,14 +28,13 @@ internal sealed class GenericAlias(ClassObject @class, Value origin, TupleObject
             {
                 "__new__",
                 "cls, origin, args, /",
-                static (ref call) =>
-                    new GenericAlias(call.Object<ClassObject>(0), call[1], AsTuple(call.Meter, call[2]))
+                (ref call) => new GenericAlias(call.Object<ClassObject>(0), call[1], AsTuple(call.Meter, call[2]))
             },
-            { "__origin__", static (ref call) => Self(ref call)._origin },
+            { "__origin__", (ref call) => Self(ref call)._origin },
             {
                 "__getattr__",
                 "self, name, /",
-                static (ref call) =>
+                (ref call) =>
                     call.String(1)
                         is "__name__"
                             or "__qualname__"
@@ -47,11 +46,11 @@ internal sealed class GenericAlias(ClassObject @class, Value origin, TupleObject
                         ? call.Call(StandardLibrary.Instance.BuiltIns["getattr"], Self(ref call)._origin, call[1])
                         : call.Machine.Attributes.RaiseNoAttribute(call[0], call.String(1))
             },
-            { "__unpacked__", static (ref call) => Self(ref call).Class == Starred },
+            { "__unpacked__", (ref call) => Self(ref call).Class == Starred },
             {
                 "__iter__",
                 "self, /",
-                static (ref call) =>
+                (ref call) =>
                     new IteratorObject(
                         IteratorKind.Tuple,
                         call.Meter.TakeObject(
@@ -63,12 +62,12 @@ internal sealed class GenericAlias(ClassObject @class, Value origin, TupleObject
                         )
                     )
             },
-            { "__args__", static (ref call) => Self(ref call)._arguments! },
-            { "__parameters__", static (ref call) => call.Defer("type_parameters", Self(ref call)._arguments!) },
+            { "__args__", (ref call) => Self(ref call)._arguments! },
+            { "__parameters__", (ref call) => call.Defer("type_parameters", Self(ref call)._arguments!) },
             {
                 "__call__",
                 "self, /, *args, **kwargs",
-                static (ref call) =>
+                (ref call) =>
                     call.Machine.Continuation.CallWith(
                         Self(ref call)._origin,
                         call.Object<DictObject>(2),
@@ -78,22 +77,20 @@ internal sealed class GenericAlias(ClassObject @class, Value origin, TupleObject
             {
                 "__getitem__",
                 "self, key, /",
-                static (ref call) => call.Defer("alias_with", call[0], AsTuple(call.Meter, call[1]))
+                (ref call) => call.Defer("alias_with", call[0], AsTuple(call.Meter, call[1]))
             },
-            { "__or__", "self, value, /", static (ref call) => UnionType.Unite(ref call, call[0], call[1]) },
-            { "__ror__", "self, value, /", static (ref call) => UnionType.Unite(ref call, call[1], call[0]) },
-            { "__mro_entries__", "self, bases, /", static (ref call) => new TupleObject([Self(ref call)._origin]) },
+            { "__or__", "self, value, /", (ref call) => UnionType.Unite(ref call, call[0], call[1]) },
+            { "__ror__", "self, value, /", (ref call) => UnionType.Unite(ref call, call[1], call[0]) },
+            { "__mro_entries__", "self, bases, /", (ref call) => new TupleObject([Self(ref call)._origin]) },
             {
                 "__instancecheck__",
                 "self, instance, /",
-                static (ref call) =>
-                    call.Raise(ErrorKind.TypeError, "isinstance() argument 2 cannot be a parameterized generic")
+                (ref call) => call.TypeError("isinstance() argument 2 cannot be a parameterized generic")
             },
             {
                 "__subclasscheck__",
                 "self, cls, /",
-                static (ref call) =>
-                    call.Raise(ErrorKind.TypeError, "issubclass() argument 2 cannot be a parameterized generic")
+                (ref call) => call.TypeError("issubclass() argument 2 cannot be a parameterized generic")
             },
         };
 

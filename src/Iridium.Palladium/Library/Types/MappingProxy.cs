@@ -31,8 +31,7 @@ internal sealed class MappingProxy(DictObject dict) : LibraryObject(Type), IComp
         {
             DictObject dict => new MappingProxy(dict),
             MappingProxy proxy => new MappingProxy(proxy.Dict),
-            _ => call.Raise(
-                ErrorKind.TypeError,
+            _ => call.TypeError(
                 "mappingproxy() argument must be a "
                     + $"{(call.Machine.Members.FindMember(call[1], "keys").IsBound ? "dict here" : "mapping")}, not "
                     + $"{Classes.Of(call[1]).Name}"

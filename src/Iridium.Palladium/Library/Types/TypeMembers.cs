@@ -8,9 +8,9 @@ internal static class TypeMembers
     public static MemberTable Table { get; } =
         new()
         {
-            { "__dict__", static (ref call) => new MappingProxy(MembersOf(ref call)) },
-            { "__or__", "self, value, /", static (ref call) => UnionType.Unite(ref call, call[0], call[1]) },
-            { "__ror__", "self, value, /", static (ref call) => UnionType.Unite(ref call, call[1], call[0]) },
+            { "__dict__", (ref call) => new MappingProxy(MembersOf(ref call)) },
+            { "__or__", "self, value, /", (ref call) => UnionType.Unite(ref call, call[0], call[1]) },
+            { "__ror__", "self, value, /", (ref call) => UnionType.Unite(ref call, call[1], call[0]) },
         };
 
     private static DictObject MembersOf(ref NativeCall call)

@@ -14,22 +14,20 @@ internal sealed class UnionType(TupleObject types) : LibraryObject(Type), ICompo
     public static MemberTable Table { get; } =
         new()
         {
-            { "__args__", static (ref call) => Self(ref call)._types! },
-            { "__parameters__", static (ref call) => call.Defer("type_parameters", Self(ref call)._types!) },
-            { "__getitem__", "self, key, /", static (ref call) => call.Defer("alias_with", call[0], call[1]) },
-            { "__or__", "self, value, /", static (ref call) => Unite(ref call, call[0], call[1]) },
-            { "__ror__", "self, value, /", static (ref call) => Unite(ref call, call[1], call[0]) },
+            { "__args__", (ref call) => Self(ref call)._types! },
+            { "__parameters__", (ref call) => call.Defer("type_parameters", Self(ref call)._types!) },
+            { "__getitem__", "self, key, /", (ref call) => call.Defer("alias_with", call[0], call[1]) },
+            { "__or__", "self, value, /", (ref call) => Unite(ref call, call[0], call[1]) },
+            { "__ror__", "self, value, /", (ref call) => Unite(ref call, call[1], call[0]) },
             {
                 "__instancecheck__",
                 "self, instance, /",
-                static (ref call) =>
-                    call.Call(CoreFunctions.Table.Members["isinstance"], call[1], Self(ref call)._types!)
+                (ref call) => call.Call(CoreFunctions.Table.Members["isinstance"], call[1], Self(ref call)._types!)
             },
             {
                 "__subclasscheck__",
                 "self, cls, /",
-                static (ref call) =>
-                    call.Call(CoreFunctions.Table.Members["issubclass"], call[1], Self(ref call)._types!)
+                (ref call) => call.Call(CoreFunctions.Table.Members["issubclass"], call[1], Self(ref call)._types!)
             },
         };
 

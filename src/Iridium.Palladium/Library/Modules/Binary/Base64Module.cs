@@ -21,13 +21,13 @@ internal static class Base64Module
                 { "b64decode", "s, altchars=None, validate=False", Decode },
                 { "standard_b64encode", "s", Encode },
                 { "standard_b64decode", "s", Decode },
-                { "urlsafe_b64encode", "s", (ref NativeCall call) => Encode(ref call, "-_"u8) },
-                { "urlsafe_b64decode", "s", (ref NativeCall call) => Decode(ref call, "-_"u8, false) },
-                { "b32encode", "s", (ref NativeCall call) => Encode32(ref call, Base32) },
-                { "b32decode", "s, casefold=False, map01=None", (ref NativeCall call) => Decode32(ref call, Base32) },
-                { "b32hexencode", "s", (ref NativeCall call) => Encode32(ref call, Base32Hexadecimal) },
-                { "b32hexdecode", "s, casefold=False", (ref NativeCall call) => Decode32(ref call, Base32Hexadecimal) },
-                { "b16encode", "s", (ref NativeCall call) => ToHexadecimal(ref call, isUpper: true) },
+                { "urlsafe_b64encode", "s", (ref call) => Encode(ref call, "-_"u8) },
+                { "urlsafe_b64decode", "s", (ref call) => Decode(ref call, "-_"u8, false) },
+                { "b32encode", "s", (ref call) => Encode32(ref call, Base32) },
+                { "b32decode", "s, casefold=False, map01=None", (ref call) => Decode32(ref call, Base32) },
+                { "b32hexencode", "s", (ref call) => Encode32(ref call, Base32Hexadecimal) },
+                { "b32hexdecode", "s, casefold=False", (ref call) => Decode32(ref call, Base32Hexadecimal) },
+                { "b16encode", "s", (ref call) => ToHexadecimal(ref call, isUpper: true) },
                 { "b16decode", "s, casefold=False", Decode16 },
             }
         );
@@ -39,23 +39,15 @@ internal static class Base64Module
             {
                 { "Error", Error },
                 { "Incomplete", new ClassObject("Incomplete", "binascii", Classes.Of(ErrorKind.Exception)) },
-                {
-                    "hexlify",
-                    "data, sep=None, bytes_per_sep=1",
-                    (ref NativeCall call) => ToHexadecimal(ref call, isUpper: false)
-                },
-                {
-                    "b2a_hex",
-                    "data, sep=None, bytes_per_sep=1",
-                    (ref NativeCall call) => ToHexadecimal(ref call, isUpper: false)
-                },
+                { "hexlify", "data, sep=None, bytes_per_sep=1", (ref call) => ToHexadecimal(ref call, isUpper: false) },
+                { "b2a_hex", "data, sep=None, bytes_per_sep=1", (ref call) => ToHexadecimal(ref call, isUpper: false) },
                 { "unhexlify", "hexstr, /", FromHexadecimal },
                 { "a2b_hex", "hexstr, /", FromHexadecimal },
                 { "b2a_base64", "data, /, *, newline=True", EncodeLine },
                 {
                     "a2b_base64",
                     "data, /, *, strict_mode=False",
-                    (ref NativeCall call) => Decode(ref call, "+/"u8, call.Truth(1))
+                    (ref call) => Decode(ref call, "+/"u8, call.Truth(1))
                 },
                 { "crc32", "data, crc=0, /", Compression.Crc32 },
             }

@@ -22,7 +22,7 @@ internal static class Compression
                 { "deflate", "data, is_stored, is_last, /", Compress },
                 { "inflate", "data, header, resume, history, limit, /", Inflate },
                 { "crc32", "data, value=0, /", Crc32 },
-                { "adler32", "data, value=1, /", static (ref call) => Checksum(ref call, Adler32) },
+                { "adler32", "data, value=1, /", (ref call) => Checksum(ref call, Adler32) },
             }
         );
 
@@ -77,7 +77,7 @@ internal static class Compression
         ReadOnlySpan<byte> bytes = BytesLike.Read(call[0]);
         (bool isStored, bool isLast) = (call.Truth(1), call.Truth(2));
         return bytes.Length > MaxStep
-            ? call.Raise(ErrorKind.ValueError, "too much data for one step")
+            ? call.ValueError("too much data for one step")
             : new BytesObject(Deflate.Compress(call.Meter, bytes, isStored, isLast));
     }
 
@@ -89,7 +89,7 @@ internal static class Compression
         long resume = call.Integer(2);
         long limit = call.Integer(4);
         if (header < 0 || resume < header || resume > 8L * input.Length)
-            return call.Raise(ErrorKind.ValueError, "position out of range");
+            return call.ValueError("position out of range");
         var inflater = new Inflater(call.Meter, input, BytesLike.Read(call[3]));
         Inflater.Outcome outcome = inflater.Step(header, resume, (int)Math.Clamp(limit, 1, MaxStep));
         return new TupleObject(new BytesObject(inflater.Output.ToArray()), inflater.Position, (long)outcome);

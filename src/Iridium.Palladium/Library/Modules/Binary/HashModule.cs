@@ -38,7 +38,7 @@ internal static class HashModule
             names.TryAdd(heap, digest.Name);
             if (digest.Name != "blake2b")
             {
-                members.Add(digest.Name, "string=, *, usedforsecurity=True", (ref NativeCall call) =>
+                members.Add(digest.Name, "string=, *, usedforsecurity=True", (ref call) =>
                     HashObject.Begin(ref call, new DigestState(digest), Content(call[0]))
                 );
             }
@@ -46,20 +46,20 @@ internal static class HashModule
         members.Add(
             "blake2b",
             "data=, /, *, digest_size=64, key=None, salt=, person=, usedforsecurity=True",
-            (ref NativeCall call) =>
+            (ref call) =>
             {
                 long size = call.Integer(1);
                 if (size is < 1 or > 64)
-                    return call.Raise(ErrorKind.ValueError, "digest_size must be between 1 and 64 bytes");
+                    return call.ValueError("digest_size must be between 1 and 64 bytes");
                 ReadOnlySpan<byte> key = call[2].IsNone ? [] : BytesLike.Read(call[2]);
                 if (key.Length > 64)
-                    return call.Raise(ErrorKind.ValueError, "maximum key length is 64 bytes");
+                    return call.ValueError("maximum key length is 64 bytes");
                 byte[] salt = new byte[32];
                 call.Meter.Scan<byte>(salt.Length);
                 if (call.Has(3) && !BytesLike.Read(call[3]).TryCopyTo(salt.AsSpan(..16)))
-                    return call.Raise(ErrorKind.ValueError, "maximum salt length is 16 bytes");
+                    return call.ValueError("maximum salt length is 16 bytes");
                 if (call.Has(4) && !BytesLike.Read(call[4]).TryCopyTo(salt.AsSpan(16..)))
-                    return call.Raise(ErrorKind.ValueError, "maximum person length is 16 bytes");
+                    return call.ValueError("maximum person length is 16 bytes");
                 return HashObject.Begin(
                     ref call,
                     Blake2b.Begin(call.Meter, (int)size, key, salt),
@@ -72,7 +72,7 @@ internal static class HashModule
         members.Add("algorithms_guaranteed", names);
         return new NativeModule("hashlib", members)
         {
-            Types = new Dictionary<ClassObject, MemberTable>
+            Types =
             {
                 [HashObject.Type] = HashObject.Table,
                 [HashObject.HmacType] = HashObject.Table,
@@ -113,7 +113,7 @@ internal static class HashModule
     private static DigestState BeginHmac(ref NativeCall call)
     {
         if (!BytesLike.Is(call[0]))
-            throw ProgramErrors.Type($"key: expected bytes or bytearray, but got '{Classes.Of(call[0]).FullName}'");
+            throw ProgramErrors.Type($"key: expected bytes or bytearray, but got '{call[0].TypeName}'");
         return DigestState.Keyed(call.Meter, ReadDigest(call[2]), BytesLike.Read(call[0]));
     }
 
@@ -148,21 +148,17 @@ internal static class HashModule
         {
             call.Work(((long)a.Length + b.Length) / 8);
             if (!System.Text.Ascii.IsValid(a) || !System.Text.Ascii.IsValid(b))
-                return call.Raise(ErrorKind.TypeError, "comparing strings with non-ASCII characters is not supported");
+                return call.TypeError("comparing strings with non-ASCII characters is not supported");
             return CryptographicOperations.FixedTimeEquals(call.Meter.CopyLatin1(a), call.Meter.CopyLatin1(b));
         }
         if (!BytesLike.CanRead(left) && !BytesLike.CanRead(right))
             throw ProgramErrors.Type(
-                "unsupported operand types(s) or combination of types: "
-                    + $"'{Classes.Of(left).FullName}' and '{Classes.Of(right).FullName}'"
+                "unsupported operand types(s) or combination of types: " + $"'{left.TypeName}' and '{right.TypeName}'"
             );
         if (left.Ref is string != right.Ref is string || !BytesLike.CanRead(left) || !BytesLike.CanRead(right))
         {
             Value wrong = left.Ref is string || !BytesLike.CanRead(left) ? left : right;
-            return call.Raise(
-                ErrorKind.TypeError,
-                $"a bytes-like object is required, not '{Classes.Of(wrong).FullName}'"
-            );
+            return call.TypeError($"a bytes-like object is required, not '{wrong.TypeName}'");
         }
         call.Work(BytesLike.Read(left).Length / 4);
         return CryptographicOperations.FixedTimeEquals(BytesLike.Read(left), BytesLike.Read(right));

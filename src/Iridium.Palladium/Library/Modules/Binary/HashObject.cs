@@ -25,24 +25,23 @@ internal sealed class HashObject(ClassObject type, DigestState? state, int size)
         new("HMAC", "hmac", Classes.Object, () => new HashObject(HmacType!, null, 0));
 
     public static NativeFunction Continue { get; } =
-        new("_continue_hash", "hash, data, offset, result, /", static (ref call) =>
+        new("_continue_hash", "hash, data, offset, result, /", (ref call) =>
             Self(ref call).Add(ref call, call[1], call.Integer(2), call[3])
         );
 
     public static MemberTable Table { get; } =
         new()
         {
-            { "update", "self, data, /", static (ref call) => Self(ref call).Add(ref call, call[1], 0, Value.None) },
-            { "digest", "self, length=None", static (ref call) => new BytesObject(Finish(ref call)) },
+            { "update", "self, data, /", (ref call) => Self(ref call).Add(ref call, call[1], 0, Value.None) },
+            { "digest", "self, length=None", (ref call) => new BytesObject(Finish(ref call)) },
             { "hexdigest", "self, length=None", Hexadecimal },
             { "copy", "self, /", Copy },
             {
                 "name",
-                static (ref call) =>
-                    (Self(ref call).Class == HmacType ? "hmac-" : "") + Self(ref call)._state.Digest.Name
+                (ref call) => (Self(ref call).Class == HmacType ? "hmac-" : "") + Self(ref call)._state.Digest.Name
             },
-            { "digest_size", static (ref call) => Self(ref call)._size },
-            { "block_size", static (ref call) => Self(ref call)._state.Digest.BlockSize },
+            { "digest_size", (ref call) => Self(ref call)._size },
+            { "block_size", (ref call) => Self(ref call)._state.Digest.BlockSize },
         };
 
     public override long Bytes => 64 + DigestState.Bytes;

@@ -27,7 +27,7 @@ internal sealed class Pbkdf2 : LibraryObject
     public static ClassObject Type { get; } = new("_PasswordKey", "hashlib", Classes.Object, () => new Pbkdf2());
 
     public static NativeFunction Continue { get; } =
-        new("_continue_key", "key, /", static (ref call) => call.Object<Pbkdf2>(0).Run(ref call));
+        new("_continue_key", "key, /", (ref call) => call.Object<Pbkdf2>(0).Run(ref call));
 
     public override long Bytes => 240 + 2 * DigestState.Bytes + _key!.Length;
 
@@ -35,13 +35,13 @@ internal sealed class Pbkdf2 : LibraryObject
     {
         Digest digest = HashModule.Find(call.String(0));
         if (digest.Size == 0)
-            return call.Raise(ErrorKind.ValueError, $"unsupported hash type {digest.Name}");
+            return call.ValueError($"unsupported hash type {digest.Name}");
         long rounds = call.Integer(3);
         if (rounds < 1)
-            return call.Raise(ErrorKind.ValueError, "iteration value must be great than 0.");
+            return call.ValueError("iteration value must be great than 0.");
         long size = call[4].IsNone ? digest.Size : call.Integer(4);
         if (size < 1)
-            return call.Raise(ErrorKind.ValueError, "key length must be greater than 0.");
+            return call.ValueError("key length must be greater than 0.");
         call.Meter.Take(3 * DigestState.Bytes);
         var made = new Pbkdf2
         {

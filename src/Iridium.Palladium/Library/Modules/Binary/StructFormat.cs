@@ -83,9 +83,7 @@ internal sealed class StructFormat
             _ => 0,
         };
 
-    /// <param name="Letter">The format character.</param>
     /// <param name="Width">The size of one value, or of one character of a string.</param>
-    /// <param name="Repeats">The repeat count.</param>
     /// <param name="Offset">The offset of the first value.</param>
     public readonly record struct Field(char Letter, int Width, int Repeats, long Offset)
     {

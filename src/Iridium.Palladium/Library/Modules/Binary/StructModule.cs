@@ -11,8 +11,8 @@ internal static class StructModule
             new MemberTable
             {
                 { "error", StructFormat.Error },
-                { "calcsize", "format, /", (ref NativeCall call) => Format(ref call).Size },
-                { "pack", "format, /, *values", (ref NativeCall call) => Pack(ref call, call.Object<TupleObject>(1)) },
+                { "calcsize", "format, /", (ref call) => Format(ref call).Size },
+                { "pack", "format, /, *values", (ref call) => Pack(ref call, call.Object<TupleObject>(1)) },
                 { "pack_into", "format, buffer, offset, /, *values", PackInto },
                 { "unpack", "format, buffer, /", Unpack },
                 { "unpack_from", "format, /, buffer, offset=0", UnpackFrom },

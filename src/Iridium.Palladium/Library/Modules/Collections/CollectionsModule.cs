@@ -19,10 +19,10 @@ internal static class CollectionsModule
             }
         )
         {
-            Types = new Dictionary<ClassObject, MemberTable>
+            Types =
             {
                 [DequeObject.Type] = DequeMembers.Table,
-                [DequeIterator.Type] = new() { { "__iter__", "self, /", static (ref call) => call[0] } },
+                [DequeIterator.Type] = new() { { "__iter__", "self, /", (ref call) => call[0] } },
             },
         };
 

@@ -14,29 +14,29 @@ internal static class DequeMembers
             { "__new__", "cls, iterable=, maxlen=None", New },
             { "__init__", "self, iterable=, maxlen=None", Initialize },
             { "__hash__", Value.None },
-            { "__len__", "self, /", static (ref call) => Self(ref call).Count },
-            { "__iter__", "self, /", static (ref call) => new DequeIterator(Self(ref call), isReversed: false) },
-            { "__reversed__", "self, /", static (ref call) => new DequeIterator(Self(ref call), isReversed: true) },
-            { "__getitem__", "self, key, /", static (ref call) => Self(ref call)[ResolveIndex(ref call)] },
+            { "__len__", "self, /", (ref call) => Self(ref call).Count },
+            { "__iter__", "self, /", (ref call) => new DequeIterator(Self(ref call), isReversed: false) },
+            { "__reversed__", "self, /", (ref call) => new DequeIterator(Self(ref call), isReversed: true) },
+            { "__getitem__", "self, key, /", (ref call) => Self(ref call)[ResolveIndex(ref call)] },
             { "__setitem__", "self, key, value, /", SetItem },
             { "__delitem__", "self, key, /", DeleteItem },
             { "__contains__", "self, value, /", Contains },
             { "__add__", "self, value, /", Add },
-            { "__iadd__", "self, value, /", static (ref call) => Extend(ref call, call[0]) },
+            { "__iadd__", "self, value, /", (ref call) => Extend(ref call, call[0]) },
             { "__mul__", "self, value, /", Multiply },
             { "__rmul__", "self, value, /", Multiply },
             { "__imul__", "self, value, /", MultiplyInPlace },
-            { "maxlen", static (ref call) => Self(ref call).MaxLength is >= 0 and var max ? max : Value.None },
+            { "maxlen", (ref call) => Self(ref call).MaxLength is >= 0 and var max ? max : Value.None },
             { "append", "self, item, /", Append },
             { "appendleft", "self, item, /", AppendLeft },
             { "pop", "self, /", Pop },
             { "popleft", "self, /", PopLeft },
-            { "extend", "self, iterable, /", static (ref call) => Extend(ref call, Value.None) },
-            { "extendleft", "self, iterable, /", static (ref call) => Extend(ref call, Value.None, atStart: true) },
+            { "extend", "self, iterable, /", (ref call) => Extend(ref call, Value.None) },
+            { "extendleft", "self, iterable, /", (ref call) => Extend(ref call, Value.None, atStart: true) },
             {
                 "clear",
                 "self, /",
-                static (ref call) =>
+                (ref call) =>
                 {
                     Self(ref call).Clear();
                     return Value.None;
@@ -59,7 +59,7 @@ internal static class DequeMembers
     private static DequeObject Self(ref NativeCall call) =>
         call[0].Ref as DequeObject
         ?? throw ProgramErrors.Type(
-            $"descriptor requires a 'collections.deque' object but received a '{Classes.Of(call[0]).FullName}'"
+            $"descriptor requires a 'collections.deque' object but received a '{call[0].TypeName}'"
         );
 
     private static Value New(ref NativeCall call)
@@ -79,7 +79,7 @@ internal static class DequeMembers
         {
             deque.MaxLength = call.Integer(2);
             if (deque.MaxLength < 0)
-                return call.Raise(ErrorKind.ValueError, "maxlen must be non-negative");
+                return call.ValueError("maxlen must be non-negative");
         }
         if (!call.Has(1))
             return deque;
@@ -95,7 +95,7 @@ internal static class DequeMembers
     {
         Value key = PlainData.Unwrap(call[1]);
         if (!key.IsIntegral && key.Ref is not BigIntegerObject)
-            throw ProgramErrors.Type($"sequence index must be integer, not '{Classes.Of(key).FullName}'");
+            throw ProgramErrors.Type($"sequence index must be integer, not '{key.TypeName}'");
         int count = Self(ref call).Count;
         long index = key.Bits < 0 ? key.Bits + count : key.Bits;
         return key.IsIntegral && (ulong)index < (ulong)count
@@ -201,10 +201,7 @@ internal static class DequeMembers
     private static Value Add(ref NativeCall call)
     {
         if (call[1].Ref is not DequeObject other)
-            return call.Raise(
-                ErrorKind.TypeError,
-                $"can only concatenate deque (not \"{Classes.Of(call[1]).FullName}\") to deque"
-            );
+            return call.TypeError($"can only concatenate deque (not \"{call[1].TypeName}\") to deque");
         Value[] items = call.Meter.Concat<Value>(Self(ref call).ToArray(call.Meter), other.ToArray(call.Meter));
         return CreateLike(ref call, items);
     }

@@ -33,9 +33,7 @@ internal static class DateFormat
         "Sunday",
     ];
 
-    /// <param name="heap">The heap to charge.</param>
     /// <param name="format">The format. A <c>-</c> after the percent sign omits zero padding.</param>
-    /// <param name="moment">The value to format.</param>
     /// <param name="clock">A time of day, whose zone is formatted without a date.</param>
     public static string Write(Heap heap, string format, DateTimeObject moment, TimeObject? clock = null)
     {

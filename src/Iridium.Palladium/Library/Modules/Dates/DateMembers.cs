@@ -15,26 +15,22 @@ internal static class DateMembers
             { "min", new DateObject(0) },
             { "max", new DateObject(DayObject.MaxDays - 1) },
             { "resolution", TimeDeltaObject.Of(1, 0) },
-            { "year", (ref NativeCall call) => Self(ref call).Date.Year },
-            { "month", (ref NativeCall call) => Self(ref call).Date.Month },
-            { "day", (ref NativeCall call) => Self(ref call).Date.Day },
-            { "weekday", "self, /", (ref NativeCall call) => Self(ref call).Weekday },
-            { "isoweekday", "self, /", (ref NativeCall call) => Self(ref call).Weekday + 1 },
-            { "isocalendar", "self, /", (ref NativeCall call) => FieldTuple.WeekOf(Self(ref call)) },
-            { "toordinal", "self, /", (ref NativeCall call) => Self(ref call).DayNumber + 1 },
-            { "isoformat", "self, /", (ref NativeCall call) => call.NewString(Self(ref call).Text) },
-            {
-                "ctime",
-                "self, /",
-                (ref NativeCall call) => DateFormat.Write(call.Heap, "%a %b %e %H:%M:%S %Y", Moment(ref call))
-            },
-            { "timetuple", "self, /", (ref NativeCall call) => FieldTuple.Of(call.Meter, Moment(ref call), -1) },
+            { "year", (ref call) => Self(ref call).Date.Year },
+            { "month", (ref call) => Self(ref call).Date.Month },
+            { "day", (ref call) => Self(ref call).Date.Day },
+            { "weekday", "self, /", (ref call) => Self(ref call).Weekday },
+            { "isoweekday", "self, /", (ref call) => Self(ref call).Weekday + 1 },
+            { "isocalendar", "self, /", (ref call) => FieldTuple.WeekOf(Self(ref call)) },
+            { "toordinal", "self, /", (ref call) => Self(ref call).DayNumber + 1 },
+            { "isoformat", "self, /", (ref call) => call.NewString(Self(ref call).Text) },
+            { "ctime", "self, /", (ref call) => DateFormat.Write(call.Heap, "%a %b %e %H:%M:%S %Y", Moment(ref call)) },
+            { "timetuple", "self, /", (ref call) => FieldTuple.Of(call.Meter, Moment(ref call), -1) },
             { "strftime", "self, format", Format },
             { "__format__", "self, format, /", DateClasses.Format },
             {
                 "__str__",
                 "self, /",
-                (ref NativeCall call) =>
+                (ref call) =>
                     Self(ref call).Class.IsBuiltIn
                         ? call.NewString(Self(ref call).Text)
                         : DateClasses.CallIsoFormat(ref call)
@@ -42,18 +38,16 @@ internal static class DateMembers
             { "__repr__", "self, /", Describe },
             { "replace", "self, year=, month=, day=", Replace },
             { "__replace__", "self, year=, month=, day=", Replace },
-            { "__add__", "self, other, /", (ref NativeCall call) => Add(ref call, 1) },
-            { "__radd__", "self, other, /", (ref NativeCall call) => Add(ref call, 1) },
+            { "__add__", "self, other, /", (ref call) => Add(ref call, 1) },
+            { "__radd__", "self, other, /", (ref call) => Add(ref call, 1) },
             { "__sub__", "self, other, /", Subtract },
         };
-        table.AddClassMethod("today", "cls, /", (ref NativeCall call) =>
-            call.Defer("date_from_clock", call[0], TimeModule.Clock)
-        );
+        table.AddClassMethod("today", "cls, /", (ref call) => call.Defer("date_from_clock", call[0], TimeModule.Clock));
         table.AddClassMethod("fromtimestamp", "cls, timestamp, /", FromTimestamp);
-        table.AddClassMethod("fromordinal", "cls, ordinal, /", (ref NativeCall call) =>
+        table.AddClassMethod("fromordinal", "cls, ordinal, /", (ref call) =>
             FromDay(ref call, OrdinalToDay(call.Integer(1)))
         );
-        table.AddClassMethod("fromisocalendar", "cls, year, week, day", (ref NativeCall call) =>
+        table.AddClassMethod("fromisocalendar", "cls, year, week, day", (ref call) =>
             FromDay(ref call, DayObject.DayOfIsoWeek(call.Integer(1), call.Integer(2), call.Integer(3)))
         );
         table.AddClassMethod("fromisoformat", "cls, date_string, /", FromIso);
@@ -69,7 +63,7 @@ internal static class DateMembers
     private static Value New(ref NativeCall call) =>
         DayObject.TryFindDay(call.Integer(1), call.Integer(2), call.Integer(3), out int day, out string? error)
             ? TimeDeltaMembers.WithClass(ref call, new DateObject(day))
-            : call.Raise(ErrorKind.ValueError, error);
+            : call.ValueError(error);
 
     /// <summary>Returns a date, or its midnight if called on <c>datetime</c>.</summary>
     private static Value FromDay(ref NativeCall call, int day) =>
@@ -91,12 +85,12 @@ internal static class DateMembers
     private static Value FromIso(ref NativeCall call)
     {
         if (PlainData.Unwrap(call[1]).Ref is not string text)
-            return call.Raise(ErrorKind.TypeError, "fromisoformat: argument must be str");
+            return call.TypeError("fromisoformat: argument must be str");
         if (IsoText.TryParseDate(text, out int day, out string? error))
             return FromDay(ref call, day);
         return error is not null
-            ? call.Raise(ErrorKind.ValueError, error)
-            : call.Raise(ErrorKind.ValueError, $"Invalid isoformat string: {DateClasses.Quote(call.Meter, text)}");
+            ? call.ValueError(error)
+            : call.ValueError($"Invalid isoformat string: {DateClasses.Quote(call.Meter, text)}");
     }
 
     private static Value Format(ref NativeCall call)

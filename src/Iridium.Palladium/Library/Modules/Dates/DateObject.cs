@@ -61,16 +61,14 @@ internal abstract class DayObject(ClassObject type) : LibraryObject(type)
     public static int DayOfIsoWeek(long year, long week, long weekday)
     {
         if (year is < 1 or > 9999)
-            throw ProgramErrors.Value(string.Create(CultureInfo.InvariantCulture, $"Year is out of range: {year}"));
+            throw ProgramErrors.Value($"Year is out of range: {year}");
         int fourth = new DateOnly((int)year, 1, 4).DayNumber;
         int monday = fourth - fourth % 7;
         bool isLong = week == 53 && IsoWeek(monday + 52 * 7).Year == year;
         if (week is < 1 or > 52 && !isLong)
-            throw ProgramErrors.Value(string.Create(CultureInfo.InvariantCulture, $"Invalid week: {week}"));
+            throw ProgramErrors.Value($"Invalid week: {week}");
         if (weekday is < 1 or > 7)
-            throw ProgramErrors.Value(
-                string.Create(CultureInfo.InvariantCulture, $"Invalid weekday: {weekday} (range is [1, 7])")
-            );
+            throw ProgramErrors.Value($"Invalid weekday: {weekday} (range is [1, 7])");
         return CheckDay(monday + (week - 1) * 7 + weekday - 1);
     }
 

@@ -22,65 +22,60 @@ internal static class DateTimeMembers
             { "min", new DateTimeObject(0) },
             { "max", new DateTimeObject(DateTimeObject.MaxMicroseconds - 1) },
             { "resolution", TimeDeltaObject.Of(0, 1) },
-            { "hour", (ref NativeCall call) => Self(ref call).OfDay / (3600 * TimeDeltaObject.Second) },
-            { "minute", (ref NativeCall call) => Self(ref call).OfDay / (60 * TimeDeltaObject.Second) % 60 },
-            { "second", (ref NativeCall call) => Self(ref call).OfDay / TimeDeltaObject.Second % 60 },
-            { "microsecond", (ref NativeCall call) => Self(ref call).OfDay % TimeDeltaObject.Second },
-            { "tzinfo", (ref NativeCall call) => ZoneMembers.Of(Self(ref call).Zone) },
-            { "fold", (ref NativeCall call) => Self(ref call).IsSecond ? 1 : 0 },
-            { "date", "self, /", (ref NativeCall call) => new DateObject(Self(ref call).DayNumber) },
-            {
-                "time",
-                "self, /",
-                (ref NativeCall call) => new TimeObject(Self(ref call).OfDay, null, Self(ref call).IsSecond)
-            },
-            { "timetz", "self, /", (ref NativeCall call) => DateClasses.Complete(ref call, Self(ref call).Clock) },
+            { "hour", (ref call) => Self(ref call).OfDay / (3600 * TimeDeltaObject.Second) },
+            { "minute", (ref call) => Self(ref call).OfDay / (60 * TimeDeltaObject.Second) % 60 },
+            { "second", (ref call) => Self(ref call).OfDay / TimeDeltaObject.Second % 60 },
+            { "microsecond", (ref call) => Self(ref call).OfDay % TimeDeltaObject.Second },
+            { "tzinfo", (ref call) => ZoneMembers.Of(Self(ref call).Zone) },
+            { "fold", (ref call) => Self(ref call).IsSecond ? 1 : 0 },
+            { "date", "self, /", (ref call) => new DateObject(Self(ref call).DayNumber) },
+            { "time", "self, /", (ref call) => new TimeObject(Self(ref call).OfDay, null, Self(ref call).IsSecond) },
+            { "timetz", "self, /", (ref call) => DateClasses.Complete(ref call, Self(ref call).Clock) },
             {
                 "isoformat",
                 "self, sep='T', timespec='auto'",
-                (ref NativeCall call) => call.NewString(IsoText.Of(Self(ref call), Separator(ref call), call.String(2)))
+                (ref call) => call.NewString(IsoText.Of(Self(ref call), Separator(ref call), call.String(2)))
             },
             {
                 "timetuple",
                 "self, /",
-                (ref NativeCall call) => FieldTuple.Of(call.Meter, Self(ref call), DstFlagOf(Self(ref call)))
+                (ref call) => FieldTuple.Of(call.Meter, Self(ref call), DstFlagOf(Self(ref call)))
             },
             {
                 "utctimetuple",
                 "self, /",
-                (ref NativeCall call) =>
-                    FieldTuple.Of(call.Meter, new DateTimeObject(DateTimeObject.Check(Self(ref call).Utc)), 0)
+                (ref call) => FieldTuple.Of(call.Meter, new DateTimeObject(DateTimeObject.Check(Self(ref call).Utc)), 0)
             },
             { "timestamp", "self, /", Timestamp },
-            { "utcoffset", "self, /", (ref NativeCall call) => DateTimeModule.Duration(Self(ref call).Offset) },
-            { "dst", "self, /", (ref NativeCall call) => ZoneMembers.Saving(Self(ref call).Zone, Self(ref call)) },
-            { "tzname", "self, /", (ref NativeCall call) => ZoneMembers.Name(Self(ref call).Zone, Self(ref call)) },
+            { "utcoffset", "self, /", (ref call) => DateTimeModule.Duration(Self(ref call).Offset) },
+            { "dst", "self, /", (ref call) => ZoneMembers.Saving(Self(ref call).Zone, Self(ref call)) },
+            { "tzname", "self, /", (ref call) => ZoneMembers.Name(Self(ref call).Zone, Self(ref call)) },
             { "astimezone", "self, tz=None", InZone },
             { "__repr__", "self, /", Describe },
             { "replace", Changes, Replace },
             { "__replace__", Changes, Replace },
-            { "__add__", "self, other, /", (ref NativeCall call) => Add(ref call, 1) },
-            { "__radd__", "self, other, /", (ref NativeCall call) => Add(ref call, 1) },
+            { "__add__", "self, other, /", (ref call) => Add(ref call, 1) },
+            { "__radd__", "self, other, /", (ref call) => Add(ref call, 1) },
             { "__sub__", "self, other, /", Subtract },
         };
-        table.AddClassMethod("now", "cls, tz=None", (ref NativeCall call) =>
+        table.AddClassMethod("now", "cls, tz=None", (ref call) =>
         {
             ZoneMembers.Read(call[1]);
             return call.Defer("datetime_from_clock", call[0], TimeModule.Clock, call[1]);
         });
-        table.AddClassMethod("utcnow", "cls, /", (ref NativeCall call) =>
+        table.AddClassMethod("utcnow", "cls, /", (ref call) =>
             call.Defer("datetime_from_clock", call[0], TimeModule.Clock, Value.None)
         );
-        table.AddClassMethod("today", "cls, /", (ref NativeCall call) =>
+        table.AddClassMethod("today", "cls, /", (ref call) =>
             call.Defer("datetime_from_clock", call[0], TimeModule.Clock, Value.None)
         );
         table.AddClassMethod("fromtimestamp", "cls, timestamp, tz=None", FromTimestamp);
-        table.AddClassMethod("utcfromtimestamp", "cls, timestamp, /", (ref NativeCall call) =>
+        table.AddClassMethod("utcfromtimestamp", "cls, timestamp, /", (ref call) =>
             DateClasses.CompleteAsSubclass(ref call, new DateTimeObject(FromTimestamp(call[1])))
         );
         table.AddClassMethod("combine", "cls, date, time, tzinfo=", Combine);
         table.AddClassMethod("fromisoformat", "cls, date_string, /", FromIso);
-        table.AddClassMethod("strptime", "cls, date_string, format, /", (ref NativeCall call) =>
+        table.AddClassMethod("strptime", "cls, date_string, format, /", (ref call) =>
             DateParser.Parse(ref call, 1, out _) is { } parsed
                 ? DateClasses.CompleteAsSubclass(ref call, parsed)
                 : default
@@ -150,7 +145,7 @@ internal static class DateTimeMembers
     private static Value New(ref NativeCall call)
     {
         if (!DayObject.TryFindDay(call.Integer(1), call.Integer(2), call.Integer(3), out int day, out string? error))
-            return call.Raise(ErrorKind.ValueError, error);
+            return call.ValueError(error);
         long clock = TimeObject.Of(call.Integer(4), call.Integer(5), call.Integer(6), call.Integer(7));
         return DateClasses.Complete(
             ref call,
@@ -228,7 +223,7 @@ internal static class DateTimeMembers
             return TimeDeltaObject.Of(0, moment.Microseconds - other.Microseconds);
         return moment.Offset.HasValue == other.Offset.HasValue
             ? TimeDeltaObject.Of(0, moment.Utc - other.Utc)
-            : call.Raise(ErrorKind.TypeError, "can't subtract offset-naive and offset-aware datetimes");
+            : call.TypeError("can't subtract offset-naive and offset-aware datetimes");
     }
 
     private static Value FromTimestamp(ref NativeCall call)
@@ -243,15 +238,9 @@ internal static class DateTimeMembers
     private static Value Combine(ref NativeCall call)
     {
         if (call[1].Ref is not DayObject day)
-            return call.Raise(
-                ErrorKind.TypeError,
-                $"combine() argument 1 must be datetime.date, not {Classes.Of(call[1]).FullName}"
-            );
+            return call.TypeError($"combine() argument 1 must be datetime.date, not {call[1].TypeName}");
         if (call[2].Ref is not TimeObject clock)
-            return call.Raise(
-                ErrorKind.TypeError,
-                $"combine() argument 2 must be datetime.time, not {Classes.Of(call[2]).FullName}"
-            );
+            return call.TypeError($"combine() argument 2 must be datetime.time, not {call[2].TypeName}");
         ZoneObject? zone = call.Has(3) ? ZoneMembers.Read(call[3]) : clock.Zone;
         return DateClasses.CompleteAsSubclass(
             ref call,
@@ -262,11 +251,11 @@ internal static class DateTimeMembers
     private static Value FromIso(ref NativeCall call)
     {
         if (PlainData.Unwrap(call[1]).Ref is not string text)
-            return call.Raise(ErrorKind.TypeError, "fromisoformat: argument must be str");
+            return call.TypeError("fromisoformat: argument must be str");
         if (IsoText.TryParse(text, out DateTimeObject? moment, out string? error))
             return DateClasses.CompleteAsSubclass(ref call, moment!);
         return error is not null
-            ? call.Raise(ErrorKind.ValueError, error)
-            : call.Raise(ErrorKind.ValueError, $"Invalid isoformat string: {DateClasses.Quote(call.Meter, text)}");
+            ? call.ValueError(error)
+            : call.ValueError($"Invalid isoformat string: {DateClasses.Quote(call.Meter, text)}");
     }
 }

@@ -23,7 +23,7 @@ internal static class DateTimeModule
         )
         {
             Price = 4,
-            Types = new Dictionary<ClassObject, MemberTable>
+            Types =
             {
                 [DateObject.Type] = DateMembers.Table,
                 [DateTimeObject.Type] = DateTimeMembers.Table,

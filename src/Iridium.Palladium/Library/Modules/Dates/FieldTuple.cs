@@ -31,7 +31,6 @@ internal static class FieldTuple
     public static MemberTable WeekTable { get; } =
         Make(WeekType, "datetime.IsoCalendarDate", "year", "week", "weekday");
 
-    /// <param name="moment">A date and time.</param>
     /// <param name="isSummer">The daylight saving flag: 1, 0, or -1 if unknown.</param>
     public static TupleObject Of(Meter meter, DateTimeObject moment, int isSummer)
     {
@@ -66,10 +65,7 @@ internal static class FieldTuple
     public static Value Field(ref NativeCall call, ClassObject type, int index) =>
         call[0].Ref is TupleObject tuple && index < tuple.Count
             ? tuple[index]
-            : call.Raise(
-                ErrorKind.TypeError,
-                $"descriptor for '{type.Name}' objects doesn't apply to a '{call.TypeNameAt(0)}' object"
-            );
+            : call.TypeError($"descriptor for '{type.Name}' objects doesn't apply to a '{call.TypeNameAt(0)}' object");
 
     /// <summary>Appends a short description of an item, which a program can set to any value.</summary>
     public static void AppendItem(ref TextBuffer text, string prefix, Value item)
@@ -93,14 +89,13 @@ internal static class FieldTuple
             {
                 "__new__",
                 "cls, sequence, /",
-                (ref NativeCall call) =>
+                (ref call) =>
                 {
                     if (!Iterables.TryGet(ref call, call[1], out ReadOnlySpan<Value> items))
                         return Iterables.Leave(ref call, 1);
                     return items.Length >= names.Length
                         ? new TupleObject(call.Meter.Copy(items[..names.Length]), type)
-                        : call.Raise(
-                            ErrorKind.TypeError,
+                        : call.TypeError(
                             $"{fullName}() takes an at least {names.Length}-sequence ({items.Length}-sequence given)"
                         );
                 }
@@ -108,7 +103,7 @@ internal static class FieldTuple
             {
                 "__repr__",
                 "self, /",
-                (ref NativeCall call) =>
+                (ref call) =>
                 {
                     ReadOnlySpan<Value> items = call.Object<TupleObject>(0).Items;
                     var text = new TextBuffer(call.Heap);
@@ -127,10 +122,10 @@ internal static class FieldTuple
         for (int index = 0; index < names.Length; index++)
         {
             int place = index;
-            table.Add(names[index], (ref NativeCall call) => Field(ref call, type, place));
+            table.Add(names[index], (ref call) => Field(ref call, type, place));
         }
         foreach (string name in type == TimeType ? ["tm_zone", "tm_gmtoff"] : Array.Empty<string>())
-            table.Add(name, (ref NativeCall call) =>
+            table.Add(name, (ref call) =>
                 call.Object<TupleObject>(0).Attributes?.Get(name) is { IsBound: true } known ? known : Value.None
             );
         return table;

@@ -60,7 +60,7 @@ internal sealed class ProgramZone(Value owner) : ZoneObject(Type)
             ? null
             : PlainData.Unwrap(ResultAt(2)).String
                 ?? throw ProgramErrors.Type(
-                    $"tzinfo.tzname() must return None or a string, not '{Classes.Of(ResultAt(2)).FullName}'"
+                    $"tzinfo.tzname() must return None or a string, not '{ResultAt(2).TypeName}'"
                 );
 
     public override long OffsetAtUtc(long utc, out bool isSecond) =>
@@ -88,9 +88,7 @@ internal sealed class ProgramZone(Value owner) : ZoneObject(Type)
         if (reply.IsNone)
             return null;
         if (reply.Ref is not TimeDeltaObject duration)
-            throw ProgramErrors.Type(
-                $"tzinfo.{method}() must return None or timedelta, not '{Classes.Of(reply).FullName}'"
-            );
+            throw ProgramErrors.Type($"tzinfo.{method}() must return None or timedelta, not '{reply.TypeName}'");
         return Int128.Abs(duration.Total) < TimeDeltaObject.Day
             ? (long)duration.Total
             : throw ProgramErrors.Value(

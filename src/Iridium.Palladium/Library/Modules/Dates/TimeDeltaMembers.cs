@@ -25,34 +25,30 @@ internal static class TimeDeltaMembers
             { "min", TimeDeltaObject.Of(-999_999_999, 0) },
             { "max", TimeDeltaObject.Of(999_999_999, TimeDeltaObject.Day - 1) },
             { "resolution", TimeDeltaObject.Of(0, 1) },
-            { "days", (ref NativeCall call) => Self(ref call).Days },
-            { "seconds", (ref NativeCall call) => Self(ref call).Seconds },
-            { "microseconds", (ref NativeCall call) => Self(ref call).Microseconds },
+            { "days", (ref call) => Self(ref call).Days },
+            { "seconds", (ref call) => Self(ref call).Seconds },
+            { "microseconds", (ref call) => Self(ref call).Microseconds },
             {
                 "total_seconds",
                 "self, /",
-                (ref NativeCall call) =>
+                (ref call) =>
                     Self(ref call).ShortTotal is { } total
                         ? (double)total / TimeDeltaObject.Second
                         : ToSeconds(call.Meter, Self(ref call))
             },
-            { "__repr__", "self, /", (ref NativeCall call) => call.NewString(Self(ref call).Describe()) },
-            { "__str__", "self, /", (ref NativeCall call) => call.NewString(Self(ref call).ToString()) },
-            { "__bool__", "self, /", (ref NativeCall call) => Self(ref call) is not { Days: 0, OfDay: 0 } },
-            {
-                "__neg__",
-                "self, /",
-                (ref NativeCall call) => TimeDeltaObject.Of(-Self(ref call).Days, -Self(ref call).OfDay)
-            },
-            { "__pos__", "self, /", (ref NativeCall call) => call[0] },
-            { "__abs__", "self, /", (ref NativeCall call) => TimeDeltaObject.Of(Int128.Abs(Self(ref call).Total)) },
-            { "__add__", "self, other, /", (ref NativeCall call) => Add(ref call, 1) },
-            { "__radd__", "self, other, /", (ref NativeCall call) => Add(ref call, 1) },
-            { "__sub__", "self, other, /", (ref NativeCall call) => Add(ref call, -1) },
+            { "__repr__", "self, /", (ref call) => call.NewString(Self(ref call).Describe()) },
+            { "__str__", "self, /", (ref call) => call.NewString(Self(ref call).ToString()) },
+            { "__bool__", "self, /", (ref call) => Self(ref call) is not { Days: 0, OfDay: 0 } },
+            { "__neg__", "self, /", (ref call) => TimeDeltaObject.Of(-Self(ref call).Days, -Self(ref call).OfDay) },
+            { "__pos__", "self, /", (ref call) => call[0] },
+            { "__abs__", "self, /", (ref call) => TimeDeltaObject.Of(Int128.Abs(Self(ref call).Total)) },
+            { "__add__", "self, other, /", (ref call) => Add(ref call, 1) },
+            { "__radd__", "self, other, /", (ref call) => Add(ref call, 1) },
+            { "__sub__", "self, other, /", (ref call) => Add(ref call, -1) },
             {
                 "__rsub__",
                 "self, other, /",
-                (ref NativeCall call) =>
+                (ref call) =>
                     call[1].Ref is TimeDeltaObject other
                         ? TimeDeltaObject.Of(other.Total - Self(ref call).Total)
                         : SingletonObject.NotImplemented
@@ -119,9 +115,7 @@ internal static class TimeDeltaMembers
             else if (PlainData.IsNumber(value))
                 sum += PlainData.Integer(value) * unit;
             else
-                throw ProgramErrors.Type(
-                    $"unsupported type for timedelta {name} component: {Classes.Of(value).FullName}"
-                );
+                throw ProgramErrors.Type($"unsupported type for timedelta {name} component: {value.TypeName}");
         }
         // Ties round the total number of microseconds to even.
         int odd = sum.IsEven ? 0 : 1;

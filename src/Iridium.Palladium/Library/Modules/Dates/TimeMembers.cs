@@ -17,21 +17,21 @@ internal static class TimeMembers
             { "min", new TimeObject(0) },
             { "max", new TimeObject(TimeDeltaObject.Day - 1) },
             { "resolution", TimeDeltaObject.Of(0, 1) },
-            { "hour", (ref NativeCall call) => Self(ref call).Microseconds / (3600 * TimeDeltaObject.Second) },
-            { "minute", (ref NativeCall call) => Self(ref call).Microseconds / (60 * TimeDeltaObject.Second) % 60 },
-            { "second", (ref NativeCall call) => Self(ref call).Microseconds / TimeDeltaObject.Second % 60 },
-            { "microsecond", (ref NativeCall call) => Self(ref call).Microseconds % TimeDeltaObject.Second },
-            { "tzinfo", (ref NativeCall call) => ZoneMembers.Of(Self(ref call).Zone) },
-            { "fold", (ref NativeCall call) => Self(ref call).IsSecond ? 1 : 0 },
+            { "hour", (ref call) => Self(ref call).Microseconds / (3600 * TimeDeltaObject.Second) },
+            { "minute", (ref call) => Self(ref call).Microseconds / (60 * TimeDeltaObject.Second) % 60 },
+            { "second", (ref call) => Self(ref call).Microseconds / TimeDeltaObject.Second % 60 },
+            { "microsecond", (ref call) => Self(ref call).Microseconds % TimeDeltaObject.Second },
+            { "tzinfo", (ref call) => ZoneMembers.Of(Self(ref call).Zone) },
+            { "fold", (ref call) => Self(ref call).IsSecond ? 1 : 0 },
             {
                 "isoformat",
                 "self, timespec='auto'",
-                (ref NativeCall call) => call.NewString(Text(Self(ref call), call.String(1)))
+                (ref call) => call.NewString(Text(Self(ref call), call.String(1)))
             },
             {
                 "__str__",
                 "self, /",
-                (ref NativeCall call) =>
+                (ref call) =>
                     Self(ref call).Class.IsBuiltIn
                         ? call.NewString(Text(Self(ref call), "auto"))
                         : DateClasses.CallIsoFormat(ref call)
@@ -39,9 +39,9 @@ internal static class TimeMembers
             { "__repr__", "self, /", Describe },
             { "strftime", "self, format", Format },
             { "__format__", "self, format, /", DateClasses.Format },
-            { "utcoffset", "self, /", (ref NativeCall call) => DateTimeModule.Duration(Self(ref call).Offset) },
-            { "dst", "self, /", (ref NativeCall call) => ZoneMembers.Saving(Self(ref call).Zone, null) },
-            { "tzname", "self, /", (ref NativeCall call) => ZoneMembers.Name(Self(ref call).Zone, null) },
+            { "utcoffset", "self, /", (ref call) => DateTimeModule.Duration(Self(ref call).Offset) },
+            { "dst", "self, /", (ref call) => ZoneMembers.Saving(Self(ref call).Zone, null) },
+            { "tzname", "self, /", (ref call) => ZoneMembers.Name(Self(ref call).Zone, null) },
             { "replace", Changes, Replace },
             { "__replace__", Changes, Replace },
         };
@@ -123,13 +123,13 @@ internal static class TimeMembers
     private static Value FromIso(ref NativeCall call)
     {
         if (PlainData.Unwrap(call[1]).Ref is not string text)
-            return call.Raise(ErrorKind.TypeError, "fromisoformat: argument must be str");
+            return call.TypeError("fromisoformat: argument must be str");
         return IsoText.TryParseTime(
             text.AsSpan(text.StartsWith('T') ? 1 : 0),
             out long microseconds,
             out ZoneObject? zone
         )
             ? DateClasses.CompleteAsSubclass(ref call, new TimeObject(microseconds, zone))
-            : call.Raise(ErrorKind.ValueError, $"Invalid isoformat string: {DateClasses.Quote(call.Meter, text)}");
+            : call.ValueError($"Invalid isoformat string: {DateClasses.Quote(call.Meter, text)}");
     }
 }

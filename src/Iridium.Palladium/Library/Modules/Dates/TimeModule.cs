@@ -11,11 +11,11 @@ internal static class TimeModule
 
     /// <summary>Returns the milliseconds since 1970 for the prelude to convert.</summary>
     public static NativeFunction Clock { get; } =
-        new("_clock", "", (ref NativeCall call) => call.RequestFromHost(HostRequestKind.Clock));
+        new("_clock", "", (ref call) => call.RequestFromHost(HostRequestKind.Clock));
 
     /// <summary>Milliseconds since an arbitrary point. Setting the wall clock does not affect them.</summary>
     private static NativeFunction MonotonicClock { get; } =
-        new("_monotonic_clock", "", (ref NativeCall call) => call.RequestFromHost(HostRequestKind.Clock, 1));
+        new("_monotonic_clock", "", (ref call) => call.RequestFromHost(HostRequestKind.Clock, 1));
 
     public static NativeModule Module { get; } =
         new(
@@ -24,24 +24,24 @@ internal static class TimeModule
             {
                 { "_clock", Clock },
                 { "_monotonic_clock", MonotonicClock },
-                { "time", "", (ref NativeCall call) => call.Defer("time_seconds", Clock) },
-                { "monotonic", "", (ref NativeCall call) => call.Defer("time_seconds", MonotonicClock) },
-                { "perf_counter", "", (ref NativeCall call) => call.Defer("time_seconds", MonotonicClock) },
-                { "process_time", "", (ref NativeCall call) => call.Defer("time_seconds", MonotonicClock) },
-                { "time_ns", "", (ref NativeCall call) => call.Defer("time_nanoseconds", Clock) },
-                { "monotonic_ns", "", (ref NativeCall call) => call.Defer("time_nanoseconds", MonotonicClock) },
-                { "perf_counter_ns", "", (ref NativeCall call) => call.Defer("time_nanoseconds", MonotonicClock) },
-                { "process_time_ns", "", (ref NativeCall call) => call.Defer("time_nanoseconds", MonotonicClock) },
+                { "time", "", (ref call) => call.Defer("time_seconds", Clock) },
+                { "monotonic", "", (ref call) => call.Defer("time_seconds", MonotonicClock) },
+                { "perf_counter", "", (ref call) => call.Defer("time_seconds", MonotonicClock) },
+                { "process_time", "", (ref call) => call.Defer("time_seconds", MonotonicClock) },
+                { "time_ns", "", (ref call) => call.Defer("time_nanoseconds", Clock) },
+                { "monotonic_ns", "", (ref call) => call.Defer("time_nanoseconds", MonotonicClock) },
+                { "perf_counter_ns", "", (ref call) => call.Defer("time_nanoseconds", MonotonicClock) },
+                { "process_time_ns", "", (ref call) => call.Defer("time_nanoseconds", MonotonicClock) },
                 { "sleep", "seconds, /", Sleep },
-                { "gmtime", "seconds=None, /", (ref NativeCall call) => Split(ref call, "GMT") },
-                { "localtime", "seconds=None, /", (ref NativeCall call) => Split(ref call, "UTC") },
+                { "gmtime", "seconds=None, /", (ref call) => Split(ref call, "GMT") },
+                { "localtime", "seconds=None, /", (ref call) => Split(ref call, "UTC") },
                 { "mktime", "t, /", ToSeconds },
                 { "strftime", "format, t=None, /", Format },
                 { "strptime", "string, format='%a %b %d %H:%M:%S %Y', /", Parse },
                 {
                     "asctime",
                     "t=None, /",
-                    (ref NativeCall call) =>
+                    (ref call) =>
                         call[0].IsNone
                             ? call.Defer("time_with_now", call.Function!, Clock)
                             : DateFormat.Write(call.Heap, "%a %b %e %H:%M:%S %Y", Read(ref call, 0))
@@ -49,7 +49,7 @@ internal static class TimeModule
                 {
                     "ctime",
                     "seconds=None, /",
-                    (ref NativeCall call) =>
+                    (ref call) =>
                         call[0].IsNone
                             ? call.Defer("time_with_clock", call.Function!, Clock)
                             : DateFormat.Write(call.Heap, "%a %b %e %H:%M:%S %Y", WholeSeconds(call[0]))
@@ -63,16 +63,16 @@ internal static class TimeModule
         )
         {
             Price = 6,
-            Types = new Dictionary<ClassObject, MemberTable> { [FieldTuple.TimeType] = FieldTuple.TimeTable },
+            Types = { [FieldTuple.TimeType] = FieldTuple.TimeTable },
         };
 
     private static Value Sleep(ref NativeCall call)
     {
         double seconds = call.Float(0);
         if (seconds < 0)
-            return call.Raise(ErrorKind.ValueError, "sleep length must be non-negative");
+            return call.ValueError("sleep length must be non-negative");
         if (double.IsNaN(seconds))
-            return call.Raise(ErrorKind.ValueError, "Invalid value NaN (not a number)");
+            return call.ValueError("Invalid value NaN (not a number)");
         // CPython counts nanoseconds in 64 bits.
         if (seconds > long.MaxValue / 1e9)
             return call.Raise(ErrorKind.OverflowError, "timestamp out of range for platform time_t");

@@ -21,7 +21,7 @@ internal static class ZoneInfoModule
         )
         {
             Price = 20,
-            Types = new Dictionary<ClassObject, MemberTable> { [RegionZone.Type] = ZoneMembers.Region },
+            Types = { [RegionZone.Type] = ZoneMembers.Region },
         };
 
     private static Value FindAll(ref NativeCall call)

@@ -11,18 +11,18 @@ internal static class ZoneMembers
             {
                 "utcoffset",
                 "self, dt, /",
-                (ref NativeCall call) =>
+                (ref call) =>
                     Moment(ref call) is { } moment
                         ? DateTimeModule.Duration(Self(ref call).OffsetAt(moment.Microseconds, moment.IsSecond))
                         : DateTimeModule.Duration(new TimeObject(0, Self(ref call)).Offset)
             },
-            { "dst", "self, dt, /", (ref NativeCall call) => Saving(Self(ref call), Moment(ref call)) },
-            { "tzname", "self, dt, /", (ref NativeCall call) => Name(Self(ref call), Moment(ref call)) },
+            { "dst", "self, dt, /", (ref call) => Saving(Self(ref call), Moment(ref call)) },
+            { "tzname", "self, dt, /", (ref call) => Name(Self(ref call), Moment(ref call)) },
             { "fromutc", "self, dt, /", FromUtc },
             {
                 "__repr__",
                 "self, /",
-                (ref NativeCall call) =>
+                (ref call) =>
                     call[0].Ref is ZoneObject zone
                         ? call.NewString(Describe(call.Meter, zone))
                         : call.Call(StandardLibrary.Instance.Members[Classes.Object]["__repr__"], call[0])
@@ -36,15 +36,15 @@ internal static class ZoneMembers
             { "utc", FixedZone.Utc },
             { "min", new FixedZone(-1439 * 60 * TimeDeltaObject.Second, null) },
             { "max", new FixedZone(1439 * 60 * TimeDeltaObject.Second, null) },
-            { "__str__", "self, /", (ref NativeCall call) => call.NewString(call.Object<FixedZone>(0).Text) },
+            { "__str__", "self, /", (ref call) => call.NewString(call.Object<FixedZone>(0).Text) },
         };
 
     public static MemberTable Region { get; } =
         new()
         {
             { "__new__", "cls, key", NewRegion },
-            { "key", (ref NativeCall call) => call.Object<RegionZone>(0).Key },
-            { "__str__", "self, /", (ref NativeCall call) => call.Object<RegionZone>(0).Key },
+            { "key", (ref call) => call.Object<RegionZone>(0).Key },
+            { "__str__", "self, /", (ref call) => call.Object<RegionZone>(0).Key },
         };
 
     public static Value Of(ZoneObject? zone) => zone is null ? Value.None : zone.Visible;
@@ -58,8 +58,7 @@ internal static class ZoneMembers
                     Classes.Of(value).IsSubclassOf(ZoneObject.BaseType)
                         ? new ProgramZone(value)
                         : throw ProgramErrors.Type(
-                            $"tzinfo argument must be None or of a tzinfo subclass, not type "
-                                + $"'{Classes.Of(value).FullName}'"
+                            $"tzinfo argument must be None or of a tzinfo subclass, not type " + $"'{value.TypeName}'"
                         )
                 );
 
@@ -99,7 +98,7 @@ internal static class ZoneMembers
             : call[1].Ref as DateTimeObject
                 ?? throw ProgramErrors.Type(
                     $"{call.Function!.Name}(dt) argument must be a datetime instance or None, not "
-                        + $"{Classes.Of(call[1]).FullName}"
+                        + $"{call[1].TypeName}"
                 );
 
     private static Value FromUtc(ref NativeCall call)
@@ -123,10 +122,7 @@ internal static class ZoneMembers
     private static Value NewFixed(ref NativeCall call)
     {
         if (call[1].Ref is not TimeDeltaObject offset)
-            return call.Raise(
-                ErrorKind.TypeError,
-                $"timezone() argument 1 must be datetime.timedelta, not {Classes.Of(call[1]).FullName}"
-            );
+            return call.TypeError($"timezone() argument 1 must be datetime.timedelta, not {call[1].TypeName}");
         if (Int128.Abs(offset.Total) >= TimeDeltaObject.Day)
             throw DateTimeModule.InvalidOffset(offset);
         string? name = call.Has(2) ? call.String(2) : null;

@@ -101,30 +101,30 @@ internal static class ContextMembers
                     + "traps=None",
                 New
             },
-            { "__repr__", "self, /", (ref NativeCall call) => call.NewString(Self(ref call).Describe()) },
+            { "__repr__", "self, /", (ref call) => call.NewString(Self(ref call).Describe()) },
             { "create_decimal", "self, a='0', /", Create },
             {
                 "create_decimal_from_float",
                 "self, f, /",
-                (ref NativeCall call) =>
+                (ref call) =>
                     DecimalMembers.Charged(
                         ref call,
                         Self(ref call).Finish(DecimalObject.Of(call.Float(1)).Charge(call.Meter))
                     )
             },
-            { "Etiny", "self, /", (ref NativeCall call) => Self(ref call).Emin - Self(ref call).Precision + 1 },
-            { "Etop", "self, /", (ref NativeCall call) => Self(ref call).Emax - Self(ref call).Precision + 1 },
-            { "__copy__", "self, /", (ref NativeCall call) => Self(ref call).Copy(call.Heap) },
-            { "copy", "self, /", (ref NativeCall call) => Self(ref call).Copy(call.Heap) },
-            { "clear_flags", "self, /", (ref NativeCall call) => Clear(Self(ref call).Flags) },
-            { "clear_traps", "self, /", (ref NativeCall call) => Clear(Self(ref call).Traps) },
+            { "Etiny", "self, /", (ref call) => Self(ref call).Emin - Self(ref call).Precision + 1 },
+            { "Etop", "self, /", (ref call) => Self(ref call).Emax - Self(ref call).Precision + 1 },
+            { "__copy__", "self, /", (ref call) => Self(ref call).Copy(call.Heap) },
+            { "copy", "self, /", (ref call) => Self(ref call).Copy(call.Heap) },
+            { "clear_flags", "self, /", (ref call) => Clear(Self(ref call).Flags) },
+            { "clear_traps", "self, /", (ref call) => Clear(Self(ref call).Traps) },
         };
         foreach (string name in Settings)
         {
             table.Add(
                 name,
-                (ref NativeCall call) => Get(Self(ref call), name),
-                (ref NativeCall call) =>
+                (ref call) => Get(Self(ref call), name),
+                (ref call) =>
                 {
                     Set(Self(ref call), name, call[1]);
                     return Value.None;
@@ -140,7 +140,7 @@ internal static class ContextMembers
     {
         foreach ((string parameters, string names) in Operations)
         foreach (string[] name in names.Split(' ').Select(name => name.Split(':')))
-            table.Add(name[0], parameters, (ref NativeCall call) => Apply(ref call, name[^1]));
+            table.Add(name[0], parameters, (ref call) => Apply(ref call, name[^1]));
     }
 
     /// <summary>Runs a <c>Decimal</c> method with this context as the current one.</summary>

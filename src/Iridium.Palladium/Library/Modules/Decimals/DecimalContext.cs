@@ -153,7 +153,6 @@ internal sealed class DecimalContext : LibraryObject
     }
 
     /// <summary>Records a signal and raises it if it is trapped.</summary>
-    /// <param name="signal">The signal.</param>
     /// <param name="condition">The more specific condition.</param>
     public void Signal(string signal, string? condition = null)
     {
@@ -273,10 +272,8 @@ internal sealed class DecimalContext : LibraryObject
     }
 
     /// <summary>Whether an inexact result is rounded away from zero.</summary>
-    /// <param name="rounding">The rounding mode.</param>
     /// <param name="half">How the dropped digits compare with half a unit.</param>
     /// <param name="lastDigit">The last digit that is kept.</param>
-    /// <param name="isNegative">The sign of the number.</param>
     public static bool RoundsUp(DecimalRounding rounding, int half, int lastDigit, bool isNegative) =>
         rounding switch
         {

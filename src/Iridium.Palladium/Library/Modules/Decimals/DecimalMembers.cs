@@ -26,58 +26,32 @@ internal static class DecimalMembers
             {
                 "__repr__",
                 "self, /",
-                (ref NativeCall call) =>
-                    call.Meter.Interpolate($"Decimal('{DecimalText.Of(call.Heap, ChargedSelf(ref call))}')")
+                (ref call) => call.Meter.Interpolate($"Decimal('{DecimalText.Of(call.Heap, ChargedSelf(ref call))}')")
             },
-            {
-                "__str__",
-                "self, /",
-                (ref NativeCall call) => call.NewString(DecimalText.Of(call.Heap, ChargedSelf(ref call)))
-            },
+            { "__str__", "self, /", (ref call) => call.NewString(DecimalText.Of(call.Heap, ChargedSelf(ref call))) },
             {
                 "__format__",
                 "self, format_spec, /",
-                (ref NativeCall call) =>
-                    DecimalText.Format(call.Heap, Context(ref call), ChargedSelf(ref call), call.String(1))
+                (ref call) => DecimalText.Format(call.Heap, Context(ref call), ChargedSelf(ref call), call.String(1))
             },
             {
                 "to_eng_string",
                 "self, context=None",
-                (ref NativeCall call) => call.NewString(DecimalText.Of(call.Heap, ChargedSelf(ref call), true))
+                (ref call) => call.NewString(DecimalText.Of(call.Heap, ChargedSelf(ref call), true))
             },
-            { "__bool__", "self, /", (ref NativeCall call) => !ChargedSelf(ref call).IsZero },
-            {
-                "__int__",
-                "self, /",
-                (ref NativeCall call) => ToInteger(ChargedExpansion(ref call), DecimalRounding.Down)
-            },
-            {
-                "__trunc__",
-                "self, /",
-                (ref NativeCall call) => ToInteger(ChargedExpansion(ref call), DecimalRounding.Down)
-            },
-            {
-                "__floor__",
-                "self, /",
-                (ref NativeCall call) => ToInteger(ChargedExpansion(ref call), DecimalRounding.Floor)
-            },
-            {
-                "__ceil__",
-                "self, /",
-                (ref NativeCall call) => ToInteger(ChargedExpansion(ref call), DecimalRounding.Ceiling)
-            },
+            { "__bool__", "self, /", (ref call) => !ChargedSelf(ref call).IsZero },
+            { "__int__", "self, /", (ref call) => ToInteger(ChargedExpansion(ref call), DecimalRounding.Down) },
+            { "__trunc__", "self, /", (ref call) => ToInteger(ChargedExpansion(ref call), DecimalRounding.Down) },
+            { "__floor__", "self, /", (ref call) => ToInteger(ChargedExpansion(ref call), DecimalRounding.Floor) },
+            { "__ceil__", "self, /", (ref call) => ToInteger(ChargedExpansion(ref call), DecimalRounding.Ceiling) },
             { "__round__", "self, n=None, /", Round },
-            { "__float__", "self, /", (ref NativeCall call) => ToFloat(call.Heap, ChargedSelf(ref call)) },
-            {
-                "__complex__",
-                "self, /",
-                (ref NativeCall call) => new ComplexObject(ToFloat(call.Heap, ChargedSelf(ref call)))
-            },
+            { "__float__", "self, /", (ref call) => ToFloat(call.Heap, ChargedSelf(ref call)) },
+            { "__complex__", "self, /", (ref call) => new ComplexObject(ToFloat(call.Heap, ChargedSelf(ref call))) },
             { "__neg__", "self, /", Of((_, context, number) => Signed(context, number, !number.IsNegative)) },
             { "__pos__", "self, /", Of((_, context, number) => Signed(context, number, number.IsNegative)) },
             { "__abs__", "self, /", Of((_, context, number) => context.Finish(number.WithSign(false))) },
-            { "__divmod__", "self, other, /", (ref NativeCall call) => DivMod(ref call, false) },
-            { "__rdivmod__", "self, other, /", (ref NativeCall call) => DivMod(ref call, true) },
+            { "__divmod__", "self, other, /", (ref call) => DivMod(ref call, false) },
+            { "__rdivmod__", "self, other, /", (ref call) => DivMod(ref call, true) },
             { "__pow__", "self, other, modulo=None, /", PowerModulo },
             { "__rpow__", "self, other, /", Operator(DecimalFunctions.Power, isReflected: true) },
             { "quantize", "self, exp, rounding=None, context=None", Quantize },
@@ -92,12 +66,12 @@ internal static class DecimalMembers
             { "logb", "self, context=None", Of(Magnitude) },
             { "next_plus", "self, context=None", Of((_, context, number) => Next(context, number, false)) },
             { "next_minus", "self, context=None", Of((_, context, number) => Next(context, number, true)) },
-            { "as_tuple", "self, /", (ref NativeCall call) => DecimalTuple.Of(call.Meter, ChargedSelf(ref call)) },
+            { "as_tuple", "self, /", (ref call) => DecimalTuple.Of(call.Meter, ChargedSelf(ref call)) },
             { "as_integer_ratio", "self, /", Ratio },
             {
                 "adjusted",
                 "self, /",
-                (ref NativeCall call) => ChargedSelf(ref call).IsFinite ? ChargedSelf(ref call).Adjusted : 0
+                (ref call) => ChargedSelf(ref call).IsFinite ? ChargedSelf(ref call).Adjusted : 0
             },
             {
                 "compare",
@@ -127,7 +101,7 @@ internal static class DecimalMembers
             {
                 "same_quantum",
                 "self, other, context=None",
-                (ref NativeCall call) =>
+                (ref call) =>
                     Other(ref call, 1) is { } other
                     && (
                         ChargedSelf(ref call).IsFinite && other.IsFinite
@@ -135,47 +109,39 @@ internal static class DecimalMembers
                             : other.Kind == ChargedSelf(ref call).Kind
                     )
             },
-            {
-                "fma",
-                "self, other, third, context=None",
-                (ref NativeCall call) => Charged(ref call, MultiplyAndAdd(ref call))
-            },
-            { "copy_abs", "self, /", (ref NativeCall call) => ChargedSelf(ref call).WithSign(false) },
+            { "fma", "self, other, third, context=None", (ref call) => Charged(ref call, MultiplyAndAdd(ref call)) },
+            { "copy_abs", "self, /", (ref call) => ChargedSelf(ref call).WithSign(false) },
             {
                 "copy_negate",
                 "self, /",
-                (ref NativeCall call) => ChargedSelf(ref call).WithSign(!ChargedSelf(ref call).IsNegative)
+                (ref call) => ChargedSelf(ref call).WithSign(!ChargedSelf(ref call).IsNegative)
             },
             {
                 "copy_sign",
                 "self, other, context=None",
                 Between((_, _, left, right) => left.WithSign(right.IsNegative))
             },
-            { "conjugate", "self, /", (ref NativeCall call) => call[0] },
-            { "canonical", "self, /", (ref NativeCall call) => call[0] },
-            { "real", (ref NativeCall call) => call[0] },
-            { "imag", (ref NativeCall _) => new DecimalObject(false, 0, 0) },
-            { "is_nan", "self, /", (ref NativeCall call) => ChargedSelf(ref call).IsNan },
-            { "is_qnan", "self, /", (ref NativeCall call) => ChargedSelf(ref call).Kind == DecimalKind.Nan },
-            { "is_snan", "self, /", (ref NativeCall call) => ChargedSelf(ref call).Kind == DecimalKind.SignalingNan },
-            { "is_infinite", "self, /", (ref NativeCall call) => ChargedSelf(ref call).Kind == DecimalKind.Infinite },
-            { "is_finite", "self, /", (ref NativeCall call) => ChargedSelf(ref call).IsFinite },
-            { "is_zero", "self, /", (ref NativeCall call) => ChargedSelf(ref call).IsZero },
-            { "is_signed", "self, /", (ref NativeCall call) => ChargedSelf(ref call).IsNegative },
+            { "conjugate", "self, /", (ref call) => call[0] },
+            { "canonical", "self, /", (ref call) => call[0] },
+            { "real", (ref call) => call[0] },
+            { "imag", (ref _) => new DecimalObject(false, 0, 0) },
+            { "is_nan", "self, /", (ref call) => ChargedSelf(ref call).IsNan },
+            { "is_qnan", "self, /", (ref call) => ChargedSelf(ref call).Kind == DecimalKind.Nan },
+            { "is_snan", "self, /", (ref call) => ChargedSelf(ref call).Kind == DecimalKind.SignalingNan },
+            { "is_infinite", "self, /", (ref call) => ChargedSelf(ref call).Kind == DecimalKind.Infinite },
+            { "is_finite", "self, /", (ref call) => ChargedSelf(ref call).IsFinite },
+            { "is_zero", "self, /", (ref call) => ChargedSelf(ref call).IsZero },
+            { "is_signed", "self, /", (ref call) => ChargedSelf(ref call).IsNegative },
             {
                 "is_normal",
                 "self, context=None",
-                (ref NativeCall call) =>
+                (ref call) =>
                     ChargedSelf(ref call) is { IsFinite: true, IsZero: false } number
                     && number.Adjusted >= Context(ref call).Emin
             },
-            {
-                "number_class",
-                "self, context=None",
-                (ref NativeCall call) => ClassOf(Context(ref call), ChargedSelf(ref call))
-            },
-            { "__copy__", "self, /", (ref NativeCall call) => call[0] },
-            { "__deepcopy__", "self, memo, /", (ref NativeCall call) => call[0] },
+            { "number_class", "self, context=None", (ref call) => ClassOf(Context(ref call), ChargedSelf(ref call)) },
+            { "__copy__", "self, /", (ref call) => call[0] },
+            { "__deepcopy__", "self, memo, /", (ref call) => call[0] },
         };
         AddOperator(table, "add", byZero: null, (_, context, left, right) =>
             DecimalArithmetic.Add(context, left, right)
@@ -191,7 +157,7 @@ internal static class DecimalMembers
         AddOperator(table, "mod", "InvalidOperation", (heap, context, left, right) =>
             DecimalArithmetic.IntegerDivide(heap.Meter, context, left, right, wantsQuotient: false).Remainder
         );
-        table.AddClassMethod("from_float", "cls, f, /", (ref NativeCall call) => DecimalObject.Of(call[1]) is { } number
+        table.AddClassMethod("from_float", "cls, f, /", (ref call) => DecimalObject.Of(call[1]) is { } number
                 ? call[0].Ref == number.Class
                     ? Charged(ref call, number)
                     : call.Call(call[0], Charged(ref call, number))
@@ -220,7 +186,7 @@ internal static class DecimalMembers
     }
 
     private static Native Operator(Operation operation, bool isReflected, string? byZero = null) =>
-        (ref NativeCall call) =>
+        (ref call) =>
         {
             if (Operand(call.Meter, call[1]) is not { } other)
                 return SingletonObject.NotImplemented;
@@ -261,14 +227,14 @@ internal static class DecimalMembers
 
     public static DecimalObject Other(ref NativeCall call, int index) =>
         Operand(call.Meter, call[index])
-        ?? throw ProgramErrors.Type($"conversion from {Classes.Of(call[index]).FullName} to Decimal is not supported");
+        ?? throw ProgramErrors.Type($"conversion from {call[index].TypeName} to Decimal is not supported");
 
     private static Native Of(Function function) =>
-        (ref NativeCall call) =>
+        (ref call) =>
             Charged(ref call, function(call.Heap, ContextArgument(ref call, call.Count - 1), ChargedSelf(ref call)));
 
     private static Native Between(Operation operation) =>
-        (ref NativeCall call) =>
+        (ref call) =>
             Charged(
                 ref call,
                 operation(call.Heap, ContextArgument(ref call, 2), ChargedSelf(ref call), Other(ref call, 1))
@@ -494,7 +460,7 @@ internal static class DecimalMembers
         if (!number.IsFinite)
         {
             return number.IsNan
-                ? call.Raise(ErrorKind.ValueError, "cannot convert NaN to integer ratio")
+                ? call.ValueError("cannot convert NaN to integer ratio")
                 : call.Raise(ErrorKind.OverflowError, "cannot convert Infinity to integer ratio");
         }
         BigInteger above = number.Digits * PowersOfTen.Of(Math.Max(0, number.Exponent));

@@ -20,14 +20,14 @@ internal static class DecimalModule
             { "Decimal", DecimalObject.Type },
             { "Context", DecimalContext.Type },
             { "DecimalTuple", DecimalTuple.Type },
-            { "getcontext", "", (ref NativeCall call) => DecimalMembers.Context(ref call) },
+            { "getcontext", "", (ref call) => DecimalMembers.Context(ref call) },
             { "setcontext", "context, /", SetContext },
-            { "localcontext", "ctx=None, **kwargs", (ref NativeCall call) => LocalContext.Make(ref call) },
-            { "DefaultContext", (ref NativeCall call) => new DecimalContext(call.Heap) },
-            { "ExtendedContext", (ref NativeCall call) => NineDigits(call.Heap, DecimalRounding.HalfEven) },
+            { "localcontext", "ctx=None, **kwargs", (ref call) => LocalContext.Make(ref call) },
+            { "DefaultContext", (ref call) => new DecimalContext(call.Heap) },
+            { "ExtendedContext", (ref call) => NineDigits(call.Heap, DecimalRounding.HalfEven) },
             {
                 "BasicContext",
-                (ref NativeCall call) =>
+                (ref call) =>
                     NineDigits(
                         call.Heap,
                         DecimalRounding.HalfUp,
@@ -52,7 +52,7 @@ internal static class DecimalModule
         return new NativeModule("decimal", members)
         {
             Price = 4,
-            Types = new Dictionary<ClassObject, MemberTable>
+            Types =
             {
                 [DecimalObject.Type] = DecimalMembers.Table,
                 [DecimalContext.Type] = ContextMembers.Table,

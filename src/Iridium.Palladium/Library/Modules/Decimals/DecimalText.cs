@@ -83,7 +83,6 @@ internal static class DecimalText
 
     /// <summary>Implements <c>str</c>.</summary>
     /// <param name="heap">The heap to charge for long numbers.</param>
-    /// <param name="number">The number.</param>
     /// <param name="isEngineering">Whether the exponent must be a multiple of three.</param>
     [Bounded("It makes a few copies of the digits, which cost far more to convert.")]
     public static string Of(Heap heap, DecimalObject number, bool isEngineering = false)

@@ -12,13 +12,13 @@ internal static class DecimalTuple
     public static MemberTable Table { get; } =
         new()
         {
-            { "sign", (ref NativeCall call) => FieldTuple.Field(ref call, Type, 0) },
-            { "digits", (ref NativeCall call) => FieldTuple.Field(ref call, Type, 1) },
-            { "exponent", (ref NativeCall call) => FieldTuple.Field(ref call, Type, 2) },
+            { "sign", (ref call) => FieldTuple.Field(ref call, Type, 0) },
+            { "digits", (ref call) => FieldTuple.Field(ref call, Type, 1) },
+            { "exponent", (ref call) => FieldTuple.Field(ref call, Type, 2) },
             {
                 "__new__",
                 "cls, sign, digits, exponent",
-                (ref NativeCall call) => new TupleObject([call[1], call[2], call[3]], Type)
+                (ref call) => new TupleObject([call[1], call[2], call[3]], Type)
             },
             { "__repr__", "self, /", Describe },
         };

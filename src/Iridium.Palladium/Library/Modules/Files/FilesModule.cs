@@ -29,14 +29,13 @@ internal static class FilesModule
                 {
                     "working_directory",
                     "",
-                    static (ref call) =>
-                        call.Meter.CopyString(FileSystem.Of(call.Machine)?.WorkingDirectory ?? Mounts.Home)
+                    (ref call) => call.Meter.CopyString(FileSystem.Of(call.Machine)?.WorkingDirectory ?? Mounts.Home)
                 },
             }
         )
         {
             Price = 4,
-            Types = new Dictionary<ClassObject, MemberTable>
+            Types =
             {
                 [OpenFile.Type] = OpenFile.Table,
                 [FileNode.Type] = [],
@@ -51,7 +50,7 @@ internal static class FilesModule
             {
                 "open",
                 "file, mode='r', buffering=-1, encoding=None, errors=None, newline=None, closefd=True, opener=None",
-                static (ref call) => call.Defer("open_file", call.Arguments)
+                (ref call) => call.Defer("open_file", call.Arguments)
             },
         };
 

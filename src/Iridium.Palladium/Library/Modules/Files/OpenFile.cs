@@ -36,8 +36,8 @@ internal sealed class OpenFile() : LibraryObject(Type)
     public static MemberTable Table { get; } =
         new()
         {
-            { "read", "self, size, /", static (ref call) => Read(ref call, stopsAtLineEnd: false) },
-            { "readline", "self, size, /", static (ref call) => Read(ref call, stopsAtLineEnd: true) },
+            { "read", "self, size, /", (ref call) => Read(ref call, stopsAtLineEnd: false) },
+            { "readline", "self, size, /", (ref call) => Read(ref call, stopsAtLineEnd: true) },
             { "write", "self, data, /", Write },
             { "seek", "self, offset, whence, /", Seek },
             { "truncate", "self, size, /", Truncate },

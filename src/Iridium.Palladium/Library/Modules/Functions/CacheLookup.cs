@@ -25,14 +25,14 @@ internal sealed class CacheLookup() : CallShortcut(Type)
     public static NativeModule Module { get; } =
         new("_caching", new MemberTable { { Type.Name, Type } })
         {
-            Types = new Dictionary<ClassObject, MemberTable>
+            Types =
             {
                 [Type] = new()
                 {
                     {
                         "__new__",
                         "cls, results, counts, limited, compute, /",
-                        static (ref call) =>
+                        (ref call) =>
                             new CacheLookup
                             {
                                 _results = call.Object<DictObject>(1),

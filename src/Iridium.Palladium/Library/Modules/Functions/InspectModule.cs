@@ -10,8 +10,8 @@ internal static class InspectModule
             "_inspect",
             new MemberTable
             {
-                { "kind_of", "function, /", static (ref call) => KindOf(call.Object<FunctionObject>(0).Code.Kind) },
-                { "generator_state", "generator, /", static (ref call) => StateOf(call.Object<GeneratorObject>(0)) },
+                { "kind_of", "function, /", (ref call) => KindOf(call.Object<FunctionObject>(0).Code.Kind) },
+                { "generator_state", "generator, /", (ref call) => StateOf(call.Object<GeneratorObject>(0)) },
             }
         );
 

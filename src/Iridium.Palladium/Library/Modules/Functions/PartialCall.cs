@@ -12,10 +12,7 @@ internal sealed class PartialCall() : CallShortcut(Type)
     public static NativeModule Module { get; } =
         new("_partial", new MemberTable { { Type.Name, Type } })
         {
-            Types = new Dictionary<ClassObject, MemberTable>
-            {
-                [Type] = new() { { "__new__", "cls, /", static (ref call) => new PartialCall() } },
-            },
+            Types = { [Type] = new() { { "__new__", "cls, /", (ref call) => new PartialCall() } } },
         };
 
     public override void VisitFields(IFieldVisitor fields) { }

@@ -13,7 +13,7 @@ internal static class TypesModule
                 { "MappingProxyType", MappingProxy.Type },
                 { "UnionType", UnionType.Type },
                 { "GenericAlias", GenericAlias.Type },
-                { "unite", "left, right, /", static (ref call) => UnionType.Unite(ref call, call[0], call[1]) },
+                { "unite", "left, right, /", (ref call) => UnionType.Unite(ref call, call[0], call[1]) },
             }
         );
 }

@@ -14,10 +14,10 @@ internal static class BisectModule
             "_bisect",
             new MemberTable
             {
-                { "bisect_left", Parameters, static (ref call) => Search(ref call, isRight: false, inserts: false) },
-                { "bisect_right", Parameters, static (ref call) => Search(ref call, isRight: true, inserts: false) },
-                { "insort_left", Parameters, static (ref call) => Search(ref call, isRight: false, inserts: true) },
-                { "insort_right", Parameters, static (ref call) => Search(ref call, isRight: true, inserts: true) },
+                { "bisect_left", Parameters, (ref call) => Search(ref call, isRight: false, inserts: false) },
+                { "bisect_right", Parameters, (ref call) => Search(ref call, isRight: true, inserts: false) },
+                { "insort_left", Parameters, (ref call) => Search(ref call, isRight: false, inserts: true) },
+                { "insort_right", Parameters, (ref call) => Search(ref call, isRight: true, inserts: true) },
             }
         );
 
@@ -25,7 +25,7 @@ internal static class BisectModule
     {
         long low = call.Integer(2);
         if (low < 0)
-            return call.Raise(ErrorKind.ValueError, "lo must be non-negative");
+            return call.ValueError("lo must be non-negative");
         Value high = call[3].IsNone ? Value.None : call.Integer(3);
         Value wanted = inserts ? KeyOf(ref call, call[1]) : call[1];
         long place = wanted.IsBound ? TrySearch(ref call, call[0], wanted, low, high, isRight) : -1;

@@ -24,8 +24,7 @@ internal static class HeapModule
         );
 
     private static ListObject Heap(ref NativeCall call, string argument) =>
-        call[0].Ref as ListObject
-        ?? throw ProgramErrors.Type($"{argument} must be list, not {Classes.Of(call[0]).FullName}");
+        call[0].Ref as ListObject ?? throw ProgramErrors.Type($"{argument} must be list, not {call[0].TypeName}");
 
     private static Value Push(ref NativeCall call)
     {
@@ -87,7 +86,6 @@ internal static class HeapModule
     /// <summary>
     /// Moves the smaller children up to the bottom and then sifts the item back up, which minimizes comparisons.
     /// </summary>
-    /// <param name="call">The call to charge.</param>
     /// <param name="heap">A heap that is valid below the item.</param>
     /// <param name="top">The item's initial index.</param>
     /// <param name="place">The item's current index, if user code must compare.</param>

@@ -80,10 +80,10 @@ internal sealed class ChoiceIterator(Choice choice) : NativeIterator(Types[(int)
         if (!Iterables.TryGet(ref call, call[1], out ReadOnlySpan<Value> items))
             return Iterables.Leave(ref call, 1);
         if (choice == Choice.Permutations && !call[2].IsNone && !PlainData.Unwrap(call[2]).IsIntegral)
-            return call.Raise(ErrorKind.TypeError, "Expected int as r");
+            return call.TypeError("Expected int as r");
         long count = call[2].IsNone && choice == Choice.Permutations ? items.Length : call.Integer(2);
         if (count < 0)
-            return call.Raise(ErrorKind.ValueError, "r must be non-negative");
+            return call.ValueError("r must be non-negative");
         var made = new ChoiceIterator(choice) { _items = call.Meter.Copy(items) };
         call.Meter.Loop(items.Length);
         bool isPossible =
@@ -102,7 +102,7 @@ internal sealed class ChoiceIterator(Choice choice) : NativeIterator(Types[(int)
         ReadOnlySpan<Value> iterables = call.Object<TupleObject>(1).Items;
         long repeat = call.Integer(2);
         if (repeat < 0)
-            return call.Raise(ErrorKind.ValueError, "repeat argument cannot be negative");
+            return call.ValueError("repeat argument cannot be negative");
         call.Work(iterables.Length);
         var items = new MeteredList<Value>(call.Meter);
         var sizes = new MeteredList<Value>(call.Meter);

@@ -21,7 +21,7 @@ internal sealed class CountIterator(Value next, Value step) : NativeIterator(Typ
             {
                 "_replace_next",
                 "self, number, /",
-                static (ref call) =>
+                (ref call) =>
                 {
                     var self = call.Object<CountIterator>(0);
                     Value current = self._next;
@@ -63,14 +63,13 @@ internal sealed class CountIterator(Value next, Value step) : NativeIterator(Typ
         {
             bool isNumber = PlainData.IsNumber(call[index]) || call[index].Ref is ComplexObject;
             if (!isNumber && !call.Machine.Members.FindMember(call[index], "__float__").IsBound)
-                return call.Raise(ErrorKind.TypeError, "a number is required");
+                return call.TypeError("a number is required");
         }
         return new CountIterator(call[1].IsBoolean ? call[1].Bits : call[1], call[2]);
     }
 }
 
 /// <summary><c>itertools.repeat</c>.</summary>
-/// <param name="item">The item.</param>
 /// <param name="left">The number of repetitions, or -1 for no end.</param>
 internal sealed class RepeatIterator(Value item, long left) : NativeIterator(Type), ICompound
 {
@@ -86,15 +85,15 @@ internal sealed class RepeatIterator(Value item, long left) : NativeIterator(Typ
             {
                 "__new__",
                 "cls, object, times=",
-                static (ref call) => new RepeatIterator(call[1], call.Has(2) ? Math.Max(0, call.Integer(2)) : -1)
+                (ref call) => new RepeatIterator(call[1], call.Has(2) ? Math.Max(0, call.Integer(2)) : -1)
             },
             {
                 "__length_hint__",
                 "self, /",
-                static (ref call) =>
+                (ref call) =>
                     call.Object<RepeatIterator>(0)._left is >= 0 and var left
                         ? left
-                        : call.Raise(ErrorKind.TypeError, "len() of unsized object")
+                        : call.TypeError("len() of unsized object")
             },
         };
 

@@ -7,8 +7,6 @@ internal static class JsonError
 {
     public static ClassObject Class { get; } = new("JSONDecodeError", "json.decoder", Classes.Of(ErrorKind.ValueError));
 
-    /// <param name="heap">The heap to charge.</param>
-    /// <param name="message">The problem.</param>
     /// <param name="text">The whole document.</param>
     /// <param name="offset">The position in UTF-16 code units.</param>
     /// <param name="beyond">The distance outside the document, for an error that the program constructs itself.</param>

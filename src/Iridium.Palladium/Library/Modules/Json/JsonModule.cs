@@ -38,7 +38,7 @@ internal static class JsonModule
         )
         {
             Price = 8,
-            Types = new Dictionary<ClassObject, MemberTable>
+            Types =
             {
                 [JsonError.Class] = new()
                 {
@@ -49,14 +49,14 @@ internal static class JsonModule
                 {
                     { "run", RunningReader },
                     { "give", "self, value, /", ResumeReader },
-                    { "value", (ref NativeCall call) => call.Object<JsonReader>(0).Value },
+                    { "value", (ref call) => call.Object<JsonReader>(0).Value },
                 },
                 [JsonWriter.Type] = new()
                 {
                     { "run", RunningWriter },
                     { "give", "self, value, /", ResumeWriter },
-                    { "value", (ref NativeCall call) => call.Object<JsonWriter>(0).Value },
-                    { "finish", "self, /", (ref NativeCall call) => call.Object<JsonWriter>(0).Finish() },
+                    { "value", (ref call) => call.Object<JsonWriter>(0).Value },
+                    { "finish", "self, /", (ref call) => call.Object<JsonWriter>(0).Finish() },
                 },
             },
         };
@@ -267,7 +267,7 @@ internal static class JsonModule
 
     private static string StringOf(Value separator) =>
         PlainData.Unwrap(separator).String
-        ?? throw ProgramErrors.Type($"separators must be str, not {Classes.Of(separator).FullName}");
+        ?? throw ProgramErrors.Type($"separators must be str, not {separator.TypeName}");
 
     private static Value Write(ref NativeCall call) => Write(ref call, call.Object<JsonWriter>(0));
 
@@ -279,10 +279,7 @@ internal static class JsonModule
             return call.Defer("json_dump_rest", writer);
         return !asks
             ? writer.Finish()
-            : call.Raise(
-                ErrorKind.TypeError,
-                $"Object of type {Classes.Of(writer.Value).Name} is not JSON serializable"
-            );
+            : call.TypeError($"Object of type {Classes.Of(writer.Value).Name} is not JSON serializable");
     }
 
     private static Value RunWriter(ref NativeCall call) =>

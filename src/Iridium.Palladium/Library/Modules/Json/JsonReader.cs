@@ -57,8 +57,6 @@ internal sealed partial class JsonReader : LibraryObject
     private JsonReader()
         : base(Type) { }
 
-    /// <param name="text">The document.</param>
-    /// <param name="position">The start position.</param>
     /// <param name="hooks">The hooks that <see cref="Step"/> stops for.</param>
     /// <param name="isStrict">Whether control characters in strings are an error.</param>
     /// <param name="isWhole">Whether trailing data is an error.</param>
@@ -109,7 +107,6 @@ internal sealed partial class JsonReader : LibraryObject
     public ExceptionObject? Failure { get; private set; }
 
     /// <summary>Continues reading.</summary>
-    /// <param name="heap">The heap to charge.</param>
     /// <param name="hook">The hook to call with <see cref="Value"/>, if any.</param>
     /// <returns>
     /// False if reading only paused. True if the value is complete, a hook must be called, or there is a

@@ -84,7 +84,7 @@ internal sealed partial class JsonWriter
     {
         Value plain = PlainData.Unwrap(key);
         if (!IsKey(plain))
-            throw ProgramErrors.Type($"keys must be str, int, float, bool or None, not {Classes.Of(key).FullName}");
+            throw ProgramErrors.Type($"keys must be str, int, float, bool or None, not {key.TypeName}");
         Separate(hasItems);
         if (plain.Ref is string text)
             WriteText(text);

@@ -73,7 +73,6 @@ internal sealed partial class JsonWriter : LibraryObject
     public Value Finish() => _text.Finish();
 
     /// <summary>Continues writing.</summary>
-    /// <param name="machine">The machine to charge.</param>
     /// <param name="asks">Whether <c>default</c> must be called for <see cref="Value"/>.</param>
     /// <returns>False if writing only paused. True if it is complete or <c>default</c> must be called.</returns>
     public bool Step(ValueMachine machine, out bool asks)

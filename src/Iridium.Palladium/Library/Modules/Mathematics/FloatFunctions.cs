@@ -12,7 +12,7 @@ internal static class FloatFunctions
     /// <param name="function">Returns NaN outside its domain.</param>
     /// <param name="mayOverflow">Whether an infinite result for a finite argument means overflow.</param>
     public static Native Of(Func<double, double> function, bool mayOverflow = false) =>
-        (ref NativeCall call) =>
+        (ref call) =>
         {
             if (NeedsMethod(ref call, 0))
                 return RetriedCalls.After(ref call, "with_float", 0);
@@ -25,7 +25,7 @@ internal static class FloatFunctions
 
     /// <inheritdoc cref="Of(Func{double, double}, bool)"/>
     public static Native Of(Func<double, double, double> function, bool mayOverflow = false) =>
-        (ref NativeCall call) =>
+        (ref call) =>
         {
             for (int index = 0; index < 2; index++)
                 if (NeedsMethod(ref call, index))
@@ -40,7 +40,7 @@ internal static class FloatFunctions
 
     /// <summary>Adds <see cref="SlowFuel"/> to the price of a function.</summary>
     public static Native Slow(Native function) =>
-        (ref NativeCall call) =>
+        (ref call) =>
         {
             call.Work(SlowFuel);
             return function(ref call);
@@ -68,12 +68,12 @@ internal static class FloatFunctions
     private static Value Check(ref NativeCall call, double result, bool isFinite, bool hasNan, bool mayOverflow)
     {
         if (double.IsNaN(result))
-            return hasNan ? result : call.Raise(ErrorKind.ValueError, "math domain error");
+            return hasNan ? result : call.ValueError("math domain error");
         if (!isFinite)
             return result;
         return mayOverflow
             ? call.Raise(ErrorKind.OverflowError, "math range error")
-            : call.Raise(ErrorKind.ValueError, "math domain error");
+            : call.ValueError("math domain error");
     }
 
     public static double Cbrt(double number)

@@ -10,7 +10,7 @@ internal static class IntegerFunctions
     {
         BigInteger number = Read(call[0]);
         if (number.Sign < 0)
-            return call.Raise(ErrorKind.ValueError, "factorial() not defined for negative values");
+            return call.ValueError("factorial() not defined for negative values");
         if (number > long.MaxValue)
             return call.Raise(ErrorKind.OverflowError, $"factorial() argument should not exceed {long.MaxValue}");
         return Product(call.Meter, 1, (long)number);
@@ -20,9 +20,9 @@ internal static class IntegerFunctions
     {
         (BigInteger all, BigInteger taken) = (Read(call[0]), Read(call[1]));
         if (all.Sign < 0)
-            return call.Raise(ErrorKind.ValueError, "n must be a non-negative integer");
+            return call.ValueError("n must be a non-negative integer");
         if (taken.Sign < 0)
-            return call.Raise(ErrorKind.ValueError, "k must be a non-negative integer");
+            return call.ValueError("k must be a non-negative integer");
         call.Meter.Scan<byte>(all.GetBitLength() / 4);
         if (taken > all)
             return 0;
@@ -43,9 +43,9 @@ internal static class IntegerFunctions
             return Factorial(ref call);
         (BigInteger all, BigInteger taken) = (Read(call[0]), Read(call[1]));
         if (all.Sign < 0)
-            return call.Raise(ErrorKind.ValueError, "n must be a non-negative integer");
+            return call.ValueError("n must be a non-negative integer");
         if (taken.Sign < 0)
-            return call.Raise(ErrorKind.ValueError, "k must be a non-negative integer");
+            return call.ValueError("k must be a non-negative integer");
         call.Meter.Scan<byte>(all.GetBitLength() / 4);
         if (taken > all)
             return 0;
@@ -116,7 +116,7 @@ internal static class IntegerFunctions
             return (long)Math.Sqrt(call[0].Bits);
         BigInteger number = Read(call[0]);
         if (number.Sign < 0)
-            return call.Raise(ErrorKind.ValueError, "isqrt() argument must be nonnegative");
+            return call.ValueError("isqrt() argument must be nonnegative");
         if (number.IsZero)
             return 0;
         call.Work(8 + 2 * IntegerArithmetic.GcdCost(number.GetBitLength(), number.GetBitLength()));

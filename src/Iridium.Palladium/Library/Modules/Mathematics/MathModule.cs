@@ -24,8 +24,8 @@ internal static class MathModule
                 { "exp2", "x, /", Of(static x => Exponentials.Pow(2, x), mayOverflow: true) },
                 { "expm1", "x, /", Slow(Of(Exponentials.Expm1, mayOverflow: true)) },
                 { "log", "x, base=None, /", Log },
-                { "log2", "x, /", (ref NativeCall call) => Log(ref call, Exponentials.Log2) },
-                { "log10", "x, /", (ref NativeCall call) => Log(ref call, Exponentials.Log10) },
+                { "log2", "x, /", (ref call) => Log(ref call, Exponentials.Log2) },
+                { "log10", "x, /", (ref call) => Log(ref call, Exponentials.Log10) },
                 { "log1p", "x, /", Slow(Of(Exponentials.Log1p)) },
                 { "sin", "x, /", OfAngle(Trigonometry.Sin) },
                 { "cos", "x, /", OfAngle(Trigonometry.Cos) },
@@ -65,16 +65,16 @@ internal static class MathModule
                 { "copysign", "x, y, /", Of(Math.CopySign) },
                 { "fma", "x, y, z, /", MultiplyAndAdd },
                 { "nextafter", "x, y, /, *, steps=None", NextAfter },
-                { "isnan", "x, /", (ref NativeCall call) => double.IsNaN(call.Float(0)) },
-                { "isinf", "x, /", (ref NativeCall call) => double.IsInfinity(call.Float(0)) },
-                { "isfinite", "x, /", (ref NativeCall call) => double.IsFinite(call.Float(0)) },
+                { "isnan", "x, /", (ref call) => double.IsNaN(call.Float(0)) },
+                { "isinf", "x, /", (ref call) => double.IsInfinity(call.Float(0)) },
+                { "isfinite", "x, /", (ref call) => double.IsFinite(call.Float(0)) },
                 { "isclose", "a, b, *, rel_tol=, abs_tol=0", IsClose },
                 { "frexp", "x, /", SplitExponent },
                 { "ldexp", "x, i, /", AddExponent },
                 { "modf", "x, /", SplitFraction },
-                { "floor", "x, /", (ref NativeCall call) => Round(ref call, "__floor__", Math.Floor) },
-                { "ceil", "x, /", (ref NativeCall call) => Round(ref call, "__ceil__", Math.Ceiling) },
-                { "trunc", "x, /", (ref NativeCall call) => Round(ref call, "__trunc__", Math.Truncate) },
+                { "floor", "x, /", (ref call) => Round(ref call, "__floor__", Math.Floor) },
+                { "ceil", "x, /", (ref call) => Round(ref call, "__ceil__", Math.Ceiling) },
+                { "trunc", "x, /", (ref call) => Round(ref call, "__trunc__", Math.Truncate) },
                 { "fsum", "seq, /", Sums.Exact },
                 { "sumprod", "p, q, /", Sums.OfProducts },
                 { "prod", "iterable, /, *, start=1", Sums.Product },
@@ -112,9 +112,7 @@ internal static class MathModule
         if (PlainData.Unwrap(call[0]).Ref is BigIntegerObject big)
             return big.Number.Sign > 0 ? LogOf(call.Meter, big.Number, function) : throw DomainError();
         double number = call.Float(0);
-        return number > 0 || double.IsNaN(number)
-            ? function(number)
-            : call.Raise(ErrorKind.ValueError, "math domain error");
+        return number > 0 || double.IsNaN(number) ? function(number) : call.ValueError("math domain error");
     }
 
     private static double LogOf(Meter meter, BigInteger number, Func<double, double> function)
@@ -145,10 +143,7 @@ internal static class MathModule
         if (own.IsBound)
             return call.Call(own, value);
         if (method == "__trunc__")
-            return call.Raise(
-                ErrorKind.TypeError,
-                $"type {Classes.Of(value).FullName} doesn't define __trunc__ method"
-            );
+            return call.TypeError($"type {value.TypeName} doesn't define __trunc__ method");
         return NeedsMethod(ref call, 0) ? RetriedCalls.After(ref call, "with_float", 0) : call.Float(0);
     }
 
@@ -168,7 +163,7 @@ internal static class MathModule
         (double from, double to) = (call.Float(0), call.Float(1));
         long steps = call[2].IsNone ? 1 : call.Integer(2);
         if (steps < 0)
-            return call.Raise(ErrorKind.ValueError, "steps must be a non-negative integer");
+            return call.ValueError("steps must be a non-negative integer");
         if (double.IsNaN(from) || double.IsNaN(to))
             return double.NaN;
         // Floats of the same sign are ordered like their bit patterns.
@@ -191,7 +186,7 @@ internal static class MathModule
         double relative = call.Has(2) ? call.Float(2) : 1e-9;
         double absolute = call.Float(3);
         if (relative < 0 || absolute < 0)
-            return call.Raise(ErrorKind.ValueError, "tolerances must be non-negative");
+            return call.ValueError("tolerances must be non-negative");
         (double left, double right) = (call.Float(0), call.Float(1));
         if (left == right)
             return true;

@@ -28,7 +28,7 @@ internal static class Sums
             return Iterables.Leave(ref call, 1);
         call.Meter.Loop(left.Length);
         if (left.Length != right.Length)
-            return call.Raise(ErrorKind.ValueError, "Inputs are not the same length");
+            return call.ValueError("Inputs are not the same length");
         if (HasObjects(left) || HasObjects(right))
             return call.Defer("math_sum_of_products", call[0], call[1]);
         call.Work(4 * left.Length);
@@ -98,7 +98,7 @@ internal static class Sums
         if (!Iterables.TryGet(ref call, call[1], out ReadOnlySpan<Value> to))
             return Iterables.Leave(ref call, 1);
         if (from.Length != to.Length)
-            return call.Raise(ErrorKind.ValueError, "both points must have the same number of dimensions");
+            return call.ValueError("both points must have the same number of dimensions");
         call.Work(from.Length);
         if (HasObjects(from) || HasObjects(to))
             return call.Defer("math_with_floats", call.Function!, false, call[0], call[1]);
@@ -123,7 +123,7 @@ internal static class Sums
         return value.IsFloat ? value.Float
             : value.IsIntegral ? value.Bits
             : value.Ref is BigIntegerObject big ? PlainData.ToFloat(big.Number)
-            : throw ProgramErrors.Type($"must be real number, not {Classes.Of(value).FullName}");
+            : throw ProgramErrors.Type($"must be real number, not {value.TypeName}");
     }
 
     /// <summary>Scales the values so that no square overflows or underflows.</summary>

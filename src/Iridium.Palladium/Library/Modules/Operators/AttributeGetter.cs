@@ -15,9 +15,9 @@ internal sealed class AttributeGetter(TupleObject? names) : LibraryObject(Type),
         new()
         {
             { "__new__", "cls, /, *attrs", New },
-            { "__call__", "self, value, /", static (ref call) => Get(ref call, alwaysTuple: false) },
+            { "__call__", "self, value, /", (ref call) => Get(ref call, alwaysTuple: false) },
             // For dataclasses, which compare all their fields at once.
-            { "_tuple", "self, value, /", static (ref call) => Get(ref call, alwaysTuple: true) },
+            { "_tuple", "self, value, /", (ref call) => Get(ref call, alwaysTuple: true) },
         };
 
     public override void VisitFields(IFieldVisitor fields) => fields.Visit(ref _names);
@@ -28,11 +28,11 @@ internal sealed class AttributeGetter(TupleObject? names) : LibraryObject(Type),
     {
         var names = call.Object<TupleObject>(1);
         if (names.Count == 0)
-            return call.Raise(ErrorKind.TypeError, "attrgetter expected 1 argument, got 0");
+            return call.TypeError("attrgetter expected 1 argument, got 0");
         call.Meter.Loop(names.Count);
         foreach (Value name in names.Items)
             if (name.String is null)
-                return call.Raise(ErrorKind.TypeError, "attribute name must be a string");
+                return call.TypeError("attribute name must be a string");
         return new AttributeGetter(names);
     }
 

@@ -21,9 +21,7 @@ internal sealed class ItemGetter(TupleObject? keys) : LibraryObject(Type), IComp
     private static Value New(ref NativeCall call)
     {
         var keys = call.Object<TupleObject>(1);
-        return keys.Count == 0
-            ? call.Raise(ErrorKind.TypeError, "itemgetter expected 1 argument, got 0")
-            : new ItemGetter(keys);
+        return keys.Count == 0 ? call.TypeError("itemgetter expected 1 argument, got 0") : new ItemGetter(keys);
     }
 
     private static Value Call(ref NativeCall call)

@@ -8,10 +8,6 @@ internal static class OperatorModule
     public static NativeModule Module { get; } =
         new("_operator", new MemberTable { { "attrgetter", AttributeGetter.Type }, { "itemgetter", ItemGetter.Type } })
         {
-            Types = new Dictionary<ClassObject, MemberTable>
-            {
-                [AttributeGetter.Type] = AttributeGetter.Table,
-                [ItemGetter.Type] = ItemGetter.Table,
-            },
+            Types = { [AttributeGetter.Type] = AttributeGetter.Table, [ItemGetter.Type] = ItemGetter.Table },
         };
 }

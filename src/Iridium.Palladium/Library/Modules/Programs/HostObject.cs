@@ -25,7 +25,7 @@ internal sealed class HostObject(string kind, string methods, DictObject? member
             {
                 "__getitem__",
                 "self, name, /",
-                static (ref call) =>
+                (ref call) =>
                     call.Object<HostObject>(0).Fields.Get(call.Name(1)) is { IsBound: true } item
                         ? item
                         : call.Raise(ErrorKind.KeyError, call.String(1))
@@ -97,7 +97,7 @@ internal sealed class HostMethod(HostObject? target, string name) : LibraryObjec
             {
                 "__call__",
                 "self, /, *arguments, **named",
-                static (ref call) =>
+                (ref call) =>
                     call.Object<HostMethod>(0) is var method
                         ? call.RequestFromHost(
                             new TupleObject([(Value)method._name!, new TupleObject(call[1], call[2]), method._target!])

@@ -15,11 +15,11 @@ internal sealed class PendingTimer(TimerObject? timer, DictObject? description) 
     public static MemberTable Table { get; } =
         new()
         {
-            { "cancel", "self, /", static (ref call) => call.Object<PendingTimer>(0)._timer!.Cancel(ref call) },
+            { "cancel", "self, /", (ref call) => call.Object<PendingTimer>(0)._timer!.Cancel(ref call) },
             {
                 "__getattr__",
                 "self, name, /",
-                static (ref call) =>
+                (ref call) =>
                     call.Object<PendingTimer>(0).Fields.Get(call.Name(1)) is { IsBound: true } item
                         ? item
                         : call.Raise(

@@ -18,7 +18,7 @@ internal sealed class ProgramFunction(string program, string name) : LibraryObje
             {
                 "__call__",
                 "self, /, *arguments, **named",
-                static (ref call) =>
+                (ref call) =>
                     call.Object<ProgramFunction>(0) is var function
                         ? ProgramsModule.Ask(
                             ref call,

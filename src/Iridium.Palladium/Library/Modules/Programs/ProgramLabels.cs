@@ -58,21 +58,20 @@ internal static class ProgramLabels
                 continue;
             Value value = PlainData.Unwrap(given.ItemAt(index));
             if (given.KeyAt(index).String is not { } key || !IsKey(key))
-                return call.Raise(ErrorKind.ValueError, "a label's name is 1 to 64 of A-Z a-z 0-9 . _ -");
+                return call.ValueError("a label's name is 1 to 64 of A-Z a-z 0-9 . _ -");
             if (value.IsNone)
                 labels.Remove(key);
             else if (value.String is not { } text)
-                return call.Raise(ErrorKind.TypeError, $"the label '{key}' must be a str, or None to remove it");
+                return call.TypeError($"the label '{key}' must be a str, or None to remove it");
             else if (!IsValue(text))
-                return call.Raise(
-                    ErrorKind.ValueError,
+                return call.ValueError(
                     $"the label '{key}' must have at most 200 characters, and no control characters"
                 );
             else
                 labels[key] = text;
         }
         if (labels.Count > MaxCount)
-            return call.Raise(ErrorKind.ValueError, "a program can have 16 labels; remove one with label(name=None)");
+            return call.ValueError("a program can have 16 labels; remove one with label(name=None)");
         string after = string.Concat(labels.Select(label => $"{label.Key}={label.Value}\n"));
         if (after != before)
             call.Machine.AddSingleton(Key, call.NewString(after));

@@ -19,7 +19,7 @@ internal sealed class ProgramObject(string name) : LibraryObject(Type), ICompoun
             {
                 "__getattr__",
                 "self, name, /",
-                static (ref call) =>
+                (ref call) =>
                     call.String(1).StartsWith('_')
                         ? call.Raise(ErrorKind.AttributeError, $"a program's own '{call.String(1)}' cannot be called")
                         : new ProgramFunction(call.Object<ProgramObject>(0).Name, call.String(1))

@@ -252,17 +252,17 @@ internal static class ProgramsModule
                 {
                     "call",
                     "function, /, *arguments, **named",
-                    static (ref call) => TasksModule.InLoop(ref call, "call", call[0], call[1], call[2])
+                    (ref call) => TasksModule.InLoop(ref call, "call", call[0], call[1], call[2])
                 },
                 { "start", "module, name='', on='', durable=True", Start },
-                { "find", "name, /", static (ref call) => Ask(ref call, "find", call.String(0)) },
+                { "find", "name, /", (ref call) => Ask(ref call, "find", call.String(0)) },
                 { "instance", "deployment, key=''", Instance },
                 { "label", "**labels", ProgramLabels.Set },
                 { RetiredFunction, "name, /", Secret },
                 { "migration", "function, /", MarkMigration },
-                { "upgrading", "", static (ref call) => call.Machine.IsUpgrading },
-                { "me", "", static (ref call) => Ask(ref call, "me") },
-                { "info", "", static (ref call) => Ask(ref call, "info") },
+                { "upgrading", "", (ref call) => call.Machine.IsUpgrading },
+                { "me", "", (ref call) => Ask(ref call, "me") },
+                { "info", "", (ref call) => Ask(ref call, "info") },
                 { "send", "function, /, *arguments, after=None, at=None, **named", Send },
                 {
                     "schedule",
@@ -272,40 +272,36 @@ internal static class ProgramsModule
                 { "Event", Event },
                 { nameof(WebhookRequest), WebhookRequest.Type },
                 // Subscriptions are read from the source, so the decorator has nothing to do.
-                {
-                    "on",
-                    "type, /, *, per=None, serial=False",
-                    static (ref call) => Module!.Members.Members["_handler"]
-                },
-                { "_handler", "function, /", static (ref call) => call[0] },
+                { "on", "type, /, *, per=None, serial=False", (ref call) => Module!.Members.Members["_handler"] },
+                { "_handler", "function, /", (ref call) => call[0] },
                 {
                     "publish",
                     "type, data=None, subject=None",
-                    static (ref call) =>
+                    (ref call) =>
                         Ask(ref call, "publish", call.String(0), call[1], call[2].IsNone ? Value.None : call.String(2))
                 },
                 { "link", "function, /, *arguments, expires=None, once=False, **named", Link },
-                { "timers", "", static (ref call) => Ask(ref call, "timers") },
-                { "until", "predicate, /", static (ref call) => TasksModule.InLoop(ref call, "until", call[0]) },
+                { "timers", "", (ref call) => Ask(ref call, "timers") },
+                { "until", "predicate, /", (ref call) => TasksModule.InLoop(ref call, "until", call[0]) },
                 { "PendingTimer", PendingTimer.Type },
                 { "Timer", TimerObject.Type },
-                { "testing", static (ref call) => call.Machine.Modules.Find(TestingModule.Name)! },
+                { "testing", (ref call) => call.Machine.Modules.Find(TestingModule.Name)! },
                 {
                     "watch",
                     "program, function, /, *arguments, **named",
-                    static (ref call) =>
+                    (ref call) =>
                         Later(ref call, "watch", call.Object<ProgramObject>(0).Name, call[1], call[2], call[3])
                 },
                 {
                     "end",
                     "program, /, *, delete=False",
-                    static (ref call) =>
+                    (ref call) =>
                         Ask(ref call, "end", call.Object<ProgramObject>(0).Name, PlainData.Unwrap(call[1]).Bits != 0)
                 },
             }
         )
         {
-            Types = new Dictionary<ClassObject, MemberTable>
+            Types =
             {
                 [ProgramObject.Type] = ProgramObject.Table,
                 [ProgramFunction.Type] = ProgramFunction.Table,
@@ -348,7 +344,7 @@ internal static class ProgramsModule
                 TimerObject.DelayOf(ref call, 2, "send(): after="),
                 TimerObject.TimeOf(call[3])
             )
-            : call.Raise(ErrorKind.TypeError, "send() takes after= or at=, not both");
+            : call.TypeError("send() takes after= or at=, not both");
 
     private static Value Link(ref NativeCall call) =>
         Later(
@@ -365,7 +361,7 @@ internal static class ProgramsModule
     private static Value Schedule(ref NativeCall call)
     {
         if (call[2].IsNone == call[3].IsNone)
-            return call.Raise(ErrorKind.TypeError, "schedule() takes either cron= or every=");
+            return call.TypeError("schedule() takes either cron= or every=");
         Overlap? overlap = call.String(6) switch
         {
             "skip" => Overlap.Skip,
@@ -374,7 +370,7 @@ internal static class ProgramsModule
             _ => null,
         };
         if (overlap is null)
-            return call.Raise(ErrorKind.ValueError, "schedule(): overlap= must be 'skip', 'queue' or 'allow'");
+            return call.ValueError("schedule(): overlap= must be 'skip', 'queue' or 'allow'");
         return Later(
             ref call,
             "schedule",
@@ -394,19 +390,16 @@ internal static class ProgramsModule
     private static Value MarkMigration(ref NativeCall call) =>
         call[0].Ref is FunctionObject
             ? call[0]
-            : call.Raise(ErrorKind.TypeError, $"@migration decorates a function, not {Describe(call[0])}");
+            : call.TypeError($"@migration decorates a function, not {Describe(call[0])}");
 
     [Bounded("It rejects more than MaxNameLength characters first.")]
     private static Value Instance(ref NativeCall call)
     {
         (string deployment, string key) = (call.String(0), call.String(1));
         if (deployment.Length + key.Length > MaxNameLength)
-            return call.Raise(ErrorKind.ValueError, "the deployment's name or the key is longer than 256 bytes");
+            return call.ValueError("the deployment's name or the key is longer than 256 bytes");
         if (deployment.Contains('/'))
-            return call.Raise(
-                ErrorKind.ValueError,
-                "a deployment's name has no slash; pass the key as the second argument"
-            );
+            return call.ValueError("a deployment's name has no slash; pass the key as the second argument");
         return new ProgramObject(key.Length == 0 ? deployment : call.NewString($"{deployment}/{key}").String!);
     }
 
@@ -419,13 +412,13 @@ internal static class ProgramsModule
             && name.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '.' or '_' or '-');
         return isName
             ? call.NewString("<iridium-secret:" + name + ">")
-            : call.Raise(ErrorKind.ValueError, "a secret's name is 1 to 64 of A-Z a-z 0-9 . _ -");
+            : call.ValueError("a secret's name is 1 to 64 of A-Z a-z 0-9 . _ -");
     }
 
     private static Value Start(ref NativeCall call)
     {
         if (call[0].Ref is not ModuleObject module || module.IsLibrary)
-            return call.Raise(ErrorKind.TypeError, $"start() takes a module of the program, not {Describe(call[0])}");
+            return call.TypeError($"start() takes a module of the program, not {Describe(call[0])}");
         call.Work(MessageFuel);
         return Ask(ref call, "start", module.Name, call.String(1), call.String(2), PlainData.Unwrap(call[3]).Bits != 0);
     }
@@ -468,8 +461,7 @@ internal static class ProgramsModule
             name = path;
         }
         else
-            return call.Raise(
-                ErrorKind.TypeError,
+            return call.TypeError(
                 $"{what}() takes a function of a program, or one that this module defines, not {Describe(function)}"
             );
         return Ask(

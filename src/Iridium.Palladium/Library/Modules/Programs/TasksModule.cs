@@ -40,29 +40,29 @@ internal static class TasksModule
                 { "CancelledError", CancelledError },
                 { "LimitExceeded", ProgramsModule.LimitExceeded },
                 // A program whose functions are called runs its top-level code as an import.
-                { "is_hosted", "", static (ref call) => call.Machine.FindVariable("__name__").String != "__main__" },
-                { "describe", "error, /", static (ref call) => call.Defer("report_uncaught", call[0]) },
+                { "is_hosted", "", (ref call) => call.Machine.FindVariable("__name__").String != "__main__" },
+                { "describe", "error, /", (ref call) => call.Defer("report_uncaught", call[0]) },
                 { "start", "function, arguments, named, is_name, /", Start },
                 {
                     "wait",
                     "seconds, /",
-                    static (ref call) => Ask(ref call, "wait", call[0].IsNone ? Value.None : call.Float(0))
+                    (ref call) => Ask(ref call, "wait", call[0].IsNone ? Value.None : call.Float(0))
                 },
-                { "take", "number, /", static (ref call) => Ask(ref call, "take", call.Integer(0)) },
-                { "abandon", "number, /", static (ref call) => Ask(ref call, "abandon", call.Integer(0)) },
-                { "cancel_call", "number, /", static (ref call) => Ask(ref call, "cancel", call.Integer(0)) },
-                { "was_absorbed", "number, /", static (ref call) => Ask(ref call, "absorbed", call.Integer(0)) },
+                { "take", "number, /", (ref call) => Ask(ref call, "take", call.Integer(0)) },
+                { "abandon", "number, /", (ref call) => Ask(ref call, "abandon", call.Integer(0)) },
+                { "cancel_call", "number, /", (ref call) => Ask(ref call, "cancel", call.Integer(0)) },
+                { "was_absorbed", "number, /", (ref call) => Ask(ref call, "absorbed", call.Integer(0)) },
                 {
                     "remote_traceback",
                     "error, /",
-                    static (ref call) => (call[0].Ref as ExceptionObject)?.Details?.Get(RemoteTraceback).String ?? ""
+                    (ref call) => (call[0].Ref as ExceptionObject)?.Details?.Get(RemoteTraceback).String ?? ""
                 },
-                { "checkpoint", "", static (ref call) => Ask(ref call, "checkpoint") },
-                { "limit", "name, /", static (ref call) => Ask(ref call, "limit", call.String(0)) },
+                { "checkpoint", "", (ref call) => Ask(ref call, "checkpoint") },
+                { "limit", "name, /", (ref call) => Ask(ref call, "limit", call.String(0)) },
                 {
                     "returned",
                     "call, result, has_absorbed, /",
-                    static (ref call) => Ask(ref call, "returned", call.Integer(0), call[1], call[2])
+                    (ref call) => Ask(ref call, "returned", call.Integer(0), call[1], call[2])
                 },
                 { "failed", "call, function, error, messages, has_absorbed, /", Failed },
             }

@@ -18,7 +18,7 @@ internal sealed class TimerObject(string program, long number) : LibraryObject(T
         new("Timer", "iridium", Classes.Object, static () => new TimerObject("", 0));
 
     public static MemberTable Table { get; } =
-        new() { { "cancel", "self, /", static (ref call) => call.Object<TimerObject>(0).Cancel(ref call) } };
+        new() { { "cancel", "self, /", (ref call) => call.Object<TimerObject>(0).Cancel(ref call) } };
 
     public Value Cancel(ref NativeCall call) => ProgramsModule.Ask(ref call, "cancel", _program!, _number);
 

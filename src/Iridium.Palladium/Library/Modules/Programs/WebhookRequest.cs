@@ -17,12 +17,12 @@ internal sealed class WebhookRequest(DictObject? request) : LibraryObject(Type),
     public static MemberTable Table { get; } =
         new()
         {
-            { "method", static (ref call) => call.Object<WebhookRequest>(0).Fields.Get("method") },
-            { "body", static (ref call) => call.Object<WebhookRequest>(0).Fields.Get("body") },
-            { "headers", static (ref call) => Parse(ref call, "headers") },
-            { "query", static (ref call) => Parse(ref call, "query") },
-            { "json", "self, /, **options", static (ref call) => Parse(ref call, "json", call[1]) },
-            { "form", "self, /", static (ref call) => Parse(ref call, "form") },
+            { "method", (ref call) => call.Object<WebhookRequest>(0).Fields.Get("method") },
+            { "body", (ref call) => call.Object<WebhookRequest>(0).Fields.Get("body") },
+            { "headers", (ref call) => Parse(ref call, "headers") },
+            { "query", (ref call) => Parse(ref call, "query") },
+            { "json", "self, /, **options", (ref call) => Parse(ref call, "json", call[1]) },
+            { "form", "self, /", (ref call) => Parse(ref call, "form") },
         };
 
     public DictObject Fields => _fields!;

@@ -10,21 +10,21 @@ internal static class RandomModule
     public static NativeModule Module { get; } =
         new("_random", new MemberTable { { "Random", RandomObject.Type } })
         {
-            Types = new Dictionary<ClassObject, MemberTable>
+            Types =
             {
                 [RandomObject.Type] = new()
                 {
                     {
                         "__new__",
                         "cls, /",
-                        (ref NativeCall call) =>
+                        (ref call) =>
                             Dates.TimeDeltaMembers.WithClass(ref call, Charged(call.Meter, new RandomObject()))
                     },
                     { "seed", "self, a=None, version=2", Seed },
-                    { "ask", "self, /", (ref NativeCall call) => call.RequestFromHost(HostRequestKind.Random) },
-                    { "getstate", "self, /", Seeded((ref NativeCall call) => Self(ref call).GetState(call.Meter)) },
+                    { "ask", "self, /", (ref call) => call.RequestFromHost(HostRequestKind.Random) },
+                    { "getstate", "self, /", Seeded((ref call) => Self(ref call).GetState(call.Meter)) },
                     { "setstate", "self, state", SetState },
-                    { "random", "self, /", Seeded((ref NativeCall call) => Self(ref call).Twister.NextFloat()) },
+                    { "random", "self, /", Seeded((ref call) => Self(ref call).Twister.NextFloat()) },
                     { "getrandbits", "self, k, /", Seeded(Bits) },
                     { "randbytes", "self, n", Seeded(Bytes) },
                     { "randrange", "self, start, stop=None, step=", Seeded(Range) },
@@ -54,7 +54,7 @@ internal static class RandomModule
     }
 
     private static Native Seeded(Native code) =>
-        (ref NativeCall call) =>
+        (ref call) =>
         {
             call.Machine.DrawingRandom?.Invoke(call.Machine);
             return Self(ref call).IsSeeded ? code(ref call) : RetriedCalls.After(ref call, "random_begin", 0);
@@ -90,7 +90,7 @@ internal static class RandomModule
     {
         long bits = call.Integer(1);
         if (bits < 0)
-            return call.Raise(ErrorKind.ValueError, "number of bits must be non-negative");
+            return call.ValueError("number of bits must be non-negative");
         if (bits < 64)
             return (long)Self(ref call).Twister.NextBits((int)bits);
         call.Work(bits / 64);
@@ -103,7 +103,7 @@ internal static class RandomModule
     {
         long count = call.Integer(1);
         if (count < 0)
-            return call.Raise(ErrorKind.ValueError, "number of bits must be non-negative");
+            return call.ValueError("number of bits must be non-negative");
         call.Work(count / 8);
         if (count > int.MaxValue / 8 || !call.Memory(2 * count))
             return call.MemoryError();
@@ -141,21 +141,19 @@ internal static class RandomModule
         if (call[2].IsNone)
         {
             if (call.Has(3))
-                return call.Raise(ErrorKind.TypeError, "Missing a non-None stop argument");
-            return start.Sign > 0
-                ? Below(call.Meter, twister, start)
-                : call.Raise(ErrorKind.ValueError, "empty range for randrange()");
+                return call.TypeError("Missing a non-None stop argument");
+            return start.Sign > 0 ? Below(call.Meter, twister, start) : call.ValueError("empty range for randrange()");
         }
         BigInteger stop = ChargedInteger(ref call, 2);
         BigInteger step = call.Has(3) ? ChargedInteger(ref call, 3) : 1;
         if (step.IsZero)
-            return call.Raise(ErrorKind.ValueError, "zero step for randrange()");
+            return call.ValueError("zero step for randrange()");
         call.Work((stop - start).GetBitLength() / 256 * (step.GetBitLength() / 256));
         BigInteger count = (stop - start + step - step.Sign) / step;
         if (count.Sign > 0)
             return Value.Of(start + step * PlainData.Integer(Below(call.Meter, twister, count)));
         string shown = step.IsOne ? Format(call.Meter, start, stop) : Format(call.Meter, start, stop, step);
-        return call.Raise(ErrorKind.ValueError, $"empty range in randrange({shown})");
+        return call.ValueError($"empty range in randrange({shown})");
     }
 
     private static Value Between(ref NativeCall call)
@@ -174,7 +172,7 @@ internal static class RandomModule
         BigInteger end = ChargedInteger(ref call, 2) + 1;
         return end > start
             ? Value.Of(start + PlainData.Integer(Below(call.Meter, twister, end - start)))
-            : call.Raise(ErrorKind.ValueError, $"empty range in randrange({Format(call.Meter, start, end)})");
+            : call.ValueError($"empty range in randrange({Format(call.Meter, start, end)})");
     }
 
     [Bounded("There are at most three numbers, and NumberText.Of limits and charges for each.")]

@@ -42,7 +42,7 @@ internal static class Selections
             return call.Defer("random_sample", call[0], population, call[2]);
         long count = call.Integer(2);
         if (count < 0 || count > all)
-            return call.Raise(ErrorKind.ValueError, "Sample larger than population or is negative");
+            return call.ValueError("Sample larger than population or is negative");
         call.Work(4 * count);
         MersenneTwister twister = RandomModule.Self(ref call).Twister;
         Value[] result = call.Meter.NewArray<Value>(count);
@@ -169,7 +169,7 @@ internal static class Selections
         Value weight = PlainData.Unwrap(given);
         return weight.IsFloat ? weight.Float
             : PlainData.IsNumber(weight) ? PlainData.ToFloat(PlainData.Integer(weight))
-            : throw ProgramErrors.Type($"weights must be int or float in Iridium, not {Classes.Of(weight).FullName}");
+            : throw ProgramErrors.Type($"weights must be int or float in Iridium, not {weight.TypeName}");
     }
 
     private static double CheckTotal(double total) =>

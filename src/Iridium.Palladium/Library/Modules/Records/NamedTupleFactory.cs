@@ -18,8 +18,8 @@ internal sealed class NamedTupleFactory(string? name, TupleObject? fields, DictO
         {
             { "__new__", "cls, name, fields, defaults, /", New },
             { "__call__", "self, cls, /, *args, **kwargs", Make },
-            { "__name__", static (ref call) => "__new__" },
-            { "__qualname__", static (ref call) => call.Object<NamedTupleFactory>(0)._name! },
+            { "__name__", (ref call) => "__new__" },
+            { "__qualname__", (ref call) => call.Object<NamedTupleFactory>(0)._name! },
             { "__defaults__", GetDefaults, SetDefaults },
         };
 
@@ -94,10 +94,7 @@ internal sealed class NamedTupleFactory(string? name, TupleObject? fields, DictO
         var maker = call.Object<NamedTupleFactory>(0);
         ClassObject type = call.Object<ClassObject>(1);
         if (!type.IsSubclassOf(Classes.Tuple))
-            return call.Raise(
-                ErrorKind.TypeError,
-                $"tuple.__new__({type.Name}): {type.Name} is not a subtype of tuple"
-            );
+            return call.TypeError($"tuple.__new__({type.Name}): {type.Name} is not a subtype of tuple");
         ReadOnlySpan<Value> fields = maker._fields!.Items;
         Value[] values = RecordsModule.Bind(
             call.Machine,

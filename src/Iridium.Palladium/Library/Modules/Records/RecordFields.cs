@@ -20,11 +20,11 @@ internal sealed class RecordFields(TupleObject? names) : ComparedFields(Type)
     public static MemberTable Table { get; } =
         new()
         {
-            { "__new__", "cls, names, /", static (ref call) => new RecordFields(call.Object<TupleObject>(1)) },
+            { "__new__", "cls, names, /", (ref call) => new RecordFields(call.Object<TupleObject>(1)) },
             {
                 "equal",
                 "self, left, right, /",
-                static (ref call) =>
+                (ref call) =>
                     Pair(ref call) is var (left, right)
                     && Self(ref call).TryEqual(call.Heap, left, right, out bool equal)
                         ? equal
@@ -33,7 +33,7 @@ internal sealed class RecordFields(TupleObject? names) : ComparedFields(Type)
             {
                 "order",
                 "self, left, right, is_less, /",
-                static (ref call) =>
+                (ref call) =>
                     Pair(ref call) is var (left, right)
                     && Self(ref call).TryOrder(call.Heap, left, right, call[3].Bits != 0 ? "<" : ">", out bool holds)
                         ? holds
@@ -42,7 +42,7 @@ internal sealed class RecordFields(TupleObject? names) : ComparedFields(Type)
             {
                 "hash",
                 "self, instance, /",
-                static (ref call) =>
+                (ref call) =>
                     call[1].Ref is InstanceObject instance && Self(ref call).TryHash(call.Heap, instance, out long hash)
                         ? hash
                         : Value.None

@@ -28,11 +28,7 @@ internal static class RecordsModule
                 { "bind", "function, parameters, defaults, positional, keywords, keyword_only=, /", Bind },
                 { "assign", "instance, names, values, raw, /", Assign },
                 { "plain_state", "instance, /", PlainState },
-                {
-                    "field",
-                    "index, documentation, /",
-                    static (ref call) => new TupleField(call.Integer(0), call.String(1))
-                },
+                { "field", "index, documentation, /", (ref call) => new TupleField(call.Integer(0), call.String(1)) },
                 { "maker", NamedTupleFactory.Type },
                 { "initializer", RecordInitializer.Type },
                 { "replace_fields", "instance, changes, /", RecordInitializer.Replace },
@@ -41,15 +37,12 @@ internal static class RecordsModule
             }
         )
         {
-            Types = new Dictionary<ClassObject, MemberTable>
+            Types =
             {
                 [NamedTupleFactory.Type] = NamedTupleFactory.Table,
                 [RecordInitializer.Type] = RecordInitializer.Table,
                 [RecordFields.Type] = RecordFields.Table,
-                [TupleField.Type] = new()
-                {
-                    { "__doc__", static (ref call) => call.Object<TupleField>(0).Documentation! },
-                },
+                [TupleField.Type] = new() { { "__doc__", (ref call) => call.Object<TupleField>(0).Documentation! } },
             },
         };
 

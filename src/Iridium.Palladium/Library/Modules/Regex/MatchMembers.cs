@@ -9,23 +9,23 @@ internal static class MatchMembers
         new()
         {
             { "group", "self, /, *groups", Group },
-            { "__getitem__", "self, group, /", (ref NativeCall call) => One(ref call, call[1]) },
+            { "__getitem__", "self, group, /", (ref call) => One(ref call, call[1]) },
             { "groups", "self, default=None", Groups },
             { "groupdict", "self, default=None", GroupDict },
             { "start", "self, group=0, /", Start },
             { "end", "self, group=0, /", End },
             { "span", "self, group=0, /", Span },
             { "expand", "self, template", Expand },
-            { "pos", (ref NativeCall call) => Self(ref call).From },
-            { "endpos", (ref NativeCall call) => Self(ref call).To },
-            { "string", (ref NativeCall call) => Self(ref call).Source },
-            { "re", (ref NativeCall call) => Self(ref call).Pattern },
+            { "pos", (ref call) => Self(ref call).From },
+            { "endpos", (ref call) => Self(ref call).To },
+            { "string", (ref call) => Self(ref call).Source },
+            { "re", (ref call) => Self(ref call).Pattern },
             { "regs", Registers },
-            { "lastindex", (ref NativeCall call) => Self(ref call).LastGroup is > 0 and var last ? last : Value.None },
+            { "lastindex", (ref call) => Self(ref call).LastGroup is > 0 and var last ? last : Value.None },
             { "lastgroup", LastGroup },
-            { "__repr__", "self, /", (ref NativeCall call) => call.NewString(Self(ref call).Describe(call.Heap)) },
-            { "__copy__", "self, /", (ref NativeCall call) => call[0] },
-            { "__deepcopy__", "self, memo, /", (ref NativeCall call) => call[0] },
+            { "__repr__", "self, /", (ref call) => call.NewString(Self(ref call).Describe(call.Heap)) },
+            { "__copy__", "self, /", (ref call) => call[0] },
+            { "__deepcopy__", "self, memo, /", (ref call) => call[0] },
         };
 
     private static MatchObject Self(ref NativeCall call) => call.Object<MatchObject>(0);
@@ -120,9 +120,7 @@ internal static class MatchMembers
     {
         MatchObject match = Self(ref call);
         if (PlainData.Unwrap(call[1]).Ref is not (string or BytesObject or ByteArrayObject))
-            throw ProgramErrors.Type(
-                $"decoding to str: need a bytes-like object, {Classes.Of(call[1]).FullName} found"
-            );
+            throw ProgramErrors.Type($"decoding to str: need a bytes-like object, {call[1].TypeName} found");
         var result = new Formatting.TextBuffer(call.Heap);
         foreach (Value part in SubstitutionTemplate.Parse(call.Heap, call[1], match.Pattern.Program))
         {

@@ -16,8 +16,6 @@ internal sealed class MatchObject : LibraryObject
     private MatchObject()
         : base(Type) { }
 
-    /// <param name="meter">The meter to charge.</param>
-    /// <param name="pattern">The pattern that matched.</param>
     /// <param name="source">The string or bytes that was searched.</param>
     /// <param name="subject">The matcher's view of the source.</param>
     /// <param name="marks">The leading registers: the start and end of each group, and the last closed group.</param>

@@ -16,13 +16,13 @@ internal static class PatternMembers
             { "split", "self, string, maxsplit=0", Split },
             { "sub", "self, repl, string, count=0", Substitute },
             { "subn", "self, repl, string, count=0", SubstituteAndCount },
-            { "pattern", (ref NativeCall call) => Self(ref call).Source },
-            { "flags", (ref NativeCall call) => (long)Self(ref call).Program.Flags },
-            { "groups", (ref NativeCall call) => Self(ref call).Program.Groups },
+            { "pattern", (ref call) => Self(ref call).Source },
+            { "flags", (ref call) => (long)Self(ref call).Program.Flags },
+            { "groups", (ref call) => Self(ref call).Program.Groups },
             { "groupindex", GroupIndex },
-            { "__repr__", "self, /", (ref NativeCall call) => call.NewString(Self(ref call).Describe(call.Meter)) },
-            { "__copy__", "self, /", (ref NativeCall call) => call[0] },
-            { "__deepcopy__", "self, memo, /", (ref NativeCall call) => call[0] },
+            { "__repr__", "self, /", (ref call) => call.NewString(Self(ref call).Describe(call.Meter)) },
+            { "__copy__", "self, /", (ref call) => call[0] },
+            { "__deepcopy__", "self, memo, /", (ref call) => call[0] },
         };
 
     private static PatternObject Self(ref NativeCall call) => call.Object<PatternObject>(0);

@@ -75,10 +75,10 @@ internal sealed class PatternObject : LibraryObject
         {
             return flags == 0
                 ? pattern
-                : throw new ProgramError(ErrorKind.ValueError, "cannot process flags argument with a compiled pattern");
+                : throw ProgramErrors.Value("cannot process flags argument with a compiled pattern");
         }
         if (PlainData.Unwrap(source).Ref is not (string or BytesObject))
-            throw new ProgramError(ErrorKind.TypeError, "first argument must be string or compiled pattern");
+            throw ProgramErrors.Type("first argument must be string or compiled pattern");
         return new PatternObject(source, (RegexFlags)flags)
         {
             _program = Compile(call.Meter, source, (RegexFlags)flags),

@@ -33,7 +33,6 @@ internal sealed class RegexCompiler
             _code.Add(operand);
     }
 
-    /// <param name="node">The node to compile.</param>
     /// <param name="next">The following node in the same sequence, or null.</param>
     private void Add(RegexNode node, RegexNode? next = null)
     {

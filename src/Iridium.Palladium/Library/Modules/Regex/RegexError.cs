@@ -17,7 +17,6 @@ internal static class RegexError
             { "__init__", "self, msg, pattern=None, pos=None", Initialize },
         };
 
-    /// <param name="message">The problem.</param>
     /// <param name="pattern">The <c>str</c> or <c>bytes</c>.</param>
     /// <param name="codes">The pattern's characters.</param>
     /// <param name="position">The position, or -1 for the whole pattern.</param>

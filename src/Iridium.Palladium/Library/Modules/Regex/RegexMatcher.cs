@@ -50,12 +50,10 @@ internal static partial class RegexMatcher
     }
 
     /// <summary>Starts or resumes a search.</summary>
-    /// <param name="program">The compiled pattern.</param>
     /// <param name="text">The input, up to the last position that a match can reach.</param>
     /// <param name="state">
     /// A state initialized by <see cref="MatchState.Begin"/>. After a match, its registers hold the groups.
     /// </param>
-    /// <param name="kind">How the match is anchored.</param>
     /// <param name="meter">The meter to charge for the stack, and for steps far beyond the budget.</param>
     /// <param name="steps">The step budget, reduced by the steps taken.</param>
     public static MatchOutcome Search<T>(

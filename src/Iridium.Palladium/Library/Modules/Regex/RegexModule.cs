@@ -20,7 +20,7 @@ internal static class RegexModule
                 { "subn", "pattern, repl, string, count=0, flags=0", SubstituteAndCount },
                 { "compile", "pattern, flags=0", Compile },
                 { "escape", "pattern", Escape },
-                { "purge", "", (ref NativeCall _) => Value.None },
+                { "purge", "", (ref _) => Value.None },
                 { "_continue", RegexTask.Continue },
                 { "Pattern", PatternObject.Type },
                 { "Match", MatchObject.Type },
@@ -30,7 +30,7 @@ internal static class RegexModule
         )
         {
             Price = 2,
-            Types = new Dictionary<ClassObject, MemberTable>
+            Types =
             {
                 [PatternObject.Type] = PatternMembers.Table,
                 [MatchObject.Type] = MatchMembers.Table,
@@ -54,9 +54,7 @@ internal static class RegexModule
         {
             return replacement.Ref is HeapObject and not (ListObject or DictObject or TupleObject)
                 ? call.Defer("re_substitute", pattern, replacement, source, count, isCounted)
-                : throw ProgramErrors.Type(
-                    $"decoding to str: need a bytes-like object, {Classes.Of(replacement).FullName} found"
-                );
+                : throw ProgramErrors.Type($"decoding to str: need a bytes-like object, {replacement.TypeName} found");
         }
         RegexTaskKind kind = isCounted ? RegexTaskKind.ReplacedAndCounted : RegexTaskKind.Replaced;
         return new RegexTask(call.Heap, pattern, source, kind)
@@ -117,10 +115,7 @@ internal static class RegexModule
         {
             string given => given,
             BytesObject or ByteArrayObject => call.Meter.ScratchLatin1(PlainData.Bytes(source)),
-            _ => throw new ProgramError(
-                ErrorKind.TypeError,
-                $"decoding to str: need a bytes-like object, {Classes.Of(call[0]).FullName} found"
-            ),
+            _ => throw ProgramErrors.Type($"decoding to str: need a bytes-like object, {call[0].TypeName} found"),
         };
         call.Meter.Loop(text.Length);
         var result = new Formatting.TextBuffer(call.Heap);

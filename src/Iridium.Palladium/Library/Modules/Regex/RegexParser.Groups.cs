@@ -96,7 +96,6 @@ internal sealed partial class RegexParser
         return Reference(number, flags, name.Length + 1);
     }
 
-    /// <param name="number">The group.</param>
     /// <param name="flags">Determines case sensitivity.</param>
     /// <param name="back">How far before the current position to report an error.</param>
     private RegexNode Reference(int number, RegexFlags flags, int back)

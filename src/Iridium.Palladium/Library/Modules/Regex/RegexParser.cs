@@ -75,14 +75,14 @@ internal sealed partial class RegexParser
         if (isText)
         {
             if (flags.HasFlag(RegexFlags.Locale))
-                throw new ProgramError(ErrorKind.ValueError, "cannot use LOCALE flag with a str pattern");
+                throw ProgramErrors.Value("cannot use LOCALE flag with a str pattern");
             if (!flags.HasFlag(RegexFlags.Ascii))
                 return flags | RegexFlags.Unicode;
             if (flags.HasFlag(RegexFlags.Unicode))
-                throw new ProgramError(ErrorKind.ValueError, "ASCII and UNICODE flags are incompatible");
+                throw ProgramErrors.Value("ASCII and UNICODE flags are incompatible");
         }
         else if (flags.HasFlag(RegexFlags.Unicode))
-            throw new ProgramError(ErrorKind.ValueError, "cannot use UNICODE flag with a bytes pattern");
+            throw ProgramErrors.Value("cannot use UNICODE flag with a bytes pattern");
         return flags;
     }
 
@@ -266,5 +266,5 @@ internal sealed partial class RegexParser
         int.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out int number)
         && number < RegexNode.NoLimit
             ? number
-            : throw new ProgramError(ErrorKind.OverflowError, "the repetition number is too large");
+            : throw ProgramErrors.Overflow("the repetition number is too large");
 }

@@ -27,7 +27,7 @@ internal sealed class RegexSubject
         {
             string text => new RegexSubject(source, text),
             BytesObject or ByteArrayObject or MemoryView or ArrayObject => new RegexSubject(source, null),
-            _ => throw ProgramErrors.Type($"expected string or bytes-like object, got '{Classes.Of(source).FullName}'"),
+            _ => throw ProgramErrors.Type($"expected string or bytes-like object, got '{source.TypeName}'"),
         };
 
     public int Length(Heap heap) => _text is null ? Bytes.Length : heap.CodePoints.Length(_text);

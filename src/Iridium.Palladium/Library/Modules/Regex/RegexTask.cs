@@ -54,11 +54,6 @@ internal sealed class RegexTask : NativeIterator
     private RegexTask()
         : base(Type) { }
 
-    /// <param name="heap">The heap to charge.</param>
-    /// <param name="pattern">The pattern.</param>
-    /// <param name="source">The input.</param>
-    /// <param name="kind">The result to produce.</param>
-    /// <param name="matchKind">How matches are anchored.</param>
     public RegexTask(
         Heap heap,
         PatternObject pattern,
@@ -73,8 +68,7 @@ internal sealed class RegexTask : NativeIterator
         _subject = RegexSubject.Of(source);
         if (_subject.IsString != pattern.IsString)
         {
-            throw new ProgramError(
-                ErrorKind.TypeError,
+            throw ProgramErrors.Type(
                 pattern.IsString
                     ? "cannot use a string pattern on a bytes-like object"
                     : "cannot use a bytes pattern on a string-like object"

@@ -16,7 +16,7 @@ internal static class HtmlModule
             new MemberTable
             {
                 { "entity", "name, /", Entity },
-                { "names", "", static (ref call) => call.Meter.CopyString(Names.Value) },
+                { "names", "", (ref call) => call.Meter.CopyString(Names.Value) },
             }
         );
 

@@ -17,8 +17,6 @@ internal static class Normalization
     private const int Vowels = 21;
     private const int Tails = 28;
 
-    /// <param name="heap">The heap to charge.</param>
-    /// <param name="text">The string to normalize.</param>
     /// <param name="isCompatible">Whether to apply compatibility mappings, such as <c>ﬁ</c> to <c>fi</c>.</param>
     /// <param name="isComposed">Whether to recompose the result.</param>
     public static string Apply(Heap heap, string text, bool isCompatible, bool isComposed)

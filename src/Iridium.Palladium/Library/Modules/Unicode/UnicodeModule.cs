@@ -18,48 +18,32 @@ internal static class UnicodeModule
             {
                 { "unidata_version", "15.1.0" },
                 { "normalize", "form, unistr, /", Normalize },
-                {
-                    "is_normalized",
-                    "form, unistr, /",
-                    (ref NativeCall call) => Normalize(ref call).String == call.String(1)
-                },
+                { "is_normalized", "form, unistr, /", (ref call) => Normalize(ref call).String == call.String(1) },
                 { "name", "chr, default=, /", Name },
                 { "lookup", "name, /", Lookup },
-                {
-                    "category",
-                    "chr, /",
-                    (ref NativeCall call) => Categories[(int)UnicodeVersion.CategoryOf(Read(ref call))]
-                },
-                {
-                    "combining",
-                    "chr, /",
-                    (ref NativeCall call) => UnicodeData.Instance.PropertiesOf(Read(ref call)).Combining
-                },
-                {
-                    "east_asian_width",
-                    "chr, /",
-                    (ref NativeCall call) => UnicodeData.Instance.PropertiesOf(Read(ref call)).Width
-                },
+                { "category", "chr, /", (ref call) => Categories[(int)UnicodeVersion.CategoryOf(Read(ref call))] },
+                { "combining", "chr, /", (ref call) => UnicodeData.Instance.PropertiesOf(Read(ref call)).Combining },
+                { "east_asian_width", "chr, /", (ref call) => UnicodeData.Instance.PropertiesOf(Read(ref call)).Width },
                 {
                     "bidirectional",
                     "chr, /",
-                    (ref NativeCall call) => UnicodeData.Instance.PropertiesOf(Read(ref call)).Direction
+                    (ref call) => UnicodeData.Instance.PropertiesOf(Read(ref call)).Direction
                 },
                 {
                     "mirrored",
                     "chr, /",
-                    (ref NativeCall call) => UnicodeData.Instance.PropertiesOf(Read(ref call)).IsMirrored ? 1 : 0
+                    (ref call) => UnicodeData.Instance.PropertiesOf(Read(ref call)).IsMirrored ? 1 : 0
                 },
                 { "decomposition", "chr, /", Decomposition },
                 {
                     "decimal",
                     "chr, default=, /",
-                    (ref NativeCall call) => Number(ref call, CharUnicodeInfo.GetDecimalDigitValue, "not a decimal")
+                    (ref call) => Number(ref call, CharUnicodeInfo.GetDecimalDigitValue, "not a decimal")
                 },
                 {
                     "digit",
                     "chr, default=, /",
-                    (ref NativeCall call) => Number(ref call, CharUnicodeInfo.GetDigitValue, "not a digit")
+                    (ref call) => Number(ref call, CharUnicodeInfo.GetDigitValue, "not a digit")
                 },
                 { "numeric", "chr, default=, /", Numeric },
             }
@@ -69,7 +53,7 @@ internal static class UnicodeModule
     {
         string text = PlainData.Unwrap(call[0]).String
             ?? throw ProgramErrors.Type(
-                $"{call.Function!.Name}() argument 1 must be a unicode character, not {Classes.Of(call[0]).FullName}"
+                $"{call.Function!.Name}() argument 1 must be a unicode character, not {call[0].TypeName}"
             );
         return text.Length == 1 ? text[0]
             : text.Length == 2 && char.IsSurrogatePair(text, 0) ? char.ConvertToUtf32(text, 0)
@@ -89,7 +73,7 @@ internal static class UnicodeModule
     private static Value Name(ref NativeCall call) =>
         CharacterNames.Of(Read(ref call)) is { } name ? name
         : call.Has(1) ? call[1]
-        : call.Raise(ErrorKind.ValueError, "no such name");
+        : call.ValueError("no such name");
 
     private static Value Lookup(ref NativeCall call) =>
         CharacterNames.Find(call.Name(0)) is >= 0 and var code
@@ -111,7 +95,7 @@ internal static class UnicodeModule
         int number = read(CodePointText.ToText([Read(ref call)]), 0);
         return number >= 0 ? number
             : call.Has(1) ? call[1]
-            : call.Raise(ErrorKind.ValueError, error);
+            : call.ValueError(error);
     }
 
     private static Value Numeric(ref NativeCall call)
@@ -119,6 +103,6 @@ internal static class UnicodeModule
         double number = CharUnicodeInfo.GetNumericValue(CodePointText.ToText([Read(ref call)]), 0);
         return number != -1 ? number
             : call.Has(1) ? call[1]
-            : call.Raise(ErrorKind.ValueError, "not a numeric character");
+            : call.ValueError("not a numeric character");
     }
 }

@@ -18,18 +18,18 @@ internal sealed class ArrayObject(Value data, int code) : LibraryObject(Type)
     public static NativeModule Module { get; } =
         new("_array", new MemberTable { { "Array", Type } })
         {
-            Types = new Dictionary<ClassObject, MemberTable>
+            Types =
             {
                 [Type] = new()
                 {
                     { "__new__", "cls, typecode, /", New },
-                    { "__len__", "self, /", static (ref call) => Self(ref call).Count },
+                    { "__len__", "self, /", (ref call) => Self(ref call).Count },
                     { "__getitem__", "self, key, /", GetItem },
                     { "__setitem__", "self, key, value, /", SetItem },
                     { "append", "self, v, /", Append },
-                    { "typecode", static (ref call) => CodePoints.Of((char)Self(ref call)._code) },
-                    { "itemsize", static (ref call) => Self(ref call).ItemSize },
-                    { "_data", static (ref call) => Self(ref call)._data },
+                    { "typecode", (ref call) => CodePoints.Of((char)Self(ref call)._code) },
+                    { "itemsize", (ref call) => Self(ref call).ItemSize },
+                    { "_data", (ref call) => Self(ref call)._data },
                 },
             },
         };
@@ -56,7 +56,7 @@ internal sealed class ArrayObject(Value data, int code) : LibraryObject(Type)
             {
                 Shape = call.Object<ClassObject>(0).EmptyShape,
             }
-            : call.Raise(ErrorKind.ValueError, "bad typecode (must be b, B, u, w, h, H, i, I, l, L, q, Q, f or d)");
+            : call.ValueError("bad typecode (must be b, B, u, w, h, H, i, I, l, L, q, Q, f or d)");
 
     private static Value GetItem(ref NativeCall call)
     {

@@ -11,13 +11,13 @@ internal static partial class BytesMembers
         table.Add("__init__", "self, source=, encoding=, errors=", Initialize);
         table.Add("__setitem__", "self, key, value, /", SetItem);
         table.Add("__delitem__", "self, key, /", DeleteItem);
-        table.Add("__iadd__", "self, value, /", static (ref call) => Extend(ref call, call[0]));
-        table.Add("__imul__", "self, value, /", static (ref call) => call.Defer("repeat_in_place", call[0], call[1]));
-        table.Add("append", "self, item, /", static (ref call) => Put(ref call, Target(ref call).Count, call[1]));
-        table.Add("clear", "self, /", static (ref call) => Replace(ref call, 0, Target(ref call).Count, []));
-        table.Add("copy", "self, /", static (ref call) => new ByteArrayObject(call.Meter, Self(ref call)));
-        table.Add("extend", "self, iterable_of_ints, /", static (ref call) => Extend(ref call, Value.None));
-        table.Add("insert", "self, index, item, /", static (ref call) =>
+        table.Add("__iadd__", "self, value, /", (ref call) => Extend(ref call, call[0]));
+        table.Add("__imul__", "self, value, /", (ref call) => call.Defer("repeat_in_place", call[0], call[1]));
+        table.Add("append", "self, item, /", (ref call) => Put(ref call, Target(ref call).Count, call[1]));
+        table.Add("clear", "self, /", (ref call) => Replace(ref call, 0, Target(ref call).Count, []));
+        table.Add("copy", "self, /", (ref call) => new ByteArrayObject(call.Meter, Self(ref call)));
+        table.Add("extend", "self, iterable_of_ints, /", (ref call) => Extend(ref call, Value.None));
+        table.Add("insert", "self, index, item, /", (ref call) =>
             Put(
                 ref call,
                 SliceIndexes
@@ -81,18 +81,14 @@ internal static partial class BytesMembers
             return Value.None;
         }
         if (!BytesLike.Is(call[2]) && !Iterables.IsIterable(call.Machine, call[2]))
-            return call.Raise(
-                ErrorKind.TypeError,
-                "can assign only bytes, buffers, or iterables of ints in range(0, 256)"
-            );
+            return call.TypeError("can assign only bytes, buffers, or iterables of ints in range(0, 256)");
         if (!BytesLike.TryGet(ref call, call[2], out ReadOnlySpan<byte> bytes))
             return Iterables.Leave(ref call, 2);
         SliceIndexes range = SliceIndexes.Of(slice, array.Count);
         if (range.Step == 1)
             return Replace(ref call, range.Start, range.Count, bytes);
         if (bytes.Length != range.Count)
-            return call.Raise(
-                ErrorKind.ValueError,
+            return call.ValueError(
                 $"attempt to assign bytes of size {bytes.Length} to extended slice of size {range.Count}"
             );
         call.Meter.Loop(range.Count);
@@ -147,9 +143,7 @@ internal static partial class BytesMembers
     {
         call.Work(Target(ref call).Count / 64);
         int index = Target(ref call).Bytes.IndexOf(BytesLike.OneOf(call[1]));
-        return index < 0
-            ? call.Raise(ErrorKind.ValueError, "value not found in bytearray")
-            : Replace(ref call, index, 1, []);
+        return index < 0 ? call.ValueError("value not found in bytearray") : Replace(ref call, index, 1, []);
     }
 
     private static Value Reverse(ref NativeCall call)

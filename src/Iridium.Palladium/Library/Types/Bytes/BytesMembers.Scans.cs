@@ -15,20 +15,14 @@ internal static partial class BytesMembers
         AddTest(table, "isascii", char.IsAscii);
         AddTest(table, "isdigit", char.IsAsciiDigit);
         AddTest(table, "isspace", static code => Spaces.Contains((byte)code));
-        table.Add("islower", "self, /", static (ref call) =>
-            HasCase(ref call, startsUpper: false, continuesUpper: false)
-        );
-        table.Add("istitle", "self, /", static (ref call) =>
-            HasCase(ref call, startsUpper: true, continuesUpper: false)
-        );
-        table.Add("isupper", "self, /", static (ref call) =>
-            HasCase(ref call, startsUpper: true, continuesUpper: true)
-        );
-        table.Add("lstrip", "self, bytes=None, /", static (ref call) => Strip(ref call, atStart: true, atEnd: false));
-        table.Add("rstrip", "self, bytes=None, /", static (ref call) => Strip(ref call, atStart: false, atEnd: true));
-        table.Add("strip", "self, bytes=None, /", static (ref call) => Strip(ref call, atStart: true, atEnd: true));
-        table.Add("removeprefix", "self, prefix, /", static (ref call) => RemoveEnd(ref call, atEnd: false));
-        table.Add("removesuffix", "self, suffix, /", static (ref call) => RemoveEnd(ref call, atEnd: true));
+        table.Add("islower", "self, /", (ref call) => HasCase(ref call, startsUpper: false, continuesUpper: false));
+        table.Add("istitle", "self, /", (ref call) => HasCase(ref call, startsUpper: true, continuesUpper: false));
+        table.Add("isupper", "self, /", (ref call) => HasCase(ref call, startsUpper: true, continuesUpper: true));
+        table.Add("lstrip", "self, bytes=None, /", (ref call) => Strip(ref call, atStart: true, atEnd: false));
+        table.Add("rstrip", "self, bytes=None, /", (ref call) => Strip(ref call, atStart: false, atEnd: true));
+        table.Add("strip", "self, bytes=None, /", (ref call) => Strip(ref call, atStart: true, atEnd: true));
+        table.Add("removeprefix", "self, prefix, /", (ref call) => RemoveEnd(ref call, atEnd: false));
+        table.Add("removesuffix", "self, suffix, /", (ref call) => RemoveEnd(ref call, atEnd: true));
     }
 
     [Bounded("It builds a static table.")]
@@ -117,5 +111,5 @@ internal static partial class BytesMembers
     }
 
     private static Value RaiseNotBytes(ref NativeCall call, int index) =>
-        call.Raise(ErrorKind.TypeError, $"a bytes-like object is required, not '{Classes.Of(call[index]).FullName}'");
+        call.TypeError($"a bytes-like object is required, not '{call[index].TypeName}'");
 }

@@ -62,10 +62,8 @@ internal static partial class BytesMembers
             if (!BytesLike.CanRead(call[part]))
                 return method.Name is not ("center" or "ljust" or "rjust")
                     ? RaiseNotBytes(ref call, part)
-                    : call.Raise(
-                        ErrorKind.TypeError,
-                        $"{method.Name}() argument 2 must be a byte string of length 1, not "
-                            + $"{Classes.Of(call[part]).FullName}"
+                    : call.TypeError(
+                        $"{method.Name}() argument 2 must be a byte string of length 1, not " + $"{call[part].TypeName}"
                     );
             arguments[part] = ToText(ref call, BytesLike.Read(call[part]));
         }

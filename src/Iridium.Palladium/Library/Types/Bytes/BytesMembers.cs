@@ -18,13 +18,13 @@ internal static partial class BytesMembers
     {
         var table = new MemberTable
         {
-            { "__len__", "self, /", static (ref call) => Self(ref call).Length },
-            { "__iter__", "self, /", static (ref call) => IteratorObject.Over(PlainData.Unwrap(call[0]))! },
+            { "__len__", "self, /", (ref call) => Self(ref call).Length },
+            { "__iter__", "self, /", (ref call) => IteratorObject.Over(PlainData.Unwrap(call[0]))! },
             { "__getitem__", "self, key, /", GetItem },
             {
                 "__contains__",
                 "self, key, /",
-                static (ref call) => SubstringSearch.IndexOf(call.Meter, Self(ref call), PartAt(ref call, 1)) >= 0
+                (ref call) => SubstringSearch.IndexOf(call.Meter, Self(ref call), PartAt(ref call, 1)) >= 0
             },
             { "__add__", "self, value, /", Add },
             { "__mul__", "self, value, /", Multiply },
@@ -34,7 +34,7 @@ internal static partial class BytesMembers
             {
                 "decode",
                 "self, /, encoding=, errors=",
-                static (ref call) =>
+                (ref call) =>
                     Encodings.Decode(
                         ref call,
                         Self(ref call),
@@ -42,26 +42,22 @@ internal static partial class BytesMembers
                         StringMembers.ErrorsAt(ref call, 2, "decode")
                     )
             },
-            { "find", "self, sub, start=None, end=None, /", static (ref call) => Locate(ref call, isLast: false) },
-            { "rfind", "self, sub, start=None, end=None, /", static (ref call) => Locate(ref call, isLast: true) },
+            { "find", "self, sub, start=None, end=None, /", (ref call) => Locate(ref call, isLast: false) },
+            { "rfind", "self, sub, start=None, end=None, /", (ref call) => Locate(ref call, isLast: true) },
             {
                 "index",
                 "self, sub, start=None, end=None, /",
-                static (ref call) => OrNotFound(ref call, Locate(ref call, isLast: false))
+                (ref call) => OrNotFound(ref call, Locate(ref call, isLast: false))
             },
             {
                 "rindex",
                 "self, sub, start=None, end=None, /",
-                static (ref call) => OrNotFound(ref call, Locate(ref call, isLast: true))
+                (ref call) => OrNotFound(ref call, Locate(ref call, isLast: true))
             },
             { "hex", "self, /, sep=, bytes_per_sep=1", Hexadecimal },
             { "join", "self, iterable, /", Join },
-            {
-                "startswith",
-                "self, prefix, start=None, end=None, /",
-                static (ref call) => HasPart(ref call, "startswith")
-            },
-            { "endswith", "self, suffix, start=None, end=None, /", static (ref call) => HasPart(ref call, "endswith") },
+            { "startswith", "self, prefix, start=None, end=None, /", (ref call) => HasPart(ref call, "startswith") },
+            { "endswith", "self, suffix, start=None, end=None, /", (ref call) => HasPart(ref call, "endswith") },
             { "translate", "self, table, /, delete=", Translate },
         };
         AddStringMethods(table);
@@ -73,7 +69,7 @@ internal static partial class BytesMembers
         else
         {
             table.Add("__new__", "cls, source=, encoding=, errors=", New);
-            table.Add("__bytes__", "self, /", static (ref call) => PlainData.Unwrap(call[0]));
+            table.Add("__bytes__", "self, /", (ref call) => PlainData.Unwrap(call[0]));
             Comparisons.AddHash(table);
         }
         return table;
@@ -82,9 +78,7 @@ internal static partial class BytesMembers
     private static ReadOnlySpan<byte> Self(ref NativeCall call) =>
         BytesLike.Is(call[0])
             ? PlainData.Bytes(PlainData.Unwrap(call[0]))
-            : throw ProgramErrors.Type(
-                $"descriptor requires a 'bytes' object but received a '{Classes.Of(call[0]).FullName}'"
-            );
+            : throw ProgramErrors.Type($"descriptor requires a 'bytes' object but received a '{call[0].TypeName}'");
 
     /// <summary>Creates a result of the same type as the receiver.</summary>
     private static Value Make(ref NativeCall call, byte[] bytes) =>
@@ -158,11 +152,11 @@ internal static partial class BytesMembers
             return true;
         }
         if (source.Ref is BigIntegerObject)
-            throw new ProgramError(ErrorKind.OverflowError, "cannot fit 'int' into an index-sized integer");
+            throw ProgramErrors.Overflow("cannot fit 'int' into an index-sized integer");
         if (call.Machine.Members.FindMember(call[1], "__bytes__").IsBound || NeedsIndexes(call.Machine, source))
             return false;
         if (!Iterables.IsIterable(call.Machine, call[1]))
-            throw ProgramErrors.Type($"cannot convert '{Classes.Of(call[1]).FullName}' object to bytes");
+            throw ProgramErrors.Type($"cannot convert '{call[1].TypeName}' object to bytes");
         return BytesLike.TryGet(ref call, call[1], out bytes);
     }
 
@@ -214,10 +208,7 @@ internal static partial class BytesMembers
     private static Value Add(ref NativeCall call)
     {
         if (!BytesLike.CanRead(call[1]))
-            return call.Raise(
-                ErrorKind.TypeError,
-                $"can't concat {Classes.Of(call[1]).FullName} to {Classes.Of(call[0]).FullName}"
-            );
+            return call.TypeError($"can't concat {call[1].TypeName} to {call[0].TypeName}");
         ReadOnlySpan<byte> left = Self(ref call);
         ReadOnlySpan<byte> right = BytesLike.Read(call[1]);
         bool equalsAnOperand = right.IsEmpty || left.IsEmpty && call[1].Ref is BytesObject;
@@ -266,8 +257,8 @@ internal static partial class BytesMembers
         throw ProgramErrors.NotAnInteger(
             part,
             call.Function!.Name == "__contains__"
-                ? $"a bytes-like object is required, not '{Classes.Of(call[index]).FullName}'"
-                : $"argument should be integer or bytes-like object, not '{Classes.Of(call[index]).FullName}'"
+                ? $"a bytes-like object is required, not '{call[index].TypeName}'"
+                : $"argument should be integer or bytes-like object, not '{call[index].TypeName}'"
         );
     }
 
@@ -285,7 +276,7 @@ internal static partial class BytesMembers
     }
 
     private static Value OrNotFound(ref NativeCall call, Value index) =>
-        index.Bits >= 0 ? index : call.Raise(ErrorKind.ValueError, "subsection not found");
+        index.Bits >= 0 ? index : call.ValueError("subsection not found");
 
     private static Value Count(ref NativeCall call)
     {
@@ -305,10 +296,7 @@ internal static partial class BytesMembers
         foreach (Value part in parts)
         {
             if (!BytesLike.CanRead(part))
-                return call.Raise(
-                    ErrorKind.TypeError,
-                    $"{method} first arg must be bytes or a tuple of bytes, not {Classes.Of(part).FullName}"
-                );
+                return call.TypeError($"{method} first arg must be bytes or a tuple of bytes, not {part.TypeName}");
             ReadOnlySpan<byte> wanted = BytesLike.Read(part);
             call.Work(1 + Math.Min(wanted.Length, bytes.Length) / 64);
             bool matches =
@@ -329,9 +317,9 @@ internal static partial class BytesMembers
             : call.String(1);
         call.Work(separator.Length / 64);
         if (call.Has(1) && separator.Length != 1)
-            return call.Raise(ErrorKind.ValueError, "sep must be length 1.");
+            return call.ValueError("sep must be length 1.");
         if (!Ascii.IsValid(separator))
-            return call.Raise(ErrorKind.ValueError, "sep must be ASCII.");
+            return call.ValueError("sep must be ASCII.");
         long group = separator.Length == 0 ? 0 : Math.Max(call.Integer(2), int.MinValue);
         // Groups are counted from the end, unless their size is negative.
         long first = group > 0 ? bytes.Length % group : 0;
@@ -361,8 +349,7 @@ internal static partial class BytesMembers
             bool hasTwoDigits =
                 char.IsAsciiHexDigit(text[index]) && index + 1 < text.Length && char.IsAsciiHexDigit(text[index + 1]);
             if (!hasTwoDigits)
-                return call.Raise(
-                    ErrorKind.ValueError,
+                return call.ValueError(
                     "non-hexadecimal number found in fromhex() arg at position "
                         + (char.IsAsciiHexDigit(text[index]) ? index + 1 : index)
                 );
@@ -386,9 +373,8 @@ internal static partial class BytesMembers
         for (int index = 0; index < items.Length; index++)
         {
             if (!BytesLike.CanRead(items[index]))
-                return call.Raise(
-                    ErrorKind.TypeError,
-                    $"sequence item {index}: expected a bytes-like object, {Classes.Of(items[index]).FullName} found"
+                return call.TypeError(
+                    $"sequence item {index}: expected a bytes-like object, {items[index].TypeName} found"
                 );
             length += BytesLike.Read(items[index]).Length;
         }
@@ -413,7 +399,7 @@ internal static partial class BytesMembers
         ReadOnlySpan<byte> bytes = Self(ref call);
         ReadOnlySpan<byte> table = call[1].IsNone ? [] : BytesLike.Read(call[1]);
         if (!call[1].IsNone && table.Length != 256)
-            return call.Raise(ErrorKind.ValueError, "translation table must be 256 characters long");
+            return call.ValueError("translation table must be 256 characters long");
         ReadOnlySpan<byte> removed = call.Has(2) ? BytesLike.Read(call[2]) : [];
         byte[] result = ChargeForBytes(ref call, bytes.Length);
         call.Meter.Loop(bytes.Length + removed.Length + 16L);
@@ -432,7 +418,7 @@ internal static partial class BytesMembers
         ReadOnlySpan<byte> from = PartAt(ref call, 0);
         ReadOnlySpan<byte> to = PartAt(ref call, 1);
         if (from.Length != to.Length)
-            return call.Raise(ErrorKind.ValueError, "maketrans arguments must have same length");
+            return call.ValueError("maketrans arguments must have same length");
         call.Work(from.Length / 32);
         byte[] table = ChargeForBytes(ref call, 256);
         for (int one = 0; one < table.Length; one++)

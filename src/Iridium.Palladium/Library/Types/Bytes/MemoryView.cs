@@ -24,46 +24,42 @@ internal sealed class MemoryView() : LibraryObject(Type)
             {
                 "__new__",
                 "cls, object",
-                static (ref call) =>
+                (ref call) =>
                     Of(call[1])?.Clone()
-                    ?? call.Raise(
-                        ErrorKind.TypeError,
-                        $"memoryview: a bytes-like object is required, not '{Classes.Of(call[1]).FullName}'"
-                    )
+                    ?? call.TypeError($"memoryview: a bytes-like object is required, not '{call[1].TypeName}'")
             },
-            { "__len__", "self, /", static (ref call) => Self(ref call)._count },
-            { "__iter__", "self, /", static (ref call) => call.Defer("iterate_items", Self(ref call)) },
+            { "__len__", "self, /", (ref call) => Self(ref call)._count },
+            { "__iter__", "self, /", (ref call) => call.Defer("iterate_items", Self(ref call)) },
             { "__getitem__", "self, key, /", GetItem },
             { "__setitem__", "self, key, value, /", SetItem },
             {
                 "__delitem__",
                 "self, key, /",
-                static (ref call) =>
-                    call.Raise(
-                        ErrorKind.TypeError,
+                (ref call) =>
+                    call.TypeError(
                         Self(ref call)._isReadOnly ? "cannot modify read-only memory" : "cannot delete memory"
                     )
             },
-            { "__enter__", "self, /", static (ref call) => Self(ref call) },
+            { "__enter__", "self, /", (ref call) => Self(ref call) },
             { "__exit__", "self, *args", Release },
             { "release", "self, /", Release },
-            { "tobytes", "self, /, order=None", static (ref call) => Self(ref call).ToBytes(call.Meter) },
-            { "tolist", "self, /", static (ref call) => call.Call(Classes.List, Self(ref call)) },
+            { "tobytes", "self, /, order=None", (ref call) => Self(ref call).ToBytes(call.Meter) },
+            { "tolist", "self, /", (ref call) => call.Call(Classes.List, Self(ref call)) },
             { "hex", "self, /, sep=, bytes_per_sep=1", Hexadecimal },
             { "cast", "self, /, format, shape=None", Cast },
             { "toreadonly", "self, /", ToReadOnly },
-            { "nbytes", static (ref call) => Self(ref call).ByteCount },
-            { "itemsize", static (ref call) => Self(ref call).ItemSize },
-            { "ndim", static (ref call) => 1 },
-            { "shape", static (ref call) => new TupleObject([Self(ref call)._count]) },
-            { "strides", static (ref call) => new TupleObject([Self(ref call)._stride]) },
-            { "suboffsets", static (ref call) => TupleObject.Empty },
-            { "contiguous", static (ref call) => Self(ref call).IsContiguous },
-            { "c_contiguous", static (ref call) => Self(ref call).IsContiguous },
-            { "f_contiguous", static (ref call) => Self(ref call).IsContiguous },
-            { "format", static (ref call) => CodePoints.Of((char)Self(ref call)._format) },
-            { "readonly", static (ref call) => Self(ref call)._isReadOnly },
-            { "obj", static (ref call) => Self(ref call)._owner },
+            { "nbytes", (ref call) => Self(ref call).ByteCount },
+            { "itemsize", (ref call) => Self(ref call).ItemSize },
+            { "ndim", (ref call) => 1 },
+            { "shape", (ref call) => new TupleObject([Self(ref call)._count]) },
+            { "strides", (ref call) => new TupleObject([Self(ref call)._stride]) },
+            { "suboffsets", (ref call) => TupleObject.Empty },
+            { "contiguous", (ref call) => Self(ref call).IsContiguous },
+            { "c_contiguous", (ref call) => Self(ref call).IsContiguous },
+            { "f_contiguous", (ref call) => Self(ref call).IsContiguous },
+            { "format", (ref call) => CodePoints.Of((char)Self(ref call)._format) },
+            { "readonly", (ref call) => Self(ref call)._isReadOnly },
+            { "obj", (ref call) => Self(ref call)._owner },
         };
 
     /// <exception cref="ProgramError">The view is released, or has a step.</exception>
@@ -243,17 +239,16 @@ internal sealed class MemoryView() : LibraryObject(Type)
         MemoryView source = Self(ref call),
             view = source.Clone();
         if (!source.IsContiguous)
-            return call.Raise(ErrorKind.TypeError, "memoryview: casts are restricted to C-contiguous views");
+            return call.TypeError("memoryview: casts are restricted to C-contiguous views");
         view._format = call.String(1) is [_] or ['@', _] ? call.String(1)[^1] : 0;
         if (view.ItemSize == 0 || view._format is 'u' or 'w')
-            return call.Raise(
-                ErrorKind.ValueError,
+            return call.ValueError(
                 "memoryview: destination format must be a native single character format prefixed with an optional '@'"
             );
         if (source._format is not ('B' or 'b' or 'c') && view._format is not ('B' or 'b' or 'c'))
-            return call.Raise(ErrorKind.TypeError, "memoryview: cannot cast between two non-byte formats");
+            return call.TypeError("memoryview: cannot cast between two non-byte formats");
         if (source.ByteCount % view.ItemSize != 0)
-            return call.Raise(ErrorKind.TypeError, "memoryview: length is not a multiple of itemsize");
+            return call.TypeError("memoryview: length is not a multiple of itemsize");
         view._stride = view.ItemSize;
         view._count = source.ByteCount / view.ItemSize;
         if (call[2].IsNone)
@@ -262,7 +257,7 @@ internal sealed class MemoryView() : LibraryObject(Type)
             call[2].Ref is not (ListObject or TupleObject)
             || !Iterables.TryTake(ref call, call[2], out ReadOnlySpan<Value> shape)
         )
-            return call.Raise(ErrorKind.TypeError, "shape must be a list or a tuple");
+            return call.TypeError("shape must be a list or a tuple");
         if (shape is not [var length])
             return call.Raise(
                 ErrorKind.NotImplementedError,
@@ -270,7 +265,7 @@ internal sealed class MemoryView() : LibraryObject(Type)
             );
         return length.IsIntegral && length.Bits == view._count
             ? view
-            : call.Raise(ErrorKind.TypeError, "memoryview: product(shape) * itemsize != buffer size");
+            : call.TypeError("memoryview: product(shape) * itemsize != buffer size");
     }
 
     private static Value GetItem(ref NativeCall call)
@@ -287,22 +282,16 @@ internal sealed class MemoryView() : LibraryObject(Type)
             return RetriedCalls.After(ref call, "with_index", 1);
         MemoryView view = Self(ref call);
         if (view._isReadOnly)
-            return call.Raise(ErrorKind.TypeError, "cannot modify read-only memory");
+            return call.TypeError("cannot modify read-only memory");
         if (call[1].Ref is not SliceObject slice)
             return ItemFormat.Write(ref call, 2, view._format, view.WritableItemAt(view.IndexAt(ref call))) == 0
                 ? Value.None
-                : call.Raise(ErrorKind.ValueError, $"memoryview: invalid value for format '{(char)view._format}'");
+                : call.ValueError($"memoryview: invalid value for format '{(char)view._format}'");
         MemoryView target = view.Slice(slice);
         if (Of(call[2]) is not { } source)
-            return call.Raise(
-                ErrorKind.TypeError,
-                $"a bytes-like object is required, not '{Classes.Of(call[2]).FullName}'"
-            );
+            return call.TypeError($"a bytes-like object is required, not '{call[2].TypeName}'");
         if (source._count != target._count || source._format != target._format)
-            return call.Raise(
-                ErrorKind.ValueError,
-                "memoryview assignment: lvalue and rvalue have different structures"
-            );
+            return call.ValueError("memoryview assignment: lvalue and rvalue have different structures");
         target.Assign(call.Meter, source);
         return Value.None;
     }

@@ -39,6 +39,6 @@ internal static class LazyTypes
             && source.Ref is not HashTable;
         return isSequence
             ? Generate(ref call, "reversed_items", source)
-            : call.Raise(ErrorKind.TypeError, $"'{Classes.Of(source).FullName}' object is not reversible");
+            : call.TypeError($"'{source.TypeName}' object is not reversible");
     }
 }

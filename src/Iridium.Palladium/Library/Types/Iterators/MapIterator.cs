@@ -49,7 +49,7 @@ internal sealed class MapIterator(Value function, Value[] sources) : NativeItera
     {
         ReadOnlySpan<Value> given = call.Object<TupleObject>(1).Items;
         if (given.Length < 2)
-            return call.Raise(ErrorKind.TypeError, "map() must have at least two arguments.");
+            return call.TypeError("map() must have at least two arguments.");
         Value[] sources = call.Meter.NewArray<Value>(given.Length - 1);
         for (int index = 0; index < sources.Length; index++)
         {

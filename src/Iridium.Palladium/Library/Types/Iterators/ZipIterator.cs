@@ -139,13 +139,13 @@ internal sealed class ZipIterator(Value[] sources, bool isStrict) : NativeIterat
     private Value CheckLengths(ref NativeCall call, int ended)
     {
         if (ended > 0)
-            return call.Raise(ErrorKind.ValueError, Describe(ended, "shorter"));
+            return call.ValueError(Describe(ended, "shorter"));
         for (int index = 1; index < _sources!.Length; index++)
         {
             if (_sources[index].Ref is NativeIterator)
                 call.Work(1);
             if (Iteration.TryNext(call.Machine, _sources[index], out _))
-                return call.Raise(ErrorKind.ValueError, Describe(index, "longer"));
+                return call.ValueError(Describe(index, "longer"));
             if (call.Machine.Outcome != NativeOutcome.Nothing)
                 break;
         }

@@ -15,14 +15,14 @@ internal static class ComplexMembers
         var table = new MemberTable
         {
             { "__new__", "cls, real=, imag=", New },
-            { "__neg__", "self, /", static (ref call) => new ComplexObject(-Self(ref call)) },
-            { "__pos__", "self, /", static (ref call) => PlainData.Unwrap(call[0]) },
-            { "__abs__", "self, /", static (ref call) => ComplexArithmetic.Abs(Self(ref call)) },
-            { "__bool__", "self, /", static (ref call) => Self(ref call) != Complex.Zero },
-            { "__complex__", "self, /", static (ref call) => PlainData.Unwrap(call[0]) },
-            { "real", static (ref call) => Self(ref call).Real },
-            { "imag", static (ref call) => Self(ref call).Imaginary },
-            { "conjugate", "self, /", static (ref call) => new ComplexObject(Complex.Conjugate(Self(ref call))) },
+            { "__neg__", "self, /", (ref call) => new ComplexObject(-Self(ref call)) },
+            { "__pos__", "self, /", (ref call) => PlainData.Unwrap(call[0]) },
+            { "__abs__", "self, /", (ref call) => ComplexArithmetic.Abs(Self(ref call)) },
+            { "__bool__", "self, /", (ref call) => Self(ref call) != Complex.Zero },
+            { "__complex__", "self, /", (ref call) => PlainData.Unwrap(call[0]) },
+            { "real", (ref call) => Self(ref call).Real },
+            { "imag", (ref call) => Self(ref call).Imaginary },
+            { "conjugate", "self, /", (ref call) => new ComplexObject(Complex.Conjugate(Self(ref call))) },
         };
         AddOperation(table, "add", static (left, right) => left + right);
         AddOperation(table, "sub", static (left, right) => left - right);
@@ -59,9 +59,7 @@ internal static class ComplexMembers
     private static Complex Self(ref NativeCall call) =>
         TryComplex(call[0], out Complex number)
             ? number
-            : throw ProgramErrors.Type(
-                $"descriptor requires a 'complex' object but received a '{Classes.Of(call[0]).FullName}'"
-            );
+            : throw ProgramErrors.Type($"descriptor requires a 'complex' object but received a '{call[0].TypeName}'");
 
     private static bool TryComplex(Value value, out Complex number)
     {
@@ -80,11 +78,11 @@ internal static class ComplexMembers
         if (call.Has(1) && PlainData.Unwrap(call[1]).Ref is string text)
         {
             if (call.Has(2))
-                return call.Raise(ErrorKind.TypeError, "complex() can't take second arg if first is a string");
+                return call.TypeError("complex() can't take second arg if first is a string");
             call.Work(text.Length / 16);
             return TryParse(call.Meter, text, out Complex parsed)
                 ? Payloads.Give(ref call, type, new ComplexObject(parsed))
-                : call.Raise(ErrorKind.ValueError, "complex() arg is a malformed string");
+                : call.ValueError("complex() arg is a malformed string");
         }
         Complex number = Complex.Zero;
         if (call.Has(1) && !TryComplex(call[1], out number))
@@ -92,10 +90,7 @@ internal static class ComplexMembers
             foreach (string method in new[] { "__complex__", "__float__", "__index__" })
                 if (call.Machine.Members.FindMember(call[1], method).IsBound)
                     return Payloads.Give(ref call, type, call.Defer("complex_by_method", call[1], method, call[2]));
-            return call.Raise(
-                ErrorKind.TypeError,
-                $"complex() first argument must be a string or a number, not '{Classes.Of(call[1]).FullName}'"
-            );
+            return call.TypeError($"complex() first argument must be a string or a number, not '{call[1].TypeName}'");
         }
         if (call.Has(2) && !call[2].IsNone)
         {
@@ -107,11 +102,10 @@ internal static class ComplexMembers
             else if (RetriedCalls.NeedsIndex(call.Machine, call[2]))
                 second = call.Integer(2);
             else if (!TryComplex(call[2], out second))
-                return call.Raise(
-                    ErrorKind.TypeError,
+                return call.TypeError(
                     PlainData.Unwrap(call[2]).Ref is string
                         ? "complex() second arg can't be a string"
-                        : $"complex() second argument must be a number, not '{Classes.Of(call[2]).FullName}'"
+                        : $"complex() second argument must be a number, not '{call[2].TypeName}'"
                 );
             // The second argument is multiplied by 1j even if it is complex. Adding zeros would change their signs.
             double real = PlainData.Unwrap(call[2]).Ref is ComplexObject ? number.Real - second.Imaginary : number.Real;

@@ -19,27 +19,26 @@ internal static class FloatMembers
         var table = new MemberTable
         {
             { "__new__", "cls, x=0, /", New },
-            { "__neg__", "self, /", static (ref call) => -call.Float(0) },
-            { "__pos__", "self, /", static (ref call) => call.Float(0) },
-            { "__abs__", "self, /", static (ref call) => Math.Abs(call.Float(0)) },
-            { "__bool__", "self, /", static (ref call) => call.Float(0) != 0 },
-            { "__float__", "self, /", static (ref call) => call.Float(0) },
-            { "__int__", "self, /", static (ref call) => Value.Of(NumberText.ToInteger(call.Float(0))) },
-            { "__trunc__", "self, /", static (ref call) => Value.Of(NumberText.ToInteger(call.Float(0))) },
-            { "__floor__", "self, /", static (ref call) => Value.Of(NumberText.ToInteger(Math.Floor(call.Float(0)))) },
-            { "__ceil__", "self, /", static (ref call) => Value.Of(NumberText.ToInteger(Math.Ceiling(call.Float(0)))) },
+            { "__neg__", "self, /", (ref call) => -call.Float(0) },
+            { "__pos__", "self, /", (ref call) => call.Float(0) },
+            { "__abs__", "self, /", (ref call) => Math.Abs(call.Float(0)) },
+            { "__bool__", "self, /", (ref call) => call.Float(0) != 0 },
+            { "__float__", "self, /", (ref call) => call.Float(0) },
+            { "__int__", "self, /", (ref call) => Value.Of(NumberText.ToInteger(call.Float(0))) },
+            { "__trunc__", "self, /", (ref call) => Value.Of(NumberText.ToInteger(call.Float(0))) },
+            { "__floor__", "self, /", (ref call) => Value.Of(NumberText.ToInteger(Math.Floor(call.Float(0)))) },
+            { "__ceil__", "self, /", (ref call) => Value.Of(NumberText.ToInteger(Math.Ceiling(call.Float(0)))) },
             { "__round__", "self, ndigits=None, /", Round },
-            { "real", static (ref call) => call.Float(0) },
-            { "imag", static (ref call) => 0.0 },
-            { "conjugate", "self, /", static (ref call) => call.Float(0) },
+            { "real", (ref call) => call.Float(0) },
+            { "imag", (ref call) => 0.0 },
+            { "conjugate", "self, /", (ref call) => call.Float(0) },
             {
                 "is_integer",
                 "self, /",
-                static (ref call) =>
-                    call.Float(0) is var number && number == Math.Floor(number) && double.IsFinite(number)
+                (ref call) => call.Float(0) is var number && number == Math.Floor(number) && double.IsFinite(number)
             },
             { "as_integer_ratio", "self, /", AsRatio },
-            { "hex", "self, /", static (ref call) => HexadecimalFloat.Write(call.Float(0)) },
+            { "hex", "self, /", (ref call) => HexadecimalFloat.Write(call.Float(0)) },
         };
         AddOperation(table, "add", static (left, right) => left + right);
         AddOperation(table, "sub", static (left, right) => left - right);
@@ -70,7 +69,7 @@ internal static class FloatMembers
         );
         Comparisons.AddTo(table, PlainData.IsNumber);
         Comparisons.AddHash(table);
-        table.AddClassMethod("fromhex", "cls, string, /", static (ref call) =>
+        table.AddClassMethod("fromhex", "cls, string, /", (ref call) =>
             call.Object<ClassObject>(0) is { IsBuiltIn: false } type
                 ? call.Call(type, HexadecimalFloat.Read(call.Meter, call.String(1)))
                 : HexadecimalFloat.Read(call.Meter, call.String(1))
@@ -131,7 +130,7 @@ internal static class FloatMembers
                     double.IsNaN(number) ? Math.CopySign(NewNotANumber(call.Heap), number) : number
                 );
             string literal = value.Ref is string ? Literals.Of(text) : Literals.Of(PlainData.Bytes(value));
-            return call.Raise(ErrorKind.ValueError, $"could not convert string to float: {literal}");
+            return call.ValueError($"could not convert string to float: {literal}");
         }
         Value method = call.Machine.Members.FindMember(call[1], "__float__");
         if (PlainData.IsNumber(value) && (value.Ref == call[1].Ref || method.Ref is NativeFunction))
@@ -142,10 +141,7 @@ internal static class FloatMembers
             return Payloads.Give(ref call, type, call.Defer("float_by_method", call[1], "__float__"));
         return call.Machine.Members.FindMember(call[1], "__index__").IsBound
             ? Payloads.Give(ref call, type, call.Defer("float_by_method", call[1], "__index__"))
-            : call.Raise(
-                ErrorKind.TypeError,
-                $"float() argument must be a string or a real number, not '{Classes.Of(call[1]).FullName}'"
-            );
+            : call.TypeError($"float() argument must be a string or a real number, not '{call[1].TypeName}'");
     }
 
     /// <summary>
@@ -278,7 +274,7 @@ internal static class FloatMembers
         if (double.IsInfinity(number))
             return call.Raise(ErrorKind.OverflowError, "cannot convert Infinity to integer ratio");
         if (double.IsNaN(number))
-            return call.Raise(ErrorKind.ValueError, "cannot convert NaN to integer ratio");
+            return call.ValueError("cannot convert NaN to integer ratio");
         int exponent = 0;
         while (number != Math.Floor(number))
         {

@@ -169,7 +169,6 @@ internal static class IntegerArithmetic
     }
 
     /// <summary>Charges for an operation before it runs.</summary>
-    /// <param name="meter">The meter to charge.</param>
     /// <param name="bits">The maximum size of the result.</param>
     /// <param name="work">The cost, if it is more than linear in the size.</param>
     public static void Charge(Meter meter, long bits, long work = 0)

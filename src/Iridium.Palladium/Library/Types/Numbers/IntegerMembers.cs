@@ -18,48 +18,44 @@ internal static class IntegerMembers
         var table = new MemberTable
         {
             { "__new__", "cls, x=, /, base=", New },
-            { "__pow__", "self, value, mod=None, /", static (ref call) => Power(ref call, call[0], call[1]) },
-            { "__rpow__", "self, value, mod=None, /", static (ref call) => Power(ref call, call[1], call[0]) },
-            { "__truediv__", "self, value, /", static (ref call) => TrueDivide(ref call, call[0], call[1]) },
-            { "__rtruediv__", "self, value, /", static (ref call) => TrueDivide(ref call, call[1], call[0]) },
-            { "__divmod__", "self, value, /", static (ref call) => Divide(ref call, call[0], call[1]) },
-            { "__rdivmod__", "self, value, /", static (ref call) => Divide(ref call, call[1], call[0]) },
-            { "__neg__", "self, /", static (ref call) => Value.Of(-ChargedSelf(ref call)) },
+            { "__pow__", "self, value, mod=None, /", (ref call) => Power(ref call, call[0], call[1]) },
+            { "__rpow__", "self, value, mod=None, /", (ref call) => Power(ref call, call[1], call[0]) },
+            { "__truediv__", "self, value, /", (ref call) => TrueDivide(ref call, call[0], call[1]) },
+            { "__rtruediv__", "self, value, /", (ref call) => TrueDivide(ref call, call[1], call[0]) },
+            { "__divmod__", "self, value, /", (ref call) => Divide(ref call, call[0], call[1]) },
+            { "__rdivmod__", "self, value, /", (ref call) => Divide(ref call, call[1], call[0]) },
+            { "__neg__", "self, /", (ref call) => Value.Of(-ChargedSelf(ref call)) },
             { "__pos__", "self, /", Exact },
             { "__invert__", "self, /", Invert },
             {
                 "__abs__",
                 "self, /",
-                static (ref call) => Peek(ref call).Sign < 0 ? Value.Of(-ChargedSelf(ref call)) : Exact(ref call)
+                (ref call) => Peek(ref call).Sign < 0 ? Value.Of(-ChargedSelf(ref call)) : Exact(ref call)
             },
-            { "__bool__", "self, /", static (ref call) => !Peek(ref call).IsZero },
+            { "__bool__", "self, /", (ref call) => !Peek(ref call).IsZero },
             { "__int__", "self, /", Exact },
             { "__index__", "self, /", Exact },
             { "__trunc__", "self, /", Exact },
             { "__floor__", "self, /", Exact },
             { "__ceil__", "self, /", Exact },
-            { "__float__", "self, /", static (ref call) => PlainData.ToFloat(ChargedSelf(ref call)) },
+            { "__float__", "self, /", (ref call) => PlainData.ToFloat(ChargedSelf(ref call)) },
             { "__round__", "self, ndigits=None, /", Round },
             { "real", Exact },
-            { "imag", static (ref call) => 0 },
+            { "imag", (ref call) => 0 },
             { "numerator", Exact },
-            { "denominator", static (ref call) => 1 },
+            { "denominator", (ref call) => 1 },
             { "conjugate", "self, /", Exact },
             {
                 "bit_length",
                 "self, /",
-                static (ref call) =>
+                (ref call) =>
                     call[0] is { IsInteger: true, Bits: >= 0 }
                         ? 64 - long.LeadingZeroCount(call[0].Bits)
                         : BigInteger.Abs(Peek(ref call)).GetBitLength()
             },
             { "bit_count", "self, /", CountBits },
-            {
-                "as_integer_ratio",
-                "self, /",
-                static (ref call) => new TupleObject([Value.Of(ChargedSelf(ref call)), 1])
-            },
-            { "is_integer", "self, /", static (ref call) => true },
+            { "as_integer_ratio", "self, /", (ref call) => new TupleObject([Value.Of(ChargedSelf(ref call)), 1]) },
+            { "is_integer", "self, /", (ref call) => true },
             { "to_bytes", "self, /, length=1, byteorder='big', *, signed=False", ToBytes },
         };
         AddOperation(table, "add", IntegerArithmetic.Add);
@@ -90,9 +86,7 @@ internal static class IntegerMembers
     }
 
     /// <summary>Adds a binary operator and its reflected form.</summary>
-    /// <param name="table">Receives the methods.</param>
     /// <param name="name">The name without underscores.</param>
-    /// <param name="operation">The operation.</param>
     /// <param name="byZero">
     /// For a division, the message. It is raised here, because a .NET exception takes microseconds.
     /// </param>
@@ -167,9 +161,7 @@ internal static class IntegerMembers
     private static BigInteger Peek(ref NativeCall call) =>
         IsInteger(call[0])
             ? Integer(call[0])
-            : throw ProgramErrors.Type(
-                $"descriptor requires a 'int' object but received a '{Classes.Of(call[0]).FullName}'"
-            );
+            : throw ProgramErrors.Type($"descriptor requires a 'int' object but received a '{call[0].TypeName}'");
 
     /// <summary>Returns the receiver as a plain <c>int</c>.</summary>
     private static Value Exact(ref NativeCall call) =>
@@ -239,16 +231,14 @@ internal static class IntegerMembers
         if (call[1].Ref is string digits && !call.Has(2) && TryParseDigits(digits, out long number))
             return Payloads.Give(ref call, type, number);
         if (!call.Has(1))
-            return call.Has(2)
-                ? call.Raise(ErrorKind.TypeError, "int() missing string argument")
-                : Payloads.Give(ref call, type, 0);
+            return call.Has(2) ? call.TypeError("int() missing string argument") : Payloads.Give(ref call, type, 0);
         Value value = call.Has(2) ? PlainData.Unwrap(call[1]) : BytesLike.Unwrap(call.Meter, call[1]);
         long radix =
             !call.Has(2) ? 10
             : call[2].Ref is BigIntegerObject ? -1
             : call.Integer(2);
         if (radix is not (0 or >= 2 and <= 36))
-            return call.Raise(ErrorKind.ValueError, "int() base must be >= 2 and <= 36, or 0");
+            return call.ValueError("int() base must be >= 2 and <= 36, or 0");
         bool converts =
             call[1].Ref is InstanceObject own
             && !call.Has(2)
@@ -256,12 +246,9 @@ internal static class IntegerMembers
         if (value.Ref is string or BytesObject or ByteArrayObject && !converts)
             return IntegerText.Parse(call.Meter, value, (int)radix) is { IsBound: true } parsed
                 ? Payloads.Give(ref call, type, parsed)
-                : call.Raise(
-                    ErrorKind.ValueError,
-                    $"invalid literal for int() with base {radix}: {IntegerText.Describe(value)}"
-                );
+                : call.ValueError($"invalid literal for int() with base {radix}: {IntegerText.Describe(value)}");
         if (call.Has(2))
-            return call.Raise(ErrorKind.TypeError, "int() can't convert non-string with explicit base");
+            return call.TypeError("int() can't convert non-string with explicit base");
         bool isOwn =
             value.Ref == call[1].Ref || call.Machine.Members.FindMember(call[1], "__int__").Ref is NativeFunction;
         if (isOwn && IsInteger(value))
@@ -276,10 +263,8 @@ internal static class IntegerMembers
         foreach (string method in new[] { "__int__", "__index__", "__trunc__" })
             if (call.Machine.Members.FindMember(call[1], method).IsBound)
                 return Payloads.Give(ref call, type, call.Defer("int_by_method", call[1], method));
-        return call.Raise(
-            ErrorKind.TypeError,
-            $"int() argument must be a string, a bytes-like object or a real number, not "
-                + $"'{Classes.Of(call[1]).FullName}'"
+        return call.TypeError(
+            $"int() argument must be a string, a bytes-like object or a real number, not " + $"'{call[1].TypeName}'"
         );
     }
 
@@ -323,7 +308,7 @@ internal static class IntegerMembers
         bool isBigEndian = IsBigEndian(call.String(2));
         bool isSigned = call.Truth(3);
         if (length < 0)
-            return call.Raise(ErrorKind.ValueError, "length argument must be non-negative");
+            return call.ValueError("length argument must be non-negative");
         if (number.Sign < 0 && !isSigned)
             return call.Raise(ErrorKind.OverflowError, "can't convert negative int to unsigned");
         if (number.GetByteCount(!isSigned) > length && !(number.IsZero && length == 0))

@@ -9,7 +9,6 @@ namespace Iridium.Palladium.Library;
 /// <summary>Reads integers as <c>int(text, base)</c> does.</summary>
 internal static class IntegerText
 {
-    /// <param name="meter">The meter to charge.</param>
     /// <param name="value">A <c>str</c> or bytes.</param>
     /// <param name="radix">2 to 36, or 0 to use the prefix.</param>
     /// <returns>An unbound value if the input is not a number, because scripts often probe for that.</returns>

@@ -13,27 +13,23 @@ internal static class ListMembers
         {
             { "__new__", "cls, iterable=, /", New },
             { "__init__", "self, iterable=, /", Initialize },
-            { "__len__", "self, /", static (ref call) => Self(ref call).Count },
-            { "__iter__", "self, /", static (ref call) => new IteratorObject(IteratorKind.List, call[0]) },
-            { "__reversed__", "self, /", static (ref call) => new IteratorObject(IteratorKind.ReversedList, call[0]) },
+            { "__len__", "self, /", (ref call) => Self(ref call).Count },
+            { "__iter__", "self, /", (ref call) => new IteratorObject(IteratorKind.List, call[0]) },
+            { "__reversed__", "self, /", (ref call) => new IteratorObject(IteratorKind.ReversedList, call[0]) },
             { "__getitem__", "self, key, /", GetItem },
             { "__setitem__", "self, key, value, /", SetItem },
             { "__delitem__", "self, key, /", DeleteItem },
-            {
-                "__contains__",
-                "self, key, /",
-                static (ref call) => SequenceItems.Contains(ref call, Self(ref call).Items)
-            },
+            { "__contains__", "self, key, /", (ref call) => SequenceItems.Contains(ref call, Self(ref call).Items) },
             { "__add__", "self, value, /", Add },
-            { "__iadd__", "self, value, /", static (ref call) => Extend(ref call, call[0]) },
+            { "__iadd__", "self, value, /", (ref call) => Extend(ref call, call[0]) },
             { "__mul__", "self, value, /", Multiply },
             { "__rmul__", "self, value, /", Multiply },
             { "__imul__", "self, value, /", MultiplyInPlace },
             { "append", "self, object, /", Append },
             { "clear", "self, /", Clear },
-            { "copy", "self, /", static (ref call) => new ListObject(call.Meter, Self(ref call).Items) },
-            { "count", "self, value, /", static (ref call) => SequenceItems.Count(ref call, Self(ref call).Items) },
-            { "extend", "self, iterable, /", static (ref call) => Extend(ref call, Value.None) },
+            { "copy", "self, /", (ref call) => new ListObject(call.Meter, Self(ref call).Items) },
+            { "count", "self, value, /", (ref call) => SequenceItems.Count(ref call, Self(ref call).Items) },
+            { "extend", "self, iterable, /", (ref call) => Extend(ref call, Value.None) },
             { "index", "self, value, start=0, stop=9223372036854775807, /", Index },
             { "insert", "self, index, object, /", Insert },
             { "pop", "self, index=-1, /", Pop },
@@ -129,8 +125,7 @@ internal static class ListMembers
         if (range.Step == 1)
             list.Replace(call.Heap, range.Start, range.Count, items);
         else if (items.Length != range.Count)
-            return call.Raise(
-                ErrorKind.ValueError,
+            return call.ValueError(
                 $"attempt to assign sequence of size {items.Length} to extended slice of size {range.Count}"
             );
         else
@@ -238,7 +233,7 @@ internal static class ListMembers
             return found;
         var text = new Formatting.TextBuffer(call.Heap);
         return Formatting.Representation.TryAppend(ref text, call.Machine, call[1])
-            ? call.Raise(ErrorKind.ValueError, $"{text.Finish()} is not in list")
+            ? call.ValueError($"{text.Finish()} is not in list")
             : call.Defer("list_index", list, call[1], start, end);
     }
 
@@ -273,7 +268,7 @@ internal static class ListMembers
         if (!SequenceItems.TryFind(ref call, list.Items, call[1], 0, list.Count, out int found))
             return call.Defer("list_remove", list, call[1]);
         if (found < 0)
-            return call.Raise(ErrorKind.ValueError, "list.remove(x): x not in list");
+            return call.ValueError("list.remove(x): x not in list");
         list.RemoveRange(call.Meter, found, 1);
         return Value.None;
     }

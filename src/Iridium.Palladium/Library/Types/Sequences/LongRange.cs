@@ -20,40 +20,40 @@ internal sealed class LongRange(Value start, Value stop, Value step) : LibraryOb
             {
                 "__len__",
                 "self, /",
-                static (ref call) =>
+                (ref call) =>
                     ChargedSelf(ref call).Count is var count && count <= long.MaxValue
                         ? (long)count
                         : call.Raise(ErrorKind.OverflowError, "Python int too large to convert to C ssize_t")
             },
-            { "__iter__", "self, /", static (ref call) => call.Defer("long_range_items", call[0]) },
-            { "__bool__", "self, /", static (ref call) => !ChargedSelf(ref call).Count.IsZero },
+            { "__iter__", "self, /", (ref call) => call.Defer("long_range_items", call[0]) },
+            { "__bool__", "self, /", (ref call) => !ChargedSelf(ref call).Count.IsZero },
             {
                 "__reversed__",
                 "self, /",
-                static (ref call) => call.Defer("long_range_items", ChargedSelf(ref call).Reversed(ref call))
+                (ref call) => call.Defer("long_range_items", ChargedSelf(ref call).Reversed(ref call))
             },
             { "__getitem__", "self, key, /", GetItem },
             {
                 "__contains__",
                 "self, key, /",
-                static (ref call) => ChargedSelf(ref call).IndexOf(call.Meter, call[1]) is not null
+                (ref call) => ChargedSelf(ref call).IndexOf(call.Meter, call[1]) is not null
             },
             {
                 "count",
                 "self, value, /",
-                static (ref call) => ChargedSelf(ref call).IndexOf(call.Meter, call[1]) is null ? 0 : 1
+                (ref call) => ChargedSelf(ref call).IndexOf(call.Meter, call[1]) is null ? 0 : 1
             },
             {
                 "index",
                 "self, value, /",
-                static (ref call) =>
+                (ref call) =>
                     ChargedSelf(ref call).IndexOf(call.Meter, call[1]) is { } index
                         ? call.NewInteger(index)
-                        : call.Raise(ErrorKind.ValueError, "sequence.index(x): x not in sequence")
+                        : call.ValueError("sequence.index(x): x not in sequence")
             },
-            { "start", static (ref call) => ChargedSelf(ref call)._start },
-            { "stop", static (ref call) => ChargedSelf(ref call)._stop },
-            { "step", static (ref call) => ChargedSelf(ref call)._step },
+            { "start", (ref call) => ChargedSelf(ref call)._start },
+            { "stop", (ref call) => ChargedSelf(ref call)._stop },
+            { "step", (ref call) => ChargedSelf(ref call)._step },
         };
 
     [ChargedByCaller("A division by the step; see Charge.")]
@@ -144,10 +144,7 @@ internal sealed class LongRange(Value start, Value stop, Value step) : LibraryOb
         if (call[1].Ref is SliceObject slice)
             return RangeMembers.Slice(call.Meter, slice, range.Bounds.Start, range.Bounds.Step, range.Count);
         if (!IntegerMembers.IsInteger(call[1]))
-            return call.Raise(
-                ErrorKind.TypeError,
-                $"range indices must be integers or slices, not {Classes.Of(call[1]).FullName}"
-            );
+            return call.TypeError($"range indices must be integers or slices, not {call[1].TypeName}");
         BigInteger index = PlainData.Integer(PlainData.Unwrap(call[1]));
         if (index.Sign < 0)
             index = IntegerArithmetic.Add(call.Meter, index, range.Count);

@@ -15,24 +15,24 @@ internal static class RangeMembers
         var table = new MemberTable
         {
             { "__new__", "cls, start, stop=, step=, /", New },
-            { "__len__", "self, /", static (ref call) => Self(ref call).Count },
-            { "__bool__", "self, /", static (ref call) => Self(ref call).Count > 0 },
-            { "__iter__", "self, /", static (ref call) => new IteratorObject(IteratorKind.Range, call[0]) },
-            { "__reversed__", "self, /", static (ref call) => Reverse(Self(ref call)) },
+            { "__len__", "self, /", (ref call) => Self(ref call).Count },
+            { "__bool__", "self, /", (ref call) => Self(ref call).Count > 0 },
+            { "__iter__", "self, /", (ref call) => new IteratorObject(IteratorKind.Range, call[0]) },
+            { "__reversed__", "self, /", (ref call) => Reverse(Self(ref call)) },
             { "__getitem__", "self, key, /", GetItem },
             {
                 "__contains__",
                 "self, key, /",
-                static (ref call) =>
+                (ref call) =>
                     IndexOf(ref call, "items_contain") is { IsBound: true } index ? index.Bits >= 0 : default(Value)
             },
-            { "start", static (ref call) => Self(ref call).Start },
-            { "stop", static (ref call) => Self(ref call).Stop },
-            { "step", static (ref call) => Self(ref call).Step },
+            { "start", (ref call) => Self(ref call).Start },
+            { "stop", (ref call) => Self(ref call).Stop },
+            { "step", (ref call) => Self(ref call).Step },
             {
                 "count",
                 "self, value, /",
-                static (ref call) =>
+                (ref call) =>
                     IndexOf(ref call, "items_count") is { IsBound: true } index
                         ? index.Bits >= 0
                             ? 1
@@ -53,14 +53,14 @@ internal static class RangeMembers
             {
                 "__new__",
                 "cls, start, stop=, step=None, /",
-                static (ref call) =>
+                (ref call) =>
                     call.Has(2)
                         ? new SliceObject(call[1], call[2], call[3])
                         : new SliceObject(Value.None, call[1], Value.None)
             },
-            { "start", static (ref call) => call.Object<SliceObject>(0).Start },
-            { "stop", static (ref call) => call.Object<SliceObject>(0).Stop },
-            { "step", static (ref call) => call.Object<SliceObject>(0).Step },
+            { "start", (ref call) => call.Object<SliceObject>(0).Start },
+            { "stop", (ref call) => call.Object<SliceObject>(0).Stop },
+            { "step", (ref call) => call.Object<SliceObject>(0).Step },
             { "indices", "self, length, /", Indices },
         };
         return table;
@@ -89,7 +89,7 @@ internal static class RangeMembers
             return new RangeObject(0, call.Integer(1), 1);
         long step = call.Integer(3, 1);
         if (step == 0)
-            return call.Raise(ErrorKind.ValueError, "range() arg 3 must not be zero");
+            return call.ValueError("range() arg 3 must not be zero");
         var range = new RangeObject(call.Integer(1), call.Integer(2), step);
         bool isCounted =
             range.Count < long.MaxValue || range.Start + (System.Numerics.BigInteger)range.Count * step == range.Stop;
@@ -114,10 +114,7 @@ internal static class RangeMembers
         if (key.Ref is BigIntegerObject)
             key = long.MaxValue;
         if (!key.IsIntegral)
-            return call.Raise(
-                ErrorKind.TypeError,
-                $"range indices must be integers or slices, not {Classes.Of(call[1]).FullName}"
-            );
+            return call.TypeError($"range indices must be integers or slices, not {call[1].TypeName}");
         long index = key.Bits < 0 ? key.Bits + range.Count : key.Bits;
         return (ulong)index < (ulong)range.Count
             ? range[index]
@@ -169,8 +166,7 @@ internal static class RangeMembers
         Value index = IndexOf(ref call, "range_index");
         return !index.IsBound || index.Bits >= 0
             ? index
-            : call.Raise(
-                ErrorKind.ValueError,
+            : call.ValueError(
                 PlainData.Unwrap(call[1]).IsIntegral
                     ? $"{PlainData.Unwrap(call[1]).Bits} is not in range"
                     : "sequence.index(x): x not in sequence"
@@ -183,7 +179,7 @@ internal static class RangeMembers
             return RetriedCalls.After(ref call, "with_index", 0);
         BigInteger length = PlainData.Integer(IntegerAt(ref call, 1));
         if (length < 0)
-            return call.Raise(ErrorKind.ValueError, "length should not be negative");
+            return call.ValueError("length should not be negative");
         (BigInteger start, BigInteger stop, BigInteger step) = SliceIndexes.Exactly(
             call.Meter,
             call.Object<SliceObject>(0),

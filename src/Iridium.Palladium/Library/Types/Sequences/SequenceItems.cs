@@ -6,8 +6,6 @@ namespace Iridium.Palladium.Library;
 internal static class SequenceItems
 {
     /// <summary>Resolves an index.</summary>
-    /// <param name="key">The index value.</param>
-    /// <param name="count">The number of items.</param>
     /// <param name="type">The type name for error messages.</param>
     /// <param name="message">The IndexError message.</param>
     public static int ResolveIndex(
@@ -43,14 +41,14 @@ internal static class SequenceItems
         if (key.IsIntegral && (key.Bits < -count || key.Bits >= count))
             call.Raise(ErrorKind.IndexError, message);
         else if (!key.IsIntegral && key.Ref is not (InstanceObject or BigIntegerObject))
-            call.Raise(ErrorKind.TypeError, DescribeWrongIndex(key, type));
+            call.TypeError(DescribeWrongIndex(key, type));
         else
             index = ResolveIndex(key, count, type, message);
         return index >= 0;
     }
 
     private static ErrorText DescribeWrongIndex(Value key, string type) =>
-        $"{type} indices must be integers or slices, not {Classes.Of(key).FullName}";
+        $"{type} indices must be integers or slices, not {key.TypeName}";
 
     /// <summary>Copies the items that a slice selects.</summary>
     public static Value[] Take(ref NativeCall call, ReadOnlySpan<Value> items, SliceObject slice)

@@ -12,24 +12,20 @@ internal static class TupleMembers
         var table = new MemberTable
         {
             { "__new__", "cls, iterable=, /", New },
-            { "__len__", "self, /", static (ref call) => Self(ref call).Count },
-            { "__iter__", "self, /", static (ref call) => new IteratorObject(IteratorKind.Tuple, call[0]) },
-            { "__reversed__", "self, /", static (ref call) => new IteratorObject(IteratorKind.ReversedTuple, call[0]) },
+            { "__len__", "self, /", (ref call) => Self(ref call).Count },
+            { "__iter__", "self, /", (ref call) => new IteratorObject(IteratorKind.Tuple, call[0]) },
+            { "__reversed__", "self, /", (ref call) => new IteratorObject(IteratorKind.ReversedTuple, call[0]) },
             { "__getitem__", "self, key, /", GetItem },
-            {
-                "__contains__",
-                "self, key, /",
-                static (ref call) => SequenceItems.Contains(ref call, Self(ref call).Items)
-            },
+            { "__contains__", "self, key, /", (ref call) => SequenceItems.Contains(ref call, Self(ref call).Items) },
             { "__add__", "self, value, /", Add },
             { "__mul__", "self, value, /", Multiply },
             { "__rmul__", "self, value, /", Multiply },
-            { "__hash__", "self, /", static (ref call) => Hash(ref call) },
-            { "count", "self, value, /", static (ref call) => SequenceItems.Count(ref call, Self(ref call).Items) },
+            { "__hash__", "self, /", (ref call) => Hash(ref call) },
+            { "count", "self, value, /", (ref call) => SequenceItems.Count(ref call, Self(ref call).Items) },
             {
                 "__getnewargs__",
                 "self, /",
-                static (ref call) =>
+                (ref call) =>
                     new TupleObject([call.Meter.TakeObject(new TupleObject(call.Meter.Copy(Self(ref call).Items)))])
             },
             { "index", "self, value, start=0, stop=9223372036854775807, /", Index },
@@ -101,6 +97,6 @@ internal static class TupleMembers
         (int start, int end) = SliceIndexes.Bounds(call[2], call[3], tuple.Count, takesNone: false);
         if (!SequenceItems.TryFind(ref call, tuple.Items, call[1], start, end, out int found))
             return call.Defer("tuple_index", tuple, call[1], start, end);
-        return found >= 0 ? found : call.Raise(ErrorKind.ValueError, "tuple.index(x): x not in tuple");
+        return found >= 0 ? found : call.ValueError("tuple.index(x): x not in tuple");
     }
 }

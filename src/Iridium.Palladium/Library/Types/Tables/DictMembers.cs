@@ -15,35 +15,31 @@ internal static class DictMembers
         var table = new MemberTable
         {
             { "__new__", "cls, *args, **kwargs", New },
-            {
-                "__init__",
-                "self, *args, **kwargs",
-                static (ref call) => Fill(ref call, Self(ref call), "dict", Value.None)
-            },
-            { "__len__", "self, /", static (ref call) => Self(ref call).Count },
-            { "__iter__", "self, /", static (ref call) => new IteratorObject(IteratorKind.Keys, call[0]) },
-            { "__reversed__", "self, /", static (ref call) => new IteratorObject(IteratorKind.ReversedKeys, call[0]) },
+            { "__init__", "self, *args, **kwargs", (ref call) => Fill(ref call, Self(ref call), "dict", Value.None) },
+            { "__len__", "self, /", (ref call) => Self(ref call).Count },
+            { "__iter__", "self, /", (ref call) => new IteratorObject(IteratorKind.Keys, call[0]) },
+            { "__reversed__", "self, /", (ref call) => new IteratorObject(IteratorKind.ReversedKeys, call[0]) },
             { "__getitem__", "self, key, /", GetItem },
             { "__setitem__", "self, key, value, /", SetItem },
             { "__delitem__", "self, key, /", DeleteItem },
             { "__contains__", "self, key, /", Contains },
-            { "__or__", "self, value, /", static (ref call) => Merge(ref call, call[0], call[1]) },
-            { "__ror__", "self, value, /", static (ref call) => Merge(ref call, call[1], call[0]) },
-            { "__ior__", "self, value, /", static (ref call) => Update(ref call, Self(ref call), call[1], call[0]) },
+            { "__or__", "self, value, /", (ref call) => Merge(ref call, call[0], call[1]) },
+            { "__ror__", "self, value, /", (ref call) => Merge(ref call, call[1], call[0]) },
+            { "__ior__", "self, value, /", (ref call) => Update(ref call, Self(ref call), call[1], call[0]) },
             { "clear", "self, /", Clear },
-            { "copy", "self, /", static (ref call) => CopyAsSeen(ref call, Self(ref call)) },
+            { "copy", "self, /", (ref call) => CopyAsSeen(ref call, Self(ref call)) },
             { "get", "self, key, default=None, /", Get },
-            { "items", "self, /", static (ref call) => new DictViewObject(DictViewObject.Pairs, Self(ref call)) },
-            { "keys", "self, /", static (ref call) => new DictViewObject(DictViewObject.Keys, Self(ref call)) },
+            { "items", "self, /", (ref call) => new DictViewObject(DictViewObject.Pairs, Self(ref call)) },
+            { "keys", "self, /", (ref call) => new DictViewObject(DictViewObject.Keys, Self(ref call)) },
             { "pop", "self, key, default=, /", Pop },
             { "popitem", "self, /", PopItem },
             { "setdefault", "self, key, default=None, /", SetDefault },
             {
                 "update",
                 "self, /, *args, **kwargs",
-                static (ref call) => Fill(ref call, Self(ref call), "update", Value.None)
+                (ref call) => Fill(ref call, Self(ref call), "update", Value.None)
             },
-            { "values", "self, /", static (ref call) => new DictViewObject(DictViewObject.Values, Self(ref call)) },
+            { "values", "self, /", (ref call) => new DictViewObject(DictViewObject.Values, Self(ref call)) },
         };
         Comparisons.AddTo(table, static value => value.Ref is DictObject, isOrdered: false);
         table.AddClassMethod("fromkeys", "cls, iterable, value=None, /", FromKeys);
@@ -69,7 +65,7 @@ internal static class DictMembers
         var sources = call.Object<TupleObject>(1);
         var named = call.Object<DictObject>(2);
         if (sources.Count > 1)
-            return call.Raise(ErrorKind.TypeError, $"{function} expected at most 1 argument, got {sources.Count}");
+            return call.TypeError($"{function} expected at most 1 argument, got {sources.Count}");
         if (sources.Count == 1)
         {
             Value done = Update(ref call, dict, sources[0], result);
@@ -114,17 +110,13 @@ internal static class DictMembers
             )
                 continue;
             if (!Iterables.IsIterable(call.Machine, pairs[index]))
-                return call.Raise(
-                    ErrorKind.TypeError,
-                    $"cannot convert dictionary update sequence element #{index} to a sequence"
-                );
+                return call.TypeError($"cannot convert dictionary update sequence element #{index} to a sequence");
             if (!Iterables.TryGet(ref call, pairs[index], out ReadOnlySpan<Value> pair))
                 return call.Machine.Outcome == NativeOutcome.Nothing
                     ? call.Defer("dict_fill", dict, new ListObject(call.Meter, pairs[index..]), result)
                     : default;
             if (pair.Length != 2)
-                return call.Raise(
-                    ErrorKind.ValueError,
+                return call.ValueError(
                     $"dictionary update sequence element #{index} has length {pair.Length}; 2 is required"
                 );
             if (!dict.TrySet(call.Heap, pair[0], pair[1]))

@@ -13,10 +13,10 @@ internal static class DictViewMembers
     public static MemberTable Values { get; } =
         new()
         {
-            { "__len__", "self, /", static (ref call) => Self(ref call).Dict.Count },
-            { "__iter__", "self, /", static (ref call) => Self(ref call).Iterate() },
-            { "__reversed__", "self, /", static (ref call) => Self(ref call).Iterate(reversed: true) },
-            { "mapping", static (ref call) => new MappingProxy(Self(ref call).Dict) },
+            { "__len__", "self, /", (ref call) => Self(ref call).Dict.Count },
+            { "__iter__", "self, /", (ref call) => Self(ref call).Iterate() },
+            { "__reversed__", "self, /", (ref call) => Self(ref call).Iterate(reversed: true) },
+            { "mapping", (ref call) => new MappingProxy(Self(ref call).Dict) },
         };
 
     public static MemberTable Sets { get; } = MakeSets();
@@ -46,7 +46,7 @@ internal static class DictViewMembers
         DictViewObject view = Self(ref call);
         Value key = call[1];
         if (view.Class == DictViewObject.Values)
-            return call.Raise(ErrorKind.TypeError, "descriptor '__contains__' doesn't apply to a 'dict_values' object");
+            return call.TypeError("descriptor '__contains__' doesn't apply to a 'dict_values' object");
         if (view.Class == DictViewObject.Pairs)
         {
             if (call[1].Ref is not TupleObject { Count: 2 } pair)

@@ -29,20 +29,20 @@ internal static class SetMembers
         var table = new MemberTable
         {
             { "__new__", "cls, iterable=, /", isFrozen ? NewFrozen : New },
-            { "__len__", "self, /", static (ref call) => Self(ref call).Count },
-            { "__iter__", "self, /", static (ref call) => new IteratorObject(IteratorKind.Members, call[0]) },
+            { "__len__", "self, /", (ref call) => Self(ref call).Count },
+            { "__iter__", "self, /", (ref call) => new IteratorObject(IteratorKind.Members, call[0]) },
             { "__contains__", "self, key, /", Contains },
             {
                 "copy",
                 "self, /",
-                static (ref call) =>
+                (ref call) =>
                     Self(ref call).Class == Classes.FrozenSet
                         ? call[0]
                         : SetObject.CopyOf(call.Heap, Self(ref call), Self(ref call).IsFrozen)
             },
-            { "isdisjoint", "self, other, /", static (ref call) => Compare(ref call, "set_is_disjoint") },
-            { "issubset", "self, other, /", static (ref call) => Compare(ref call, "set_is_subset") },
-            { "issuperset", "self, other, /", static (ref call) => Compare(ref call, "set_is_superset") },
+            { "isdisjoint", "self, other, /", (ref call) => Compare(ref call, "set_is_disjoint") },
+            { "issubset", "self, other, /", (ref call) => Compare(ref call, "set_is_subset") },
+            { "issuperset", "self, other, /", (ref call) => Compare(ref call, "set_is_superset") },
         };
         AddCombination(table, "or", "union", "update", Combination.Union, isFrozen);
         AddCombination(table, "and", "intersection", "intersection_update", Combination.Intersection, isFrozen);
@@ -67,12 +67,12 @@ internal static class SetMembers
     private static void AddChanges(MemberTable table)
     {
         table.Add("__init__", "self, iterable=, /", Initialize);
-        table.Add("add", "self, object, /", static (ref call) =>
+        table.Add("add", "self, object, /", (ref call) =>
             Self(ref call).TryAdd(call.Heap, call[1]) ? Value.None : call.Defer("set_add", call[0], call[1])
         );
         table.Add("clear", "self, /", Clear);
-        table.Add("discard", "self, object, /", static (ref call) => Remove(ref call, mustExist: false));
-        table.Add("remove", "self, object, /", static (ref call) => Remove(ref call, mustExist: true));
+        table.Add("discard", "self, object, /", (ref call) => Remove(ref call, mustExist: false));
+        table.Add("remove", "self, object, /", (ref call) => Remove(ref call, mustExist: true));
         table.Add("pop", "self, /", Pop);
     }
 
@@ -115,10 +115,10 @@ internal static class SetMembers
         }
         if (takesOne)
         {
-            table.Add($"__i{symbol}__", "self, value, /", static (ref call) =>
+            table.Add($"__i{symbol}__", "self, value, /", (ref call) =>
                 IsSet(call[1]) ? Toggle(ref call, call[0]) : SingletonObject.NotImplemented
             );
-            table.Add(change, "self, other, /", static (ref call) => Toggle(ref call, Value.None));
+            table.Add(change, "self, other, /", (ref call) => Toggle(ref call, Value.None));
             return;
         }
         table.Add($"__i{symbol}__", "self, value, /", (ref call) =>

@@ -36,7 +36,6 @@ internal static partial class Casing
             AppendUpper(ref buffer, code);
     }
 
-    /// <param name="buffer">Receives the character.</param>
     /// <param name="text">The whole string, because a final sigma has its own form.</param>
     /// <param name="offset">The character's offset.</param>
     public static void AppendLower(ref TextBuffer buffer, ReadOnlySpan<char> text, int offset)

@@ -22,12 +22,9 @@ internal static partial class StringMembers
         string text = call.String(0);
         long width = call.Integer(1);
         if (PlainData.Unwrap(call[2]).Ref is not string fill)
-            return call.Raise(
-                ErrorKind.TypeError,
-                $"The fill character must be a unicode character, not {Classes.Of(call[2]).FullName}"
-            );
+            return call.TypeError($"The fill character must be a unicode character, not {call[2].TypeName}");
         if (call.Heap.CodePoints.Length(fill) != 1)
-            return call.Raise(ErrorKind.TypeError, "The fill character must be exactly one character long");
+            return call.TypeError("The fill character must be exactly one character long");
         long missing = Math.Max(width, 0) - call.Heap.CodePoints.Length(text);
         if (missing <= 0)
             return text;
@@ -102,7 +99,7 @@ internal static partial class StringMembers
         string text = call.String(0);
         string? characters = PlainData.Unwrap(call[1]).Ref as string;
         if (characters is null && !call[1].IsNone)
-            return call.Raise(ErrorKind.TypeError, $"{call.Function!.Name} arg must be None or str");
+            return call.TypeError($"{call.Function!.Name} arg must be None or str");
         int start = 0;
         int end = text.Length;
         if (characters is null)
@@ -142,7 +139,7 @@ internal static partial class StringMembers
         if (call[1].Ref is not DictObject { Class.IsBuiltIn: true } table)
             return call.Machine.Members.FindMember(call[1], "__getitem__").IsBound
                 ? call.Defer("translate_by_table", call[0], call[1])
-                : call.Raise(ErrorKind.TypeError, $"'{Classes.Of(call[1]).FullName}' object is not subscriptable");
+                : call.TypeError($"'{call[1].TypeName}' object is not subscriptable");
         string text = call.String(0);
         call.Work(2L * text.Length);
         var buffer = new TextBuffer(call.Heap);
@@ -159,9 +156,9 @@ internal static partial class StringMembers
             else if (replacement.IsInteger && replacement.Bits is >= 0 and <= 0x10FFFF)
                 buffer.AppendCode((int)replacement.Bits);
             else if (replacement.IsInteger)
-                return call.Raise(ErrorKind.ValueError, "character mapping must be in range(0x110000)");
+                return call.ValueError("character mapping must be in range(0x110000)");
             else if (!replacement.IsNone)
-                return call.Raise(ErrorKind.TypeError, "character mapping must return integer, None or str");
+                return call.TypeError("character mapping must return integer, None or str");
         }
         return buffer.Finish();
     }
@@ -172,7 +169,7 @@ internal static partial class StringMembers
         if (!call.Has(1))
         {
             if (call[0].Ref is not DictObject given)
-                return call.Raise(ErrorKind.TypeError, "if you give only one argument to maketrans it must be a dict");
+                return call.TypeError("if you give only one argument to maketrans it must be a dict");
             call.Work(given.Count);
             given.ChargeForDeletedEntries(call.Meter);
             foreach (int index in given.Indexes)
@@ -181,24 +178,21 @@ internal static partial class StringMembers
                 if (key.Ref is string character)
                 {
                     if (call.Heap.CodePoints.Length(character) != 1)
-                        return call.Raise(ErrorKind.ValueError, "string keys in translate table must be of length 1");
+                        return call.ValueError("string keys in translate table must be of length 1");
                     key = Characters.CodeAt(character, 0);
                 }
                 else if (!key.IsIntegral)
-                    return call.Raise(ErrorKind.TypeError, "keys in translate table must be strings or integers");
+                    return call.TypeError("keys in translate table must be strings or integers");
                 table.TrySet(call.Heap, key, given.ItemAt(index));
             }
             return table;
         }
         if (PlainData.Unwrap(call[0]).Ref is not string from)
-            return call.Raise(
-                ErrorKind.TypeError,
-                "first maketrans argument must be a string if there is a second argument"
-            );
+            return call.TypeError("first maketrans argument must be a string if there is a second argument");
         string to = call.String(1);
         string removed = call.Has(2) ? call.String(2) : "";
         if (call.Heap.CodePoints.Length(from) != call.Heap.CodePoints.Length(to))
-            return call.Raise(ErrorKind.ValueError, "the first two maketrans arguments must have equal length");
+            return call.ValueError("the first two maketrans arguments must have equal length");
         call.Work(from.Length + removed.Length);
         for (int offset = 0, other = 0; offset < from.Length; offset++, other++)
         {

@@ -14,7 +14,7 @@ internal static partial class StringMembers
     private static Value IndexLast(ref NativeCall call) => OrNotFound(ref call, Locate(ref call, isLast: true));
 
     private static Value OrNotFound(ref NativeCall call, Value index) =>
-        index.Bits >= 0 ? index : call.Raise(ErrorKind.ValueError, "substring not found");
+        index.Bits >= 0 ? index : call.ValueError("substring not found");
 
     private static Value Locate(ref NativeCall call, bool isLast)
     {
@@ -52,18 +52,12 @@ internal static partial class StringMembers
         if (PlainData.Unwrap(call[1]).Ref is string part)
             return isInside && Has(call.Meter, text.AsSpan(start, end - start), part, atEnd);
         if (call[1].Ref is not TupleObject parts)
-            return call.Raise(
-                ErrorKind.TypeError,
-                $"{method} first arg must be str or a tuple of str, not {Classes.Of(call[1]).FullName}"
-            );
+            return call.TypeError($"{method} first arg must be str or a tuple of str, not {call[1].TypeName}");
         call.Work(parts.Count);
         foreach (Value one in parts.Items)
         {
             if (PlainData.Unwrap(one).Ref is not string candidate)
-                return call.Raise(
-                    ErrorKind.TypeError,
-                    $"tuple for {method} must only contain str, not {Classes.Of(one).FullName}"
-                );
+                return call.TypeError($"tuple for {method} must only contain str, not {one.TypeName}");
             if (isInside && Has(call.Meter, text.AsSpan(start, end - start), candidate, atEnd))
                 return true;
         }
@@ -98,10 +92,7 @@ internal static partial class StringMembers
     private static Value Contains(ref NativeCall call)
     {
         if (PlainData.Unwrap(call[1]).Ref is not string part)
-            return call.Raise(
-                ErrorKind.TypeError,
-                $"'in <string>' requires string as left operand, not {Classes.Of(call[1]).FullName}"
-            );
+            return call.TypeError($"'in <string>' requires string as left operand, not {call[1].TypeName}");
         string text = call.String(0);
         return SubstringSearch.IndexOf<char>(call.Meter, text, part) >= 0;
     }

@@ -26,9 +26,9 @@ internal static partial class StringMembers
             return parts;
         }
         if (PlainData.Unwrap(call[1]).Ref is not string separator)
-            return call.Raise(ErrorKind.TypeError, $"must be str or None, not {Classes.Of(call[1]).FullName}");
+            return call.TypeError($"must be str or None, not {call[1].TypeName}");
         if (separator.Length == 0)
-            return call.Raise(ErrorKind.ValueError, "empty separator");
+            return call.ValueError("empty separator");
         if (fromRight)
             SplitPartsRight(ref call, parts, text, separator, max);
         else
@@ -136,9 +136,9 @@ internal static partial class StringMembers
     {
         string text = call.String(0);
         if (PlainData.Unwrap(call[1]).Ref is not string separator)
-            return call.Raise(ErrorKind.TypeError, $"must be str, not {Classes.Of(call[1]).FullName}");
+            return call.TypeError($"must be str, not {call[1].TypeName}");
         if (separator.Length == 0)
-            return call.Raise(ErrorKind.ValueError, "empty separator");
+            return call.ValueError("empty separator");
         call.Meter.Take(TupleObject.BytesFor(3));
         int index = isLast
             ? SubstringSearch.LastIndexOf<char>(call.Meter, text, separator)
@@ -165,10 +165,7 @@ internal static partial class StringMembers
             else if (PlainData.Unwrap(items[index]).Ref is string payload)
                 length += payload.Length;
             else
-                return call.Raise(
-                    ErrorKind.TypeError,
-                    $"sequence item {index}: expected str instance, {Classes.Of(items[index]).FullName} found"
-                );
+                return call.TypeError($"sequence item {index}: expected str instance, {items[index].TypeName} found");
         }
         if (items.Length == 1 && items[0].Ref is string)
             return items[0];

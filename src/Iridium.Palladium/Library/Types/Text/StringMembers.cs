@@ -15,9 +15,9 @@ internal static partial class StringMembers
         var table = new MemberTable
         {
             { "__new__", "cls, object=, encoding=, errors=", New },
-            { "__str__", "self, /", static (ref call) => call.String(0) },
-            { "__len__", "self, /", static (ref call) => call.Heap.CodePoints.Length(call.String(0)) },
-            { "__iter__", "self, /", static (ref call) => new IteratorObject(IteratorKind.String, call.String(0)) },
+            { "__str__", "self, /", (ref call) => call.String(0) },
+            { "__len__", "self, /", (ref call) => call.Heap.CodePoints.Length(call.String(0)) },
+            { "__iter__", "self, /", (ref call) => new IteratorObject(IteratorKind.String, call.String(0)) },
             { "__getitem__", "self, key, /", GetItem },
             { "__contains__", "self, key, /", Contains },
             { "__add__", "self, value, /", Add },
@@ -93,12 +93,9 @@ internal static partial class StringMembers
                 ErrorsAt(ref call, 3, "str")
             );
         else if (call[1].Ref is string)
-            return call.Raise(ErrorKind.TypeError, "decoding str is not supported");
+            return call.TypeError("decoding str is not supported");
         else
-            return call.Raise(
-                ErrorKind.TypeError,
-                $"decoding to str: need a bytes-like object, {Classes.Of(call[1]).FullName} found"
-            );
+            return call.TypeError($"decoding to str: need a bytes-like object, {call[1].TypeName} found");
         return Payloads.Give(ref call, type, text);
     }
 
@@ -118,7 +115,7 @@ internal static partial class StringMembers
             : PlainData.Unwrap(call[index]).Ref as string
                 ?? throw ProgramErrors.Type(
                     $"{function}() argument '{name}' must be str, not "
-                        + $"{(function == "str" ? Classes.Of(call[index]).FullName : call.TypeNameAt(index))}"
+                        + $"{(function == "str" ? call[index].TypeName : call.TypeNameAt(index))}"
                 );
 
     private static Value GetItem(ref NativeCall call)
@@ -134,10 +131,7 @@ internal static partial class StringMembers
             if (key.Ref is BigIntegerObject)
                 return call.Raise(ErrorKind.IndexError, "cannot fit 'int' into an index-sized integer");
             if (!key.IsIntegral)
-                return call.Raise(
-                    ErrorKind.TypeError,
-                    $"string indices must be integers, not '{Classes.Of(call[1]).FullName}'"
-                );
+                return call.TypeError($"string indices must be integers, not '{call[1].TypeName}'");
             long index = key.Bits < 0 ? key.Bits + length : key.Bits;
             return (ulong)index >= (ulong)length
                 ? call.Raise(ErrorKind.IndexError, "string index out of range")
