@@ -19,6 +19,46 @@ internal readonly record struct SliceIndexes(int Start, int Step, int Count)
         return new SliceIndexes((int)start, (int)Math.Clamp(step, -int.MaxValue, int.MaxValue), (int)count);
     }
 
+    /// <summary>Copies the selected items.</summary>
+    public T[] Take<T>(Meter meter, ReadOnlySpan<T> items)
+    {
+        if (Step == 1)
+            return meter.Copy(items.Slice(Start, Count));
+        meter.Loop(Count);
+        T[] taken = meter.NewArray<T>(Count);
+        for (int index = 0; index < taken.Length; index++)
+            taken[index] = items[Start + index * Step];
+        return taken;
+    }
+
+    /// <summary>Replaces the selected items with as many others, which may be among the items themselves.</summary>
+    public void Assign<T>(Meter meter, Span<T> items, ReadOnlySpan<T> replacements)
+    {
+        meter.Loop(Count);
+        if (replacements.Overlaps(items))
+            replacements = meter.ScratchCopy(replacements);
+        for (int index = 0; index < replacements.Length; index++)
+            items[Start + index * Step] = replacements[index];
+    }
+
+    /// <summary>Moves the items that are not selected to the start, and returns their number.</summary>
+    public int Remove<T>(Meter meter, Span<T> items)
+    {
+        if (Count == 0)
+            return items.Length;
+        int first = Step > 0 ? Start : Start + (Count - 1) * Step;
+        meter.Loop(items.Length - first);
+        int kept = first;
+        for (int index = first, removed = 0; index < items.Length; index++)
+        {
+            if (removed < Count && index == first + (long)removed * Math.Abs(Step))
+                removed++;
+            else
+                items[kept++] = items[index];
+        }
+        return kept;
+    }
+
     /// <summary>Implements <c>slice.indices</c> with arbitrary precision, because ranges can have any size.</summary>
     public static (BigInteger Start, BigInteger Stop, BigInteger Step) Exactly(
         Meter meter,
@@ -56,16 +96,9 @@ internal readonly record struct SliceIndexes(int Start, int Step, int Count)
         // With a negative step, the lower limit is the position before the first item.
         long lowest = step < 0 ? -1 : 0;
         long highest = step < 0 ? length - 1 : length;
-        long start = slice.Start.IsNone
-            ? step < 0
-                ? highest
-                : lowest
-            : ResolveIndex(slice.Start, length, lowest, highest);
-        long stop = slice.Stop.IsNone
-            ? step < 0
-                ? lowest
-                : highest
-            : ResolveIndex(slice.Stop, length, lowest, highest);
+        (long first, long last) = step < 0 ? (highest, lowest) : (lowest, highest);
+        long start = slice.Start.IsNone ? first : ResolveIndex(slice.Start, length, lowest, highest);
+        long stop = slice.Stop.IsNone ? last : ResolveIndex(slice.Stop, length, lowest, highest);
         return (start, stop, step);
     }
 
@@ -81,6 +114,9 @@ internal readonly record struct SliceIndexes(int Start, int Step, int Count)
         return ((int)Math.Min(first, int.MaxValue), (int)last);
     }
 
+    /// <summary>Resolves the index of <c>insert</c>, which is never out of range.</summary>
+    public static int Insertion(long index, int length) => (int)Math.Clamp(FromEnd(index, length), 0, length);
+
     private static long ResolveIndex(Value bound, long length, long lowest, long highest) =>
         Math.Clamp(FromEnd(Clamp(bound), length), lowest, highest);
 
@@ -92,13 +128,11 @@ internal readonly record struct SliceIndexes(int Start, int Step, int Count)
         Value plain = PlainData.Unwrap(bound);
         if (plain.IsIntegral)
             return Math.Clamp(plain.Bits, long.MinValue / 2, long.MaxValue / 2);
-        return plain.Ref is BigIntegerObject big
-            ? big.Number.Sign > 0
-                ? long.MaxValue / 2
-                : long.MinValue / 2
-            : throw ProgramErrors.NotAnInteger(
-                plain,
-                $"slice indices must be integers {(takesNone ? "or None " : "")}or have an __index__ method"
-            );
+        if (plain.Ref is BigIntegerObject big)
+            return big.Number.Sign > 0 ? long.MaxValue / 2 : long.MinValue / 2;
+        throw ProgramErrors.NotAnInteger(
+            plain,
+            $"slice indices must be integers {(takesNone ? "or None " : "")}or have an __index__ method"
+        );
     }
 }

@@ -9,17 +9,18 @@ namespace Iridium.Palladium.Library;
 /// <summary><c>str.encode</c> and <c>bytes.decode</c>, with their error handlers.</summary>
 internal static class Encodings
 {
-    public static Value Encode(ref NativeCall call, string text, string encoding, string errors)
+    /// <summary>Encodes the argument at an index. The next two are the encoding and the error handler.</summary>
+    public static Value Encode(ref NativeCall call, int index, string function)
     {
+        string text = call.String(index);
+        (string encoding, string errors) = OptionsAfter(ref call, index, function);
         if (Find(ref call, encoding) is not { } codec)
             return call.Defer("encode_by_lookup", text, encoding, errors);
         if (!IsBuiltInHandler(errors))
             return call.Defer("convert_with_handler", text, encoding, errors);
         call.Work(text.Length / 8);
         if (codec is Utf8Codec or NarrowCodec && Ascii.IsValid(text) && codec.Mark.IsEmpty)
-        {
             return new BytesObject(call.Meter.CopyLatin1(text));
-        }
         if (codec is Utf8Codec && codec.Mark.IsEmpty)
         {
             // .NET counts a lone surrogate through a slow fallback.
@@ -56,6 +57,13 @@ internal static class Encodings
         return new BytesObject(bytes.ToArray());
     }
 
+    /// <summary>Decodes the argument at an index. The next two are the encoding and the error handler.</summary>
+    public static Value Decode(ref NativeCall call, int index, string function)
+    {
+        (string encoding, string errors) = OptionsAfter(ref call, index, function);
+        return Decode(ref call, BytesLike.Read(call[index]), encoding, errors);
+    }
+
     public static Value Decode(ref NativeCall call, scoped ReadOnlySpan<byte> bytes, string encoding, string errors)
     {
         if (Find(ref call, encoding) is not { } codec)
@@ -69,9 +77,7 @@ internal static class Encodings
         else if (bytes.StartsWith(codec.Mark))
             bytes = bytes[codec.Mark.Length..];
         if (codec is Utf8Codec or NarrowCodec && Ascii.IsValid(bytes))
-        {
             return call.Meter.NewString(bytes.Length, bytes, static (text, bytes) => Ascii.ToUtf16(bytes, text, out _));
-        }
         if (codec is Utf8Codec && Utf8.IsValid(bytes))
             return call.Meter.NewString(Encoding.UTF8.GetCharCount(bytes), bytes, static (text, bytes) =>
                 Utf8.ToUtf16(bytes, text, out _, out _)
@@ -117,6 +123,21 @@ internal static class Encodings
         throw new ProgramError(ErrorKind.LookupError, $"unknown encoding: {name}{note}");
     }
 
+    private static (string Encoding, string Errors) OptionsAfter(ref NativeCall call, int index, string function) =>
+        (
+            NamedString(ref call, index + 1, function, "encoding", "utf-8"),
+            NamedString(ref call, index + 2, function, "errors", "strict")
+        );
+
+    private static string NamedString(ref NativeCall call, int index, string function, string name, string none) =>
+        !call.Has(index)
+            ? none
+            : PlainData.Unwrap(call[index]).Ref as string
+                ?? throw ProgramErrors.Type(
+                    $"{function}() argument '{name}' must be str, not "
+                        + $"{(function == "str" ? call[index].TypeName : call.TypeNameAt(index))}"
+                );
+
     /// <returns>False if it has raised UnicodeEncodeError.</returns>
     private static bool TryHandleError(
         ref NativeCall call,
@@ -131,16 +152,9 @@ internal static class Encodings
         CodePoints points = call.Heap.CodePoints;
         if (errors == "strict")
         {
-            call.Raise(
-                new ExceptionObject(
-                    Classes.Of(ErrorKind.UnicodeEncodeError),
-                    codec.Name,
-                    text,
-                    points.IndexOf(text, start),
-                    points.IndexOf(text, end),
-                    codec.CannotEncode
-                )
-            );
+            (int from, int to) = (points.IndexOf(text, start), points.IndexOf(text, end));
+            ClassObject type = Classes.Of(ErrorKind.UnicodeEncodeError);
+            call.Raise(new ExceptionObject(type, codec.Name, text, from, to, codec.CannotEncode));
             return false;
         }
         for (int offset = start; offset < end; offset += CodePoints.IsPair(text, offset) ? 2 : 1)

@@ -142,21 +142,12 @@ internal readonly record struct Digits(
                 ? ((ulong)whole).ToString(CultureInfo.InvariantCulture)
                 : whole.ToString(CultureInfo.InvariantCulture);
         }
-        BigInteger above = mantissa;
-        BigInteger below = BigInteger.One;
-        if (exponent >= 0)
-            above <<= exponent;
-        else
-            below <<= -exponent;
+        (BigInteger above, BigInteger below) = FloatArithmetic.Ratio(Math.Abs(number));
         if (power >= 0)
             above *= BigInteger.Pow(10, power);
         else
             below *= BigInteger.Pow(10, -power);
-        var (quotient, remainder) = BigInteger.DivRem(above, below);
-        int order = (remainder * 2).CompareTo(below);
-        if (order > 0 || order == 0 && !quotient.IsEven)
-            quotient++;
-        return quotient.ToString(CultureInfo.InvariantCulture);
+        return IntegerArithmetic.DivideRounded(above, below).ToString(CultureInfo.InvariantCulture);
     }
 
     private static UInt128 Power(int power)

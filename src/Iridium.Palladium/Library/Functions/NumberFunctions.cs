@@ -48,12 +48,10 @@ internal static class NumberFunctions
         return call.Has(1) && !call[1].IsNone ? call.Call(method, value, call[1]) : call.Call(method, value);
     }
 
-    private static Value Divide(ref NativeCall call)
-    {
-        return call[0].IsIntegral && call[1].IsIntegral
+    private static Value Divide(ref NativeCall call) =>
+        call[0].IsIntegral && call[1].IsIntegral
             ? IntegerMembers.Divide(ref call, call[0], call[1])
             : call.Defer("divide_with_rest", call[0], call[1]);
-    }
 
     private static Value Power(ref NativeCall call)
     {
@@ -65,14 +63,7 @@ internal static class NumberFunctions
             return call[0].Ref is InstanceObject
                 ? call.Defer("power_modulo", call[0], call[1], call[2])
                 : call.TypeError("pow() 3rd argument not allowed unless all arguments are integers");
-        return Value.Of(
-            IntegerArithmetic.Power(
-                call.Meter,
-                PlainData.Integer(PlainData.Unwrap(call[0])),
-                PlainData.Integer(PlainData.Unwrap(call[1])),
-                PlainData.Integer(PlainData.Unwrap(call[2]))
-            )
-        );
+        return IntegerMembers.Power(ref call, call[0], call[1]);
     }
 
     private static Value ToBase(ref NativeCall call, string prefix, int bits)
@@ -81,7 +72,7 @@ internal static class NumberFunctions
             return call.Machine.Members.FindMember(call[0], "__index__").IsBound
                 ? call.Defer("write_index", call.Function!, call[0])
                 : call.TypeError($"'{call[0].TypeName}' object cannot be interpreted as an integer");
-        BigInteger number = PlainData.Integer(PlainData.Unwrap(call[0]));
+        BigInteger number = IntegerMembers.Read(call[0]);
         string digits = NumberText.ToPowerOfTwo(BigInteger.Abs(number), bits, call.Meter);
         return call.Meter.Interpolate($"{(number.Sign < 0 ? "-" : "")}{prefix}{digits}");
     }

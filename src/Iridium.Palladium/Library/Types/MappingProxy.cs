@@ -41,38 +41,27 @@ internal sealed class MappingProxy(DictObject dict) : LibraryObject(Type), IComp
     private static MemberTable MakeTable()
     {
         var table = new MemberTable { { "__new__", "cls, mapping, /", New } };
-        // Forward the dict's read-only methods.
-        foreach (
-            (string name, string parameters) in new[]
-            {
-                ("__len__", "self, /"),
-                ("__iter__", "self, /"),
-                ("__reversed__", "self, /"),
-                ("__getitem__", "self, key, /"),
-                ("__contains__", "self, key, /"),
-                ("__or__", "self, value, /"),
-                ("copy", "self, /"),
-                ("keys", "self, /"),
-                ("__ror__", "self, value, /"),
-                ("values", "self, /"),
-                ("items", "self, /"),
-                ("get", "self, key, default=None, /"),
-            }
-        )
-        {
-            table.Add(name, parameters, (ref call) =>
-            {
-                DictObject dict = call.Object<MappingProxy>(0).Dict;
-                Value method = call.Machine.Members.FindMember(dict, name);
-                Value[] arguments = call.Meter.ScratchCopy<Value>(call.Arguments);
-                arguments[0] = dict;
-                // The dict of a class must never reach the program, whose changes to it would bypass the caches of
-                // attributes.
-                if (name is "__or__" or "__ror__" && call[1].Ref is MappingProxy other)
-                    arguments[1] = dict.Class.IsBuiltIn ? other.Dict : DictObject.CopyOf(call.Heap, other.Dict);
-                return call.Call(method, arguments);
-            });
-        }
+        AddForwarded(table, "self, /", "__len__", "__iter__", "__reversed__", "copy", "keys", "values", "items");
+        AddForwarded(table, "self, key, /", "__getitem__", "__contains__");
+        AddForwarded(table, "self, value, /", "__or__", "__ror__");
+        AddForwarded(table, "self, key, default=None, /", "get");
         return table;
+    }
+
+    private static void AddForwarded(MemberTable table, string parameters, params ReadOnlySpan<string> names)
+    {
+        foreach (string name in names)
+            table.Add(name, parameters, (ref call) => CallDictMethod(ref call, name));
+    }
+
+    private static Value CallDictMethod(ref NativeCall call, string name)
+    {
+        DictObject dict = call.Object<MappingProxy>(0).Dict;
+        Value[] arguments = call.Meter.ScratchCopy<Value>(call.Arguments);
+        arguments[0] = dict;
+        // The dict of a class must never reach the program, whose changes to it would bypass the caches of attributes.
+        if (name is "__or__" or "__ror__" && call[1].Ref is MappingProxy other)
+            arguments[1] = dict.Class.IsBuiltIn ? other.Dict : DictObject.CopyOf(call.Heap, other.Dict);
+        return call.Call(call.Machine.Members.FindMember(dict, name), arguments);
     }
 }

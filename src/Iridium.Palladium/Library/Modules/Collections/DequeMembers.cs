@@ -33,15 +33,7 @@ internal static class DequeMembers
             { "popleft", "self, /", PopLeft },
             { "extend", "self, iterable, /", (ref call) => Extend(ref call, Value.None) },
             { "extendleft", "self, iterable, /", (ref call) => Extend(ref call, Value.None, atStart: true) },
-            {
-                "clear",
-                "self, /",
-                (ref call) =>
-                {
-                    Self(ref call).Clear();
-                    return Value.None;
-                }
-            },
+            { "clear", "self, /", Clear },
             { "copy", "self, /", Copy },
             { "__copy__", "self, /", Copy },
             { "count", "self, value, /", Count },
@@ -56,11 +48,7 @@ internal static class DequeMembers
         return table;
     }
 
-    private static DequeObject Self(ref NativeCall call) =>
-        call[0].Ref as DequeObject
-        ?? throw ProgramErrors.Type(
-            $"descriptor requires a 'collections.deque' object but received a '{call[0].TypeName}'"
-        );
+    private static DequeObject Self(ref NativeCall call) => call.Object<DequeObject>(0);
 
     private static Value New(ref NativeCall call)
     {
@@ -146,9 +134,7 @@ internal static class DequeMembers
         (int start, int end) = SliceIndexes.Bounds(call[2], call[3], deque.Count);
         if (!TryFind(ref call, start, end, out int found))
             return call.Defer("deque_index", deque, call[1], start, end);
-        if (found >= 0)
-            return found;
-        return call.Defer("deque_missing", call[1]);
+        return found >= 0 ? found : call.Defer("deque_missing", call[1]);
     }
 
     private static Value Remove(ref NativeCall call)
@@ -171,6 +157,12 @@ internal static class DequeMembers
     private static Value AppendLeft(ref NativeCall call)
     {
         Self(ref call).AddFirst(call.Meter, call[1]);
+        return Value.None;
+    }
+
+    private static Value Clear(ref NativeCall call)
+    {
+        Self(ref call).Clear();
         return Value.None;
     }
 
@@ -250,8 +242,7 @@ internal static class DequeMembers
         DequeObject deque = Self(ref call);
         if (deque.Count == deque.MaxLength)
             return call.Raise(ErrorKind.IndexError, "deque already at its maximum size");
-        long index = call.Integer(1);
-        deque.Insert(call.Meter, (int)Math.Clamp(index < 0 ? index + deque.Count : index, 0, deque.Count), call[2]);
+        deque.Insert(call.Meter, SliceIndexes.Insertion(call.Integer(1), deque.Count), call[2]);
         return Value.None;
     }
 

@@ -67,20 +67,6 @@ internal static class TimeDeltaMembers
     [MethodImpl(MethodImplOptions.NoInlining)]
     private static double ToSeconds(Meter meter, TimeDeltaObject duration) => ToSeconds(meter, duration.Total);
 
-    /// <summary>Divides and rounds half to even.</summary>
-    [ChargedByCaller("The division.")]
-    public static BigInteger DivideRounded(BigInteger left, BigInteger right)
-    {
-        if (right.Sign < 0)
-        {
-            left = -left;
-            right = -right;
-        }
-        BigInteger quotient = BigInteger.DivRem(left, right, out BigInteger rest);
-        int order = (2 * BigInteger.Abs(rest)).CompareTo(right);
-        return order > 0 || order == 0 && !quotient.IsEven ? quotient + left.Sign : quotient;
-    }
-
     private static TimeDeltaObject Self(ref NativeCall call) => call.Object<TimeDeltaObject>(0);
 
     private static void ChargeForLargeIntegers(ref NativeCall call)
@@ -172,8 +158,8 @@ internal static class TimeDeltaMembers
         BigInteger total = (BigInteger)Self(ref call).Total;
         if (factor.IsFloat)
         {
-            (BigInteger above, BigInteger below) = Ratio(factor.Float);
-            return TimeDeltaObject.Of(DivideRounded(total * above, below));
+            (BigInteger above, BigInteger below) = FloatArithmetic.Ratio(factor.Float);
+            return TimeDeltaObject.Of(IntegerArithmetic.DivideRounded(total * above, below));
         }
         return PlainData.IsNumber(factor)
             ? TimeDeltaObject.Of(total * PlainData.Integer(factor))
@@ -195,7 +181,9 @@ internal static class TimeDeltaMembers
             return IntegerArithmetic.TrueDivide(call.Meter, total, (BigInteger)other.Total);
         if (!PlainData.IsNumber(divisor))
             return SingletonObject.NotImplemented;
-        (BigInteger above, BigInteger below) = divisor.IsFloat ? Ratio(divisor.Float) : (PlainData.Integer(divisor), 1);
+        (BigInteger above, BigInteger below) = divisor.IsFloat
+            ? FloatArithmetic.Ratio(divisor.Float)
+            : (PlainData.Integer(divisor), 1);
         if (above.IsZero)
         {
             return call.Raise(
@@ -203,7 +191,7 @@ internal static class TimeDeltaMembers
                 divisor.IsFloat ? "division by zero" : "integer division or modulo by zero"
             );
         }
-        return TimeDeltaObject.Of(DivideRounded(total * below, above));
+        return TimeDeltaObject.Of(IntegerArithmetic.DivideRounded(total * below, above));
     }
 
     private static Value FloorDivide(ref NativeCall call)
@@ -237,20 +225,5 @@ internal static class TimeDeltaMembers
             (BigInteger)other.Total
         );
         return new TupleObject(Value.Of(quotient), TimeDeltaObject.Of(rest));
-    }
-
-    /// <summary>A float as a fraction.</summary>
-    [Bounded("The terms of a float have at most 1,127 bits.")]
-    private static (BigInteger Above, BigInteger Below) Ratio(double number)
-    {
-        if (double.IsNaN(number))
-            throw ProgramErrors.Value("cannot convert NaN to integer ratio");
-        if (double.IsInfinity(number))
-            throw ProgramErrors.Overflow("cannot convert Infinity to integer ratio");
-        if (number == 0)
-            return (0, 1);
-        int power = Math.ILogB(number) - 52;
-        var digits = new BigInteger(Math.ScaleB(number, -power));
-        return power >= 0 ? (digits << power, 1) : (digits, BigInteger.One << -power);
     }
 }

@@ -258,7 +258,7 @@ internal static class DecimalFunctions
         BigInteger one = PowersOfTen.Of(places);
         BigInteger ln10 = LnFixed(new DecimalObject(false, 10, 0), places);
         // e^x = 10^n * e^r with a small r, which is then halved several times.
-        BigInteger power = Dates.TimeDeltaMembers.DivideRounded(number, ln10);
+        BigInteger power = IntegerArithmetic.DivideRounded(number, ln10);
         BigInteger rest = number - power * ln10;
         const int Halvings = 8;
         rest >>= Halvings;

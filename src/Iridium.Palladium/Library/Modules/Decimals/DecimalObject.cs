@@ -149,17 +149,10 @@ internal sealed class DecimalObject : LibraryObject
             return new DecimalObject(false, 0, 0, DecimalKind.Nan);
         if (double.IsInfinity(number))
             return new DecimalObject(isNegative, 0, 0, DecimalKind.Infinite);
-        if (number == 0)
-            return new DecimalObject(isNegative, 0, 0);
-        int power = Math.ILogB(number) - 52;
-        var mantissa = (long)Math.Abs(Math.ScaleB(number, -power));
-        int zeros = Math.Clamp(-power, 0, BitOperations.TrailingZeroCount(mantissa));
-        BigInteger digits = mantissa >> zeros;
-        power += zeros;
+        (BigInteger above, BigInteger below) = FloatArithmetic.Ratio(Math.Abs(number));
         // 1/2 is 5/10, so each fractional bit needs one decimal place.
-        return power >= 0
-            ? new DecimalObject(isNegative, digits << power, 0)
-            : new DecimalObject(isNegative, digits * (PowersOfTen.Of(-power) >> -power), power);
+        int places = (int)below.GetBitLength() - 1;
+        return new DecimalObject(isNegative, above * (PowersOfTen.Of(places) >> places), -places);
     }
 
     /// <summary>Returns -1, 0 or 1, or 2 if either value is NaN.</summary>

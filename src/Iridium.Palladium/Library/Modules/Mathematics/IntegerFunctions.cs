@@ -8,22 +8,17 @@ internal static class IntegerFunctions
 {
     public static Value Factorial(ref NativeCall call)
     {
-        BigInteger number = Read(call[0]);
+        BigInteger number = IntegerMembers.Read(call[0]);
         if (number.Sign < 0)
             return call.ValueError("factorial() not defined for negative values");
         if (number > long.MaxValue)
             return call.Raise(ErrorKind.OverflowError, $"factorial() argument should not exceed {long.MaxValue}");
-        return Product(call.Meter, 1, (long)number);
+        return Value.Of(Product(call.Meter, 1, (long)number));
     }
 
     public static Value Combinations(ref NativeCall call)
     {
-        (BigInteger all, BigInteger taken) = (Read(call[0]), Read(call[1]));
-        if (all.Sign < 0)
-            return call.ValueError("n must be a non-negative integer");
-        if (taken.Sign < 0)
-            return call.ValueError("k must be a non-negative integer");
-        call.Meter.Scan<byte>(all.GetBitLength() / 4);
+        (BigInteger all, BigInteger taken) = ReadCounts(ref call);
         if (taken > all)
             return 0;
         taken = BigInteger.Min(taken, all - taken);
@@ -31,27 +26,29 @@ internal static class IntegerFunctions
             return 1;
         if (taken > int.MaxValue)
             return call.Raise(ErrorKind.OverflowError, $"min(n - k, k) must not exceed {long.MaxValue}");
-        BigInteger above = ToInteger(Falling(call.Meter, all, (long)taken));
-        return Value.Of(
-            IntegerArithmetic.Divide(call.Meter, above, ToInteger(Product(call.Meter, 1, (long)taken))).Quotient
-        );
+        BigInteger above = Falling(call.Meter, all, (long)taken);
+        return Value.Of(IntegerArithmetic.Divide(call.Meter, above, Product(call.Meter, 1, (long)taken)).Quotient);
     }
 
     public static Value Permutations(ref NativeCall call)
     {
         if (call[1].IsNone)
             return Factorial(ref call);
-        (BigInteger all, BigInteger taken) = (Read(call[0]), Read(call[1]));
-        if (all.Sign < 0)
-            return call.ValueError("n must be a non-negative integer");
-        if (taken.Sign < 0)
-            return call.ValueError("k must be a non-negative integer");
-        call.Meter.Scan<byte>(all.GetBitLength() / 4);
+        (BigInteger all, BigInteger taken) = ReadCounts(ref call);
         if (taken > all)
             return 0;
         return taken > int.MaxValue
             ? call.Raise(ErrorKind.OverflowError, $"k must not exceed {long.MaxValue}")
-            : Falling(call.Meter, all, (long)taken);
+            : Value.Of(Falling(call.Meter, all, (long)taken));
+    }
+
+    private static (BigInteger All, BigInteger Taken) ReadCounts(ref NativeCall call)
+    {
+        (BigInteger all, BigInteger taken) = (IntegerMembers.Read(call[0]), IntegerMembers.Read(call[1]));
+        if (all.Sign < 0 || taken.Sign < 0)
+            throw ProgramErrors.Value($"{(all.Sign < 0 ? "n" : "k")} must be a non-negative integer");
+        call.Meter.Scan<byte>(all.GetBitLength() / 4);
+        return (all, taken);
     }
 
     public static Value Gcd(ref NativeCall call)
@@ -66,10 +63,7 @@ internal static class IntegerFunctions
         }
         BigInteger result = 0;
         foreach (Value number in call.Object<TupleObject>(0).Items)
-        {
-            BigInteger other = Read(number);
-            result = IntegerArithmetic.GreatestCommonDivisor(call.Meter, result, other);
-        }
+            result = IntegerArithmetic.GreatestCommonDivisor(call.Meter, result, IntegerMembers.Read(number));
         return call.NewInteger(result);
     }
 
@@ -94,17 +88,9 @@ internal static class IntegerFunctions
         call.Meter.Loop(call.Object<TupleObject>(0).Count);
         foreach (Value number in call.Object<TupleObject>(0).Items)
         {
-            BigInteger other = BigInteger.Abs(Read(number));
-            if (result.IsZero || other.IsZero)
-            {
-                result = 0;
-                continue;
-            }
-            result = IntegerArithmetic.Multiply(
-                call.Meter,
-                result,
-                other / IntegerArithmetic.GreatestCommonDivisor(call.Meter, result, other)
-            );
+            BigInteger other = BigInteger.Abs(IntegerMembers.Read(number));
+            BigInteger divisor = IntegerArithmetic.GreatestCommonDivisor(call.Meter, result, other);
+            result = divisor.IsZero ? 0 : IntegerArithmetic.Multiply(call.Meter, result, other / divisor);
         }
         return Value.Of(result);
     }
@@ -114,7 +100,7 @@ internal static class IntegerFunctions
         // A float's root is exact enough in this range.
         if (call[0] is { IsInteger: true, Bits: >= 0 and < 1L << 50 })
             return (long)Math.Sqrt(call[0].Bits);
-        BigInteger number = Read(call[0]);
+        BigInteger number = IntegerMembers.Read(call[0]);
         if (number.Sign < 0)
             return call.ValueError("isqrt() argument must be nonnegative");
         if (number.IsZero)
@@ -140,37 +126,26 @@ internal static class IntegerFunctions
         }
     }
 
-    /// <exception cref="ProgramError">The value is not an integer.</exception>
-    private static BigInteger Read(Value value)
+    /// <summary>Multiplies that many consecutive integers, from the largest down.</summary>
+    private static BigInteger Falling(Meter meter, BigInteger from, long count)
     {
-        value = PlainData.Unwrap(value);
-        return value.IsIntegral || value.Ref is BigIntegerObject
-            ? ToInteger(value)
-            : throw ProgramErrors.NotAnInteger(value);
-    }
-
-    private static BigInteger ToInteger(Value value) => value.Ref is BigIntegerObject big ? big.Number : value.Bits;
-
-    private static Value Falling(Meter meter, BigInteger from, long count) =>
-        from < long.MaxValue ? Product(meter, (long)from - count + 1, (long)from) : Product(meter, from, count);
-
-    private static Value Product(Meter meter, BigInteger from, long count)
-    {
+        if (from < long.MaxValue)
+            return Product(meter, (long)from - count + 1, (long)from);
         BigInteger result = 1;
         for (long index = 0; index < count; index++)
         {
             meter.Scan<byte>(from.GetBitLength() / 8);
             result = IntegerArithmetic.Multiply(meter, result, from - index);
         }
-        return Value.Of(result);
+        return result;
     }
 
     /// <summary>Multiplies a range of integers by binary splitting, so that the factors have similar lengths.</summary>
-    private static Value Product(Meter meter, long first, long last)
+    private static BigInteger Product(Meter meter, long first, long last)
     {
         if (last == long.MaxValue || last - first > 1L << 24)
             throw ProgramErrors.Memory();
-        return Value.Of(Multiply(meter, Math.Max(first, 1), last));
+        return Multiply(meter, Math.Max(first, 1), last);
     }
 
     [Bounded("It multiplies at most eight words by itself.")]

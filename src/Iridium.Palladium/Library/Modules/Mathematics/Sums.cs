@@ -117,14 +117,10 @@ internal static class Sums
         return false;
     }
 
-    private static double ToFloat(Value value)
-    {
-        value = PlainData.Unwrap(value);
-        return value.IsFloat ? value.Float
-            : value.IsIntegral ? value.Bits
-            : value.Ref is BigIntegerObject big ? PlainData.ToFloat(big.Number)
+    private static double ToFloat(Value value) =>
+        FloatMembers.TryFloat(value, out double number)
+            ? number
             : throw ProgramErrors.Type($"must be real number, not {value.TypeName}");
-    }
 
     /// <summary>Scales the values so that no square overflows or underflows.</summary>
     public static double Length(double[] lengths)

@@ -164,13 +164,10 @@ internal static class Selections
         return sums;
     }
 
-    private static double WeightOf(Value given)
-    {
-        Value weight = PlainData.Unwrap(given);
-        return weight.IsFloat ? weight.Float
-            : PlainData.IsNumber(weight) ? PlainData.ToFloat(PlainData.Integer(weight))
+    private static double WeightOf(Value weight) =>
+        FloatMembers.TryFloat(weight, out double number)
+            ? number
             : throw ProgramErrors.Type($"weights must be int or float in Iridium, not {weight.TypeName}");
-    }
 
     private static double CheckTotal(double total) =>
         !(total > 0) ? throw ProgramErrors.Value("Total of weights must be greater than zero")

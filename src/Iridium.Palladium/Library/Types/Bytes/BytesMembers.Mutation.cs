@@ -13,19 +13,11 @@ internal static partial class BytesMembers
         table.Add("__delitem__", "self, key, /", DeleteItem);
         table.Add("__iadd__", "self, value, /", (ref call) => Extend(ref call, call[0]));
         table.Add("__imul__", "self, value, /", (ref call) => call.Defer("repeat_in_place", call[0], call[1]));
-        table.Add("append", "self, item, /", (ref call) => Put(ref call, Target(ref call).Count, call[1]));
+        table.Add("append", "self, item, /", Append);
         table.Add("clear", "self, /", (ref call) => Replace(ref call, 0, Target(ref call).Count, []));
         table.Add("copy", "self, /", (ref call) => new ByteArrayObject(call.Meter, Self(ref call)));
         table.Add("extend", "self, iterable_of_ints, /", (ref call) => Extend(ref call, Value.None));
-        table.Add("insert", "self, index, item, /", (ref call) =>
-            Put(
-                ref call,
-                SliceIndexes
-                    .Bounds(Math.Max(call.Integer(1), -Target(ref call).Count), Value.None, Target(ref call).Count)
-                    .Start,
-                call[2]
-            )
-        );
+        table.Add("insert", "self, index, item, /", Insert);
         table.Add("pop", "self, index=-1, /", Pop);
         table.Add("remove", "self, value, /", Remove);
         table.Add("reverse", "self, /", Reverse);
@@ -58,8 +50,16 @@ internal static partial class BytesMembers
         return Value.None;
     }
 
-    private static Value Put(ref NativeCall call, int index, Value item) =>
-        Replace(ref call, Math.Min(index, Target(ref call).Count), 0, [BytesLike.OneOf(item)]);
+    private static Value Append(ref NativeCall call) =>
+        Replace(ref call, Target(ref call).Count, 0, [BytesLike.OneOf(call[1])]);
+
+    private static Value Insert(ref NativeCall call) =>
+        Replace(
+            ref call,
+            SliceIndexes.Insertion(call.Integer(1), Target(ref call).Count),
+            0,
+            [BytesLike.OneOf(call[2])]
+        );
 
     private static Value Extend(ref NativeCall call, Value result)
     {
@@ -76,8 +76,7 @@ internal static partial class BytesMembers
         ByteArrayObject array = Target(ref call);
         if (call[1].Ref is not SliceObject slice)
         {
-            int place = SequenceItems.ResolveIndex(call[1], array.Count, "bytearray", "bytearray index out of range");
-            array.Bytes[place] = BytesLike.OneOf(call[2]);
+            array.Bytes[IndexAt(ref call, array.Count)] = BytesLike.OneOf(call[2]);
             return Value.None;
         }
         if (!BytesLike.Is(call[2]) && !Iterables.IsIterable(call.Machine, call[2]))
@@ -91,9 +90,7 @@ internal static partial class BytesMembers
             return call.ValueError(
                 $"attempt to assign bytes of size {bytes.Length} to extended slice of size {range.Count}"
             );
-        call.Meter.Loop(range.Count);
-        for (int done = 0, index = range.Start; done < range.Count; done++, index += range.Step)
-            array.Bytes[index] = bytes[done];
+        range.Assign(call.Meter, array.Bytes, bytes);
         return Value.None;
     }
 
@@ -103,29 +100,13 @@ internal static partial class BytesMembers
             return RetriedCalls.After(ref call, "with_index", 1);
         ByteArrayObject array = Target(ref call);
         if (call[1].Ref is not SliceObject slice)
-            return Replace(
-                ref call,
-                SequenceItems.ResolveIndex(call[1], array.Count, "bytearray", "bytearray index out of range"),
-                1,
-                []
-            );
+            return Replace(ref call, IndexAt(ref call, array.Count), 1, []);
         SliceIndexes range = SliceIndexes.Of(slice, array.Count);
         if (range.Step == 1)
             return Replace(ref call, range.Start, range.Count, []);
-        call.Work(array.Count / 4);
-        byte[] kept = call.Meter.Scratch<byte>(array.Count - range.Count);
-        int low = range.Start;
-        int high = range.Start + (range.Count - 1) * range.Step;
-        if (low > high)
-            (low, high) = (high, low);
-        int count = 0;
-        for (int index = 0; index < array.Count; index++)
-        {
-            bool isDeleted = range.Count != 0 && index >= low && index <= high && (index - low) % range.Step == 0;
-            if (!isDeleted)
-                kept[count++] = array.Bytes[index];
-        }
-        return Replace(ref call, 0, array.Count, kept);
+        // The array must not change before Replace has found that no view prevents it.
+        Span<byte> bytes = call.Meter.ScratchCopy<byte>(array.Bytes);
+        return Replace(ref call, 0, array.Count, bytes[..range.Remove(call.Meter, bytes)]);
     }
 
     private static Value Pop(ref NativeCall call)

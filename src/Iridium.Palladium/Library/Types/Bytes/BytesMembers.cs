@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text;
 using Iridium.Palladium.Library.Formatting;
 using Iridium.Vm.Values;
@@ -10,6 +11,8 @@ namespace Iridium.Palladium.Library;
 /// </summary>
 internal static partial class BytesMembers
 {
+    private const string SearchParameters = "self, sub, start=None, end=None, /";
+
     public static MemberTable Table { get; } = MakeTable(isArray: false);
 
     public static MemberTable ArrayTable { get; } = MakeTable(isArray: true);
@@ -21,43 +24,21 @@ internal static partial class BytesMembers
             { "__len__", "self, /", (ref call) => Self(ref call).Length },
             { "__iter__", "self, /", (ref call) => IteratorObject.Over(PlainData.Unwrap(call[0]))! },
             { "__getitem__", "self, key, /", GetItem },
-            {
-                "__contains__",
-                "self, key, /",
-                (ref call) => SubstringSearch.IndexOf(call.Meter, Self(ref call), PartAt(ref call, 1)) >= 0
-            },
+            { "__contains__", "self, key, /", Contains },
             { "__add__", "self, value, /", Add },
             { "__mul__", "self, value, /", Multiply },
             { "__rmul__", "self, value, /", Multiply },
             { "__mod__", "self, value, /", Format },
-            { "count", "self, sub, start=None, end=None, /", Count },
-            {
-                "decode",
-                "self, /, encoding=, errors=",
-                (ref call) =>
-                    Encodings.Decode(
-                        ref call,
-                        Self(ref call),
-                        StringMembers.EncodingAt(ref call, 1, "decode"),
-                        StringMembers.ErrorsAt(ref call, 2, "decode")
-                    )
-            },
-            { "find", "self, sub, start=None, end=None, /", (ref call) => Locate(ref call, isLast: false) },
-            { "rfind", "self, sub, start=None, end=None, /", (ref call) => Locate(ref call, isLast: true) },
-            {
-                "index",
-                "self, sub, start=None, end=None, /",
-                (ref call) => OrNotFound(ref call, Locate(ref call, isLast: false))
-            },
-            {
-                "rindex",
-                "self, sub, start=None, end=None, /",
-                (ref call) => OrNotFound(ref call, Locate(ref call, isLast: true))
-            },
+            { "count", SearchParameters, Count },
+            { "decode", "self, /, encoding=, errors=", (ref call) => Encodings.Decode(ref call, 0, "decode") },
+            { "find", SearchParameters, (ref call) => Locate(ref call, isLast: false) },
+            { "rfind", SearchParameters, (ref call) => Locate(ref call, isLast: true) },
+            { "index", SearchParameters, (ref call) => OrNotFound(ref call, Locate(ref call, isLast: false)) },
+            { "rindex", SearchParameters, (ref call) => OrNotFound(ref call, Locate(ref call, isLast: true)) },
             { "hex", "self, /, sep=, bytes_per_sep=1", Hexadecimal },
             { "join", "self, iterable, /", Join },
-            { "startswith", "self, prefix, start=None, end=None, /", (ref call) => HasPart(ref call, "startswith") },
-            { "endswith", "self, suffix, start=None, end=None, /", (ref call) => HasPart(ref call, "endswith") },
+            { "startswith", "self, prefix, start=None, end=None, /", (ref call) => HasPart(ref call, atEnd: false) },
+            { "endswith", "self, suffix, start=None, end=None, /", (ref call) => HasPart(ref call, atEnd: true) },
             { "translate", "self, table, /, delete=", Translate },
         };
         AddStringMethods(table);
@@ -75,10 +56,7 @@ internal static partial class BytesMembers
         return table;
     }
 
-    private static ReadOnlySpan<byte> Self(ref NativeCall call) =>
-        BytesLike.Is(call[0])
-            ? PlainData.Bytes(PlainData.Unwrap(call[0]))
-            : throw ProgramErrors.Type($"descriptor requires a 'bytes' object but received a '{call[0].TypeName}'");
+    private static ReadOnlySpan<byte> Self(ref NativeCall call) => BytesLike.Read(call[0]);
 
     /// <summary>Creates a result of the same type as the receiver.</summary>
     private static Value Make(ref NativeCall call, byte[] bytes) =>
@@ -115,29 +93,22 @@ internal static partial class BytesMembers
     {
         bytes = default;
         bool hasEncoding = call.Has(2) || call.Has(3);
+        if (hasEncoding && PlainData.Unwrap(call[1]).Ref is not string)
+            throw ProgramErrors.Type($"{(call.Has(2) ? "encoding" : "errors")} without a string argument");
         if (!call.Has(1))
-            return hasEncoding
-                ? throw ProgramErrors.Type($"{(call.Has(2) ? "encoding" : "errors")} without a string argument")
-                : true;
+            return true;
         if (!hasEncoding && call.Machine.Members.FindUserMember(Classes.Of(call[1]), "__bytes__").IsBound)
             return false;
         Value source = BytesLike.Unwrap(call.Meter, call[1]);
-        if (source.Ref is string text)
+        if (source.Ref is string)
         {
             if (!call.Has(2))
                 throw ProgramErrors.Type("string argument without an encoding");
-            Value encoded = Encodings.Encode(
-                ref call,
-                text,
-                StringMembers.EncodingAt(ref call, 2, "bytes"),
-                StringMembers.ErrorsAt(ref call, 3, "bytes")
-            );
+            Value encoded = Encodings.Encode(ref call, 1, "bytes");
             if (encoded.Ref is BytesObject made)
                 bytes = made.Bytes;
             return encoded.IsBound;
         }
-        if (hasEncoding)
-            throw ProgramErrors.Type($"{(call.Has(2) ? "encoding" : "errors")} without a string argument");
         if (BytesLike.Is(source))
         {
             bytes = PlainData.Bytes(source);
@@ -179,31 +150,18 @@ internal static partial class BytesMembers
         if (RetriedCalls.NeedsIndex(call.Machine, call[1]))
             return RetriedCalls.After(ref call, "with_index", 1);
         ReadOnlySpan<byte> bytes = Self(ref call);
-        string type = Classes.Of(call[0]).Name == "bytearray" ? "bytearray" : "byte";
         if (call[1].Ref is not SliceObject slice)
-            return (long)
-                bytes[
-                    SequenceItems.ResolveIndex(
-                        call[1],
-                        bytes.Length,
-                        type,
-                        type == "byte" ? "index out of range" : "bytearray index out of range"
-                    )
-                ];
+            return (long)bytes[IndexAt(ref call, bytes.Length)];
         SliceIndexes range = SliceIndexes.Of(slice, bytes.Length);
         if (range.Step == 1 && range.Count == bytes.Length && call[0].Ref is BytesObject)
             return call[0];
-        byte[] taken = ChargeForBytes(ref call, range.Count);
-        if (range.Step == 1 && range.Count > 0)
-            bytes.Slice(range.Start, range.Count).CopyTo(taken);
-        else
-        {
-            call.Meter.Loop(taken.Length);
-            for (int done = 0, index = range.Start; done < taken.Length; done++, index += range.Step)
-                taken[done] = bytes[index];
-        }
-        return Make(ref call, taken);
+        return Make(ref call, range.Take(call.Meter, bytes));
     }
+
+    private static int IndexAt(ref NativeCall call, int length) =>
+        call[0].Ref is ByteArrayObject
+            ? SequenceItems.ResolveIndex(call[1], length, "bytearray", "bytearray index out of range")
+            : SequenceItems.ResolveIndex(call[1], length, "byte", "index out of range");
 
     private static Value Add(ref NativeCall call)
     {
@@ -262,6 +220,9 @@ internal static partial class BytesMembers
         );
     }
 
+    private static Value Contains(ref NativeCall call) =>
+        SubstringSearch.IndexOf(call.Meter, Self(ref call), PartAt(ref call, 1)) >= 0;
+
     private static Value Locate(ref NativeCall call, bool isLast)
     {
         ReadOnlySpan<byte> bytes = Self(ref call);
@@ -288,8 +249,9 @@ internal static partial class BytesMembers
         return part.IsEmpty ? end - start + 1 : SubstringSearch.Count(call.Meter, bytes[start..end], part);
     }
 
-    private static Value HasPart(ref NativeCall call, string method)
+    private static Value HasPart(ref NativeCall call, bool atEnd)
     {
+        string method = atEnd ? "endswith" : "startswith";
         ReadOnlySpan<byte> bytes = Self(ref call);
         (int start, int end) = SliceIndexes.Bounds(call[2], call[3], bytes.Length);
         ReadOnlySpan<Value> parts = call[1].Ref is TupleObject several ? several.Items : new[] { call[1] };
@@ -299,10 +261,7 @@ internal static partial class BytesMembers
                 return call.TypeError($"{method} first arg must be bytes or a tuple of bytes, not {part.TypeName}");
             ReadOnlySpan<byte> wanted = BytesLike.Read(part);
             call.Work(1 + Math.Min(wanted.Length, bytes.Length) / 64);
-            bool matches =
-                start <= end
-                && (method == "startswith" ? bytes[start..end].StartsWith(wanted) : bytes[start..end].EndsWith(wanted));
-            if (matches)
+            if (start <= end && (atEnd ? bytes[start..end].EndsWith(wanted) : bytes[start..end].StartsWith(wanted)))
                 return true;
         }
         return false;
@@ -353,11 +312,7 @@ internal static partial class BytesMembers
                     "non-hexadecimal number found in fromhex() arg at position "
                         + (char.IsAsciiHexDigit(text[index]) ? index + 1 : index)
                 );
-            bytes[count++] = byte.Parse(
-                text.AsSpan(index++, 2),
-                System.Globalization.NumberStyles.AllowHexSpecifier,
-                provider: null
-            );
+            bytes[count++] = byte.Parse(text.AsSpan(index++, 2), NumberStyles.AllowHexSpecifier, provider: null);
         }
         Value made = new BytesObject(Shorten(call.Meter, bytes, count));
         return call[0].Ref == Classes.Bytes ? made : call.Call(call[0], made);

@@ -24,37 +24,24 @@ internal static class ComplexMembers
             { "imag", (ref call) => Self(ref call).Imaginary },
             { "conjugate", "self, /", (ref call) => new ComplexObject(Complex.Conjugate(Self(ref call))) },
         };
-        AddOperation(table, "add", static (left, right) => left + right);
-        AddOperation(table, "sub", static (left, right) => left - right);
-        AddOperation(table, "mul", ComplexArithmetic.Multiply);
-        AddOperation(table, "truediv", ComplexArithmetic.Divide);
-        AddOperation(table, "pow", ComplexArithmetic.Power);
+        table.AddOperator("add", Of((left, right) => left + right));
+        table.AddOperator("sub", Of((left, right) => left - right));
+        table.AddOperator("mul", Of(ComplexArithmetic.Multiply));
+        table.AddOperator("truediv", Of(ComplexArithmetic.Divide));
+        table.AddOperator("pow", Of(ComplexArithmetic.Power, Modules.Mathematics.FloatFunctions.SlowFuel));
         Comparisons.AddTo(table, static value => TryComplex(value, out _), isOrdered: false);
         Comparisons.AddHash(table);
         return table;
     }
 
-    private static void AddOperation(MemberTable table, [Bounded("A literal.")] string name, Operation operation)
-    {
-        string parameters = name == "pow" ? "self, value, mod=None, /" : "self, value, /";
-        table.Add($"__{name}__", parameters, (ref call) =>
-            TryComplex(call[1], out Complex other)
-                ? new ComplexObject(Apply(call.Meter, Self(ref call), other))
-                : SingletonObject.NotImplemented
-        );
-        table.Add($"__r{name}__", parameters, (ref call) =>
-            TryComplex(call[1], out Complex other)
-                ? new ComplexObject(Apply(call.Meter, other, Self(ref call)))
-                : SingletonObject.NotImplemented
-        );
-
-        Complex Apply(Meter meter, Complex left, Complex right)
+    private static BinaryOperator Of(Operation operation, int fuel = 0) =>
+        (ref call, left, right) =>
         {
-            if (name == "pow")
-                meter.Work(Modules.Mathematics.FloatFunctions.SlowFuel);
-            return operation(left, right);
-        }
-    }
+            if (!TryComplex(left, out Complex first) || !TryComplex(right, out Complex second))
+                return SingletonObject.NotImplemented;
+            call.Work(fuel);
+            return new ComplexObject(operation(first, second));
+        };
 
     private static Complex Self(ref NativeCall call) =>
         TryComplex(call[0], out Complex number)

@@ -1,3 +1,4 @@
+using System.Numerics;
 using Iridium.Palladium.Library.Arithmetic;
 using Iridium.Vm.Values;
 
@@ -24,6 +25,24 @@ internal static class FloatArithmetic
             return (Math.CopySign(0, left / right), rest);
         double floor = Math.Floor(quotient);
         return (quotient - floor > 0.5 ? floor + 1 : floor, rest);
+    }
+
+    /// <summary>Returns a float as a fraction in lowest terms.</summary>
+    [Bounded("The terms of a float have at most 1,075 bits.")]
+    public static (BigInteger Above, BigInteger Below) Ratio(double number)
+    {
+        if (double.IsNaN(number))
+            throw ProgramErrors.Value("cannot convert NaN to integer ratio");
+        if (double.IsInfinity(number))
+            throw ProgramErrors.Overflow("cannot convert Infinity to integer ratio");
+        if (number == 0)
+            return (0, 1);
+        int power = Math.ILogB(number) - 52;
+        var mantissa = (long)Math.ScaleB(number, -power);
+        int zeros = BitOperations.TrailingZeroCount(mantissa);
+        BigInteger digits = mantissa >> zeros;
+        power += zeros;
+        return power >= 0 ? (digits << power, 1) : (digits, BigInteger.One << -power);
     }
 
     /// <returns>A float, or a complex number for a fractional power of a negative number.</returns>

@@ -32,41 +32,18 @@ internal static class FloatMembers
             { "real", (ref call) => call.Float(0) },
             { "imag", (ref call) => 0.0 },
             { "conjugate", "self, /", (ref call) => call.Float(0) },
-            {
-                "is_integer",
-                "self, /",
-                (ref call) => call.Float(0) is var number && number == Math.Floor(number) && double.IsFinite(number)
-            },
+            { "is_integer", "self, /", (ref call) => double.IsInteger(call.Float(0)) },
             { "as_integer_ratio", "self, /", AsRatio },
             { "hex", "self, /", (ref call) => HexadecimalFloat.Write(call.Float(0)) },
         };
-        AddOperation(table, "add", static (left, right) => left + right);
-        AddOperation(table, "sub", static (left, right) => left - right);
-        AddOperation(table, "mul", static (left, right) => left * right);
-        AddOperation(table, "truediv", static (left, right) => left / right, byZero: "float division by zero");
-        AddOperation(
-            table,
-            "floordiv",
-            static (left, right) => FloatArithmetic.DivMod(left, right).Quotient,
-            byZero: "float floor division by zero"
-        );
-        AddOperation(
-            table,
-            "mod",
-            static (left, right) => FloatArithmetic.DivMod(left, right).Remainder,
-            byZero: "float modulo by zero"
-        );
-        AddOperation(table, "pow", FloatArithmetic.Power);
-        AddOperation(
-            table,
-            "divmod",
-            static (left, right) =>
-            {
-                (double quotient, double rest) = FloatArithmetic.DivMod(left, right);
-                return new TupleObject(quotient, rest);
-            },
-            byZero: "float divmod()"
-        );
+        table.AddOperator("add", Of((left, right) => left + right));
+        table.AddOperator("sub", Of((left, right) => left - right));
+        table.AddOperator("mul", Of((left, right) => left * right));
+        table.AddOperator("truediv", Of((left, right) => left / right, byZero: "float division by zero"));
+        table.AddOperator("floordiv", Of(Quotient, byZero: "float floor division by zero"));
+        table.AddOperator("mod", Of(Remainder, byZero: "float modulo by zero"));
+        table.AddOperator("divmod", Of(DivMod, byZero: "float divmod()"));
+        table.AddOperator("pow", Of(FloatArithmetic.Power));
         Comparisons.AddTo(table, PlainData.IsNumber);
         Comparisons.AddHash(table);
         table.AddClassMethod("fromhex", "cls, string, /", (ref call) =>
@@ -77,30 +54,25 @@ internal static class FloatMembers
         return table;
     }
 
-    private static void AddOperation(
-        MemberTable table,
-        [Bounded("A literal.")] string name,
-        Operation operation,
-        string? byZero = null
-    )
-    {
-        string parameters = name == "pow" ? "self, value, mod=None, /" : "self, value, /";
-        table.Add($"__{name}__", parameters, (ref call) =>
-            TryFloat(call[1], out double other) ? Apply(ref call, call.Float(0), other) : SingletonObject.NotImplemented
-        );
-        table.Add($"__r{name}__", parameters, (ref call) =>
-            TryFloat(call[1], out double other) ? Apply(ref call, other, call.Float(0)) : SingletonObject.NotImplemented
-        );
+    /// <param name="byZero">For a division, the message of the ZeroDivisionError.</param>
+    private static BinaryOperator Of(Operation operation, string? byZero = null) =>
+        (ref call, left, right) =>
+            !TryFloat(left, out double first) || !TryFloat(right, out double second) ? SingletonObject.NotImplemented
+            : second == 0 && byZero is not null ? call.Raise(ErrorKind.ZeroDivisionError, byZero)
+            : operation(first, second);
 
-        Value Apply(ref NativeCall call, double left, double right)
-        {
-            if (right == 0 && byZero is not null)
-                return call.Raise(ErrorKind.ZeroDivisionError, byZero);
-            return operation(left, right);
-        }
+    private static Value Quotient(double left, double right) => FloatArithmetic.DivMod(left, right).Quotient;
+
+    private static Value Remainder(double left, double right) => FloatArithmetic.DivMod(left, right).Remainder;
+
+    private static Value DivMod(double left, double right)
+    {
+        (double quotient, double rest) = FloatArithmetic.DivMod(left, right);
+        return new TupleObject(quotient, rest);
     }
 
-    private static bool TryFloat(Value value, out double number)
+    /// <summary>Converts an <c>int</c>, <c>bool</c> or <c>float</c>.</summary>
+    public static bool TryFloat(Value value, out double number)
     {
         Value plain = PlainData.Unwrap(value);
         number = plain.IsFloat ? plain.Float : plain.Bits;
@@ -190,7 +162,7 @@ internal static class FloatMembers
     /// <summary>
     /// Up to 15 digits and a power of ten are both exact floats, so their quotient is correctly rounded.
     /// </summary>
-    private static bool TryParseShort(ReadOnlySpan<char> text, out double number)
+    public static bool TryParseShort(ReadOnlySpan<char> text, out double number)
     {
         number = 0;
         if (
@@ -204,10 +176,7 @@ internal static class FloatMembers
 
     private static bool TryParsePlain(ReadOnlySpan<char> text, out double number)
     {
-        while (!text.IsEmpty && Characters.IsSpace(text[0]))
-            text = text[1..];
-        while (!text.IsEmpty && Characters.IsSpace(text[^1]))
-            text = text[..^1];
+        text = Characters.Trim(text);
         number = 0;
         if (text.IsEmpty)
             return false;
@@ -267,21 +236,10 @@ internal static class FloatMembers
         );
     }
 
-    [Bounded("A float has at most 1,074 fractional bits.")]
     private static Value AsRatio(ref NativeCall call)
     {
-        double number = call.Float(0);
-        if (double.IsInfinity(number))
-            return call.Raise(ErrorKind.OverflowError, "cannot convert Infinity to integer ratio");
-        if (double.IsNaN(number))
-            return call.ValueError("cannot convert NaN to integer ratio");
-        int exponent = 0;
-        while (number != Math.Floor(number))
-        {
-            call.Work(exponent & 1);
-            number *= 2;
-            exponent++;
-        }
-        return new TupleObject([call.NewInteger(new BigInteger(number)), call.NewInteger(BigInteger.One << exponent)]);
+        (BigInteger above, BigInteger below) = FloatArithmetic.Ratio(call.Float(0));
+        call.Work(8);
+        return new TupleObject([call.NewInteger(above), call.NewInteger(below)]);
     }
 }

@@ -44,6 +44,20 @@ internal static class IntegerArithmetic
         return (quotient - 1, rest + right);
     }
 
+    /// <summary>Divides and rounds half to even.</summary>
+    [ChargedByCaller("The division.")]
+    public static BigInteger DivideRounded(BigInteger left, BigInteger right)
+    {
+        if (right.Sign < 0)
+        {
+            left = -left;
+            right = -right;
+        }
+        BigInteger quotient = BigInteger.DivRem(left, right, out BigInteger rest);
+        int order = (2 * BigInteger.Abs(rest)).CompareTo(right);
+        return order > 0 || order == 0 && !quotient.IsEven ? quotient + left.Sign : quotient;
+    }
+
     /// <summary>The float nearest to the true quotient, also where the operands are too large for floats.</summary>
     public static double TrueDivide(Meter meter, BigInteger left, BigInteger right)
     {

@@ -18,21 +18,15 @@ internal static class IntegerMembers
         var table = new MemberTable
         {
             { "__new__", "cls, x=, /, base=", New },
-            { "__pow__", "self, value, mod=None, /", (ref call) => Power(ref call, call[0], call[1]) },
-            { "__rpow__", "self, value, mod=None, /", (ref call) => Power(ref call, call[1], call[0]) },
-            { "__truediv__", "self, value, /", (ref call) => TrueDivide(ref call, call[0], call[1]) },
-            { "__rtruediv__", "self, value, /", (ref call) => TrueDivide(ref call, call[1], call[0]) },
-            { "__divmod__", "self, value, /", (ref call) => Divide(ref call, call[0], call[1]) },
-            { "__rdivmod__", "self, value, /", (ref call) => Divide(ref call, call[1], call[0]) },
             { "__neg__", "self, /", (ref call) => Value.Of(-ChargedSelf(ref call)) },
             { "__pos__", "self, /", Exact },
-            { "__invert__", "self, /", Invert },
+            { "__invert__", "self, /", (ref call) => Value.Of(-ChargedSelf(ref call) - 1) },
             {
                 "__abs__",
                 "self, /",
-                (ref call) => Peek(ref call).Sign < 0 ? Value.Of(-ChargedSelf(ref call)) : Exact(ref call)
+                (ref call) => Read(call[0]).Sign < 0 ? Value.Of(-ChargedSelf(ref call)) : Exact(ref call)
             },
-            { "__bool__", "self, /", (ref call) => !Peek(ref call).IsZero },
+            { "__bool__", "self, /", (ref call) => !Read(call[0]).IsZero },
             { "__int__", "self, /", Exact },
             { "__index__", "self, /", Exact },
             { "__trunc__", "self, /", Exact },
@@ -51,79 +45,53 @@ internal static class IntegerMembers
                 (ref call) =>
                     call[0] is { IsInteger: true, Bits: >= 0 }
                         ? 64 - long.LeadingZeroCount(call[0].Bits)
-                        : BigInteger.Abs(Peek(ref call)).GetBitLength()
+                        : BigInteger.Abs(Read(call[0])).GetBitLength()
             },
             { "bit_count", "self, /", CountBits },
             { "as_integer_ratio", "self, /", (ref call) => new TupleObject([Value.Of(ChargedSelf(ref call)), 1]) },
             { "is_integer", "self, /", (ref call) => true },
             { "to_bytes", "self, /, length=1, byteorder='big', *, signed=False", ToBytes },
         };
-        AddOperation(table, "add", IntegerArithmetic.Add);
-        AddOperation(table, "sub", static (meter, left, right) => IntegerArithmetic.Add(meter, left, -right));
-        AddOperation(table, "mul", IntegerArithmetic.Multiply);
-        AddOperation(
-            table,
-            "floordiv",
-            static (meter, left, right) => IntegerArithmetic.Divide(meter, left, right).Quotient,
-            DivisionByZero
-        );
-        AddOperation(
-            table,
-            "mod",
-            static (meter, left, right) => IntegerArithmetic.Divide(meter, left, right).Remainder,
-            "integer modulo by zero"
-        );
-        AddOperation(table, "lshift", IntegerArithmetic.ShiftLeft);
-        AddOperation(table, "rshift", IntegerArithmetic.ShiftRight);
-        table.Add("__and__", "self, value, /", And);
-        table.Add("__rand__", "self, value, /", And);
-        AddOperation(table, "or", Or);
-        AddOperation(table, "xor", Xor);
+        table.AddOperator("add", Of(IntegerArithmetic.Add));
+        table.AddOperator("sub", Of((meter, left, right) => IntegerArithmetic.Add(meter, left, -right)));
+        table.AddOperator("mul", Of(IntegerArithmetic.Multiply));
+        table.AddOperator("truediv", TrueDivide);
+        table.AddOperator("floordiv", Of(Quotient, byZero: DivisionByZero));
+        table.AddOperator("mod", Of(Remainder, byZero: "integer modulo by zero"));
+        table.AddOperator("divmod", Divide);
+        table.AddOperator("pow", Power);
+        table.AddOperator("lshift", Of(IntegerArithmetic.ShiftLeft));
+        table.AddOperator("rshift", Of(IntegerArithmetic.ShiftRight));
+        table.AddOperator("and", Of(And));
+        table.AddOperator("or", Of(Or));
+        table.AddOperator("xor", Of(Xor));
         Comparisons.AddTo(table, IsInteger);
         Comparisons.AddHash(table);
         table.AddClassMethod("from_bytes", "cls, bytes, byteorder='big', *, signed=False", FromBytes);
         return table;
     }
 
-    /// <summary>Adds a binary operator and its reflected form.</summary>
-    /// <param name="name">The name without underscores.</param>
     /// <param name="byZero">
     /// For a division, the message. It is raised here, because a .NET exception takes microseconds.
     /// </param>
-    private static void AddOperation(
-        MemberTable table,
-        [Bounded("A literal.")] string name,
-        Operation operation,
-        string? byZero = null
-    )
-    {
-        table.Add($"__{name}__", "self, value, /", (ref call) =>
-            IsInteger(call[1])
-                ? Apply(ref call, ChargedSelf(ref call), Integer(call[1]))
-                : SingletonObject.NotImplemented
-        );
-        table.Add($"__r{name}__", "self, value, /", (ref call) =>
-            IsInteger(call[1])
-                ? Apply(ref call, Integer(call[1]), ChargedSelf(ref call))
-                : SingletonObject.NotImplemented
-        );
+    private static BinaryOperator Of(Operation operation, string? byZero = null) =>
+        (ref call, left, right) =>
+            !IsInteger(left) || !IsInteger(right) ? SingletonObject.NotImplemented
+            : byZero is not null && Read(right).IsZero ? call.Raise(ErrorKind.ZeroDivisionError, byZero)
+            : Value.Of(operation(call.Meter, Read(left), Read(right)));
 
-        Value Apply(ref NativeCall call, BigInteger left, BigInteger right) =>
-            byZero is not null && right.IsZero
-                ? call.Raise(ErrorKind.ZeroDivisionError, byZero)
-                : Value.Of(operation(call.Meter, left, right));
-    }
+    private static BigInteger Quotient(Meter meter, BigInteger left, BigInteger right) =>
+        IntegerArithmetic.Divide(meter, left, right).Quotient;
+
+    private static BigInteger Remainder(Meter meter, BigInteger left, BigInteger right) =>
+        IntegerArithmetic.Divide(meter, left, right).Remainder;
 
     /// <summary>A nonnegative mask of one word selects only that word of the other operand.</summary>
-    private static Value And(ref NativeCall call)
+    private static BigInteger And(Meter meter, BigInteger left, BigInteger right)
     {
-        if (!IsInteger(call[1]))
-            return SingletonObject.NotImplemented;
-        BigInteger left = Peek(ref call);
-        BigInteger right = Integer(call[1]);
         (left, right) = (Masked(left, right), Masked(right, left));
-        ChargeBitwise(call.Meter, left, right);
-        return Value.Of(left & right);
+        ChargeBitwise(meter, left, right);
+        return left & right;
 
         static BigInteger Masked(BigInteger value, BigInteger mask) =>
             mask.Sign >= 0 && mask <= long.MaxValue ? long.CreateTruncating(value) : value;
@@ -144,8 +112,6 @@ internal static class IntegerMembers
     private static void ChargeBitwise(Meter meter, BigInteger left, BigInteger right) =>
         IntegerArithmetic.Charge(meter, Math.Max(left.GetBitLength(), right.GetBitLength()));
 
-    private static Value Invert(ref NativeCall call) => Value.Of(-ChargedSelf(ref call) - 1);
-
     [Bounded("It makes one pass over the receiver.")]
     private static Value CountBits(ref NativeCall call) =>
         call[0] is { IsInteger: true, Bits: >= 0 }
@@ -155,28 +121,31 @@ internal static class IntegerMembers
     public static bool IsInteger(Value value) =>
         PlainData.Unwrap(value) is { IsIntegral: true } or { Ref: BigIntegerObject };
 
-    private static BigInteger Integer(Value value) => PlainData.Integer(PlainData.Unwrap(value));
-
-    /// <summary>Returns the receiver without a charge, for an operation that does not read all its digits.</summary>
-    private static BigInteger Peek(ref NativeCall call) =>
-        IsInteger(call[0])
-            ? Integer(call[0])
-            : throw ProgramErrors.Type($"descriptor requires a 'int' object but received a '{call[0].TypeName}'");
+    /// <summary>Returns an integer of any size, without a charge for its digits.</summary>
+    /// <exception cref="ProgramError">TypeError: the value is not an integer.</exception>
+    public static BigInteger Read(Value value) =>
+        PlainData.Unwrap(value) switch
+        {
+            { Ref: BigIntegerObject big } => big.Number,
+            { IsIntegral: true, Bits: var small } => small,
+            _ => throw ProgramErrors.NotAnInteger(value),
+        };
 
     /// <summary>Returns the receiver as a plain <c>int</c>.</summary>
     private static Value Exact(ref NativeCall call) =>
-        PlainData.Unwrap(call[0]).Ref is BigIntegerObject big ? big : Value.Of(Peek(ref call));
+        PlainData.Unwrap(call[0]).Ref is BigIntegerObject big ? big : Value.Of(Read(call[0]));
 
     /// <summary>Charges for one pass over a large integer and for a result of the same size.</summary>
     private static BigInteger ChargedSelf(ref NativeCall call)
     {
-        BigInteger number = Peek(ref call);
+        BigInteger number = Read(call[0]);
         if (!call[0].IsIntegral)
             IntegerArithmetic.Charge(call.Meter, number.GetBitLength());
         return number;
     }
 
-    private static Value Power(ref NativeCall call, Value left, Value right)
+    /// <summary>The call's third argument is the modulus, or None.</summary>
+    public static Value Power(ref NativeCall call, Value left, Value right)
     {
         if (!IsInteger(left) || !IsInteger(right))
             return SingletonObject.NotImplemented;
@@ -186,10 +155,10 @@ internal static class IntegerMembers
             && (BitOperations.Log2((ulong)Math.Abs(left.Bits)) + 1) * right.Bits < 64;
         if (fitsInWord && call[2].IsNone)
             return PowerOfWord(left.Bits, right.Bits);
-        (BigInteger value, BigInteger exponent) = (Integer(left), Integer(right));
+        (BigInteger value, BigInteger exponent) = (Read(left), Read(right));
         if (!call[2].IsNone)
             return IsInteger(call[2])
-                ? Value.Of(IntegerArithmetic.Power(call.Meter, value, exponent, Integer(call[2])))
+                ? Value.Of(IntegerArithmetic.Power(call.Meter, value, exponent, Read(call[2])))
                 : SingletonObject.NotImplemented;
         return exponent.Sign < 0
             ? FloatArithmetic.Power(PlainData.ToFloat(value), PlainData.ToFloat(exponent))
@@ -206,8 +175,8 @@ internal static class IntegerMembers
 
     private static Value TrueDivide(ref NativeCall call, Value left, Value right) =>
         !IsInteger(left) || !IsInteger(right) ? SingletonObject.NotImplemented
-        : Integer(right).IsZero ? call.Raise(ErrorKind.ZeroDivisionError, "division by zero")
-        : IntegerArithmetic.TrueDivide(call.Meter, Integer(left), Integer(right));
+        : Read(right).IsZero ? call.Raise(ErrorKind.ZeroDivisionError, "division by zero")
+        : IntegerArithmetic.TrueDivide(call.Meter, Read(left), Read(right));
 
     public static Value Divide(ref NativeCall call, Value left, Value right)
     {
@@ -219,9 +188,9 @@ internal static class IntegerMembers
             (long whole, long part) = Math.DivRem(left.Bits, right.Bits);
             return part < 0 ? new TupleObject(whole - 1, part + right.Bits) : new TupleObject(whole, part);
         }
-        if (Integer(right).IsZero)
+        if (Read(right).IsZero)
             return call.Raise(ErrorKind.ZeroDivisionError, DivisionByZero);
-        (BigInteger quotient, BigInteger rest) = IntegerArithmetic.Divide(call.Meter, Integer(left), Integer(right));
+        (BigInteger quotient, BigInteger rest) = IntegerArithmetic.Divide(call.Meter, Read(left), Read(right));
         return new TupleObject(Value.Of(quotient), Value.Of(rest));
     }
 
@@ -252,7 +221,7 @@ internal static class IntegerMembers
         bool isOwn =
             value.Ref == call[1].Ref || call.Machine.Members.FindMember(call[1], "__int__").Ref is NativeFunction;
         if (isOwn && IsInteger(value))
-            return Payloads.Give(ref call, type, value.Ref is BigIntegerObject ? value : Value.Of(Integer(value)));
+            return Payloads.Give(ref call, type, value.Ref is BigIntegerObject ? value : Value.Of(Read(value)));
         if (isOwn && value.IsFloat)
             return Payloads.Give(ref call, type, Value.Of(NumberText.ToInteger(value.Float)));
         if (

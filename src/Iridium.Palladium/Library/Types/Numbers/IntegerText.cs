@@ -38,24 +38,17 @@ internal static class IntegerText
         meter.Work(2 + text.Length / 4);
         if (!Ascii.IsValid(text))
             meter.Work(text.Length - text.Length / 4);
-        ReadOnlySpan<char> rest = text;
-        while (!rest.IsEmpty && Characters.IsSpace(rest[0]))
+        ReadOnlySpan<char> rest = Characters.Trim(text);
+        bool isNegative = rest.StartsWith('-');
+        if (rest is ['+' or '-', ..])
             rest = rest[1..];
-        while (!rest.IsEmpty && Characters.IsSpace(rest[^1]))
-            rest = rest[..^1];
-        bool isNegative = !rest.IsEmpty && rest[0] == '-';
-        if (!rest.IsEmpty && rest[0] is '+' or '-')
-            rest = rest[1..];
-        int prefix =
-            rest.Length > 1 && rest[0] == '0'
-                ? char.ToLowerInvariant(rest[1]) switch
-                {
-                    'x' => 16,
-                    'o' => 8,
-                    'b' => 2,
-                    _ => 0,
-                }
-                : 0;
+        int prefix = rest switch
+        {
+            ['0', 'x' or 'X', ..] => 16,
+            ['0', 'o' or 'O', ..] => 8,
+            ['0', 'b' or 'B', ..] => 2,
+            _ => 0,
+        };
         bool isOctalOfOld = false;
         if (prefix != 0 && (radix == 0 || radix == prefix))
         {

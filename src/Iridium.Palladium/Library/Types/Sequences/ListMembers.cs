@@ -98,7 +98,10 @@ internal static class ListMembers
             return RetriedCalls.After(ref call, "with_index", 1);
         ListObject list = Self(ref call);
         if (call[1].Ref is SliceObject slice)
-            return ListObject.FromChargedArray(call.Meter, SequenceItems.Take(ref call, list.Items, slice));
+        {
+            SliceIndexes range = SliceIndexes.Of(slice, list.Count);
+            return ListObject.FromChargedArray(call.Meter, range.Take<Value>(call.Meter, list.Items));
+        }
         return SequenceItems.TryResolveIndex(ref call, list.Count, "list", "list index out of range", out int index)
             ? list[index]
             : default;
@@ -129,10 +132,7 @@ internal static class ListMembers
                 $"attempt to assign sequence of size {items.Length} to extended slice of size {range.Count}"
             );
         else
-        {
-            for (int done = 0, index = range.Start; done < range.Count; done++, index += range.Step)
-                list[index] = items[done];
-        }
+            range.Assign(call.Meter, list.Items, items);
         return Value.None;
     }
 
@@ -157,21 +157,7 @@ internal static class ListMembers
         if (range.Step == 1)
             list.RemoveRange(call.Meter, range.Start, range.Count);
         else
-        {
-            int step = Math.Abs(range.Step);
-            int first = range.Step > 0 ? range.Start : range.Start + (range.Count - 1) * range.Step;
-            call.Meter.Loop(list.Count - first);
-            Span<Value> items = list.Items;
-            int kept = first;
-            for (int index = first, removed = 0; index < items.Length; index++)
-            {
-                if (removed < range.Count && index == first + (long)removed * step)
-                    removed++;
-                else
-                    items[kept++] = items[index];
-            }
-            list.RemoveRange(call.Meter, kept, items.Length - kept);
-        }
+            list.RemoveRange(call.Meter, range.Remove(call.Meter, list.Items), range.Count);
         return Value.None;
     }
 
@@ -240,10 +226,7 @@ internal static class ListMembers
     private static Value Insert(ref NativeCall call)
     {
         ListObject list = Self(ref call);
-        long index = call.Integer(1);
-        if (index < 0)
-            index += list.Count;
-        list.Insert(call.Heap, (int)Math.Clamp(index, 0, list.Count), call[2]);
+        list.Insert(call.Heap, SliceIndexes.Insertion(call.Integer(1), list.Count), call[2]);
         return Value.None;
     }
 
@@ -301,12 +284,8 @@ internal static class ListMembers
     {
         ListObject first = Self(ref call);
         ListObject second = call.Object<ListObject>(1);
-        (first.Array, first.Length, second.Array, second.Length) = (
-            second.Array,
-            second.Length,
-            first.Array,
-            first.Length
-        );
+        (first.Array, second.Array) = (second.Array, first.Array);
+        (first.Length, second.Length) = (second.Length, first.Length);
         return second;
     }
 }

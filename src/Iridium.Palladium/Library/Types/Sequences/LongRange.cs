@@ -145,7 +145,7 @@ internal sealed class LongRange(Value start, Value stop, Value step) : LibraryOb
             return RangeMembers.Slice(call.Meter, slice, range.Bounds.Start, range.Bounds.Step, range.Count);
         if (!IntegerMembers.IsInteger(call[1]))
             return call.TypeError($"range indices must be integers or slices, not {call[1].TypeName}");
-        BigInteger index = PlainData.Integer(PlainData.Unwrap(call[1]));
+        BigInteger index = IntegerMembers.Read(call[1]);
         if (index.Sign < 0)
             index = IntegerArithmetic.Add(call.Meter, index, range.Count);
         return index.Sign >= 0 && index < range.Count

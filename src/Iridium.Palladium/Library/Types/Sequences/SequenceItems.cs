@@ -8,12 +8,7 @@ internal static class SequenceItems
     /// <summary>Resolves an index.</summary>
     /// <param name="type">The type name for error messages.</param>
     /// <param name="message">The IndexError message.</param>
-    public static int ResolveIndex(
-        Value key,
-        int count,
-        [Bounded("Callers pass a literal.")] string type,
-        string message
-    )
+    public static int ResolveIndex(Value key, int count, string type, string message)
     {
         Value plain = PlainData.Unwrap(key);
         if (!plain.IsIntegral && plain.Ref is not BigIntegerObject)
@@ -28,13 +23,7 @@ internal static class SequenceItems
 
     /// <summary>Resolves the call's second argument, and raises the usual errors cheaply.</summary>
     /// <returns>False if it has raised an exception.</returns>
-    public static bool TryResolveIndex(
-        ref NativeCall call,
-        int count,
-        [Bounded("Callers pass a literal.")] string type,
-        string message,
-        out int index
-    )
+    public static bool TryResolveIndex(ref NativeCall call, int count, string type, string message, out int index)
     {
         Value key = call[1];
         index = -1;
@@ -49,19 +38,6 @@ internal static class SequenceItems
 
     private static ErrorText DescribeWrongIndex(Value key, string type) =>
         $"{type} indices must be integers or slices, not {key.TypeName}";
-
-    /// <summary>Copies the items that a slice selects.</summary>
-    public static Value[] Take(ref NativeCall call, ReadOnlySpan<Value> items, SliceObject slice)
-    {
-        SliceIndexes range = SliceIndexes.Of(slice, items.Length);
-        if (range.Step == 1)
-            return call.Meter.Copy(items.Slice(range.Count == 0 ? 0 : range.Start, range.Count));
-        call.Meter.Loop(range.Count);
-        Value[] taken = call.Meter.NewArray<Value>(range.Count);
-        for (int done = 0, index = range.Start; done < taken.Length; done++, index += range.Step)
-            taken[done] = items[index];
-        return taken;
-    }
 
     public static Value[] Repeat(ref NativeCall call, ReadOnlySpan<Value> items, long count)
     {

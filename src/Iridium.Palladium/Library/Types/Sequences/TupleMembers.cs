@@ -20,7 +20,7 @@ internal static class TupleMembers
             { "__add__", "self, value, /", Add },
             { "__mul__", "self, value, /", Multiply },
             { "__rmul__", "self, value, /", Multiply },
-            { "__hash__", "self, /", (ref call) => Hash(ref call) },
+            { "__hash__", "self, /", Hash },
             { "count", "self, value, /", (ref call) => SequenceItems.Count(ref call, Self(ref call).Items) },
             {
                 "__getnewargs__",
@@ -62,7 +62,7 @@ internal static class TupleMembers
         if (isWhole)
             return tuple;
         if (call[1].Ref is SliceObject slice)
-            return new TupleObject(SequenceItems.Take(ref call, tuple.Items, slice));
+            return new TupleObject(SliceIndexes.Of(slice, tuple.Count).Take(call.Meter, tuple.Items));
         return SequenceItems.TryResolveIndex(ref call, tuple.Count, "tuple", "tuple index out of range", out int index)
             ? tuple[index]
             : default;

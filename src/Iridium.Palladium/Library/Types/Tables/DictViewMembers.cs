@@ -29,10 +29,7 @@ internal static class DictViewMembers
             table.Add(name, member);
         table.Add("__contains__", "self, key, /", Contains);
         foreach (string name in new[] { "or", "and", "sub", "xor" })
-        {
-            table.Add($"__{name}__", "self, value, /", (ref call) => Combine(ref call, name, call[0], call[1]));
-            table.Add($"__r{name}__", "self, value, /", (ref call) => Combine(ref call, name, call[1], call[0]));
-        }
+            table.AddOperator(name, (ref call, left, right) => Combine(ref call, name, left, right));
         foreach (string name in new[] { "__eq__", "__ne__", "__lt__", "__le__", "__gt__", "__ge__" })
             table.Add(name, "self, value, /", (ref call) => Compare(ref call, name));
         table.Add("isdisjoint", "self, other, /", IsDisjoint);

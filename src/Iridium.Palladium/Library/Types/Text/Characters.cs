@@ -113,6 +113,16 @@ internal static class Characters
                 or '\u205F'
                 or '\u3000';
 
+    /// <summary>Unlike .NET's <c>Trim</c>, this also removes the separators <c>\x1c</c> to <c>\x1f</c>.</summary>
+    public static ReadOnlySpan<char> Trim(ReadOnlySpan<char> text)
+    {
+        while (!text.IsEmpty && IsSpace(text[0]))
+            text = text[1..];
+        while (!text.IsEmpty && IsSpace(text[^1]))
+            text = text[..^1];
+        return text;
+    }
+
     /// <summary>Returns the code point at an offset. A lone surrogate counts as one.</summary>
     public static int CodeAt(ReadOnlySpan<char> text, int offset) =>
         CodePoints.IsPair(text, offset) ? char.ConvertToUtf32(text[offset], text[offset + 1]) : text[offset];

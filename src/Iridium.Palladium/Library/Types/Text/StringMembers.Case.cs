@@ -12,31 +12,22 @@ internal static partial class StringMembers
 
     private delegate void AppendCharacter(ref TextBuffer buffer, ReadOnlySpan<char> text, int offset);
 
-    private static Value Upper(ref NativeCall call)
-    {
-        string text = call.String(0);
-        if (IsAllAscii(ref call))
-            return Map(ref call, text, Ascii.ToUpper);
-        return Convert(ref call, static (ref buffer, text, offset) =>
-            Casing.AppendUpper(ref buffer, Characters.CodeAt(text, offset))
-        );
-    }
+    private static Value Upper(ref NativeCall call) =>
+        IsAllAscii(ref call)
+            ? Map(ref call, Ascii.ToUpper)
+            : Convert(ref call, static (ref buffer, text, offset) =>
+                Casing.AppendUpper(ref buffer, Characters.CodeAt(text, offset))
+            );
 
-    private static Value Lower(ref NativeCall call)
-    {
-        string text = call.String(0);
-        return IsAllAscii(ref call) ? Map(ref call, text, Ascii.ToLower) : Convert(ref call, Casing.AppendLower);
-    }
+    private static Value Lower(ref NativeCall call) =>
+        IsAllAscii(ref call) ? Map(ref call, Ascii.ToLower) : Convert(ref call, Casing.AppendLower);
 
-    private static Value Fold(ref NativeCall call)
-    {
-        string text = call.String(0);
-        if (IsAllAscii(ref call))
-            return Map(ref call, text, Ascii.ToLower);
-        return Convert(ref call, static (ref buffer, text, offset) =>
-            Casing.AppendFolded(ref buffer, Characters.CodeAt(text, offset))
-        );
-    }
+    private static Value Fold(ref NativeCall call) =>
+        IsAllAscii(ref call)
+            ? Map(ref call, Ascii.ToLower)
+            : Convert(ref call, static (ref buffer, text, offset) =>
+                Casing.AppendFolded(ref buffer, Characters.CodeAt(text, offset))
+            );
 
     private static Value SwapCase(ref NativeCall call) => Convert(ref call, static (ref buffer, text, offset) =>
         {
@@ -97,12 +88,10 @@ internal static partial class StringMembers
     }
 
     /// <summary>Creates a mapped string of the same length.</summary>
-    private static Value Map(ref NativeCall call, string text, MapAscii map)
-    {
-        return call.Meter.NewString(text.Length, (text, map), static (room, state) =>
+    private static Value Map(ref NativeCall call, MapAscii map) =>
+        call.Meter.NewString(call.String(0).Length, (text: call.String(0), map), static (room, state) =>
             state.map(state.text, room, out _)
         );
-    }
 
     private static Value Convert(ref NativeCall call, AppendCharacter append)
     {
@@ -114,22 +103,11 @@ internal static partial class StringMembers
         return buffer.Finish();
     }
 
-    private static Value IsAlphabetic(ref NativeCall call) => All(ref call, Characters.IsLetter);
-
     private static Value IsAlphanumeric(ref NativeCall call) =>
         All(ref call, static code => Characters.IsLetter(code) || Characters.IsNumeric(code));
 
-    private static Value IsDecimal(ref NativeCall call) =>
-        All(ref call, static code => Characters.DecimalOf(code) >= 0);
-
-    private static Value IsDigit(ref NativeCall call) => All(ref call, static code => Characters.DigitOf(code) >= 0);
-
-    private static Value IsNumeric(ref NativeCall call) => All(ref call, Characters.IsNumeric);
-
     private static Value IsSpace(ref NativeCall call) =>
         All(ref call, static code => code < 0x10000 && Characters.IsSpace((char)code));
-
-    private static Value IsAscii(ref NativeCall call) => ContentCache.IsAscii(call.Heap, call.String(0));
 
     private static Value IsPrintable(ref NativeCall call) =>
         call.String(0).Length == 0 || All(ref call, Literals.IsPrintable).Bits != 0;
@@ -137,11 +115,6 @@ internal static partial class StringMembers
     private static Value IsIdentifier(ref NativeCall call) =>
         All(ref call, Characters.ContinuesIdentifier).Bits != 0
         && Characters.StartsIdentifier(Characters.CodeAt(call.String(0), 0));
-
-    /// <summary>True if there is a cased character and all cased characters are lowercase.</summary>
-    private static Value IsLower(ref NativeCall call) => HasCase(ref call, Characters.IsLower);
-
-    private static Value IsUpper(ref NativeCall call) => HasCase(ref call, Characters.IsUpper);
 
     /// <summary>True if uppercase characters start each word and occur nowhere else.</summary>
     private static Value IsTitle(ref NativeCall call)
@@ -166,6 +139,7 @@ internal static partial class StringMembers
     /// <summary>Outside ASCII each character is looked up in several tables.</summary>
     private static long CaseWork(int code) => code < 0x80 ? 1 : 4;
 
+    /// <summary>Whether there is a cased character, and all cased characters have the wanted case.</summary>
     private static Value HasCase(ref NativeCall call, Func<int, bool> wanted)
     {
         string text = call.String(0);

@@ -6,10 +6,6 @@ namespace Iridium.Palladium.Library;
 /// <remarks>Padding, stripping and translation.</remarks>
 internal static partial class StringMembers
 {
-    private static Value JustifyLeft(ref NativeCall call) => Pad(ref call, static missing => 0);
-
-    private static Value JustifyRight(ref NativeCall call) => Pad(ref call, static missing => missing);
-
     private static Value Center(ref NativeCall call)
     {
         // As in CPython, the odd padding character goes on the left if the width is also odd.
@@ -87,12 +83,6 @@ internal static partial class StringMembers
         }
         return buffer.Finish();
     }
-
-    private static Value Strip(ref NativeCall call) => Strip(ref call, atStart: true, atEnd: true);
-
-    private static Value StripLeft(ref NativeCall call) => Strip(ref call, atStart: true, atEnd: false);
-
-    private static Value StripRight(ref NativeCall call) => Strip(ref call, atStart: false, atEnd: true);
 
     private static Value Strip(ref NativeCall call, bool atStart, bool atEnd)
     {

@@ -5,14 +5,6 @@ namespace Iridium.Palladium.Library;
 /// <remarks>Finding, counting and replacing substrings.</remarks>
 internal static partial class StringMembers
 {
-    private static Value Find(ref NativeCall call) => Locate(ref call, isLast: false);
-
-    private static Value FindLast(ref NativeCall call) => Locate(ref call, isLast: true);
-
-    private static Value Index(ref NativeCall call) => OrNotFound(ref call, Locate(ref call, isLast: false));
-
-    private static Value IndexLast(ref NativeCall call) => OrNotFound(ref call, Locate(ref call, isLast: true));
-
     private static Value OrNotFound(ref NativeCall call, Value index) =>
         index.Bits >= 0 ? index : call.ValueError("substring not found");
 
@@ -41,12 +33,9 @@ internal static partial class StringMembers
         return points.IndexOf(text, end) - points.IndexOf(text, start) + 1;
     }
 
-    private static Value StartsWith(ref NativeCall call) => HasPart(ref call, "startswith", atEnd: false);
-
-    private static Value EndsWith(ref NativeCall call) => HasPart(ref call, "endswith", atEnd: true);
-
-    private static Value HasPart(ref NativeCall call, string method, bool atEnd)
+    private static Value HasPart(ref NativeCall call, bool atEnd)
     {
+        string method = atEnd ? "endswith" : "startswith";
         string text = call.String(0);
         bool isInside = TryRange(ref call, text, 2, out int start, out int end);
         if (PlainData.Unwrap(call[1]).Ref is string part)

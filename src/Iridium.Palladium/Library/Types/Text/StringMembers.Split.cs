@@ -5,10 +5,6 @@ namespace Iridium.Palladium.Library;
 /// <remarks>Splitting and joining.</remarks>
 internal static partial class StringMembers
 {
-    private static Value Split(ref NativeCall call) => Split(ref call, fromRight: false);
-
-    private static Value SplitRight(ref NativeCall call) => Split(ref call, fromRight: true);
-
     private static Value Split(ref NativeCall call, bool fromRight)
     {
         string text = call.String(0);
@@ -92,14 +88,10 @@ internal static partial class StringMembers
                 end--;
             if (end == 0)
                 break;
-            int start = end;
-            while (start > 0 && (max == 0 || !Characters.IsSpace(text[start - 1])))
+            // The last part is the whole rest.
+            int start = max == 0 ? 0 : end;
+            while (start > 0 && !Characters.IsSpace(text[start - 1]))
                 start--;
-            if (max == 0)
-            {
-                parts.Add(call.Heap, Piece(ref call, text.AsSpan(0, end)));
-                break;
-            }
             max--;
             parts.Add(call.Heap, Piece(ref call, text.AsSpan(start, end - start)));
             end = start;
@@ -127,10 +119,6 @@ internal static partial class StringMembers
         }
         return lines;
     }
-
-    private static Value Partition(ref NativeCall call) => Partition(ref call, isLast: false);
-
-    private static Value PartitionRight(ref NativeCall call) => Partition(ref call, isLast: true);
 
     private static Value Partition(ref NativeCall call, bool isLast)
     {

@@ -8,6 +8,8 @@ internal static partial class StringMembers
     /// <summary>The maximum length of a .NET string.</summary>
     private const int MaxUnits = 0x3FFF_FFDF;
 
+    private const string SearchParameters = "self, sub, start=None, end=None, /";
+
     public static MemberTable Table { get; } = MakeTable();
 
     private static MemberTable MakeTable()
@@ -27,44 +29,48 @@ internal static partial class StringMembers
             { "capitalize", "self, /", Capitalize },
             { "casefold", "self, /", Fold },
             { "center", "self, width, fillchar=' ', /", Center },
-            { "count", "self, sub, start=None, end=None, /", Count },
-            { "encode", "self, /, encoding='utf-8', errors='strict'", Encode },
-            { "endswith", "self, suffix, start=None, end=None, /", EndsWith },
+            { "count", SearchParameters, Count },
+            {
+                "encode",
+                "self, /, encoding='utf-8', errors='strict'",
+                (ref call) => Encodings.Encode(ref call, 0, "encode")
+            },
+            { "endswith", "self, suffix, start=None, end=None, /", (ref call) => HasPart(ref call, atEnd: true) },
             { "expandtabs", "self, /, tabsize=8", ExpandTabs },
-            { "find", "self, sub, start=None, end=None, /", Find },
+            { "find", SearchParameters, (ref call) => Locate(ref call, isLast: false) },
             { "format", "self, /, *args, **kwargs", Formatting.TextTemplate.Format },
             { "format_map", "self, mapping, /", Formatting.TextTemplate.FormatMap },
-            { "index", "self, sub, start=None, end=None, /", Index },
+            { "index", SearchParameters, (ref call) => OrNotFound(ref call, Locate(ref call, isLast: false)) },
             { "isalnum", "self, /", IsAlphanumeric },
-            { "isalpha", "self, /", IsAlphabetic },
-            { "isascii", "self, /", IsAscii },
-            { "isdecimal", "self, /", IsDecimal },
-            { "isdigit", "self, /", IsDigit },
+            { "isalpha", "self, /", (ref call) => All(ref call, Characters.IsLetter) },
+            { "isascii", "self, /", (ref call) => ContentCache.IsAscii(call.Heap, call.String(0)) },
+            { "isdecimal", "self, /", (ref call) => All(ref call, static code => Characters.DecimalOf(code) >= 0) },
+            { "isdigit", "self, /", (ref call) => All(ref call, static code => Characters.DigitOf(code) >= 0) },
             { "isidentifier", "self, /", IsIdentifier },
-            { "islower", "self, /", IsLower },
-            { "isnumeric", "self, /", IsNumeric },
+            { "islower", "self, /", (ref call) => HasCase(ref call, Characters.IsLower) },
+            { "isnumeric", "self, /", (ref call) => All(ref call, Characters.IsNumeric) },
             { "isprintable", "self, /", IsPrintable },
             { "isspace", "self, /", IsSpace },
             { "istitle", "self, /", IsTitle },
-            { "isupper", "self, /", IsUpper },
+            { "isupper", "self, /", (ref call) => HasCase(ref call, Characters.IsUpper) },
             { "join", "self, iterable, /", Join },
-            { "ljust", "self, width, fillchar=' ', /", JustifyLeft },
+            { "ljust", "self, width, fillchar=' ', /", (ref call) => Pad(ref call, static missing => 0) },
             { "lower", "self, /", Lower },
-            { "lstrip", "self, chars=None, /", StripLeft },
-            { "partition", "self, sep, /", Partition },
+            { "lstrip", "self, chars=None, /", (ref call) => Strip(ref call, atStart: true, atEnd: false) },
+            { "partition", "self, sep, /", (ref call) => Partition(ref call, isLast: false) },
             { "removeprefix", "self, prefix, /", RemovePrefix },
             { "removesuffix", "self, suffix, /", RemoveSuffix },
             { "replace", "self, old, new, /, count=-1", Replace },
-            { "rfind", "self, sub, start=None, end=None, /", FindLast },
-            { "rindex", "self, sub, start=None, end=None, /", IndexLast },
-            { "rjust", "self, width, fillchar=' ', /", JustifyRight },
-            { "rpartition", "self, sep, /", PartitionRight },
-            { "rsplit", "self, /, sep=None, maxsplit=-1", SplitRight },
-            { "rstrip", "self, chars=None, /", StripRight },
-            { "split", "self, /, sep=None, maxsplit=-1", Split },
+            { "rfind", SearchParameters, (ref call) => Locate(ref call, isLast: true) },
+            { "rindex", SearchParameters, (ref call) => OrNotFound(ref call, Locate(ref call, isLast: true)) },
+            { "rjust", "self, width, fillchar=' ', /", (ref call) => Pad(ref call, static missing => missing) },
+            { "rpartition", "self, sep, /", (ref call) => Partition(ref call, isLast: true) },
+            { "rsplit", "self, /, sep=None, maxsplit=-1", (ref call) => Split(ref call, fromRight: true) },
+            { "rstrip", "self, chars=None, /", (ref call) => Strip(ref call, atStart: false, atEnd: true) },
+            { "split", "self, /, sep=None, maxsplit=-1", (ref call) => Split(ref call, fromRight: false) },
             { "splitlines", "self, /, keepends=False", SplitLines },
-            { "startswith", "self, prefix, start=None, end=None, /", StartsWith },
-            { "strip", "self, chars=None, /", Strip },
+            { "startswith", "self, prefix, start=None, end=None, /", (ref call) => HasPart(ref call, atEnd: false) },
+            { "strip", "self, chars=None, /", (ref call) => Strip(ref call, atStart: true, atEnd: true) },
             { "swapcase", "self, /", SwapCase },
             { "title", "self, /", Title },
             { "translate", "self, table, /", Translate },
@@ -86,37 +92,13 @@ internal static partial class StringMembers
         else if (!call.Has(2) && !call.Has(3))
             text = OutputFunctions.Text(ref call, call[1]);
         else if (BytesLike.CanRead(call[1]))
-            text = Encodings.Decode(
-                ref call,
-                BytesLike.Read(call[1]),
-                EncodingAt(ref call, 2, "str"),
-                ErrorsAt(ref call, 3, "str")
-            );
+            text = Encodings.Decode(ref call, 1, "str");
         else if (call[1].Ref is string)
             return call.TypeError("decoding str is not supported");
         else
             return call.TypeError($"decoding to str: need a bytes-like object, {call[1].TypeName} found");
         return Payloads.Give(ref call, type, text);
     }
-
-    private static Value Encode(ref NativeCall call) =>
-        Encodings.Encode(ref call, call.String(0), EncodingAt(ref call, 1, "encode"), ErrorsAt(ref call, 2, "encode"));
-
-    /// <summary>Reads an encoding name argument, which defaults to UTF-8.</summary>
-    public static string EncodingAt(ref NativeCall call, int index, string function) =>
-        NamedString(ref call, index, function, "encoding", "utf-8");
-
-    public static string ErrorsAt(ref NativeCall call, int index, string function) =>
-        NamedString(ref call, index, function, "errors", "strict");
-
-    private static string NamedString(ref NativeCall call, int index, string function, string name, string none) =>
-        !call.Has(index)
-            ? none
-            : PlainData.Unwrap(call[index]).Ref as string
-                ?? throw ProgramErrors.Type(
-                    $"{function}() argument '{name}' must be str, not "
-                        + $"{(function == "str" ? call[index].TypeName : call.TypeNameAt(index))}"
-                );
 
     private static Value GetItem(ref NativeCall call)
     {
