@@ -8,7 +8,7 @@ internal static class SpecialFunctions
     /// <summary>The threshold from which Stirling's series reaches full precision.</summary>
     private const double Large = 24;
 
-    private static readonly DoubleDouble Pi = new(3.141592653589793, 1.2246467991473532e-16);
+    private static readonly DoubleDouble Pi = Trigonometry.Pi;
 
     /// <summary><c>log(2 * pi) / 2</c></summary>
     private static readonly DoubleDouble HalfLogTau = new(0.9189385332046728, -3.8782941580672414e-17);

@@ -25,18 +25,19 @@ internal static class Trigonometry
             return estimate;
         if (number == 0 || !double.IsFinite(number))
             return number == 0 ? number : double.NaN;
-        int turn = Reduce(number, out DoubleDouble rest);
-        DoubleDouble result = (turn & 1) == 0 ? Sine(rest) : Cosine(rest);
-        return (turn & 2) == 0 ? result.High : -result.High;
+        return ExactSine(number, rightAngles: 0);
     }
 
     public static double Cos(double number)
     {
         if (TryEstimateSine(number, 1, out double estimate))
             return estimate;
-        if (!double.IsFinite(number))
-            return double.NaN;
-        int turn = Reduce(number, out DoubleDouble rest) + 1;
+        return double.IsFinite(number) ? ExactSine(number, rightAngles: 1) : double.NaN;
+    }
+
+    private static double ExactSine(double angle, int rightAngles)
+    {
+        int turn = Reduce(angle, out DoubleDouble rest) + rightAngles;
         DoubleDouble result = (turn & 1) == 0 ? Sine(rest) : Cosine(rest);
         return (turn & 2) == 0 ? result.High : -result.High;
     }

@@ -7,17 +7,8 @@ namespace Iridium.Palladium.Library.Modules.Binary;
 /// <summary>BLAKE2b (RFC 7693), keyed or unkeyed.</summary>
 internal sealed class Blake2b() : Digest("blake2b", 64, 128, blockFuel: 16)
 {
-    private static readonly ulong[] Start =
-    [
-        0x6A09E667F3BCC908,
-        0xBB67AE8584CAA73B,
-        0x3C6EF372FE94F82B,
-        0xA54FF53A5F1D36F1,
-        0x510E527FADE682D1,
-        0x9B05688C2B3E6C1F,
-        0x1F83D9ABFB41BD6B,
-        0x5BE0CD19137E2179,
-    ];
+    /// <summary>The initial words are those of SHA-512.</summary>
+    private static readonly ulong[] Start = PaddedDigest.SquareRoots[..8];
 
     /// <summary>The order in which each round takes the words of a block.</summary>
     private static readonly byte[][] Orders = Array.ConvertAll(

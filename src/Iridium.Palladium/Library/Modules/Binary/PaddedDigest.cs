@@ -18,7 +18,7 @@ internal abstract class PaddedDigest(string name, int size, int blockSize, int b
     ];
 
     /// <summary>The first 64 bits of the fractions of the square roots of the first 16 primes (FIPS 180-4).</summary>
-    protected static readonly ulong[] SquareRoots =
+    public static readonly ulong[] SquareRoots =
     [
         .. Primes.Take(16).Select(prime => (ulong)(IntegerFunctions.Root((BigInteger)prime << 128) & ulong.MaxValue)),
     ];

@@ -6,32 +6,9 @@ namespace Iridium.Palladium.Library.Modules.Dates;
 /// <summary>Implements <c>strftime</c>.</summary>
 internal static class DateFormat
 {
-    public static readonly string[] Months =
-    [
-        "January",
-        "February",
-        "March",
-        "April",
-        "May",
-        "June",
-        "July",
-        "August",
-        "September",
-        "October",
-        "November",
-        "December",
-    ];
+    public static readonly string[] Months = DateTimeFormatInfo.InvariantInfo.MonthNames[..12];
 
-    public static readonly string[] Weekdays =
-    [
-        "Monday",
-        "Tuesday",
-        "Wednesday",
-        "Thursday",
-        "Friday",
-        "Saturday",
-        "Sunday",
-    ];
+    public static readonly string[] Weekdays = [.. DateTimeFormatInfo.InvariantInfo.DayNames[1..], "Sunday"];
 
     /// <param name="format">The format. A <c>-</c> after the percent sign omits zero padding.</param>
     /// <param name="clock">A time of day, whose zone is formatted without a date.</param>
@@ -74,10 +51,7 @@ internal static class DateFormat
                         ? moment.Zone?.NameAt(moment.Microseconds, moment.IsSecond)
                         : ZoneMembers.Name(clock.Zone, null).String
                 ) ?? "",
-                'f' when index == start + 1 => (moment.Microseconds % TimeDeltaObject.Second).ToString(
-                    "000000",
-                    CultureInfo.InvariantCulture
-                ),
+                'f' when index == start + 1 => Number(moment.Microseconds % TimeDeltaObject.Second, 6, flag),
                 _ => Part(format[index], flag, moment),
             };
             if (width > part?.Length)
@@ -128,14 +102,8 @@ internal static class DateFormat
             'm' => Number(date.Month, 2, flag),
             'M' => Number(second / 60 % 60, 2, flag),
             'n' => "\n",
-            'p' => flag == '#'
-                ? hour < 12
-                    ? "am"
-                    : "pm"
-                : hour < 12
-                    ? "AM"
-                    : "PM",
-            'P' => hour < 12 ? "am" : "pm",
+            'p' when flag != '#' => hour < 12 ? "AM" : "PM",
+            'p' or 'P' => hour < 12 ? "am" : "pm",
             'r' => Several("%I:%M:%S %p", moment),
             'R' => Several("%H:%M", moment),
             's' => Number((moment.Microseconds - DateTimeObject.Epoch) / TimeDeltaObject.Second, 1, flag),
@@ -156,11 +124,10 @@ internal static class DateFormat
 
     private static string Several(string format, DateTimeObject moment) => Write(Heap.Unlimited(), format, moment);
 
+    [Bounded("The width is at most six.")]
     private static string Number(long number, int width, char flag)
     {
         string digits = number.ToString(CultureInfo.InvariantCulture);
-        return flag == '-' || digits.Length >= width
-            ? digits
-            : (flag == '_' ? "  " : "00")[..(width - digits.Length)] + digits;
+        return flag == '-' ? digits : digits.PadLeft(width, flag == '_' ? ' ' : '0');
     }
 }

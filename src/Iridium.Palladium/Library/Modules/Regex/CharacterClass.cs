@@ -31,7 +31,8 @@ internal static class Characters
         wanted switch
         {
             CharacterClass.Digit => asciiOnly || code < 128 ? code is >= '0' and <= '9' : IsDigit(code),
-            CharacterClass.Space => code is ' ' or >= '\t' and <= '\r' || !asciiOnly && IsOtherSpace(code),
+            CharacterClass.Space => code is ' ' or >= '\t' and <= '\r'
+                || !asciiOnly && code < 0x10000 && Library.Characters.IsSpace((char)code),
             _ => IsWord(code, asciiOnly),
         };
 
@@ -41,14 +42,8 @@ internal static class Characters
             return code is >= 'a' and <= 'z' or >= 'A' and <= 'Z' or >= '0' and <= '9' or '_';
         return !asciiOnly
             && UnicodeVersion.CategoryOf(code)
-                is UnicodeCategory.UppercaseLetter
-                    or UnicodeCategory.LowercaseLetter
-                    or UnicodeCategory.TitlecaseLetter
-                    or UnicodeCategory.ModifierLetter
-                    or UnicodeCategory.OtherLetter
-                    or UnicodeCategory.DecimalDigitNumber
-                    or UnicodeCategory.LetterNumber
-                    or UnicodeCategory.OtherNumber;
+                is <= UnicodeCategory.OtherLetter
+                    or (>= UnicodeCategory.DecimalDigitNumber and <= UnicodeCategory.OtherNumber);
     }
 
     /// <summary>Returns the same value for all characters that differ only in case.</summary>
@@ -75,19 +70,4 @@ internal static class Characters
         code is >= 0xD800 and < 0xE000 ? code : Rune.ToLowerInvariant(new Rune(code)).Value;
 
     private static bool IsDigit(int code) => UnicodeVersion.CategoryOf(code) == UnicodeCategory.DecimalDigitNumber;
-
-    private static bool IsOtherSpace(int code) =>
-        code
-            is >= 0x1C
-                and <= 0x1F
-                or 0x85
-                or 0xA0
-                or 0x1680
-                or >= 0x2000
-                and <= 0x200A
-                or 0x2028
-                or 0x2029
-                or 0x202F
-                or 0x205F
-                or 0x3000;
 }

@@ -12,14 +12,8 @@ internal static class CodePointText
         heap.Meter.Loop(text.Length);
         int[] codes = heap.Meter.Scratch<int>(heap.CodePoints.Length(text));
         int count = 0;
-        for (int index = 0; index < text.Length; index++)
-        {
-            char character = text[index];
-            codes[count++] =
-                char.IsHighSurrogate(character) && index + 1 < text.Length && char.IsLowSurrogate(text[index + 1])
-                    ? char.ConvertToUtf32(character, text[++index])
-                    : character;
-        }
+        for (int index = 0; index < text.Length; index += CodePoints.IsPair(text, index) ? 2 : 1)
+            codes[count++] = Library.Characters.CodeAt(text, index);
         return codes;
     }
 

@@ -22,18 +22,10 @@ internal static class UnicodeModule
                 { "name", "chr, default=, /", Name },
                 { "lookup", "name, /", Lookup },
                 { "category", "chr, /", (ref call) => Categories[(int)UnicodeVersion.CategoryOf(Read(ref call))] },
-                { "combining", "chr, /", (ref call) => UnicodeData.Instance.PropertiesOf(Read(ref call)).Combining },
-                { "east_asian_width", "chr, /", (ref call) => UnicodeData.Instance.PropertiesOf(Read(ref call)).Width },
-                {
-                    "bidirectional",
-                    "chr, /",
-                    (ref call) => UnicodeData.Instance.PropertiesOf(Read(ref call)).Direction
-                },
-                {
-                    "mirrored",
-                    "chr, /",
-                    (ref call) => UnicodeData.Instance.PropertiesOf(Read(ref call)).IsMirrored ? 1 : 0
-                },
+                { "combining", "chr, /", (ref call) => PropertiesOf(ref call).Combining },
+                { "east_asian_width", "chr, /", (ref call) => PropertiesOf(ref call).Width },
+                { "bidirectional", "chr, /", (ref call) => PropertiesOf(ref call).Direction },
+                { "mirrored", "chr, /", (ref call) => PropertiesOf(ref call).IsMirrored ? 1 : 0 },
                 { "decomposition", "chr, /", Decomposition },
                 {
                     "decimal",
@@ -60,6 +52,12 @@ internal static class UnicodeModule
             : throw ProgramErrors.Type($"{call.Function!.Name}() argument must be a unicode character, not str");
     }
 
+    private static UnicodeData.Properties PropertiesOf(ref NativeCall call) =>
+        UnicodeData.Instance.PropertiesOf(Read(ref call));
+
+    /// <summary>Completes a call for a character that lacks the property.</summary>
+    private static Value DefaultOr(ref NativeCall call, string error) => call.Has(1) ? call[1] : call.ValueError(error);
+
     private static Value Normalize(ref NativeCall call) =>
         call.String(0) switch
         {
@@ -71,9 +69,7 @@ internal static class UnicodeModule
         };
 
     private static Value Name(ref NativeCall call) =>
-        CharacterNames.Of(Read(ref call)) is { } name ? name
-        : call.Has(1) ? call[1]
-        : call.ValueError("no such name");
+        CharacterNames.Of(Read(ref call)) is { } name ? name : DefaultOr(ref call, "no such name");
 
     private static Value Lookup(ref NativeCall call) =>
         CharacterNames.Find(call.Name(0)) is >= 0 and var code
@@ -93,16 +89,12 @@ internal static class UnicodeModule
     private static Value Number(ref NativeCall call, Func<string, int, int> read, string error)
     {
         int number = read(CodePointText.ToText([Read(ref call)]), 0);
-        return number >= 0 ? number
-            : call.Has(1) ? call[1]
-            : call.ValueError(error);
+        return number >= 0 ? number : DefaultOr(ref call, error);
     }
 
     private static Value Numeric(ref NativeCall call)
     {
         double number = CharUnicodeInfo.GetNumericValue(CodePointText.ToText([Read(ref call)]), 0);
-        return number != -1 ? number
-            : call.Has(1) ? call[1]
-            : call.ValueError("not a numeric character");
+        return number != -1 ? number : DefaultOr(ref call, "not a numeric character");
     }
 }

@@ -11,82 +11,45 @@ internal static class Characters
     private const string Numerals =
         "㐅㒃㠪㭍一七万三两九二五亖京亿什仟仨伍佰俩倆億兆兩八六十千卄卅卌叁参參叄四壱壹幺廾廿弌弍弎弐拐拾捌柒洞漆玖百皕秭肆萬貮貳贰鈎钩阡陆陌陸零";
 
-    /// <summary>
-    /// The inclusive ranges of characters that count as lowercase but are in another Unicode category.
-    /// </summary>
-    private static readonly int[] OtherLower =
-    [
-        0xAA,
-        0xAA,
-        0xBA,
-        0xBA,
-        0x2B0,
-        0x2B8,
-        0x2C0,
-        0x2C1,
-        0x2E0,
-        0x2E4,
-        0x345,
-        0x345,
-        0x37A,
-        0x37A,
-        0x10FC,
-        0x10FC,
-        0x1D2C,
-        0x1D6A,
-        0x1D78,
-        0x1D78,
-        0x1D9B,
-        0x1DBF,
-        0x2071,
-        0x2071,
-        0x207F,
-        0x207F,
-        0x2090,
-        0x209C,
-        0x2170,
-        0x217F,
-        0x24D0,
-        0x24E9,
-        0x2C7C,
-        0x2C7D,
-        0xA69C,
-        0xA69D,
-        0xA770,
-        0xA770,
-        0xA7F2,
-        0xA7F4,
-        0xA7F8,
-        0xA7F9,
-        0xAB5C,
-        0xAB5F,
-        0xAB69,
-        0xAB69,
-        0x10780,
-        0x10780,
-        0x10783,
-        0x10785,
-        0x10787,
-        0x107B0,
-        0x107B2,
-        0x107BA,
-        0x1E030,
-        0x1E06D,
-    ];
+    /// <summary>The characters that count as lowercase but are in another Unicode category.</summary>
+    private static readonly CodePointSet OtherLower = new(
+        (0xAA, 0xAA),
+        (0xBA, 0xBA),
+        (0x2B0, 0x2B8),
+        (0x2C0, 0x2C1),
+        (0x2E0, 0x2E4),
+        (0x345, 0x345),
+        (0x37A, 0x37A),
+        (0x10FC, 0x10FC),
+        (0x1D2C, 0x1D6A),
+        (0x1D78, 0x1D78),
+        (0x1D9B, 0x1DBF),
+        (0x2071, 0x2071),
+        (0x207F, 0x207F),
+        (0x2090, 0x209C),
+        (0x2170, 0x217F),
+        (0x24D0, 0x24E9),
+        (0x2C7C, 0x2C7D),
+        (0xA69C, 0xA69D),
+        (0xA770, 0xA770),
+        (0xA7F2, 0xA7F4),
+        (0xA7F8, 0xA7F9),
+        (0xAB5C, 0xAB5F),
+        (0xAB69, 0xAB69),
+        (0x10780, 0x10780),
+        (0x10783, 0x10785),
+        (0x10787, 0x107B0),
+        (0x107B2, 0x107BA),
+        (0x1E030, 0x1E06D)
+    );
 
-    private static readonly int[] OtherUpper =
-    [
-        0x2160,
-        0x216F,
-        0x24B6,
-        0x24CF,
-        0x1F130,
-        0x1F149,
-        0x1F150,
-        0x1F169,
-        0x1F170,
-        0x1F189,
-    ];
+    private static readonly CodePointSet OtherUpper = new(
+        (0x2160, 0x216F),
+        (0x24B6, 0x24CF),
+        (0x1F130, 0x1F149),
+        (0x1F150, 0x1F169),
+        (0x1F170, 0x1F189)
+    );
 
     /// <summary>The characters that end a line.</summary>
     public static SearchValues<char> LineEnds { get; } = SearchValues.Create("\n\r\v\f\x1C\x1D\x1E\x85\u2028\u2029");
@@ -136,12 +99,12 @@ internal static class Characters
     public static bool IsLower(int code) =>
         code < 0x80
             ? code is >= 'a' and <= 'z'
-            : UnicodeVersion.CategoryOf(code) == UnicodeCategory.LowercaseLetter || IsWithin(OtherLower, code);
+            : UnicodeVersion.CategoryOf(code) == UnicodeCategory.LowercaseLetter || OtherLower.Contains(code);
 
     public static bool IsUpper(int code) =>
         code < 0x80
             ? code is >= 'A' and <= 'Z'
-            : UnicodeVersion.CategoryOf(code) == UnicodeCategory.UppercaseLetter || IsWithin(OtherUpper, code);
+            : UnicodeVersion.CategoryOf(code) == UnicodeCategory.UppercaseLetter || OtherUpper.Contains(code);
 
     public static bool IsTitle(int code) => UnicodeVersion.CategoryOf(code) == UnicodeCategory.TitlecaseLetter;
 
@@ -235,12 +198,4 @@ internal static class Characters
 
     private static int Look(int code, Func<string, int, int> property) =>
         code is >= 0xD800 and < 0xE000 || UnicodeVersion.IsTooNew(code) ? -1 : property(char.ConvertFromUtf32(code), 0);
-
-    private static bool IsWithin(int[] ranges, int code)
-    {
-        if (code < ranges[0])
-            return false;
-        int index = Array.BinarySearch(ranges, code);
-        return index >= 0 || (~index & 1) == 1;
-    }
 }
