@@ -30,4 +30,13 @@ internal static class Payloads
     /// <summary>For the prelude: like <see cref="Give"/>, once the value is available.</summary>
     public static Value Wrap(ref NativeCall call) =>
         Give(ref call, call.Object<ClassObject>(0), PlainData.Unwrap(call[1]));
+
+    /// <summary>Returns the object as an instance of the called class, which can be a subclass.</summary>
+    public static Value WithClass(ref NativeCall call, LibraryObject made)
+    {
+        call.Meter.Take(made.Bytes);
+        if (call[0].Ref is ClassObject { IsBuiltIn: false } type)
+            made.Shape = type.EmptyShape;
+        return made;
+    }
 }

@@ -37,4 +37,19 @@ internal static class ProgramErrors
     public static ProgramError Value(ErrorText message) => new(ErrorKind.ValueError, message);
 
     public static ProgramError Overflow(ErrorText message) => new(ErrorKind.OverflowError, message);
+
+    /// <summary>
+    /// The <c>__new__</c> of an exception type with a native <c>__init__</c>, which the machine would call only for a
+    /// user-defined subclass.
+    /// </summary>
+    public static Value Construct(ref NativeCall call)
+    {
+        ClassObject type = call.Object<ClassObject>(0);
+        var error = new ExceptionObject(type) { Arguments = call.Object<TupleObject>(1) };
+        if (!type.IsBuiltIn)
+            return error;
+        Value[] arguments = call.Meter.Concat<Value>([error], error.Arguments.Items);
+        Value initializer = call.Machine.Members.FindMember(type, "__init__");
+        return call.Machine.Continuation.CallWith(initializer, call.Object<DictObject>(2), arguments);
+    }
 }

@@ -90,25 +90,18 @@ internal static class ExceptionText
             return false;
         long start = from.Bits;
         long end = to.Bits;
+        string problem;
         if (translates && subject.Ref is string original)
-            buffer.AppendAll("can't translate ", DescribeCharacters(heap, original, start, end));
+            problem = "can't translate " + DescribeCharacters(heap, original, start, end);
         else if (Is(exception, ErrorKind.UnicodeEncodeError) && subject.Ref is string text)
-            buffer.AppendAll(
-                "'",
-                Plain(heap.Meter, encoding),
-                "' codec can't encode ",
-                DescribeCharacters(heap, text, start, end)
-            );
+            problem = "can't encode " + DescribeCharacters(heap, text, start, end);
         else if (Is(exception, ErrorKind.UnicodeDecodeError) && BytesLike.Is(subject))
-            buffer.AppendAll(
-                "'",
-                Plain(heap.Meter, encoding),
-                "' codec can't decode ",
-                DescribeBytes(BytesLike.Read(subject), start, end)
-            );
+            problem = "can't decode " + DescribeBytes(BytesLike.Read(subject), start, end);
         else
             return false;
-        buffer.AppendAll(": ", Plain(heap.Meter, why));
+        if (!translates)
+            buffer.AppendAll("'", Plain(heap.Meter, encoding), "' codec ");
+        buffer.AppendAll(problem, ": ", Plain(heap.Meter, why));
         return true;
     }
 
@@ -126,17 +119,18 @@ internal static class ExceptionText
 
     private static bool Is(ExceptionObject exception, ErrorKind kind) => exception.Class.IsSubclassOf(Classes.Of(kind));
 
+    [Bounded("One escape and two numbers.")]
     private static string DescribeCharacters(Heap heap, string text, long start, long end)
     {
         if (end != start + 1 || start < 0)
             return $"characters in position {start}-{end - 1}";
         if (start >= heap.CodePoints.Length(text))
             return $"character in position {start}";
-        int offset = heap.CodePoints.OffsetOf(text, (int)start);
-        int code = CodePoints.IsPair(text, offset) ? char.ConvertToUtf32(text, offset) : text[offset];
+        int code = Characters.CodeAt(text, heap.CodePoints.OffsetOf(text, (int)start));
         return $"character '{Literals.EscapeOf(code)}' in position {start}";
     }
 
+    [Bounded("Two numbers.")]
     private static string DescribeBytes(ReadOnlySpan<byte> bytes, long start, long end) =>
         end == start + 1 && (ulong)start < (ulong)bytes.Length
             ? string.Create(CultureInfo.InvariantCulture, $"byte 0x{bytes[(int)start]:x2} in position {start}")

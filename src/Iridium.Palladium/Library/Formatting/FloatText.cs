@@ -6,6 +6,8 @@ internal static class FloatText
     /// <summary>From this decimal exponent on, and below 0.0001, <c>repr</c> uses scientific notation.</summary>
     private const int ShortestPoint = 16;
 
+    private const int DefaultPrecision = 6;
+
     public static void Append(ref TextBuffer buffer, double number, in FormatSpecification specification)
     {
         char type = specification.Type;
@@ -19,32 +21,25 @@ internal static class FloatText
                 buffer.Append('%');
             return;
         }
-        int precision = specification.Precision;
+        int precision = specification.Precision < 0 ? DefaultPrecision : specification.Precision;
         // Long digit strings, on either side of the point, need big-integer arithmetic.
-        int length = Math.Min(precision, Digits.MaxPlaces) + (number == 0 ? 0 : Math.Abs(Math.ILogB(number)) / 3);
+        int length =
+            Math.Min(specification.Precision, Digits.MaxPlaces) + (number == 0 ? 0 : Math.Abs(Math.ILogB(number)) / 3);
         buffer.Heap.Meter.Work((type is 'f' or 'F' or '%' && length < 22 ? 2 : 12) + length);
         switch (type)
         {
-            case '\0' when precision < 0:
+            case '\0' when specification.Precision < 0:
                 AppendShortest(ref buffer, number, 1, specification.IsAlternate);
                 break;
             case '\0' or 'g' or 'G' or 'n':
-                AppendGeneral(ref buffer, number, precision < 0 ? 6 : Math.Max(precision, 1), specification);
+                AppendGeneral(ref buffer, number, Math.Max(precision, 1), specification);
                 break;
             case 'e' or 'E':
-                precision = precision < 0 ? 6 : precision;
-                AppendExponential(
-                    ref buffer,
-                    Digits.Significant(number, precision + 1L),
-                    precision,
-                    type,
-                    specification.IsAlternate
-                );
+                Digits significant = Digits.Significant(number, precision + 1L);
+                AppendExponential(ref buffer, significant, precision, type, specification.IsAlternate);
                 break;
             default:
-                precision = precision < 0 ? 6 : precision;
-                Digits digits = Digits.Fixed(number, precision);
-                AppendPlain(ref buffer, digits, precision, specification.IsAlternate);
+                AppendPlain(ref buffer, Digits.Fixed(number, precision), precision, specification.IsAlternate);
                 if (type == '%')
                     buffer.Append('%');
                 break;

@@ -103,6 +103,15 @@ internal readonly record struct FormatSpecification()
         return result;
     }
 
+    /// <summary>How much of the padding precedes the text.</summary>
+    public long PaddingBefore(long padding) =>
+        Align switch
+        {
+            '<' => 0,
+            '^' => padding / 2,
+            _ => padding,
+        };
+
     /// <summary>Creates the error for a presentation type that the value's type does not support.</summary>
     public Vm.Values.ProgramError UnknownType() => ProgramErrors.Value(DescribeUnknownType());
 

@@ -31,7 +31,7 @@ internal static class NumberText
         Span<char> digits = stackalloc char[20];
         ulong size = number < 0 ? (ulong)-(number + 1) + 1 : (ulong)number;
         size.TryFormat(digits, out int length, default, CultureInfo.InvariantCulture);
-        AppendNumber(ref buffer, number < 0, "", digits[..length], length, specification, 3);
+        AppendNumber(ref buffer, number < 0, "", digits[..length], length, specification);
     }
 
     /// <param name="number">Any <c>int</c>.</param>
@@ -79,7 +79,7 @@ internal static class NumberText
         }
         bool isDecimal = specification.Type is '\0' or 'd' or 'n';
         string prefix = specification.IsAlternate && !isDecimal ? $"0{specification.Type}" : "";
-        AppendNumber(ref buffer, number.Sign < 0, prefix, digits, digits.Length, specification, isDecimal ? 3 : 4);
+        AppendNumber(ref buffer, number.Sign < 0, prefix, digits, digits.Length, specification);
     }
 
     public static void Append(ref TextBuffer buffer, double number, in FormatSpecification specification)
@@ -143,15 +143,8 @@ internal static class NumberText
                 text[--start] = '.';
             text[--start] = (char)('0' + digits % 10);
         }
-        AppendNumber(
-            ref buffer,
-            isNegative,
-            "",
-            text[start..],
-            text.Length - start - (places > 0 ? places + 1 : 0),
-            specification,
-            3
-        );
+        int whole = text.Length - start - (places > 0 ? places + 1 : 0);
+        AppendNumber(ref buffer, isNegative, "", text[start..], whole, specification);
     }
 
     /// <summary>Appends text padded to the specified width.</summary>
@@ -170,12 +163,7 @@ internal static class NumberText
                     length--;
         }
         long missing = Math.Max(0, (long)specification.Width - length);
-        long before = specification.Align switch
-        {
-            '<' => 0,
-            '^' => missing / 2,
-            _ => missing,
-        };
+        long before = specification.PaddingBefore(missing);
         AppendFill(ref buffer, specification.Fill, before);
         buffer.Append(text);
         AppendFill(ref buffer, specification.Fill, missing - before);
@@ -223,17 +211,12 @@ internal static class NumberText
     private static void AppendPart(ref TextBuffer text, double part, in FormatSpecification specification)
     {
         var number = new TextBuffer(text.Heap);
-        if (specification.Type == '\0' && specification.Precision < 0)
+        if (specification.Type != '\0')
+            FloatText.Append(ref number, part, specification);
+        else if (specification.Precision < 0)
             FloatText.AppendShortest(ref number, part, 0, specification.IsAlternate);
         else
-            FloatText.Append(
-                ref number,
-                part,
-                specification with
-                {
-                    Type = specification.Type == '\0' ? 'g' : specification.Type,
-                }
-            );
+            FloatText.Append(ref number, part, specification with { Type = 'g' });
         AppendSigned(ref text, part, number.Written, specification);
         number.Release();
     }
@@ -253,7 +236,7 @@ internal static class NumberText
         if (specification.DropsNegativeZero && char.IsAsciiDigit(text[0]) && !text.ContainsAnyInRange('1', '9'))
             isNegative = false;
         int digits = text.IndexOfAnyExceptInRange('0', '9');
-        AppendNumber(ref buffer, isNegative, "", text, digits < 0 ? text.Length : digits, specification, 3);
+        AppendNumber(ref buffer, isNegative, "", text, digits < 0 ? text.Length : digits, specification);
     }
 
     private static void AppendCharacter(ref TextBuffer buffer, BigInteger number, in FormatSpecification specification)
@@ -276,17 +259,16 @@ internal static class NumberText
     /// <param name="text">The number without its sign.</param>
     /// <param name="digits">The number of digits to group, which precede any point or exponent.</param>
     /// <param name="specification">The sign, width, fill and grouping.</param>
-    /// <param name="group">The number of digits per group.</param>
     public static void AppendNumber(
         ref TextBuffer buffer,
         bool isNegative,
         string prefix,
         scoped ReadOnlySpan<char> text,
         int digits,
-        in FormatSpecification specification,
-        int group
+        in FormatSpecification specification
     )
     {
+        int group = specification.Type is 'b' or 'o' or 'x' or 'X' ? 4 : 3;
         bool hasSign = isNegative || specification.Sign is '+' or ' ';
         char sign = isNegative ? '-' : specification.Sign;
         int others = (hasSign ? 1 : 0) + prefix.Length + text.Length - digits;
@@ -299,12 +281,7 @@ internal static class NumberText
         long separators = isGrouped ? (all - 1) / group : 0;
 
         long missing = Math.Max(0, specification.Width - (others + all + separators));
-        long before = specification.Align switch
-        {
-            '<' => 0,
-            '^' => missing / 2,
-            _ => missing,
-        };
+        long before = specification.PaddingBefore(missing);
         if (specification.Align != '=')
             AppendFill(ref buffer, specification.Fill, before);
         if (hasSign)

@@ -278,21 +278,13 @@ internal ref struct PercentFormat
         if (isPlain && type is 's' or 'r' && !_isBytes)
         {
             int start = buffer.Length;
-            bool isWritten =
-                type == 's'
-                    ? Representation.TryAppendText(ref buffer, _machine, value)
-                    : Representation.TryAppend(ref buffer, _machine, value);
-            if (isWritten)
+            if (TryShow(ref buffer, value, type))
                 return true;
             buffer.Truncate(start);
             return false;
         }
         var text = new TextBuffer(buffer.Heap);
-        bool done =
-            type == 's'
-                ? Representation.TryAppendText(ref text, _machine, value)
-                : Representation.TryAppend(ref text, _machine, value);
-        if (!done)
+        if (!TryShow(ref text, value, type))
         {
             text.Release();
             return false;
@@ -323,6 +315,11 @@ internal ref struct PercentFormat
             throw ProgramErrors.Overflow(_isBytes ? "%c arg not in range(256)" : "%c arg not in range(0x110000)");
         return plain.Bits < 0x10000 ? ((char)plain.Bits).ToString() : char.ConvertFromUtf32((int)plain.Bits);
     }
+
+    private readonly bool TryShow(ref TextBuffer buffer, Value value, char type) =>
+        type == 's'
+            ? Representation.TryAppendText(ref buffer, _machine, value)
+            : Representation.TryAppend(ref buffer, _machine, value);
 
     /// <returns>False after an error, or if a method of the value must first convert it to a number.</returns>
     private bool TryWriteNumber(ref TextBuffer buffer, Value value, char type, in FormatSpecification specification)
@@ -358,16 +355,8 @@ internal ref struct PercentFormat
             return true;
         }
         BigInteger integer = plain.IsFloat ? NumberText.ToInteger(plain.Float) : PlainData.Integer(plain);
-        NumberText.Append(
-            ref buffer,
-            integer,
-            specification with
-            {
-                Type = isHexadecimal ? type : 'd',
-                Precision = -1,
-            },
-            specification.Precision
-        );
+        FormatSpecification ofInteger = specification with { Type = isHexadecimal ? type : 'd', Precision = -1 };
+        NumberText.Append(ref buffer, integer, ofInteger, least: specification.Precision);
         return true;
     }
 

@@ -17,21 +17,20 @@ internal static class Representation
     /// False if the value or a nested one needs user code, or if an exception was raised. The buffer then holds partial
     /// output.
     /// </returns>
+    [Bounded("It opens at most MaxDepth levels, and charges for each search of them.")]
     public static bool TryAppend(ref TextBuffer buffer, ValueMachine machine, Value value, bool isOwn = false)
     {
         if (!isOwn && HasUserFormatting(machine, value))
             return false;
         if (value.Object is not { } first || !CompoundText.IsCompound(first))
             return TryAppendSimple(ref buffer, machine, value);
-        var levels = new Levels();
+        var levels = new Stack<CompoundText>();
         levels.Push(new CompoundText(ref buffer, first));
         while (levels.Count > 0)
         {
             CompoundText level = levels.Pop();
-            while (true)
+            while (level.MoveNext(ref buffer, out Value item))
             {
-                if (!level.MoveNext(ref buffer, out Value item))
-                    break;
                 buffer.Heap.Meter.Work(1);
                 if (HasUserFormatting(machine, item))
                     return false;
@@ -43,7 +42,7 @@ internal static class Representation
                 }
                 levels.Push(level);
                 buffer.Heap.Meter.Work(1 + levels.Count / 8);
-                if (levels.Contains(inner))
+                if (IsOpen(levels, inner))
                 {
                     buffer.Append(CompoundText.RecursiveRepr(inner));
                     levels.Pop();
@@ -117,12 +116,10 @@ internal static class Representation
             buffer.Append(value.Bits);
         else if (value.IsFloat)
             Literals.Append(ref buffer, value.Float);
+        else if (value.IsNone)
+            buffer.Append("None");
         else
-            buffer.Append(
-                value.IsNone ? "None"
-                : value.Bits != 0 ? "True"
-                : "False"
-            );
+            buffer.Append(value.Bits != 0 ? "True" : "False");
         return true;
     }
 
@@ -248,35 +245,33 @@ internal static class Representation
     /// </summary>
     private static bool TryAppendResult(ref TextBuffer buffer, ValueMachine machine, NativeFunction method, Value self)
     {
-        using Meter.NestingScope scope = machine.Meter.Nest(ValueMachine.LevelsOfCall);
-        var call = new NativeCall(machine, new Span<Value>(ref self), method);
-        machine.Meter.Work(method.Price);
-        Value result = method.Code(ref call);
+        bool isWritten = TryCall(ref buffer, machine, method, self);
         machine.Continuation.WithdrawCall();
-        if (result.Ref is not string text)
+        return isWritten;
+    }
+
+    /// <summary>Calls a native method, and appends its result if that is a string.</summary>
+    public static bool TryCall(
+        ref TextBuffer buffer,
+        ValueMachine machine,
+        NativeFunction method,
+        params Span<Value> arguments
+    )
+    {
+        using Meter.NestingScope scope = machine.Meter.Nest(ValueMachine.LevelsOfCall);
+        var call = new NativeCall(machine, arguments, method);
+        machine.Meter.Work(method.Price);
+        if (method.Code(ref call).Ref is not string text)
             return false;
         buffer.Append(text);
         return true;
     }
 
-    /// <summary>The containers that are being formatted.</summary>
-    [Bounded("TryAppend opens at most MaxDepth levels, and charges for each search.")]
-    private readonly struct Levels()
+    private static bool IsOpen(Stack<CompoundText> levels, HeapObject container)
     {
-        private readonly Stack<CompoundText> _open = new();
-
-        public int Count => _open.Count;
-
-        public void Push(CompoundText level) => _open.Push(level);
-
-        public CompoundText Pop() => _open.Pop();
-
-        public bool Contains(HeapObject item)
-        {
-            foreach (CompoundText level in _open)
-                if (ReferenceEquals(level.Container, item))
-                    return true;
-            return false;
-        }
+        foreach (CompoundText level in levels)
+            if (ReferenceEquals(level.Container, container))
+                return true;
+        return false;
     }
 }

@@ -4,23 +4,16 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Library.Formatting;
 
 /// <summary><c>str.format</c> and <c>str.format_map</c>.</summary>
-internal ref struct TextTemplate
+internal ref struct TextTemplate(ValueMachine machine, ReadOnlySpan<Value> positional, Value named)
 {
-    private readonly ValueMachine _machine;
-    private readonly ReadOnlySpan<Value> _positional;
-    private readonly Value _named;
+    private readonly ValueMachine _machine = machine;
+    private readonly ReadOnlySpan<Value> _positional = positional;
+    private readonly Value _named = named;
 
     /// <summary>The next automatic field number, or -1 after manual numbering.</summary>
     private int? _next;
 
     private readonly bool HasRaised => _machine.Outcome == NativeOutcome.Raised;
-
-    private TextTemplate(ValueMachine machine, ReadOnlySpan<Value> positional, Value named)
-    {
-        _machine = machine;
-        _positional = positional;
-        _named = named;
-    }
 
     public static Value Format(ref NativeCall call)
     {
@@ -135,9 +128,9 @@ internal ref struct TextTemplate
                 );
             value = _positional[number];
         }
-        else if (_named.Ref is DictObject { Class.IsBuiltIn: true } named)
+        else if (_named.Ref is DictObject { Class.IsBuiltIn: true } dict)
         {
-            value = named.Get(first);
+            value = dict.Get(first);
             if (!value.IsBound)
                 return _machine.Raise(new ExceptionObject(Classes.Of(ErrorKind.KeyError), first));
         }

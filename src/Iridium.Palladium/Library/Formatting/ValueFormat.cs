@@ -22,7 +22,7 @@ internal static class ValueFormat
             value.Object is LibraryObject
             && machine.Members.FindMember(value, "__format__").Ref is NativeFunction { Owner: not "object" } native
         )
-            return TryAppendResult(ref buffer, machine, native, value, specification);
+            return Representation.TryCall(ref buffer, machine, native, value, specification);
         if (specification.Length == 0)
             return Representation.TryAppendText(ref buffer, machine, value);
         buffer.Heap.Meter.Work(2 + specification.Length / 16);
@@ -50,11 +50,7 @@ internal static class ValueFormat
             NumberText.Append(ref buffer, plain.Float, ofFloat);
         }
         else if (plain.IsIntegral)
-            NumberText.Append(
-                ref buffer,
-                plain.Bits,
-                FormatSpecification.Parse(specification, plain.IsBoolean ? "bool" : "int", '>')
-            );
+            NumberText.Append(ref buffer, plain.Bits, FormatSpecification.Parse(specification, plain.TypeName, '>'));
         else
             return Fail(
                 machine,
@@ -92,23 +88,5 @@ internal static class ValueFormat
             shown = text.AsSpan(0, points.OffsetOf(text, Math.Min(specification.Precision, points.Length(text))));
         }
         NumberText.AppendAligned(ref buffer, shown, specification);
-    }
-
-    private static bool TryAppendResult(
-        ref TextBuffer buffer,
-        ValueMachine machine,
-        NativeFunction method,
-        Value self,
-        string specification
-    )
-    {
-        using Meter.NestingScope scope = machine.Meter.Nest(ValueMachine.LevelsOfCall);
-        Span<Value> arguments = [self, specification];
-        var call = new NativeCall(machine, arguments, method);
-        machine.Meter.Work(method.Price);
-        if (method.Code(ref call).Ref is not string text)
-            return false;
-        buffer.Append(text);
-        return true;
     }
 }

@@ -24,15 +24,15 @@ internal static class OutputFunctions
     private static Value Representation(ref NativeCall call)
     {
         var buffer = new TextBuffer(call.Heap);
-        return Formatting.Representation.TryAppend(ref buffer, call.Machine, call[0])
-            ? buffer.Finish()
-            : DeferRepr(ref call, ref buffer, call[0]);
+        if (Formatting.Representation.TryAppend(ref buffer, call.Machine, call[0]))
+            return buffer.Finish();
+        buffer.Release();
+        return DeferRepr(ref call, call[0]);
     }
 
     /// <summary>Defers to the prelude for values that only user code can format.</summary>
-    public static Value DeferRepr(ref NativeCall call, ref TextBuffer buffer, Value value)
+    private static Value DeferRepr(ref NativeCall call, Value value)
     {
-        buffer.Release();
         if (call.Machine.Outcome != NativeOutcome.Nothing)
             return default;
         return Formatting.Representation.HasUserFormatting(call.Machine, value)
@@ -66,35 +66,26 @@ internal static class OutputFunctions
         if (value.Ref is string)
             return value;
         var buffer = new TextBuffer(call.Heap);
-        return Formatting.Representation.TryAppendText(ref buffer, call.Machine, value, isOwn)
-            ? buffer.Finish()
-            : DeferStr(ref call, ref buffer, value, isOwn);
+        if (Formatting.Representation.TryAppendText(ref buffer, call.Machine, value, isOwn))
+            return buffer.Finish();
+        buffer.Release();
+        return DeferStr(ref call, value, isOwn);
     }
 
-    public static Value DeferStr(ref NativeCall call, ref TextBuffer buffer, Value value, bool isOwn = false)
+    private static Value DeferStr(ref NativeCall call, Value value, bool isOwn = false)
     {
-        if (call.Machine.Outcome == NativeOutcome.Nothing)
-        {
-            if (NativeFormatter(ref call, value, "__str__") is { } native)
-            {
-                buffer.Release();
-                return call.Call(native, value);
-            }
-            if (!isOwn && Formatting.Representation.HasUserFormatting(call.Machine, value, "__str__"))
-            {
-                buffer.Release();
-                return CallFormatter(ref call, value, "__str__", "str_by_method");
-            }
-            if (value.Ref is ExceptionObject { Arguments.Count: > 0 } exception)
-            {
-                buffer.Release();
-                if (exception.Arguments.Count > 1)
-                    return call.Defer("repr_by_parts", exception.Arguments);
-                bool isKey = exception.Class.IsSubclassOf(Classes.Of(ErrorKind.KeyError));
-                return call.Call(isKey ? Table.Members["repr"] : Classes.Str, exception.Arguments[0]);
-            }
-        }
-        return DeferRepr(ref call, ref buffer, value.Ref is MappingProxy proxy ? proxy.Dict : value);
+        if (call.Machine.Outcome != NativeOutcome.Nothing)
+            return default;
+        if (NativeFormatter(ref call, value, "__str__") is { } native)
+            return call.Call(native, value);
+        if (!isOwn && Formatting.Representation.HasUserFormatting(call.Machine, value, "__str__"))
+            return CallFormatter(ref call, value, "__str__", "str_by_method");
+        if (value.Ref is not ExceptionObject { Arguments.Count: > 0 } exception)
+            return DeferRepr(ref call, value.Ref is MappingProxy proxy ? proxy.Dict : value);
+        if (exception.Arguments.Count > 1)
+            return call.Defer("repr_by_parts", exception.Arguments);
+        bool isKey = exception.Class.IsSubclassOf(Classes.Of(ErrorKind.KeyError));
+        return call.Call(isKey ? Table.Members["repr"] : Classes.Str, exception.Arguments[0]);
     }
 
     private static Value Ascii(ref NativeCall call)
@@ -121,13 +112,11 @@ internal static class OutputFunctions
         var buffer = new TextBuffer(call.Heap);
         if (ValueFormat.TryAppend(ref buffer, call.Machine, value, specification, isOwn))
             return buffer.Finish();
+        buffer.Release();
         bool mayCallMethod = call.Machine.Outcome == NativeOutcome.Nothing && !isOwn;
         if (mayCallMethod && Formatting.Representation.HasUserFormatting(call.Machine, value, "__format__"))
-        {
-            buffer.Release();
             return call.Defer("format_by_method", value, specification);
-        }
-        return DeferStr(ref call, ref buffer, value);
+        return DeferStr(ref call, value);
     }
 
     private static Value Print(ref NativeCall call)

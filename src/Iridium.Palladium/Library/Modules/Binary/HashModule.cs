@@ -20,7 +20,7 @@ internal static class HashModule
             }
         );
 
-    [Bounded("It builds a constant table, and its functions copy at most 16 bytes.")]
+    [Bounded("It builds a constant table.")]
     private static NativeModule MakeHashes()
     {
         var members = new MemberTable
@@ -46,27 +46,7 @@ internal static class HashModule
         members.Add(
             "blake2b",
             "data=, /, *, digest_size=64, key=None, salt=, person=, usedforsecurity=True",
-            (ref call) =>
-            {
-                long size = call.Integer(1);
-                if (size is < 1 or > 64)
-                    return call.ValueError("digest_size must be between 1 and 64 bytes");
-                ReadOnlySpan<byte> key = call[2].IsNone ? [] : BytesLike.Read(call[2]);
-                if (key.Length > 64)
-                    return call.ValueError("maximum key length is 64 bytes");
-                byte[] salt = new byte[32];
-                call.Meter.Scan<byte>(salt.Length);
-                if (call.Has(3) && !BytesLike.Read(call[3]).TryCopyTo(salt.AsSpan(..16)))
-                    return call.ValueError("maximum salt length is 16 bytes");
-                if (call.Has(4) && !BytesLike.Read(call[4]).TryCopyTo(salt.AsSpan(16..)))
-                    return call.ValueError("maximum person length is 16 bytes");
-                return HashObject.Begin(
-                    ref call,
-                    Blake2b.Begin(call.Meter, (int)size, key, salt),
-                    Content(call[0]),
-                    (int)size
-                );
-            }
+            NewBlake2b
         );
         members.Add("algorithms_available", names);
         members.Add("algorithms_guaranteed", names);
@@ -93,6 +73,23 @@ internal static class HashModule
 
     private static Value New(ref NativeCall call) =>
         HashObject.Begin(ref call, new DigestState(Find(call.String(0))), Content(call[1]));
+
+    private static Value NewBlake2b(ref NativeCall call)
+    {
+        long size = call.Integer(1);
+        if (size is < 1 or > 64)
+            return call.ValueError("digest_size must be between 1 and 64 bytes");
+        ReadOnlySpan<byte> key = call[2].IsNone ? [] : BytesLike.Read(call[2]);
+        if (key.Length > 64)
+            return call.ValueError("maximum key length is 64 bytes");
+        byte[] salt = new byte[32];
+        if (call.Has(3) && !BytesLike.Read(call[3]).TryCopyTo(salt.AsSpan(..16)))
+            return call.ValueError("maximum salt length is 16 bytes");
+        if (call.Has(4) && !BytesLike.Read(call[4]).TryCopyTo(salt.AsSpan(16..)))
+            return call.ValueError("maximum person length is 16 bytes");
+        DigestState state = Blake2b.Begin(call.Meter, (int)size, key, salt);
+        return HashObject.Begin(ref call, state, Content(call[0]), (int)size);
+    }
 
     /// <summary>None usually means a missing field and must not be hashed as if it were empty.</summary>
     private static Value Content(Value given) =>
@@ -155,11 +152,6 @@ internal static class HashModule
             throw ProgramErrors.Type(
                 "unsupported operand types(s) or combination of types: " + $"'{left.TypeName}' and '{right.TypeName}'"
             );
-        if (left.Ref is string != right.Ref is string || !BytesLike.CanRead(left) || !BytesLike.CanRead(right))
-        {
-            Value wrong = left.Ref is string || !BytesLike.CanRead(left) ? left : right;
-            return call.TypeError($"a bytes-like object is required, not '{wrong.TypeName}'");
-        }
         call.Work(BytesLike.Read(left).Length / 4);
         return CryptographicOperations.FixedTimeEquals(BytesLike.Read(left), BytesLike.Read(right));
     }

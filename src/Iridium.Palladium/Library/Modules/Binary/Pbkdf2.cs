@@ -7,7 +7,7 @@ namespace Iridium.Palladium.Library.Modules.Binary;
 /// A key derivation (RFC 8018) in progress. It works in steps, because programs ask for hundreds of thousands of
 /// rounds.
 /// </summary>
-internal sealed class Pbkdf2 : LibraryObject
+internal sealed class Pbkdf2() : LibraryObject(Type)
 {
     private const int RoundsPerStep = 500;
 
@@ -20,9 +20,6 @@ internal sealed class Pbkdf2 : LibraryObject
     private int _done;
     private long _rounds;
     private long _round;
-
-    private Pbkdf2()
-        : base(Type) { }
 
     public static ClassObject Type { get; } = new("_PasswordKey", "hashlib", Classes.Object, () => new Pbkdf2());
 

@@ -93,6 +93,13 @@ internal sealed class StructFormat
             Letter == 'x' ? 0
             : IsString ? 1
             : Repeats;
+
+        /// <summary>The bytes of one of the field's values.</summary>
+        public Range PlaceOf(int index)
+        {
+            int start = (int)Offset + index * Width;
+            return start..(start + (IsString ? Repeats : Width));
+        }
     }
 
     public void Write(Span<byte> room, Field field, Value value)
@@ -101,15 +108,11 @@ internal sealed class StructFormat
         Value plain = PlainData.Unwrap(value);
         if (field.IsString || letter == 'c')
         {
-            if (!BytesLike.Is(plain))
-                throw Fail(
-                    letter == 'c'
-                        ? "char format requires a bytes object of length 1"
-                        : $"argument for '{letter}' must be a bytes object"
-                );
-            ReadOnlySpan<byte> bytes = PlainData.Bytes(plain);
-            if (letter == 'c' && bytes.Length != 1)
+            if (letter == 'c' && (!BytesLike.Is(plain) || PlainData.Bytes(plain).Length != 1))
                 throw Fail("char format requires a bytes object of length 1");
+            if (!BytesLike.Is(plain))
+                throw Fail($"argument for '{letter}' must be a bytes object");
+            ReadOnlySpan<byte> bytes = PlainData.Bytes(plain);
             int skipped = letter == 'p' ? 1 : 0;
             int length = Math.Min(bytes.Length, Math.Max(0, room.Length - skipped));
             if (skipped > 0 && room.Length > 0)
@@ -128,32 +131,20 @@ internal sealed class StructFormat
             room.Reverse();
     }
 
-    private static Value Unsigned(Meter meter, ulong number)
-    {
-        if (number > long.MaxValue)
-            meter.Take(104);
-        return Value.Of(number);
-    }
-
     private static void WriteFloat(Span<byte> room, char letter, Value value)
     {
-        if (!value.IsFloat && !PlainData.IsNumber(value))
+        if (!FloatMembers.TryFloat(value, out double number))
             throw Fail("required argument is not a float");
-        double number = value.IsFloat ? value.Float : PlainData.ToFloat(PlainData.Integer(value));
+        bool overflows =
+            letter == 'f' ? float.IsInfinity((float)number) : letter == 'e' && Half.IsInfinity((Half)number);
+        if (overflows && double.IsFinite(number))
+            throw ProgramErrors.Overflow($"float too large to pack with {CodePoints.Of(letter)} format");
         if (letter == 'd')
             BitConverter.TryWriteBytes(room, number);
         else if (letter == 'f')
-        {
-            if (float.IsInfinity((float)number) && double.IsFinite(number))
-                throw ProgramErrors.Overflow("float too large to pack with f format");
             BitConverter.TryWriteBytes(room, (float)number);
-        }
         else
-        {
-            if (Half.IsInfinity((Half)number) && double.IsFinite(number))
-                throw ProgramErrors.Overflow("float too large to pack with e format");
             BitConverter.TryWriteBytes(room, (Half)number);
-        }
     }
 
     [Bounded("An integer has at most eight bytes; a longer one is only compared.")]
@@ -182,23 +173,13 @@ internal sealed class StructFormat
                 return new BytesObject(
                     bytes.IsEmpty ? [] : meter.Copy(bytes.Slice(1, Math.Min(bytes[0], bytes.Length - 1)))
                 );
-            case '?':
-                return bytes[0] != 0;
         }
         Span<byte> number = stackalloc byte[8];
         bytes.CopyTo(number);
         if (IsBig)
             number[..bytes.Length].Reverse();
-        return field.Letter switch
-        {
-            'd' => BitConverter.ToDouble(number),
-            'f' => (double)BitConverter.ToSingle(number),
-            'e' => (double)BitConverter.ToHalf(number),
-            'b' => (long)(sbyte)number[0],
-            'h' => (long)BitConverter.ToInt16(number),
-            'i' or 'l' when field.Width == 4 => (long)BitConverter.ToInt32(number),
-            'q' or 'l' or 'n' => BitConverter.ToInt64(number),
-            _ => Unsigned(meter, BitConverter.ToUInt64(number)),
-        };
+        return field.Letter == 'e'
+            ? (double)BitConverter.ToHalf(number)
+            : ItemFormat.Read(meter, field is { Letter: 'l', Width: 4 } ? 'i' : field.Letter, number);
     }
 }

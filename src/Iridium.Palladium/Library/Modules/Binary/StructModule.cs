@@ -23,14 +23,11 @@ internal static class StructModule
     private static StructFormat Format(ref NativeCall call)
     {
         Value format = PlainData.Unwrap(call[0]);
-        string text = format.String
-            ?? (
-                BytesLike.Is(format)
-                    ? call.Meter.ScratchLatin1(PlainData.Bytes(format))
-                    : throw ProgramErrors.Type(
-                        "Struct() argument 1 must be a str or bytes object, not " + Classes.Of(call[0]).Name
-                    )
+        if (format.Ref is not string && !BytesLike.Is(format))
+            throw ProgramErrors.Type(
+                $"Struct() argument 1 must be a str or bytes object, not {Classes.Of(call[0]).Name}"
             );
+        string text = format.String ?? call.Meter.ScratchLatin1(PlainData.Bytes(format));
         call.Work(1 + text.Length);
         return StructFormat.Parse(call.Meter, text);
     }
@@ -53,12 +50,8 @@ internal static class StructModule
         byte[] bytes = call.Meter.NewArray<byte>(format.Size);
         int next = 0;
         foreach (StructFormat.Field field in format.Fields)
-        {
-            if (field.IsString)
-                format.Write(bytes.AsSpan((int)field.Offset, field.Repeats), field, values[next++]);
-            for (int index = 0; !field.IsString && index < field.Values; index++)
-                format.Write(bytes.AsSpan((int)field.Offset + index * field.Width, field.Width), field, values[next++]);
-        }
+            for (int index = 0; index < field.Values; index++)
+                format.Write(bytes.AsSpan(field.PlaceOf(index)), field, values[next++]);
         return new BytesObject(bytes);
     }
 
@@ -120,16 +113,8 @@ internal static class StructModule
         Value[] values = meter.NewArray<Value>(format.Count);
         int next = 0;
         foreach (StructFormat.Field field in format.Fields)
-        {
-            if (field.IsString)
-                values[next++] = format.Read(meter, bytes.Slice((int)field.Offset, field.Repeats), field);
-            for (int index = 0; !field.IsString && index < field.Values; index++)
-                values[next++] = format.Read(
-                    meter,
-                    bytes.Slice((int)field.Offset + index * field.Width, field.Width),
-                    field
-                );
-        }
+            for (int index = 0; index < field.Values; index++)
+                values[next++] = format.Read(meter, bytes[field.PlaceOf(index)], field);
         return new TupleObject(values);
     }
 

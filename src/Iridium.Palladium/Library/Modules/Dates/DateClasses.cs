@@ -8,7 +8,7 @@ internal static class DateClasses
     /// <summary>Completes a call of <c>__new__</c>, or a call whose result always has the built-in type.</summary>
     public static Value Complete(ref NativeCall call, LibraryObject made)
     {
-        TimeDeltaMembers.WithClass(ref call, made);
+        Payloads.WithClass(ref call, made);
         return made switch
         {
             DateTimeObject { Zone: ProgramZone zone } => zone.QueryZone(ref call, made),

@@ -62,7 +62,7 @@ internal static class DateMembers
 
     private static Value New(ref NativeCall call) =>
         DayObject.TryFindDay(call.Integer(1), call.Integer(2), call.Integer(3), out int day, out string? error)
-            ? TimeDeltaMembers.WithClass(ref call, new DateObject(day))
+            ? Payloads.WithClass(ref call, new DateObject(day))
             : call.ValueError(error);
 
     /// <summary>Returns a date, or its midnight if called on <c>datetime</c>.</summary>

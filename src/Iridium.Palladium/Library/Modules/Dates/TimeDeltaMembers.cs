@@ -80,7 +80,7 @@ internal static class TimeDeltaMembers
     private static Value Make(ref NativeCall call)
     {
         if (SumOfSmallIntegers(ref call) is { } duration)
-            return WithClass(ref call, duration);
+            return Payloads.WithClass(ref call, duration);
         ChargeForLargeIntegers(ref call);
         BigInteger sum = 0;
         double fraction = 0;
@@ -108,7 +108,7 @@ internal static class TimeDeltaMembers
         double rounded = Math.Round(fraction, MidpointRounding.AwayFromZero);
         if (Math.Abs(rounded - fraction) == 0.5)
             rounded = 2 * Math.Round((fraction + odd) * 0.5, MidpointRounding.AwayFromZero) - odd;
-        return WithClass(ref call, TimeDeltaObject.Of(sum + (long)rounded));
+        return Payloads.WithClass(ref call, TimeDeltaObject.Of(sum + (long)rounded));
     }
 
     /// <summary>Returns the duration, or null unless every argument is a 32-bit integer.</summary>
@@ -129,15 +129,6 @@ internal static class TimeDeltaMembers
                 microseconds += count.Bits * unit;
         }
         return TimeDeltaObject.Of(days, microseconds);
-    }
-
-    /// <summary>Returns the object as an instance of the called class, which can be a subclass.</summary>
-    public static Value WithClass(ref NativeCall call, LibraryObject made)
-    {
-        call.Meter.Take(made.Bytes);
-        if (call[0].Ref is ClassObject { IsBuiltIn: false } type)
-            made.Shape = type.EmptyShape;
-        return made;
     }
 
     private static Value Add(ref NativeCall call, int sign)

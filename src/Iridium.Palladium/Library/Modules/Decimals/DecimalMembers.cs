@@ -1,5 +1,4 @@
 using System.Numerics;
-using Iridium.Palladium.Library.Modules.Dates;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Decimals;
@@ -248,12 +247,12 @@ internal static class DecimalMembers
     {
         DecimalContext context = ContextArgument(ref call, 2);
         if (call[1].Ref is not string text)
-            return TimeDeltaMembers.WithClass(ref call, Read(ref call, context));
+            return Payloads.WithClass(ref call, Read(ref call, context));
         if (DecimalText.Parse(call.Meter, text) is { } number)
-            return TimeDeltaMembers.WithClass(ref call, number);
+            return Payloads.WithClass(ref call, number);
         return context.TryTrap(ref call, "InvalidOperation", "ConversionSyntax")
             ? default
-            : TimeDeltaMembers.WithClass(ref call, context.Invalid());
+            : Payloads.WithClass(ref call, context.Invalid());
     }
 
     /// <summary>Creates a decimal from the argument after <c>self</c> or <c>cls</c>.</summary>

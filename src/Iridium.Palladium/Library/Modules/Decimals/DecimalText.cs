@@ -142,18 +142,7 @@ internal static class DecimalText
         if (!number.IsFinite)
         {
             string name = Name(heap.Meter, number) + (type == '%' ? "%" : "");
-            NumberText.AppendNumber(
-                ref buffer,
-                number.IsNegative,
-                "",
-                name,
-                0,
-                specification with
-                {
-                    Grouping = '\0',
-                },
-                3
-            );
+            NumberText.AppendNumber(ref buffer, number.IsNegative, "", name, 0, specification);
             return buffer.Finish();
         }
         if (type == '%')
@@ -193,7 +182,7 @@ internal static class DecimalText
         if (type == '%')
             text += "%";
         bool isNegative = number.IsNegative && !(number.IsZero && specification.DropsNegativeZero);
-        NumberText.AppendNumber(ref buffer, isNegative, "", text, whole.Length, specification, 3);
+        NumberText.AppendNumber(ref buffer, isNegative, "", text, whole.Length, specification);
         return buffer.Finish();
     }
 

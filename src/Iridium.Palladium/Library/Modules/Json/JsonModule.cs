@@ -5,7 +5,6 @@ namespace Iridium.Palladium.Library.Modules.Json;
 /// <summary>Native support for the Python module <c>json</c>.</summary>
 internal static class JsonModule
 {
-    private static readonly NativeFunction FillingError = new("__init__", "self, msg, doc, pos", FillError);
     private static readonly NativeFunction ContinueReading = new("_continue_reading", "reader, /", Read);
     private static readonly NativeFunction ContinueWriting = new("_continue_writing", "writer, /", Write);
     private static readonly NativeFunction RunningReader = new("_run_reader", "reader, /", RunReader);
@@ -42,8 +41,8 @@ internal static class JsonModule
             {
                 [JsonError.Class] = new()
                 {
-                    { "__new__", "cls, /, *args, **kwargs", NewError },
-                    { "__init__", FillingError },
+                    { "__new__", "cls, /, *args, **kwargs", ProgramErrors.Construct },
+                    { "__init__", "self, msg, doc, pos", FillError },
                 },
                 [JsonReader.Type] = new()
                 {
@@ -61,21 +60,6 @@ internal static class JsonModule
             },
         };
 
-    /// <summary>
-    /// <c>__init__</c> is called, with any arguments, for a user-defined class but not for a built-in one.
-    /// </summary>
-    private static Value NewError(ref NativeCall call)
-    {
-        var error = new ExceptionObject(call.Object<ClassObject>(0));
-        return !error.Class.IsBuiltIn
-            ? error
-            : call.Machine.Continuation.CallWith(
-                FillingError,
-                call.Object<DictObject>(2),
-                call.Meter.Concat<Value>([error], call.Object<TupleObject>(1).Items)
-            );
-    }
-
     private static Value FillError(ref NativeCall call)
     {
         string text = call.String(2);
@@ -85,12 +69,9 @@ internal static class JsonModule
         ExceptionObject made = JsonError.At(call.Heap, call.String(1), text, offset, call.Integer(3) - within).Raised;
         var self = call.Object<ExceptionObject>(0);
         self.Arguments = made.Arguments;
-        for (int index = 0; index < made.Attributes!.End; index++)
-            (self.Attributes ??= new DictObject(call.Heap)).Set(
-                call.Heap,
-                made.Attributes.KeyAt(index).String!,
-                made.Attributes.ItemAt(index)
-            );
+        self.Attributes ??= new DictObject(call.Heap);
+        foreach (int index in made.Attributes!.Indexes)
+            self.Attributes.Set(call.Heap, made.Attributes.KeyAt(index).String!, made.Attributes.ItemAt(index));
         return self.Class.IsBuiltIn ? self : Value.None;
     }
 
@@ -100,10 +81,9 @@ internal static class JsonModule
         {
             // Pass only the options that were given, so that a class can have its own defaults.
             DictObject options = call.Object<DictObject>(8);
-            string[] names = ["object_hook", "parse_float", "parse_int", "parse_constant", "object_pairs_hook"];
-            for (int index = 0; index < names.Length; index++)
-                if (!call[2 + index].IsNone)
-                    options.Set(call.Heap, names[index], call[2 + index]);
+            for (int hook = 2; hook <= 6; hook++)
+                if (!call[hook].IsNone)
+                    options.Set(call.Heap, call.Function!.Parameters.Names[hook], call[hook]);
             if (!call.Truth(7))
                 options.Set(call.Heap, "strict", false);
             return call.Defer("json_load_by_class", call[0], call[1], options);
@@ -112,12 +92,8 @@ internal static class JsonModule
         Value source = PlainData.Unwrap(call[0]);
         if (source.Ref is BytesObject or ByteArrayObject)
         {
-            source = Encodings.Decode(
-                ref call,
-                PlainData.Bytes(source),
-                FindEncoding(PlainData.Bytes(source)),
-                "strict"
-            );
+            ReadOnlySpan<byte> bytes = PlainData.Bytes(source);
+            source = Encodings.Decode(ref call, bytes, FindEncoding(bytes), "strict");
             if (!source.IsBound)
                 return default;
         }
@@ -238,21 +214,10 @@ internal static class JsonModule
     private static Value DumpByClass(ref NativeCall call)
     {
         DictObject options = call.Object<DictObject>(10);
-        string[] names =
-        [
-            "skipkeys",
-            "ensure_ascii",
-            "check_circular",
-            "allow_nan",
-            "",
-            "indent",
-            "separators",
-            "default",
-            "sort_keys",
-        ];
-        for (int index = 0; index < names.Length; index++)
-            if (names[index].Length > 0)
-                options.Set(call.Heap, names[index], call[1 + index]);
+        // The options are the parameters between the object and the other keywords.
+        for (int index = 1; index < call.Count - 1; index++)
+            if (call.Function!.Parameters.Names[index] is not "cls" and var name)
+                options.Set(call.Heap, name, call[index]);
         return call.Defer("json_dump_by_class", call[0], call[5], options);
     }
 

@@ -1,5 +1,4 @@
 using System.Globalization;
-using Iridium.Palladium.Library.Modules.Decimals;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Json;
@@ -152,19 +151,16 @@ internal sealed partial class JsonReader
             if ((_hooks & (int)JsonHooks.Float) != 0)
                 return RequestHook(heap.Meter.CopyString(text.AsSpan(start..end)), JsonHooks.Float);
             heap.Meter.Work((end - start) / 8 + (hasExponent ? 4 : 0));
-            AcceptHookResult(ReadFloat(text.AsSpan(start, end - start), at - start, hasExponent));
+            AcceptHookResult(ReadFloat(text.AsSpan(start, end - start)));
             return JsonHooks.None;
         }
         _position = at;
         if ((_hooks & (int)JsonHooks.Integer) != 0)
             return RequestHook(heap.Meter.CopyString(text.AsSpan(start..at)), JsonHooks.Integer);
-        AcceptHookResult(
-            digits < 19
-                ? first > start
-                    ? -number
-                    : number
-                : IntegerText.Parse(heap.Meter, heap.Meter.ScratchString(text.AsSpan(start..at)), 10)
-        );
+        if (digits < 19)
+            AcceptHookResult(first > start ? -number : number);
+        else
+            AcceptHookResult(IntegerText.Parse(heap.Meter, heap.Meter.ScratchString(text.AsSpan(start..at)), 10));
         return JsonHooks.None;
     }
 
@@ -194,16 +190,8 @@ internal sealed partial class JsonReader
         return exponent;
     }
 
-    private static double ReadFloat(ReadOnlySpan<char> text, int point, bool hasExponent)
-    {
-        // Up to 15 digits are exact as a float, and so is the power of ten that divides them.
-        if (hasExponent || text.Length > 16)
-            return double.Parse(text, NumberStyles.Float, CultureInfo.InvariantCulture);
-        long digits = 0;
-        foreach (char digit in text)
-            if (char.IsAsciiDigit(digit))
-                digits = digits * 10 + digit - '0';
-        double number = (double)digits / SmallDecimals.Powers[text.Length - point - 1];
-        return text[0] == '-' ? -number : number;
-    }
+    private static double ReadFloat(ReadOnlySpan<char> text) =>
+        FloatMembers.TryParseShort(text, out double number)
+            ? number
+            : double.Parse(text, NumberStyles.Float, CultureInfo.InvariantCulture);
 }

@@ -19,7 +19,11 @@ internal enum JsonHooks
 /// Reads JSON. Open arrays and objects are on an explicit stack, so no document can overflow the native one, and
 /// reading can pause after any value to call a hook or to yield to the machine.
 /// </summary>
-internal sealed partial class JsonReader : LibraryObject
+/// <param name="hooks">The hooks that <see cref="Step"/> stops for.</param>
+/// <param name="isStrict">Whether control characters in strings are an error.</param>
+/// <param name="isWhole">Whether trailing data is an error.</param>
+internal sealed partial class JsonReader(string text, int position, JsonHooks hooks, bool isStrict, bool isWhole = true)
+    : LibraryObject(Type)
 {
     /// <summary>CPython rejects the same depth.</summary>
     private const int MaxDepth = 9998;
@@ -41,11 +45,11 @@ internal sealed partial class JsonReader : LibraryObject
 
     /// <summary>Short values that this step has read. Records repeat them: categories, codes and tags.</summary>
     private WordCache _words;
-    private string? _text;
-    private int _position;
-    private int _hooks;
-    private bool _isStrict = true;
-    private bool _isWhole = true;
+    private string? _text = text;
+    private int _position = position;
+    private int _hooks = (int)hooks;
+    private bool _isStrict = isStrict;
+    private bool _isWhole = isWhole;
     private int _depth;
 
     /// <summary>The open lists and dicts, each with the key of the member being read.</summary>
@@ -54,23 +58,8 @@ internal sealed partial class JsonReader : LibraryObject
     private Value _value;
     private bool _hasValue;
 
-    private JsonReader()
-        : base(Type) { }
-
-    /// <param name="hooks">The hooks that <see cref="Step"/> stops for.</param>
-    /// <param name="isStrict">Whether control characters in strings are an error.</param>
-    /// <param name="isWhole">Whether trailing data is an error.</param>
-    public JsonReader(string text, int position, JsonHooks hooks, bool isStrict, bool isWhole = true)
-        : base(Type)
-    {
-        _text = text;
-        _position = position;
-        _hooks = (int)hooks;
-        _isStrict = isStrict;
-        _isWhole = isWhole;
-    }
-
-    public static ClassObject Type { get; } = new("_JsonReader", "_json", Classes.Object, () => new JsonReader());
+    public static ClassObject Type { get; } =
+        new("_JsonReader", "_json", Classes.Object, () => new JsonReader("", 0, JsonHooks.None, isStrict: true));
 
     /// <summary>The value that was read, or the argument for a hook.</summary>
     public Value Value => _value;
@@ -209,11 +198,8 @@ internal sealed partial class JsonReader : LibraryObject
             case '{':
                 _position++;
                 SkipBlank(heap.Meter);
-                Open(
-                    heap.Meter,
-                    (_hooks & (int)JsonHooks.Pairs) != 0 ? new ListObject(heap.Meter) : NewDict(heap),
-                    "object"
-                );
+                bool wantsPairs = (_hooks & (int)JsonHooks.Pairs) != 0;
+                Open(heap.Meter, wantsPairs ? new ListObject(heap.Meter) : NewDict(heap), "object");
                 if (Next == '}')
                     return CloseObject(heap);
                 return ReadKey(heap);
@@ -312,13 +298,7 @@ internal sealed partial class JsonReader : LibraryObject
             int comma = _position++;
             SkipBlank(heap.Meter);
             if (Next == end)
-                return Fail(
-                    heap,
-                    key.IsBound
-                        ? "Illegal trailing comma before end of object"
-                        : "Illegal trailing comma before end of array",
-                    comma
-                );
+                return Fail(heap, $"Illegal trailing comma before end of {(key.IsBound ? "object" : "array")}", comma);
             return key.IsBound ? ReadKey(heap) : JsonHooks.None;
         }
         if (Next != end)

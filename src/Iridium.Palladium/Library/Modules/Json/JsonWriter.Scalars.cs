@@ -48,6 +48,21 @@ internal sealed partial class JsonWriter
         ((int)character).TryFormat(_text.Reserve(4), out _, "x4", CultureInfo.InvariantCulture);
     }
 
+    /// <summary>Writes a number, a boolean or None.</summary>
+    private void WriteScalar(Value value)
+    {
+        if (value.IsInteger)
+            _text.Append(value.Bits);
+        else if (value.IsFloat)
+            WriteFloat(value.Float);
+        else if (value.Ref is BigIntegerObject big)
+            _text.Append(NumberText.Of(_text.Heap.Meter, big.Number));
+        else if (value.IsNone)
+            _text.Append("null");
+        else
+            _text.Append(value.Bits != 0 ? "true" : "false");
+    }
+
     private void WriteFloat(double number)
     {
         if (!double.IsFinite(number))
@@ -91,18 +106,7 @@ internal sealed partial class JsonWriter
         else
         {
             _text.Append('"');
-            if (plain.Ref is BigIntegerObject big)
-                _text.Append(NumberText.Of(_text.Heap.Meter, big.Number));
-            else if (plain.IsInteger)
-                _text.Append(plain.Bits);
-            else if (plain.IsFloat)
-                WriteFloat(plain.Float);
-            else
-                _text.Append(
-                    plain.IsNone ? "null"
-                    : plain.Bits != 0 ? "true"
-                    : "false"
-                );
+            WriteScalar(plain);
             _text.Append('"');
         }
         _text.Append(_style.KeySeparator);

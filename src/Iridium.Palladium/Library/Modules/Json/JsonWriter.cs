@@ -120,26 +120,15 @@ internal sealed partial class JsonWriter : LibraryObject
                 return Begin(heap.Meter, value, tuple, tuple.Count, '[', ']');
             case DictObject dict:
                 return Begin(heap.Meter, value, _style.SortsKeys ? Sort(heap, dict) : dict, dict.Count, '{', '}');
-            case BigIntegerObject big:
-                _text.Append(NumberText.Of(_text.Heap.Meter, big.Number));
-                return true;
             case InstanceObject { Payload: { IsBound: true } payload }
                 when payload.Ref is string || PlainData.IsNumber(payload):
                 return Write(machine, payload);
-            case HeapObject:
+            case HeapObject and not BigIntegerObject:
                 return false;
+            default:
+                WriteScalar(value);
+                return true;
         }
-        if (value.IsInteger)
-            _text.Append(value.Bits);
-        else if (value.IsFloat)
-            WriteFloat(value.Float);
-        else
-            _text.Append(
-                value.IsNone ? "null"
-                : value.Bits != 0 ? "true"
-                : "false"
-            );
-        return true;
     }
 
     private static bool Overrides(ValueMachine machine, Value value, string method) =>

@@ -14,12 +14,7 @@ internal static class RandomModule
             {
                 [RandomObject.Type] = new()
                 {
-                    {
-                        "__new__",
-                        "cls, /",
-                        (ref call) =>
-                            Dates.TimeDeltaMembers.WithClass(ref call, Charged(call.Meter, new RandomObject()))
-                    },
+                    { "__new__", "cls, /", New },
                     { "seed", "self, a=None, version=2", Seed },
                     { "ask", "self, /", (ref call) => call.RequestFromHost(HostRequestKind.Random) },
                     { "getstate", "self, /", Seeded((ref call) => Self(ref call).GetState(call.Meter)) },
@@ -45,14 +40,13 @@ internal static class RandomModule
 
     public static RandomObject Self(ref NativeCall call) => call.Object<RandomObject>(0);
 
-    /// <summary>Wraps a method so that an unseeded generator first requests a seed from the host.</summary>
-    private static RandomObject Charged(Meter meter, RandomObject generator)
+    private static Value New(ref NativeCall call)
     {
-        meter.Take(generator.Bytes);
-        meter.Work(20);
-        return generator;
+        call.Work(20);
+        return Payloads.WithClass(ref call, new RandomObject());
     }
 
+    /// <summary>Wraps a method so that an unseeded generator first requests a seed from the host.</summary>
     private static Native Seeded(Native code) =>
         (ref call) =>
         {

@@ -13,7 +13,7 @@ internal static class RegexError
     public static MemberTable Table { get; } =
         new()
         {
-            { "__new__", "cls, *args, **kwargs", New },
+            { "__new__", "cls, *args, **kwargs", ProgramErrors.Construct },
             { "__init__", "self, msg, pattern=None, pos=None", Initialize },
         };
 
@@ -43,20 +43,6 @@ internal static class RegexError
         attributes.Set(heap, "lineno", line);
         attributes.Set(heap, "colno", column);
         return new ProgramError(new ExceptionObject(Class, text) { Attributes = attributes });
-    }
-
-    /// <summary>The machine calls <c>__init__</c> only for user-defined classes.</summary>
-    private static Value New(ref NativeCall call)
-    {
-        TupleObject arguments = call.Object<TupleObject>(1);
-        var error = new ExceptionObject(call.Object<ClassObject>(0)) { Arguments = arguments };
-        return !error.Class.IsBuiltIn
-            ? error
-            : call.Machine.Continuation.CallWith(
-                Table.Members["__init__"],
-                call.Object<DictObject>(2),
-                call.Meter.Concat<Value>([error], arguments.Items)
-            );
     }
 
     private static Value Initialize(ref NativeCall call)

@@ -166,7 +166,7 @@ internal static class FloatMembers
     {
         number = 0;
         if (
-            text.Length > 15
+            text.Length > (text.Contains('.') ? 16 : 15)
             || SmallDecimals.Parse(text, out bool isNegative, out int places) is not (>= 0 and var digits)
         )
             return false;
