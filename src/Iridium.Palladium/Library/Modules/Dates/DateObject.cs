@@ -79,17 +79,11 @@ internal abstract class DayObject(ClassObject type) : LibraryObject(type)
 }
 
 /// <summary>A <c>date</c>.</summary>
-internal sealed class DateObject : DayObject
+internal sealed class DateObject(int dayNumber) : DayObject(Type)
 {
-    private int _day;
+    private int _day = dayNumber;
 
-    private DateObject()
-        : base(Type) { }
-
-    public DateObject(int dayNumber)
-        : base(Type) => _day = dayNumber;
-
-    public static ClassObject Type { get; } = new("date", "datetime", Classes.Object, () => new DateObject());
+    public static ClassObject Type { get; } = new("date", "datetime", Classes.Object, () => new DateObject(0));
 
     public override int DayNumber => _day;
 

@@ -203,14 +203,9 @@ internal static class DateTimeMembers
         if (call[1].Ref is not TimeDeltaObject duration)
             return SingletonObject.NotImplemented;
         DateTimeObject moment = Self(ref call);
-        long sum = DateTimeObject.Check(
-            moment.Microseconds
-                + sign
-                    * (
-                        Math.Clamp(duration.Days, -2 * DayObject.MaxDays, 2 * DayObject.MaxDays) * TimeDeltaObject.Day
-                        + duration.OfDay
-                    )
-        );
+        // More days than these are out of range anyway, and would overflow.
+        long days = Math.Clamp(duration.Days, -2 * DayObject.MaxDays, 2 * DayObject.MaxDays);
+        long sum = DateTimeObject.Check(moment.Microseconds + sign * (days * TimeDeltaObject.Day + duration.OfDay));
         return DateClasses.CompleteAsSubclass(ref call, new DateTimeObject(sum, moment.Zone));
     }
 

@@ -3,32 +3,22 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Library.Modules.Dates;
 
 /// <summary>A <c>datetime</c>.</summary>
-internal sealed class DateTimeObject : DayObject
+/// <param name="microseconds">The local time since the start of year 1.</param>
+/// <param name="zone">The time zone, or null for a naive time.</param>
+/// <param name="isSecond"><c>fold</c>: whether this is the second occurrence of an ambiguous local time.</param>
+internal sealed class DateTimeObject(long microseconds, ZoneObject? zone = null, bool isSecond = false)
+    : DayObject(Type)
 {
     public const long MaxMicroseconds = MaxDays * TimeDeltaObject.Day;
 
     /// <summary>The microseconds from year 1 to 1970.</summary>
     public const long Epoch = 719_162 * TimeDeltaObject.Day;
 
-    private long _microseconds;
-    private ZoneObject? _zone;
-    private bool _isSecond;
+    private long _microseconds = microseconds;
+    private ZoneObject? _zone = zone?.ForAnotherMoment();
+    private bool _isSecond = isSecond;
 
-    private DateTimeObject()
-        : base(Type) { }
-
-    /// <param name="microseconds">The local time since the start of year 1.</param>
-    /// <param name="zone">The time zone, or null for a naive time.</param>
-    /// <param name="isSecond"><c>fold</c>: whether this is the second occurrence of an ambiguous local time.</param>
-    public DateTimeObject(long microseconds, ZoneObject? zone = null, bool isSecond = false)
-        : base(Type)
-    {
-        _microseconds = microseconds;
-        _zone = zone?.ForAnotherMoment();
-        _isSecond = isSecond;
-    }
-
-    public static ClassObject Type { get; } = new("datetime", "datetime", DateObject.Type, () => new DateTimeObject());
+    public static ClassObject Type { get; } = new("datetime", "datetime", DateObject.Type, () => new DateTimeObject(0));
 
     public long Microseconds => _microseconds;
 
@@ -48,7 +38,7 @@ internal sealed class DateTimeObject : DayObject
     /// <summary>The instant in UTC, or the local time if it is naive.</summary>
     public long Utc => _microseconds - (Offset ?? 0);
 
-    public override string Text => IsoText.Of(this, ' ', "auto");
+    public override string Text => IsoText.Of(this, " ", "auto");
 
     /// <summary>
     /// Under PEP 495, an ambiguous time equals no time in another zone, because its hash could not match both.

@@ -26,27 +26,19 @@ internal static class IsoText
     {
         // The round-trip format is HH:mm:ss.fffffff, and far faster than any custom one.
         Span<char> text = stackalloc char[16];
-        new TimeOnly(microseconds * TimeSpan.TicksPerMicrosecond).TryFormat(
-            text,
-            out _,
-            "O",
-            CultureInfo.InvariantCulture
-        );
-        return text[
-            ..(
-                precision switch
-                {
-                    "auto" => microseconds % TimeDeltaObject.Second == 0 ? 8 : 15,
-                    "hours" => 2,
-                    "minutes" => 5,
-                    "seconds" => 8,
-                    "milliseconds" => 12,
-                    "microseconds" => 15,
-                    _ => throw ProgramErrors.Value("Unknown timespec value"),
-                }
-            )
-        ]
-            .ToString();
+        var time = new TimeOnly(microseconds * TimeSpan.TicksPerMicrosecond);
+        time.TryFormat(text, out _, "O", CultureInfo.InvariantCulture);
+        int length = precision switch
+        {
+            "auto" => microseconds % TimeDeltaObject.Second == 0 ? 8 : 15,
+            "hours" => 2,
+            "minutes" => 5,
+            "seconds" => 8,
+            "milliseconds" => 12,
+            "microseconds" => 15,
+            _ => throw ProgramErrors.Value("Unknown timespec value"),
+        };
+        return text[..length].ToString();
     }
 
     /// <summary>Formats an offset such as <c>+01:00</c>, with seconds only if they are nonzero.</summary>

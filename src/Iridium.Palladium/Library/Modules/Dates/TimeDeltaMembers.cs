@@ -185,36 +185,25 @@ internal static class TimeDeltaMembers
         return TimeDeltaObject.Of(IntegerArithmetic.DivideRounded(total * below, above));
     }
 
-    private static Value FloorDivide(ref NativeCall call)
-    {
-        ChargeForLargeIntegers(ref call);
-        BigInteger total = (BigInteger)Self(ref call).Total;
-        Value divisor = PlainData.Unwrap(call[1]);
-        if (divisor.Ref is TimeDeltaObject other)
-            return Value.Of(IntegerArithmetic.Divide(call.Meter, total, (BigInteger)other.Total).Quotient);
-        return divisor.IsFloat || !PlainData.IsNumber(divisor)
-            ? SingletonObject.NotImplemented
-            : TimeDeltaObject.Of(IntegerArithmetic.Divide(call.Meter, total, PlainData.Integer(divisor)).Quotient);
-    }
+    private static Value FloorDivide(ref NativeCall call) =>
+        call[1].Ref is TimeDeltaObject other ? Value.Of(DivideBy(ref call, (BigInteger)other.Total).Quotient)
+        : IntegerMembers.IsInteger(call[1])
+            ? TimeDeltaObject.Of(DivideBy(ref call, IntegerMembers.Read(call[1])).Quotient)
+        : SingletonObject.NotImplemented;
+
+    private static (BigInteger Quotient, BigInteger Remainder) DivideBy(ref NativeCall call, BigInteger divisor) =>
+        IntegerArithmetic.Divide(call.Meter, (BigInteger)Self(ref call).Total, divisor);
 
     private static Value Remainder(ref NativeCall call) =>
-        call[1].Ref is not TimeDeltaObject other
-            ? SingletonObject.NotImplemented
-            : TimeDeltaObject.Of(
-                IntegerArithmetic
-                    .Divide(call.Meter, (BigInteger)Self(ref call).Total, (BigInteger)other.Total)
-                    .Remainder
-            );
+        call[1].Ref is TimeDeltaObject other
+            ? TimeDeltaObject.Of(DivideBy(ref call, (BigInteger)other.Total).Remainder)
+            : SingletonObject.NotImplemented;
 
     private static Value DivMod(ref NativeCall call)
     {
         if (call[1].Ref is not TimeDeltaObject other)
             return SingletonObject.NotImplemented;
-        (BigInteger quotient, BigInteger rest) = IntegerArithmetic.Divide(
-            call.Meter,
-            (BigInteger)Self(ref call).Total,
-            (BigInteger)other.Total
-        );
+        (BigInteger quotient, BigInteger rest) = DivideBy(ref call, (BigInteger)other.Total);
         return new TupleObject(Value.Of(quotient), TimeDeltaObject.Of(rest));
     }
 }

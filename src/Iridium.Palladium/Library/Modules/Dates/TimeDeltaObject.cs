@@ -5,7 +5,7 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Library.Modules.Dates;
 
 /// <summary>A <c>timedelta</c>.</summary>
-internal sealed class TimeDeltaObject : LibraryObject
+internal sealed class TimeDeltaObject() : LibraryObject(Type)
 {
     public const long Second = 1_000_000;
     public const long Day = 86_400 * Second;
@@ -15,16 +15,6 @@ internal sealed class TimeDeltaObject : LibraryObject
     private long _days;
 
     private long _microseconds;
-
-    private TimeDeltaObject()
-        : base(Type) { }
-
-    private TimeDeltaObject(long days, long microseconds)
-        : base(Type)
-    {
-        _days = days;
-        _microseconds = microseconds;
-    }
 
     public static ClassObject Type { get; } = new("timedelta", "datetime", Classes.Object, () => new TimeDeltaObject());
 
@@ -54,7 +44,7 @@ internal sealed class TimeDeltaObject : LibraryObject
         if (days != (int)days)
             throw ProgramErrors.Overflow("Python int too large to convert to C int");
         return days is <= MaxDays and >= -MaxDays
-            ? new TimeDeltaObject(days, rest)
+            ? new TimeDeltaObject { _days = days, _microseconds = rest }
             : throw ProgramErrors.Overflow($"days={days}; must have magnitude <= {MaxDays}");
     }
 

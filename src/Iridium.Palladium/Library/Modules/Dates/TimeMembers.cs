@@ -77,25 +77,18 @@ internal static class TimeMembers
     private static string Text(TimeObject clock, string precision) =>
         IsoText.Time(clock.Microseconds, precision) + (clock.Offset is { } offset ? IsoText.Offset(offset) : "");
 
-    private static Value New(ref NativeCall call) =>
-        DateClasses.Complete(
-            ref call,
-            new TimeObject(
-                TimeObject.Of(call.Integer(1), call.Integer(2), call.Integer(3), call.Integer(4)),
-                ZoneMembers.Read(call[5]),
-                DateTimeMembers.ReadFold(ref call, 6)
-            )
-        );
+    private static Value New(ref NativeCall call)
+    {
+        long clock = TimeObject.Of(call.Integer(1), call.Integer(2), call.Integer(3), call.Integer(4));
+        ZoneObject? zone = ZoneMembers.Read(call[5]);
+        return DateClasses.Complete(ref call, new TimeObject(clock, zone, DateTimeMembers.ReadFold(ref call, 6)));
+    }
 
     private static Value Describe(ref NativeCall call)
     {
         TimeObject clock = Self(ref call);
-        return DateClasses.Describe(
-            ref call,
-            FieldsOf(clock.Microseconds),
-            clock.Zone,
-            clock.IsSecond ? ", fold=1" : ""
-        );
+        string fold = clock.IsSecond ? ", fold=1" : "";
+        return DateClasses.Describe(ref call, FieldsOf(clock.Microseconds), clock.Zone, fold);
     }
 
     private static Value Format(ref NativeCall call)
@@ -110,25 +103,18 @@ internal static class TimeMembers
     private static Value Replace(ref NativeCall call)
     {
         TimeObject clock = Self(ref call);
-        return DateClasses.CompleteAsSubclass(
-            ref call,
-            new TimeObject(
-                ReplaceParts(ref call, 1, clock.Microseconds),
-                call.Has(5) ? ZoneMembers.Read(call[5]) : clock.Zone,
-                !call.Has(6) ? clock.IsSecond : DateTimeMembers.ReadFold(ref call, 6)
-            )
-        );
+        long microseconds = ReplaceParts(ref call, 1, clock.Microseconds);
+        ZoneObject? zone = call.Has(5) ? ZoneMembers.Read(call[5]) : clock.Zone;
+        bool isSecond = call.Has(6) ? DateTimeMembers.ReadFold(ref call, 6) : clock.IsSecond;
+        return DateClasses.CompleteAsSubclass(ref call, new TimeObject(microseconds, zone, isSecond));
     }
 
     private static Value FromIso(ref NativeCall call)
     {
         if (PlainData.Unwrap(call[1]).Ref is not string text)
             return call.TypeError("fromisoformat: argument must be str");
-        return IsoText.TryParseTime(
-            text.AsSpan(text.StartsWith('T') ? 1 : 0),
-            out long microseconds,
-            out ZoneObject? zone
-        )
+        ReadOnlySpan<char> clock = text.AsSpan(text.StartsWith('T') ? 1 : 0);
+        return IsoText.TryParseTime(clock, out long microseconds, out ZoneObject? zone)
             ? DateClasses.CompleteAsSubclass(ref call, new TimeObject(microseconds, zone))
             : call.ValueError($"Invalid isoformat string: {DateClasses.Quote(call.Meter, text)}");
     }

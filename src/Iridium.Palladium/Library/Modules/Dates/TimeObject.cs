@@ -3,24 +3,14 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Library.Modules.Dates;
 
 /// <summary>A <c>datetime.time</c>.</summary>
-internal sealed class TimeObject : LibraryObject
+internal sealed class TimeObject(long microseconds, ZoneObject? zone = null, bool isSecond = false)
+    : LibraryObject(Type)
 {
-    private long _microseconds;
-    private ZoneObject? _zone;
-    private bool _isSecond;
+    private long _microseconds = microseconds;
+    private ZoneObject? _zone = zone?.ForAnotherMoment();
+    private bool _isSecond = isSecond;
 
-    private TimeObject()
-        : base(Type) { }
-
-    public TimeObject(long microseconds, ZoneObject? zone = null, bool isSecond = false)
-        : base(Type)
-    {
-        _microseconds = microseconds;
-        _zone = zone?.ForAnotherMoment();
-        _isSecond = isSecond;
-    }
-
-    public static ClassObject Type { get; } = new("time", "datetime", Classes.Object, () => new TimeObject());
+    public static ClassObject Type { get; } = new("time", "datetime", Classes.Object, () => new TimeObject(0));
 
     /// <summary>The microseconds since midnight.</summary>
     public long Microseconds => _microseconds;

@@ -51,16 +51,12 @@ internal static class ZoneMembers
 
     /// <summary>An argument that is a zone or None.</summary>
     public static ZoneObject? Read(Value value) =>
-        value.IsNone
-            ? null
-            : value.Ref as ZoneObject
-                ?? (
-                    Classes.Of(value).IsSubclassOf(ZoneObject.BaseType)
-                        ? new ProgramZone(value)
-                        : throw ProgramErrors.Type(
-                            $"tzinfo argument must be None or of a tzinfo subclass, not type " + $"'{value.TypeName}'"
-                        )
-                );
+        value.IsNone ? null
+        : value.Ref is ZoneObject zone ? zone
+        : Classes.Of(value).IsSubclassOf(ZoneObject.BaseType) ? new ProgramZone(value)
+        : throw ProgramErrors.Type(
+            $"tzinfo argument must be None or of a tzinfo subclass, not type '{value.TypeName}'"
+        );
 
     public static Value Name(ZoneObject? zone, DateTimeObject? moment) =>
         (moment is not null || zone is { NeedsDate: false })

@@ -39,22 +39,12 @@ internal abstract class ZoneObject(ClassObject type) : LibraryObject(type)
 }
 
 /// <summary>A <c>timezone</c>, which has a fixed UTC offset.</summary>
-internal sealed class FixedZone : ZoneObject
+internal sealed class FixedZone(long offset, string? name) : ZoneObject(Type)
 {
-    private long _offset;
-    private string? _name;
+    private long _offset = offset;
+    private string? _name = name;
 
-    private FixedZone()
-        : base(Type) { }
-
-    public FixedZone(long offset, string? name)
-        : base(Type)
-    {
-        _offset = offset;
-        _name = name;
-    }
-
-    public static ClassObject Type { get; } = new("timezone", "datetime", BaseType, () => new FixedZone());
+    public static ClassObject Type { get; } = new("timezone", "datetime", BaseType, () => new FixedZone(0, null));
 
     public static FixedZone Utc { get; } = new(0, null);
 
@@ -97,20 +87,10 @@ internal sealed class FixedZone : ZoneObject
 }
 
 /// <summary>A <c>ZoneInfo</c>: a region with its offset history, from the bundled time zone database.</summary>
-internal sealed class RegionZone : ZoneObject
+internal sealed class RegionZone() : ZoneObject(Type)
 {
     private string? _key;
     private ZoneTable? _table;
-
-    private RegionZone()
-        : base(Type) { }
-
-    private RegionZone(string key)
-        : base(Type)
-    {
-        // Do not use the zone's ID, which might be the string object of whichever program asked first.
-        _key = key;
-    }
 
     public static ClassObject Type { get; } = new("ZoneInfo", "zoneinfo", BaseType, () => new RegionZone());
 
@@ -122,8 +102,11 @@ internal sealed class RegionZone : ZoneObject
     private ZoneTable Table => _table ??= ZoneTable.Of(DateTimeZoneProviders.Tzdb[Key]);
 
     /// <summary>The region of a name such as <c>Europe/Berlin</c>, or null.</summary>
+    /// <remarks>It keeps the key, because the zone's ID might be another program's string.</remarks>
     public static RegionZone? Find(string key) =>
-        DateTimeZoneProviders.Tzdb.GetZoneOrNull(key) is { } zone && zone.Id == key ? new RegionZone(key) : null;
+        DateTimeZoneProviders.Tzdb.GetZoneOrNull(key) is { } zone && zone.Id == key
+            ? new RegionZone { _key = key }
+            : null;
 
     public override long? OffsetAt(long local, bool isSecond) => Table.AtLocal(local, isSecond).Offset;
 

@@ -62,22 +62,20 @@ internal static class ContextMembers
         }
         if (!plain.IsIntegral)
             throw ProgramErrors.NotAnInteger(value);
+        long Within(long lowest, long highest, string range) =>
+            plain.Bits >= lowest && plain.Bits <= highest
+                ? plain.Bits
+                : throw ProgramErrors.Value($"valid range for {name} is {range}");
         switch (name)
         {
             case "prec":
-                context.Precision = plain.Bits is > 0 and <= MaxSetting
-                    ? plain.Bits
-                    : throw ProgramErrors.Value("valid range for prec is [1, MAX_PREC]");
+                context.Precision = Within(1, MaxSetting, "[1, MAX_PREC]");
                 break;
             case "Emin":
-                context.Emin = plain.Bits is >= -MaxSetting and <= 0
-                    ? plain.Bits
-                    : throw ProgramErrors.Value("valid range for Emin is [MIN_EMIN, 0]");
+                context.Emin = Within(-MaxSetting, 0, "[MIN_EMIN, 0]");
                 break;
             case "Emax":
-                context.Emax = plain.Bits is >= 0 and <= MaxSetting
-                    ? plain.Bits
-                    : throw ProgramErrors.Value("valid range for Emax is [0, MAX_EMAX]");
+                context.Emax = Within(0, MaxSetting, "[0, MAX_EMAX]");
                 break;
             case "capitals" or "clamp":
                 if (plain.Bits != Get(context, name).Bits)

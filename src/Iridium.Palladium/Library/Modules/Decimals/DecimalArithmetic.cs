@@ -6,9 +6,9 @@ namespace Iridium.Palladium.Library.Modules.Decimals;
 /// <summary>
 /// Addition, subtraction, multiplication and division, according to the General Decimal Arithmetic specification.
 /// </summary>
+[ChargedByCaller("The operands, with DecimalObject.Charge, and any zeros that Rescale appends.")]
 internal static class DecimalArithmetic
 {
-    [ChargedByCaller("The operands, with DecimalObject.Charge.")]
     public static DecimalObject Add(DecimalContext context, DecimalObject left, DecimalObject right)
     {
         if (SmallDecimals.Add(left, right, subtracts: false) is { } exact)
@@ -34,15 +34,10 @@ internal static class DecimalArithmetic
             // A zero contributes its exponent, as far as the precision allows.
             DecimalObject other = left.IsZero ? right : left;
             long lowest = Math.Max(exponent, other.Adjusted - context.Precision);
-            return context.Finish(
-                lowest >= other.Exponent
-                    ? other
-                    : new DecimalObject(
-                        other.IsNegative,
-                        other.Digits * PowersOfTen.Of(context.Meter, other.Exponent - lowest),
-                        lowest
-                    )
-            );
+            if (lowest >= other.Exponent)
+                return context.Finish(other);
+            BigInteger padded = other.Digits * PowersOfTen.Of(context.Meter, other.Exponent - lowest);
+            return context.Finish(new DecimalObject(other.IsNegative, padded, lowest));
         }
         (DecimalObject high, DecimalObject low) = left.Exponent > right.Exponent ? (left, right) : (right, left);
         // An operand far below the last digit affects only the rounding.
@@ -61,14 +56,12 @@ internal static class DecimalArithmetic
         return context.Finish(new DecimalObject(isBelow, BigInteger.Abs(sum), Math.Min(high.Exponent, low.Exponent)));
     }
 
-    [ChargedByCaller("The operands, with DecimalObject.Charge.")]
     public static DecimalObject Subtract(DecimalContext context, DecimalObject left, DecimalObject right) =>
         SmallDecimals.Add(left, right, subtracts: true) is { } exact
             ? context.Finish(exact)
             : Add(context, left, right.IsNan ? right : right.WithSign(!right.IsNegative));
 
-    [ChargedByCaller("The operands, with DecimalObject.Charge.")]
-    public static DecimalObject Multiply(Heap heap, DecimalContext context, DecimalObject left, DecimalObject right)
+    public static DecimalObject Multiply(DecimalContext context, DecimalObject left, DecimalObject right)
     {
         if (SmallDecimals.Multiply(left, right) is { } exact)
             return context.Finish(exact);
@@ -76,20 +69,18 @@ internal static class DecimalArithmetic
             return special;
         bool isNegative = left.IsNegative != right.IsNegative;
         if (!left.IsFinite || !right.IsFinite)
-            return left.IsZero || right.IsZero
-                ? context.Invalid()
-                : new DecimalObject(isNegative, 0, 0, DecimalKind.Infinite);
-        return context.Finish(
-            new DecimalObject(
-                isNegative,
-                IntegerArithmetic.Multiply(heap.Meter, left.Digits, right.Digits),
-                left.Exponent + right.Exponent
-            )
-        );
+            return left.IsZero || right.IsZero ? context.Invalid() : DecimalObject.Infinity(isNegative);
+        return context.Finish(ExactProduct(context.Meter, left, right));
     }
 
-    [ChargedByCaller("The operands, with DecimalObject.Charge.")]
-    public static DecimalObject Divide(Heap heap, DecimalContext context, DecimalObject left, DecimalObject right)
+    /// <summary>Multiplies finite numbers without rounding.</summary>
+    public static DecimalObject ExactProduct(Meter meter, DecimalObject left, DecimalObject right)
+    {
+        BigInteger digits = IntegerArithmetic.Multiply(meter, left.Digits, right.Digits);
+        return new DecimalObject(left.IsNegative != right.IsNegative, digits, left.Exponent + right.Exponent);
+    }
+
+    public static DecimalObject Divide(DecimalContext context, DecimalObject left, DecimalObject right)
     {
         if (SmallDecimals.Divide(left, right) is { } exact)
             return context.Finish(exact);
@@ -97,7 +88,7 @@ internal static class DecimalArithmetic
             return special;
         bool isNegative = left.IsNegative != right.IsNegative;
         if (!left.IsFinite)
-            return !right.IsFinite ? context.Invalid() : new DecimalObject(isNegative, 0, 0, DecimalKind.Infinite);
+            return !right.IsFinite ? context.Invalid() : DecimalObject.Infinity(isNegative);
         if (!right.IsFinite)
             return context.Finish(new DecimalObject(isNegative, 0, context.Emin - context.Precision + 1));
         if (right.IsZero)
@@ -105,17 +96,17 @@ internal static class DecimalArithmetic
             if (left.IsZero)
                 return context.Invalid("DivisionUndefined");
             context.Signal("DivisionByZero");
-            return new DecimalObject(isNegative, 0, 0, DecimalKind.Infinite);
+            return DecimalObject.Infinity(isNegative);
         }
         long ideal = left.Exponent - right.Exponent;
         if (left.IsZero)
             return context.Finish(new DecimalObject(isNegative, 0, ideal));
         long shift =
             PowersOfTen.CountDigits(right.Digits) - PowersOfTen.CountDigits(left.Digits) + context.Precision + 1;
-        PowersOfTen.Charge(heap.Meter, context.Precision);
+        PowersOfTen.Charge(context.Meter, context.Precision);
         BigInteger above = shift > 0 ? left.Digits * PowersOfTen.Of(shift) : left.Digits;
         BigInteger below = shift < 0 ? right.Digits * PowersOfTen.Of(-shift) : right.Digits;
-        (BigInteger quotient, BigInteger rest) = IntegerArithmetic.Divide(heap.Meter, above, below);
+        (BigInteger quotient, BigInteger rest) = IntegerArithmetic.Divide(context.Meter, above, below);
         long exponent = ideal - shift;
         if (!rest.IsZero)
         {
@@ -129,7 +120,6 @@ internal static class DecimalArithmetic
     }
 
     /// <summary>Removes trailing zeros while the exponent stays below a limit.</summary>
-    [ChargedByCaller("The digits, with PowersOfTen.Charge.")]
     public static (BigInteger Digits, long Exponent) Strip(BigInteger digits, long exponent, long max)
     {
         // Each trailing zero is also a factor of two. Removing a million zeros one at a time would take minutes.
@@ -152,9 +142,7 @@ internal static class DecimalArithmetic
     }
 
     /// <summary>Returns the integer quotient and the remainder, which has the sign of the dividend.</summary>
-    [ChargedByCaller("The operands, with DecimalObject.Charge.")]
     public static (DecimalObject Quotient, DecimalObject Remainder) IntegerDivide(
-        Meter meter,
         DecimalContext context,
         DecimalObject left,
         DecimalObject right,
@@ -163,72 +151,57 @@ internal static class DecimalArithmetic
     )
     {
         if (FindSpecial(context, left, right) is { } special)
-            return (special, special);
+            return Both(special);
         bool isNegative = left.IsNegative != right.IsNegative;
         if (!left.IsFinite)
         {
             DecimalObject quotient =
-                !right.IsFinite || !wantsQuotient
-                    ? context.Invalid()
-                    : new DecimalObject(isNegative, 0, 0, DecimalKind.Infinite);
+                !right.IsFinite || !wantsQuotient ? context.Invalid() : DecimalObject.Infinity(isNegative);
             return (quotient, wantsRest ? context.Invalid() : quotient);
         }
         if (right.IsZero)
         {
             if (left.IsZero || !wantsQuotient)
-            {
-                DecimalObject undefined = context.Invalid(left.IsZero ? "DivisionUndefined" : "InvalidOperation");
-                return (undefined, undefined);
-            }
+                return Both(context.Invalid(left.IsZero ? "DivisionUndefined" : "InvalidOperation"));
             DecimalObject none = wantsRest ? context.Invalid() : left;
             context.Signal("DivisionByZero");
-            return (new DecimalObject(isNegative, 0, 0, DecimalKind.Infinite), none);
+            return (DecimalObject.Infinity(isNegative), none);
         }
         if (!right.IsFinite)
             return (new DecimalObject(isNegative, 0, 0), context.Finish(left));
         long exponent = Math.Min(left.Exponent, right.Exponent);
         if (!left.IsZero && left.Adjusted - right.Adjusted > context.Precision)
-        {
-            DecimalObject impossible = context.Invalid("DivisionImpossible");
-            return (impossible, impossible);
-        }
+            return Both(context.Invalid("DivisionImpossible"));
         if (left.IsZero || left.Adjusted < right.Adjusted - 1)
             return (new DecimalObject(isNegative, 0, 0), context.Finish(Rescale(left, exponent, context.Rounding)));
-        PowersOfTen.Charge(meter, Math.Abs(left.Exponent - right.Exponent));
+        PowersOfTen.Charge(context.Meter, Math.Abs(left.Exponent - right.Exponent));
         (BigInteger whole, BigInteger rest) = IntegerArithmetic.Divide(
-            meter,
+            context.Meter,
             left.Digits * PowersOfTen.Of(left.Exponent - exponent),
             right.Digits * PowersOfTen.Of(right.Exponent - exponent)
         );
         if (PowersOfTen.CountDigits(whole) > context.Precision)
-        {
-            DecimalObject impossible = context.Invalid("DivisionImpossible");
-            return (impossible, impossible);
-        }
-        return (
-            new DecimalObject(isNegative, whole, 0),
-            context.Finish(new DecimalObject(left.IsNegative, rest, exponent))
-        );
+            return Both(context.Invalid("DivisionImpossible"));
+        var remainder = new DecimalObject(left.IsNegative, rest, exponent);
+        return (new DecimalObject(isNegative, whole, 0), context.Finish(remainder));
+
+        static (DecimalObject, DecimalObject) Both(DecimalObject result) => (result, result);
     }
 
     /// <summary>Changes a number's exponent by rounding or by padding with zeros.</summary>
-    [ChargedByCaller("The operand, and any zeros that are appended.")]
     public static DecimalObject Rescale(DecimalObject number, long exponent, DecimalRounding rounding)
     {
         if (SmallDecimals.Rescale(number, exponent, rounding) is { } fast)
             return fast;
         if (number.IsZero)
             return new DecimalObject(number.IsNegative, 0, exponent);
-        return exponent <= number.Exponent
-            ? new DecimalObject(number.IsNegative, number.Digits * PowersOfTen.Of(number.Exponent - exponent), exponent)
-            : new DecimalObject(
-                number.IsNegative,
-                DecimalContext.Round(number.Digits, exponent - number.Exponent, number.IsNegative, rounding, out _),
-                exponent
-            );
+        BigInteger digits =
+            exponent <= number.Exponent
+                ? number.Digits * PowersOfTen.Of(number.Exponent - exponent)
+                : DecimalContext.Round(number.Digits, exponent - number.Exponent, number.IsNegative, rounding, out _);
+        return new DecimalObject(number.IsNegative, digits, exponent);
     }
 
-    [ChargedByCaller("The operands, with DecimalObject.Charge.")]
     public static DecimalObject Quantize(
         DecimalContext context,
         DecimalObject number,
@@ -254,7 +227,6 @@ internal static class DecimalArithmetic
     }
 
     /// <summary>Signals any loss of digits from <see cref="Rescale"/> and returns its result.</summary>
-    [ChargedByCaller("The operands, with DecimalObject.Charge.")]
     public static DecimalObject Signaled(DecimalContext context, DecimalObject number, DecimalObject result)
     {
         if (result.Exponent > number.Exponent && !number.IsZero)
@@ -263,10 +235,7 @@ internal static class DecimalArithmetic
     }
 
     /// <summary>Returns the result if an operand is NaN; otherwise null.</summary>
-    public static DecimalObject? FindSpecial(
-        DecimalContext context,
-        [Bounded("The operands of one operation.")] params ReadOnlySpan<DecimalObject> numbers
-    )
+    public static DecimalObject? FindSpecial(DecimalContext context, params ReadOnlySpan<DecimalObject> numbers)
     {
         foreach (DecimalObject number in numbers)
             if (number.Kind == DecimalKind.SignalingNan)

@@ -37,7 +37,7 @@ internal sealed class DecimalContext : LibraryObject
     public DecimalContext(Heap heap)
         : base(Type)
     {
-        Meter = heap.Meter;
+        Heap = heap;
         heap.Meter.Work(20);
         heap.Meter.Take(1000);
         _flags = new DictObject(heap);
@@ -73,11 +73,10 @@ internal sealed class DecimalContext : LibraryObject
         set => _rounding = (int)value;
     }
 
-    /// <summary>
-    /// The meter of the program that owns the context. It is charged when the precision, rather than an operand,
-    /// determines the size of a number.
-    /// </summary>
-    public Meter Meter { get; private set; } = null!;
+    /// <summary>The heap of the program that owns the context, which pays for the operations under it.</summary>
+    public Heap Heap { get; private set; } = null!;
+
+    public Meter Meter => Heap.Meter;
 
     public DictObject Flags => _flags!;
 
@@ -88,7 +87,7 @@ internal sealed class DecimalContext : LibraryObject
     public override void VisitFields(IFieldVisitor fields)
     {
         if (fields.IsReading)
-            Meter = fields.Meter;
+            Heap = fields.Heap;
         fields.Visit(ref Precision);
         fields.Visit(ref _rounding);
         fields.Visit(ref Emin);
@@ -225,9 +224,7 @@ internal sealed class DecimalContext : LibraryObject
         Signal("Overflow");
         SignalRounding(isExact: false);
         bool roundsTowardZero = Round(19, 1, number.IsNegative, Rounding, out _).IsOne;
-        return roundsTowardZero
-            ? Largest(number.IsNegative)
-            : new DecimalObject(number.IsNegative, 0, 0, DecimalKind.Infinite);
+        return roundsTowardZero ? Largest(number.IsNegative) : DecimalObject.Infinity(number.IsNegative);
     }
 
     public DecimalObject Largest(bool isNegative)

@@ -6,13 +6,13 @@ namespace Iridium.Palladium.Library.Modules.Decimals;
 /// <summary>
 /// Roots, powers and logarithms. They are computed in fixed point with extra digits and rounded once.
 /// </summary>
+[ChargedByCaller("The operands, with DecimalObject.Charge. The functions charge for the precision themselves.")]
 internal static class DecimalFunctions
 {
     /// <summary>The number of guard digits.</summary>
     private const int Guard = 12;
 
-    [ChargedByCaller("The operand, with DecimalObject.Charge.")]
-    public static DecimalObject Sqrt(Heap heap, DecimalContext context, DecimalObject number)
+    public static DecimalObject Sqrt(DecimalContext context, DecimalObject number)
     {
         if (DecimalArithmetic.FindSpecial(context, number) is { } special)
             return special;
@@ -22,7 +22,7 @@ internal static class DecimalFunctions
             return context.Invalid();
         if (!number.IsFinite)
             return number;
-        long precision = ChargePrecision(heap.Meter, context.Precision);
+        long precision = ChargePrecision(context.Meter, context.Precision);
         long ideal = number.Exponent >> 1;
         long exponent = ideal - precision - 1;
         exponent = Math.Min(exponent, ideal - precision - 1 + PowersOfTen.CountDigits(number.Digits) / 2);
@@ -38,8 +38,7 @@ internal static class DecimalFunctions
         return FinishHalfEven(context, new DecimalObject(false, root, exponent));
     }
 
-    [ChargedByCaller("The operand, with DecimalObject.Charge.")]
-    public static DecimalObject Exp(Heap heap, DecimalContext context, DecimalObject number)
+    public static DecimalObject Exp(DecimalContext context, DecimalObject number)
     {
         if (DecimalArithmetic.FindSpecial(context, number) is { } special)
             return special;
@@ -48,45 +47,35 @@ internal static class DecimalFunctions
         if (number.IsZero)
             return new DecimalObject(false, 1, 0);
         if (number.Adjusted > 7)
-        {
-            return FinishHalfEven(
-                context,
-                number.IsNegative
-                    ? new DecimalObject(false, 1, -10 * DecimalContext.MaxExponent)
-                    : new DecimalObject(false, 1, 10 * DecimalContext.MaxExponent)
-            );
-        }
-        int places = (int)ChargeSeries(heap.Meter, context.Precision) + Guard;
+            return FinishHalfEven(context, BeyondRange(isNegative: false, number.IsNegative ? -1 : 1));
+        int places = (int)ChargeSeries(context.Meter, context.Precision) + Guard;
         return FinishHalfEven(context, ExpFixed(ToFixed(number, places + 10), places + 10, places));
     }
 
-    [ChargedByCaller("The operand, with DecimalObject.Charge.")]
-    public static DecimalObject Ln(Heap heap, DecimalContext context, DecimalObject number)
+    public static DecimalObject Ln(DecimalContext context, DecimalObject number)
     {
         if (FindLogarithm(context, number) is { } special)
             return special;
         if (DecimalObject.Compare(number, new DecimalObject(false, 1, 0)) == 0)
             return new DecimalObject(false, 0, 0);
-        int places = LogarithmPlaces(heap.Meter, context, number);
+        int places = LogarithmPlaces(context, number);
         return FinishHalfEven(context, FromFixed(LnFixed(number, places), places));
     }
 
-    [ChargedByCaller("The operand, with DecimalObject.Charge.")]
-    public static DecimalObject Log10(Heap heap, DecimalContext context, DecimalObject number)
+    public static DecimalObject Log10(DecimalContext context, DecimalObject number)
     {
         if (FindLogarithm(context, number) is { } special)
             return special;
         (BigInteger digits, long exponent) = DecimalArithmetic.Strip(number.Digits, number.Exponent, long.MaxValue);
         if (digits.IsOne)
             return context.Finish(new DecimalObject(exponent < 0, Math.Abs(exponent), 0));
-        int places = LogarithmPlaces(heap.Meter, context, number);
+        int places = LogarithmPlaces(context, number);
         BigInteger result =
             LnFixed(number, places) * PowersOfTen.Of(places) / LnFixed(new DecimalObject(false, 10, 0), places);
         return FinishHalfEven(context, FromFixed(result, places));
     }
 
-    [ChargedByCaller("The operands, with DecimalObject.Charge.")]
-    public static DecimalObject Power(Heap heap, DecimalContext context, DecimalObject number, DecimalObject exponent)
+    public static DecimalObject Power(DecimalContext context, DecimalObject number, DecimalObject exponent)
     {
         if (DecimalArithmetic.FindSpecial(context, number, exponent) is { } special)
             return special;
@@ -98,7 +87,7 @@ internal static class DecimalFunctions
         BigInteger whole =
             !isInteger || exponent.Adjusted > 18 ? 0
             : exponent.Exponent >= 0 ? exponent.Digits * PowersOfTen.Of(exponent.Exponent)
-            : exponent.Digits / PowersOfTen.Of(heap.Meter, -exponent.Exponent);
+            : exponent.Digits / PowersOfTen.Of(context.Meter, -exponent.Exponent);
         bool isNegative = number.IsNegative && isInteger && !whole.IsEven;
         if (number.IsNegative && !isInteger && !number.IsZero)
             return context.Invalid();
@@ -106,7 +95,7 @@ internal static class DecimalFunctions
         {
             return number.IsZero != exponent.IsNegative
                 ? new DecimalObject(isNegative, 0, 0)
-                : new DecimalObject(isNegative, 0, 0, DecimalKind.Infinite);
+                : DecimalObject.Infinity(isNegative);
         }
         DecimalObject size = number.WithSign(false);
         int order = DecimalObject.Compare(size, new DecimalObject(false, 1, 0));
@@ -116,16 +105,16 @@ internal static class DecimalFunctions
                 : new DecimalObject(false, 0, 0);
         bool hasSizeOne = order == 0 && size.Exponent == 0;
         if (isInteger && (hasSizeOne || exponent.Adjusted < 6))
-            return PowerOfInteger(heap, context, number, (int)(whole % 1_000_000), exponent.IsNegative);
-        int places = (int)ChargeSeries(heap.Meter, context.Precision) + Guard;
+            return PowerOfInteger(context, number, (int)(whole % 1_000_000), exponent.IsNegative);
+        int places = (int)ChargeSeries(context.Meter, context.Precision) + Guard;
         int more = places + (int)Math.Clamp(exponent.Adjusted, 0, 30) + 10;
         BigInteger product = LnFixed(size, more) * (exponent.IsNegative ? -exponent.Digits : exponent.Digits);
         product =
             exponent.Exponent >= 0
                 ? product * PowersOfTen.Of(Math.Min(exponent.Exponent, 40))
-                : product / PowersOfTen.Of(heap.Meter, -exponent.Exponent);
+                : product / PowersOfTen.Of(context.Meter, -exponent.Exponent);
         if (BigInteger.Abs(product) > PowersOfTen.Of(more + 8))
-            return context.Finish(new DecimalObject(isNegative, 1, product.Sign * 10 * DecimalContext.MaxExponent));
+            return context.Finish(BeyondRange(isNegative, product.Sign));
         // Without the last guard digits, so that an exact result such as 4 ** 0.5 is not rounded down from just below.
         DecimalObject near = ExpFixed(product, more, places).WithSign(isNegative);
         context.SignalRounding(isExact: false);
@@ -136,9 +125,7 @@ internal static class DecimalFunctions
     /// Computes a power by repeated squaring. Results that fit are exact. Others are rounded along the way, with extra
     /// digits.
     /// </summary>
-    [ChargedByCaller("The operands, with DecimalObject.Charge.")]
     private static DecimalObject PowerOfInteger(
-        Heap heap,
         DecimalContext context,
         DecimalObject number,
         int exponent,
@@ -150,18 +137,14 @@ internal static class DecimalFunctions
             !isInverse && number.SmallDigits > 0 && (long)number.DigitCount * exponent <= maxExactDigits;
         if (hasShortResult && Math.Abs(number.Exponent) <= DecimalObject.MaxExponent)
         {
-            heap.Meter.Work(8);
-            return context.Finish(
-                new DecimalObject(
-                    number.IsNegative && exponent % 2 == 1,
-                    IntegerArithmetic.Power(heap.Meter, number.SmallDigits, exponent),
-                    number.Exponent * exponent
-                )
-            );
+            context.Meter.Work(8);
+            BigInteger digits = IntegerArithmetic.Power(context.Meter, number.SmallDigits, exponent);
+            bool isNegative = number.IsNegative && exponent % 2 == 1;
+            return context.Finish(new DecimalObject(isNegative, digits, number.Exponent * exponent));
         }
-        var work = new DecimalContext(heap)
+        var work = new DecimalContext(context.Heap)
         {
-            Precision = ChargePrecision(heap.Meter, context.Precision) + Guard,
+            Precision = ChargePrecision(context.Meter, context.Precision) + Guard,
             Emin = -10 * DecimalContext.MaxExponent,
             Emax = 10 * DecimalContext.MaxExponent,
         };
@@ -171,18 +154,17 @@ internal static class DecimalFunctions
         for (DecimalObject power = number; exponent > 0; exponent >>= 1)
         {
             if ((exponent & 1) != 0)
-                result = DecimalArithmetic.Multiply(heap, work, result, power);
+                result = DecimalArithmetic.Multiply(work, result, power);
             if (exponent > 1)
-                power = DecimalArithmetic.Multiply(heap, work, power, power);
+                power = DecimalArithmetic.Multiply(work, power, power);
         }
         if (!result.IsFinite)
             result = new DecimalObject(result.IsNegative, 1, work.Emax);
         if (isInverse)
-            return DecimalArithmetic.Divide(heap, context, new DecimalObject(false, 1, 0), result);
+            return DecimalArithmetic.Divide(context, new DecimalObject(false, 1, 0), result);
         return context.Finish(result);
     }
 
-    [ChargedByCaller("The operand, with DecimalObject.Charge.")]
     private static DecimalObject FinishHalfEven(DecimalContext context, DecimalObject number)
     {
         DecimalRounding rounding = context.Rounding;
@@ -196,6 +178,10 @@ internal static class DecimalFunctions
             context.Rounding = rounding;
         }
     }
+
+    /// <summary>A number that overflows, or for a negative direction underflows, when it is rounded.</summary>
+    private static DecimalObject BeyondRange(bool isNegative, int direction) =>
+        new(isNegative, 1, direction * 10 * DecimalContext.MaxExponent);
 
     /// <summary>The work grows faster than the square of the digits.</summary>
     private static long ChargePrecision(Meter meter, long precision)
@@ -220,22 +206,21 @@ internal static class DecimalFunctions
         if (DecimalArithmetic.FindSpecial(context, number) is { } special)
             return special;
         if (number.IsZero)
-            return new DecimalObject(true, 0, 0, DecimalKind.Infinite);
+            return DecimalObject.Infinity(true);
         if (number.IsNegative)
             return context.Invalid();
         return number.IsFinite ? null : number;
     }
 
     /// <summary>Near 1, the logarithm has many leading zeros.</summary>
-    private static int LogarithmPlaces(Meter meter, DecimalContext context, DecimalObject number)
+    private static int LogarithmPlaces(DecimalContext context, DecimalObject number)
     {
-        int places = (int)ChargeSeries(meter, context.Precision) + Guard;
+        int places = (int)ChargeSeries(context.Meter, context.Precision) + Guard;
         return number.Adjusted is 0 or -1
-            ? (int)ChargeSeries(meter, places + PowersOfTen.CountDigits(number.Digits))
+            ? (int)ChargeSeries(context.Meter, places + PowersOfTen.CountDigits(number.Digits))
             : places;
     }
 
-    [ChargedByCaller("The operand and the places.")]
     private static BigInteger ToFixed(DecimalObject number, int places)
     {
         long shift = number.Exponent + places;
@@ -252,7 +237,6 @@ internal static class DecimalFunctions
     /// <param name="number">A fixed-point number.</param>
     /// <param name="places">Its number of decimal places.</param>
     /// <param name="digits">The significant digits of the result.</param>
-    [ChargedByCaller("The places, with ChargeSeries.")]
     private static DecimalObject ExpFixed(BigInteger number, int places, int digits)
     {
         BigInteger one = PowersOfTen.Of(places);
@@ -282,7 +266,6 @@ internal static class DecimalFunctions
     /// Returns the natural logarithm of a positive number, in fixed point with <paramref name="places"/> decimal
     /// places.
     /// </summary>
-    [ChargedByCaller("The places, with ChargeSeries.")]
     private static BigInteger LnFixed(DecimalObject number, int places)
     {
         int more = places + 10;
@@ -303,7 +286,6 @@ internal static class DecimalFunctions
     }
 
     /// <summary>Uses the atanh series: <c>2 * (t + t^3/3 + …)</c> with <c>t = (x - 1) / (x + 1)</c>.</summary>
-    [ChargedByCaller("The places, with ChargeSeries.")]
     private static BigInteger LogarithmNearOne(BigInteger number, BigInteger one)
     {
         BigInteger part = (number - one) * one / (number + one);

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Numerics;
 using Iridium.Vm.Values;
 
@@ -6,14 +7,9 @@ namespace Iridium.Palladium.Library.Modules.Decimals;
 /// <summary>Members of <c>Decimal</c>.</summary>
 internal static class DecimalMembers
 {
-    private delegate DecimalObject Operation(
-        Heap heap,
-        DecimalContext context,
-        DecimalObject left,
-        DecimalObject right
-    );
+    private delegate DecimalObject Operation(DecimalContext context, DecimalObject left, DecimalObject right);
 
-    private delegate DecimalObject Function(Heap heap, DecimalContext context, DecimalObject number);
+    private delegate DecimalObject Function(DecimalContext context, DecimalObject number);
 
     public static MemberTable Table { get; } = Make();
 
@@ -39,16 +35,16 @@ internal static class DecimalMembers
                 (ref call) => call.NewString(DecimalText.Of(call.Heap, ChargedSelf(ref call), true))
             },
             { "__bool__", "self, /", (ref call) => !ChargedSelf(ref call).IsZero },
-            { "__int__", "self, /", (ref call) => ToInteger(ChargedExpansion(ref call), DecimalRounding.Down) },
-            { "__trunc__", "self, /", (ref call) => ToInteger(ChargedExpansion(ref call), DecimalRounding.Down) },
-            { "__floor__", "self, /", (ref call) => ToInteger(ChargedExpansion(ref call), DecimalRounding.Floor) },
-            { "__ceil__", "self, /", (ref call) => ToInteger(ChargedExpansion(ref call), DecimalRounding.Ceiling) },
+            { "__int__", "self, /", (ref call) => ToInteger(ref call, DecimalRounding.Down) },
+            { "__trunc__", "self, /", (ref call) => ToInteger(ref call, DecimalRounding.Down) },
+            { "__floor__", "self, /", (ref call) => ToInteger(ref call, DecimalRounding.Floor) },
+            { "__ceil__", "self, /", (ref call) => ToInteger(ref call, DecimalRounding.Ceiling) },
             { "__round__", "self, n=None, /", Round },
             { "__float__", "self, /", (ref call) => ToFloat(call.Heap, ChargedSelf(ref call)) },
             { "__complex__", "self, /", (ref call) => new ComplexObject(ToFloat(call.Heap, ChargedSelf(ref call))) },
-            { "__neg__", "self, /", Of((_, context, number) => Signed(context, number, !number.IsNegative)) },
-            { "__pos__", "self, /", Of((_, context, number) => Signed(context, number, number.IsNegative)) },
-            { "__abs__", "self, /", Of((_, context, number) => context.Finish(number.WithSign(false))) },
+            { "__neg__", "self, /", Of((context, number) => Signed(context, number, !number.IsNegative)) },
+            { "__pos__", "self, /", Of((context, number) => Signed(context, number, number.IsNegative)) },
+            { "__abs__", "self, /", Of((context, number) => context.Finish(number.WithSign(false))) },
             { "__divmod__", "self, other, /", (ref call) => DivMod(ref call, false) },
             { "__rdivmod__", "self, other, /", (ref call) => DivMod(ref call, true) },
             { "__pow__", "self, other, modulo=None, /", PowerModulo },
@@ -63,8 +59,8 @@ internal static class DecimalMembers
             { "ln", "self, context=None", Of(DecimalFunctions.Ln) },
             { "log10", "self, context=None", Of(DecimalFunctions.Log10) },
             { "logb", "self, context=None", Of(Magnitude) },
-            { "next_plus", "self, context=None", Of((_, context, number) => Next(context, number, false)) },
-            { "next_minus", "self, context=None", Of((_, context, number) => Next(context, number, true)) },
+            { "next_plus", "self, context=None", Of((context, number) => Next(context, number, false)) },
+            { "next_minus", "self, context=None", Of((context, number) => Next(context, number, true)) },
             { "as_tuple", "self, /", (ref call) => DecimalTuple.Of(call.Meter, ChargedSelf(ref call)) },
             { "as_integer_ratio", "self, /", Ratio },
             {
@@ -72,54 +68,20 @@ internal static class DecimalMembers
                 "self, /",
                 (ref call) => ChargedSelf(ref call).IsFinite ? ChargedSelf(ref call).Adjusted : 0
             },
-            {
-                "compare",
-                "self, other, context=None",
-                Between(
-                    (_, context, left, right) =>
-                        DecimalArithmetic.FindSpecial(context, left, right)
-                        ?? new DecimalObject(
-                            DecimalObject.Compare(left, right) < 0,
-                            Math.Abs(DecimalObject.Compare(left, right)),
-                            0
-                        )
-                )
-            },
-            {
-                "max",
-                "self, other, context=None",
-                Between((_, context, left, right) => Choose(context, left, right, 1))
-            },
-            {
-                "min",
-                "self, other, context=None",
-                Between((_, context, left, right) => Choose(context, left, right, -1))
-            },
+            { "compare", "self, other, context=None", Between(Compare) },
+            { "max", "self, other, context=None", Between((context, left, right) => Choose(context, left, right, 1)) },
+            { "min", "self, other, context=None", Between((context, left, right) => Choose(context, left, right, -1)) },
             { "remainder_near", "self, other, context=None", Between(RemainderNear) },
             { "scaleb", "self, other, context=None", Between(Scale) },
-            {
-                "same_quantum",
-                "self, other, context=None",
-                (ref call) =>
-                    Other(ref call, 1) is { } other
-                    && (
-                        ChargedSelf(ref call).IsFinite && other.IsFinite
-                            ? other.Exponent == ChargedSelf(ref call).Exponent
-                            : other.Kind == ChargedSelf(ref call).Kind
-                    )
-            },
-            { "fma", "self, other, third, context=None", (ref call) => Charged(ref call, MultiplyAndAdd(ref call)) },
+            { "same_quantum", "self, other, context=None", HasSameQuantum },
+            { "fma", "self, other, third, context=None", MultiplyAndAdd },
             { "copy_abs", "self, /", (ref call) => ChargedSelf(ref call).WithSign(false) },
             {
                 "copy_negate",
                 "self, /",
                 (ref call) => ChargedSelf(ref call).WithSign(!ChargedSelf(ref call).IsNegative)
             },
-            {
-                "copy_sign",
-                "self, other, context=None",
-                Between((_, _, left, right) => left.WithSign(right.IsNegative))
-            },
+            { "copy_sign", "self, other, context=None", Between((_, left, right) => left.WithSign(right.IsNegative)) },
             { "conjugate", "self, /", (ref call) => call[0] },
             { "canonical", "self, /", (ref call) => call[0] },
             { "real", (ref call) => call[0] },
@@ -142,20 +104,12 @@ internal static class DecimalMembers
             { "__copy__", "self, /", (ref call) => call[0] },
             { "__deepcopy__", "self, memo, /", (ref call) => call[0] },
         };
-        AddOperator(table, "add", byZero: null, (_, context, left, right) =>
-            DecimalArithmetic.Add(context, left, right)
-        );
-        AddOperator(table, "sub", byZero: null, (_, context, left, right) =>
-            DecimalArithmetic.Subtract(context, left, right)
-        );
-        AddOperator(table, "mul", byZero: null, DecimalArithmetic.Multiply);
-        AddOperator(table, "truediv", "DivisionByZero", DecimalArithmetic.Divide);
-        AddOperator(table, "floordiv", "DivisionByZero", (heap, context, left, right) =>
-            DecimalArithmetic.IntegerDivide(heap.Meter, context, left, right, wantsRest: false).Quotient
-        );
-        AddOperator(table, "mod", "InvalidOperation", (heap, context, left, right) =>
-            DecimalArithmetic.IntegerDivide(heap.Meter, context, left, right, wantsQuotient: false).Remainder
-        );
+        AddOperator(table, "add", DecimalArithmetic.Add);
+        AddOperator(table, "sub", DecimalArithmetic.Subtract);
+        AddOperator(table, "mul", DecimalArithmetic.Multiply);
+        AddOperator(table, "truediv", DecimalArithmetic.Divide, byZero: "DivisionByZero");
+        AddOperator(table, "floordiv", Quotient, byZero: "DivisionByZero");
+        AddOperator(table, "mod", Remainder, byZero: "InvalidOperation");
         table.AddClassMethod("from_float", "cls, f, /", (ref call) => DecimalObject.Of(call[1]) is { } number
                 ? call[0].Ref == number.Class
                     ? Charged(ref call, number)
@@ -176,8 +130,8 @@ internal static class DecimalMembers
     private static void AddOperator(
         MemberTable table,
         [Bounded("A literal.")] string name,
-        string? byZero,
-        Operation operation
+        Operation operation,
+        string? byZero = null
     )
     {
         table.Add($"__{name}__", "self, other, /", Operator(operation, isReflected: false, byZero));
@@ -200,8 +154,21 @@ internal static class DecimalMembers
                 if (isTrapped)
                     return default;
             }
-            return Charged(ref call, operation(call.Heap, context, left, right));
+            return Charged(ref call, operation(context, left, right));
         };
+
+    [ChargedByCaller("The operands, with DecimalObject.Charge.")]
+    private static DecimalObject Quotient(DecimalContext context, DecimalObject left, DecimalObject right) =>
+        DecimalArithmetic.IntegerDivide(context, left, right, wantsRest: false).Quotient;
+
+    [ChargedByCaller("The operands, with DecimalObject.Charge.")]
+    private static DecimalObject Remainder(DecimalContext context, DecimalObject left, DecimalObject right) =>
+        DecimalArithmetic.IntegerDivide(context, left, right, wantsQuotient: false).Remainder;
+
+    [ChargedByCaller("The operands, with DecimalObject.Charge.")]
+    private static DecimalObject Compare(DecimalContext context, DecimalObject left, DecimalObject right) =>
+        DecimalArithmetic.FindSpecial(context, left, right)
+        ?? DecimalObject.Of((Value)DecimalObject.Compare(left, right))!;
 
     /// <summary>Charges for a new number, and for the object that holds its digits.</summary>
     public static Value Charged(ref NativeCall call, DecimalObject result)
@@ -209,15 +176,6 @@ internal static class DecimalMembers
         call.Meter.Take(result.Bytes);
         call.Meter.TakeWithoutFuel(result.DigitsBytes);
         return result.Charge(call.Meter);
-    }
-
-    /// <summary>
-    /// Charges for the memory of a new coefficient, which the charge for a native function's result does not cover.
-    /// </summary>
-    private static DecimalObject WithDigitsTaken(Meter meter, DecimalObject result)
-    {
-        meter.TakeWithoutFuel(result.DigitsBytes);
-        return result;
     }
 
     /// <summary>Converts an operand. A decimal or an integer is allowed, but not a float.</summary>
@@ -229,15 +187,11 @@ internal static class DecimalMembers
         ?? throw ProgramErrors.Type($"conversion from {call[index].TypeName} to Decimal is not supported");
 
     private static Native Of(Function function) =>
-        (ref call) =>
-            Charged(ref call, function(call.Heap, ContextArgument(ref call, call.Count - 1), ChargedSelf(ref call)));
+        (ref call) => Charged(ref call, function(ContextArgument(ref call, call.Count - 1), ChargedSelf(ref call)));
 
     private static Native Between(Operation operation) =>
         (ref call) =>
-            Charged(
-                ref call,
-                operation(call.Heap, ContextArgument(ref call, 2), ChargedSelf(ref call), Other(ref call, 1))
-            );
+            Charged(ref call, operation(ContextArgument(ref call, 2), ChargedSelf(ref call), Other(ref call, 1)));
 
     /// <summary>Returns the context argument, or the current context.</summary>
     private static DecimalContext ContextArgument(ref NativeCall call, int index) =>
@@ -284,15 +238,18 @@ internal static class DecimalMembers
         return ChargedSelf(ref call);
     }
 
+    private static Value ToInteger(ref NativeCall call, DecimalRounding rounding) =>
+        Value.Of(ToInteger(ChargedExpansion(ref call), rounding));
+
     [ChargedByCaller("The operand, and the zeros that its exponent stands for.")]
-    public static Value ToInteger(DecimalObject number, DecimalRounding rounding)
+    private static BigInteger ToInteger(DecimalObject number, DecimalRounding rounding)
     {
         if (number.IsNan)
             throw ProgramErrors.Value("cannot convert NaN to integer");
         if (!number.IsFinite)
             throw ProgramErrors.Overflow("cannot convert Infinity to integer");
         BigInteger digits = DecimalArithmetic.Rescale(number, 0, rounding).Digits;
-        return Value.Of(number.IsNegative ? -digits : digits);
+        return number.IsNegative ? -digits : digits;
     }
 
     [ChargedByCaller("The operand, with DecimalObject.Charge.")]
@@ -304,18 +261,8 @@ internal static class DecimalMembers
             throw ProgramErrors.Value("cannot convert signaling NaN to float");
         if (number.IsNan)
             return Math.CopySign(double.NaN, number.IsNegative ? -1 : 1);
-        return double.Parse(
-            DecimalText.Of(heap, number).Replace("Infinity", "∞"),
-            System.Globalization.NumberStyles.Float,
-            Numbers
-        );
+        return double.Parse(DecimalText.Of(heap, number), CultureInfo.InvariantCulture);
     }
-
-    private static readonly System.Globalization.NumberFormatInfo Numbers = new()
-    {
-        PositiveInfinitySymbol = "∞",
-        NegativeInfinitySymbol = "-∞",
-    };
 
     [ChargedByCaller("The operand, with DecimalObject.Charge.")]
     private static DecimalObject Signed(DecimalContext context, DecimalObject number, bool isNegative) =>
@@ -323,17 +270,17 @@ internal static class DecimalMembers
         ?? context.Finish(number.WithSign(isNegative && (!number.IsZero || context.Rounding == DecimalRounding.Floor)));
 
     [ChargedByCaller("The operand, with DecimalObject.Charge.")]
-    private static DecimalObject Magnitude(Heap heap, DecimalContext context, DecimalObject number)
+    private static DecimalObject Magnitude(DecimalContext context, DecimalObject number)
     {
         if (number.IsZero)
-            return DecimalArithmetic.Divide(heap, context, new DecimalObject(true, 1, 0), number.WithSign(false));
+            return DecimalArithmetic.Divide(context, new DecimalObject(true, 1, 0), number.WithSign(false));
         return number.IsFinite
             ? new DecimalObject(number.Adjusted < 0, Math.Abs(number.Adjusted), 0)
             : number.WithSign(false);
     }
 
     [ChargedByCaller("The operands, with DecimalObject.Charge.")]
-    private static DecimalObject Scale(Heap heap, DecimalContext context, DecimalObject number, DecimalObject power)
+    private static DecimalObject Scale(DecimalContext context, DecimalObject number, DecimalObject power)
     {
         if (DecimalArithmetic.FindSpecial(context, number, power) is { } special)
             return special;
@@ -347,14 +294,10 @@ internal static class DecimalMembers
     {
         DecimalObject number = ChargedSelf(ref call);
         if (call[1].IsNone)
-            return ToInteger(ChargedExpansion(ref call), DecimalRounding.HalfEven);
-        long places = call.Integer(1);
-        return WithDigitsTaken(
-            call.Meter,
-            DecimalArithmetic
-                .Quantize(Context(ref call), number, new DecimalObject(false, 1, -places), Context(ref call).Rounding)
-                .Charge(call.Meter)
-        );
+            return ToInteger(ref call, DecimalRounding.HalfEven);
+        var pattern = new DecimalObject(false, 1, -call.Integer(1));
+        DecimalContext context = Context(ref call);
+        return Charged(ref call, DecimalArithmetic.Quantize(context, number, pattern, context.Rounding));
     }
 
     private static DecimalRounding ReadRounding(ref NativeCall call, int index, DecimalContext context) =>
@@ -364,10 +307,8 @@ internal static class DecimalMembers
     {
         DecimalContext context = ContextArgument(ref call, 3);
         DecimalObject pattern = Other(ref call, 1);
-        return Charged(
-            ref call,
-            DecimalArithmetic.Quantize(context, ChargedSelf(ref call), pattern, ReadRounding(ref call, 2, context))
-        );
+        DecimalRounding rounding = ReadRounding(ref call, 2, context);
+        return Charged(ref call, DecimalArithmetic.Quantize(context, ChargedSelf(ref call), pattern, rounding));
     }
 
     private static Value ToIntegral(ref NativeCall call)
@@ -376,15 +317,13 @@ internal static class DecimalMembers
         if (!number.IsFinite || number.Exponent >= 0)
             return number;
         DecimalContext context = ContextArgument(ref call, 2);
-        DecimalObject whole = WithDigitsTaken(
-            call.Meter,
-            DecimalArithmetic.Rescale(number, 0, ReadRounding(ref call, 1, context))
-        );
+        DecimalObject whole = DecimalArithmetic.Rescale(number, 0, ReadRounding(ref call, 1, context));
+        call.Meter.TakeWithoutFuel(whole.DigitsBytes);
         return call.Function!.Name == "to_integral_exact" ? DecimalArithmetic.Signaled(context, number, whole) : whole;
     }
 
     [ChargedByCaller("The operand, with DecimalObject.Charge.")]
-    private static DecimalObject Normalize(Heap heap, DecimalContext context, DecimalObject number)
+    private static DecimalObject Normalize(DecimalContext context, DecimalObject number)
     {
         number = context.Finish(number);
         if (!number.IsFinite)
@@ -400,13 +339,9 @@ internal static class DecimalMembers
         if (Operand(call.Meter, call[1]) is not { } other)
             return SingletonObject.NotImplemented;
         DecimalObject self = ChargedSelf(ref call);
-        (DecimalObject quotient, DecimalObject rest) = DecimalArithmetic.IntegerDivide(
-            call.Meter,
-            Context(ref call),
-            isReflected ? other : self,
-            isReflected ? self : other
-        );
-        return new TupleObject(WithDigitsTaken(call.Meter, quotient), WithDigitsTaken(call.Meter, rest));
+        (DecimalObject left, DecimalObject right) = isReflected ? (other, self) : (self, other);
+        (DecimalObject quotient, DecimalObject rest) = DecimalArithmetic.IntegerDivide(Context(ref call), left, right);
+        return new TupleObject(Charged(ref call, quotient), Charged(ref call, rest));
     }
 
     private static Value PowerModulo(ref NativeCall call)
@@ -414,24 +349,17 @@ internal static class DecimalMembers
         if (Operand(call.Meter, call[1]) is not { } exponent)
             return SingletonObject.NotImplemented;
         if (call[2].IsNone)
-            return Charged(
-                ref call,
-                DecimalFunctions.Power(call.Heap, Context(ref call), ChargedSelf(ref call), exponent)
-            );
+            return Charged(ref call, DecimalFunctions.Power(Context(ref call), ChargedSelf(ref call), exponent));
         if (Operand(call.Meter, call[2]) is not { } modulus)
             return SingletonObject.NotImplemented;
         if (exponent.IsNegative || modulus.IsZero || modulus.Adjusted >= Context(ref call).Precision)
             return Context(ref call).Invalid();
         PowersOfTen.Charge(call.Meter, Math.Abs(exponent.Exponent) + Math.Abs(modulus.Exponent));
-        BigInteger value = PlainData.Integer(ToInteger(ChargedExpansion(ref call), DecimalRounding.Down));
-        bool isNegative = value.Sign < 0 && !PlainData.Integer(ToInteger(exponent, DecimalRounding.Down)).IsEven;
-        BigInteger result = IntegerArithmetic.Power(
-            call.Meter,
-            BigInteger.Abs(value),
-            PlainData.Integer(ToInteger(exponent, DecimalRounding.Down)),
-            BigInteger.Abs(PlainData.Integer(ToInteger(modulus, DecimalRounding.Down)))
-        );
-        return new DecimalObject(isNegative && !result.IsZero, result, 0);
+        BigInteger value = ToInteger(ChargedExpansion(ref call), DecimalRounding.Down);
+        BigInteger power = ToInteger(exponent, DecimalRounding.Down);
+        BigInteger divisor = BigInteger.Abs(ToInteger(modulus, DecimalRounding.Down));
+        BigInteger result = IntegerArithmetic.Power(call.Meter, BigInteger.Abs(value), power, divisor);
+        return new DecimalObject(value.Sign < 0 && !power.IsEven && !result.IsZero, result, 0);
     }
 
     [ChargedByCaller("The operand, with DecimalObject.Charge.")]
@@ -479,16 +407,9 @@ internal static class DecimalMembers
     }
 
     [ChargedByCaller("The operands, with DecimalObject.Charge.")]
-    private static DecimalObject RemainderNear(
-        Heap heap,
-        DecimalContext context,
-        DecimalObject left,
-        DecimalObject right
-    )
+    private static DecimalObject RemainderNear(DecimalContext context, DecimalObject left, DecimalObject right)
     {
-        DecimalObject rest = DecimalArithmetic
-            .IntegerDivide(heap.Meter, context, left, right, wantsQuotient: false)
-            .Remainder;
+        DecimalObject rest = Remainder(context, left, right);
         if (!rest.IsFinite || !right.IsFinite)
             return rest;
         DecimalObject size = right.WithSign(rest.IsNegative);
@@ -496,29 +417,20 @@ internal static class DecimalMembers
             DecimalArithmetic.Add(context, rest, rest).WithSign(false),
             size.WithSign(false)
         );
-        bool isOdd =
-            half == 0 && !DecimalArithmetic.IntegerDivide(heap.Meter, context, left, right).Quotient.Digits.IsEven;
+        bool isOdd = half == 0 && !DecimalArithmetic.IntegerDivide(context, left, right).Quotient.Digits.IsEven;
         return half > 0 || isOdd ? DecimalArithmetic.Subtract(context, rest, size) : rest;
     }
 
-    private static DecimalObject MultiplyAndAdd(ref NativeCall call)
+    private static Value MultiplyAndAdd(ref NativeCall call)
     {
         DecimalObject self = ChargedSelf(ref call);
         DecimalObject other = Other(ref call, 1);
-        if (!self.IsFinite || !other.IsFinite)
-        {
-            return DecimalArithmetic.Add(
-                ContextArgument(ref call, 3),
-                DecimalArithmetic.Multiply(call.Heap, ContextArgument(ref call, 3), self, other),
-                Other(ref call, 2)
-            );
-        }
-        var product = new DecimalObject(
-            self.IsNegative != other.IsNegative,
-            IntegerArithmetic.Multiply(call.Meter, self.Digits, other.Digits),
-            self.Exponent + other.Exponent
-        );
-        return DecimalArithmetic.Add(ContextArgument(ref call, 3), product, Other(ref call, 2));
+        DecimalContext context = ContextArgument(ref call, 3);
+        DecimalObject product =
+            self.IsFinite && other.IsFinite
+                ? DecimalArithmetic.ExactProduct(call.Meter, self, other)
+                : DecimalArithmetic.Multiply(context, self, other);
+        return Charged(ref call, DecimalArithmetic.Add(context, product, Other(ref call, 2)));
     }
 
     [ChargedByCaller("The operand, with DecimalObject.Charge.")]
@@ -532,5 +444,11 @@ internal static class DecimalMembers
             : number.Adjusted < context.Emin ? "Subnormal"
             : "Normal";
         return (number.IsNegative ? "-" : "+") + name;
+    }
+
+    private static Value HasSameQuantum(ref NativeCall call)
+    {
+        (DecimalObject self, DecimalObject other) = (ChargedSelf(ref call), Other(ref call, 1));
+        return self.IsFinite && other.IsFinite ? other.Exponent == self.Exponent : other.Kind == self.Kind;
     }
 }

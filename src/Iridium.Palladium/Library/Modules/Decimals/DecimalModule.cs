@@ -5,6 +5,15 @@ namespace Iridium.Palladium.Library.Modules.Decimals;
 /// <summary>The module <c>decimal</c>.</summary>
 internal static class DecimalModule
 {
+    private static readonly string[] BasicTraps =
+    [
+        "Clamped",
+        "InvalidOperation",
+        "DivisionByZero",
+        "Overflow",
+        "Underflow",
+    ];
+
     public static NativeModule Module { get; } = Make();
 
     /// <summary>Creates a context from <c>DefaultContext</c>, which the program might have changed.</summary>
@@ -22,22 +31,10 @@ internal static class DecimalModule
             { "DecimalTuple", DecimalTuple.Type },
             { "getcontext", "", (ref call) => DecimalMembers.Context(ref call) },
             { "setcontext", "context, /", SetContext },
-            { "localcontext", "ctx=None, **kwargs", (ref call) => LocalContext.Make(ref call) },
+            { "localcontext", "ctx=None, **kwargs", LocalContext.Make },
             { "DefaultContext", (ref call) => new DecimalContext(call.Heap) },
             { "ExtendedContext", (ref call) => NineDigits(call.Heap, DecimalRounding.HalfEven) },
-            {
-                "BasicContext",
-                (ref call) =>
-                    NineDigits(
-                        call.Heap,
-                        DecimalRounding.HalfUp,
-                        "Clamped",
-                        "InvalidOperation",
-                        "DivisionByZero",
-                        "Overflow",
-                        "Underflow"
-                    )
-            },
+            { "BasicContext", (ref call) => NineDigits(call.Heap, DecimalRounding.HalfUp, BasicTraps) },
             { "MAX_PREC", 999_999_999_999_999_999 },
             { "MAX_EMAX", 999_999_999_999_999_999 },
             { "MIN_EMIN", -999_999_999_999_999_999 },

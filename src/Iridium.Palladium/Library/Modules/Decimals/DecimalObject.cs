@@ -59,6 +59,8 @@ internal sealed class DecimalObject : LibraryObject
             _exponent = exponent,
         };
 
+    public static DecimalObject Infinity(bool isNegative) => new(isNegative, 0, 0, DecimalKind.Infinite);
+
     public static ClassObject Type { get; } = new("Decimal", "decimal", Classes.Object, () => new DecimalObject());
 
     public bool IsNegative => _isNegative;
@@ -148,7 +150,7 @@ internal sealed class DecimalObject : LibraryObject
         if (double.IsNaN(number))
             return new DecimalObject(false, 0, 0, DecimalKind.Nan);
         if (double.IsInfinity(number))
-            return new DecimalObject(isNegative, 0, 0, DecimalKind.Infinite);
+            return Infinity(isNegative);
         (BigInteger above, BigInteger below) = FloatArithmetic.Ratio(Math.Abs(number));
         // 1/2 is 5/10, so each fractional bit needs one decimal place.
         int places = (int)below.GetBitLength() - 1;

@@ -12,7 +12,7 @@ internal static class DecimalSignals
     );
 
     /// <summary>
-    /// The signal types by name. Those in the second line are conditions of the first and are not raised themselves.
+    /// The signal types by name. The subclasses of InvalidOperation are conditions, which are not raised themselves.
     /// </summary>
     public static IReadOnlyDictionary<string, ClassObject> Types { get; } = Make();
 
@@ -43,27 +43,24 @@ internal static class DecimalSignals
     private static Dictionary<string, ClassObject> Make()
     {
         var classes = new Dictionary<string, ClassObject> { ["DecimalException"] = Base };
+        foreach (string name in (string[])["Clamped", "InvalidOperation", "Inexact", "Rounded", "Subnormal"])
+            Add(name, Base);
+        Add("FloatOperation", Base, Classes.Of(ErrorKind.TypeError));
+        Add("DivisionByZero", Classes.Of(ErrorKind.ZeroDivisionError), Base);
+        Add("Overflow", classes["Inexact"], classes["Rounded"]);
+        Add("Underflow", classes["Inexact"], classes["Rounded"], classes["Subnormal"]);
         foreach (
-            string name in new[] { "Clamped", "InvalidOperation", "Inexact", "Rounded", "Subnormal", "FloatOperation" }
+            string name in (string[])["ConversionSyntax", "DivisionImpossible", "DivisionUndefined", "InvalidContext"]
         )
-            classes[name] = new ClassObject(name, "decimal", Base);
-        classes["DivisionByZero"] = new ClassObject(
-            "DivisionByZero",
-            "decimal",
-            Classes.Of(ErrorKind.ZeroDivisionError)
-        );
-        classes["Overflow"] = new ClassObject("Overflow", "decimal", classes["Inexact"]);
-        classes["Underflow"] = new ClassObject("Underflow", "decimal", classes["Inexact"]);
-        foreach (
-            string name in new[] { "ConversionSyntax", "DivisionImpossible", "DivisionUndefined", "InvalidContext" }
-        )
-            classes[name] = new ClassObject(name, "decimal", classes["InvalidOperation"]);
-        AddBase(classes["DivisionByZero"], Base);
-        AddBase(classes["FloatOperation"], Classes.Of(ErrorKind.TypeError));
-        AddBase(classes["Overflow"], classes["Rounded"]);
-        AddBase(classes["Underflow"], classes["Rounded"]);
-        AddBase(classes["Underflow"], classes["Subnormal"]);
+            Add(name, classes["InvalidOperation"]);
         return classes;
+
+        void Add(string name, ClassObject first, params ClassObject[] others)
+        {
+            classes[name] = new ClassObject(name, "decimal", first);
+            foreach (ClassObject other in others)
+                AddBase(classes[name], other);
+        }
     }
 
     /// <param name="second">An additional base, whose own bases the type already has.</param>

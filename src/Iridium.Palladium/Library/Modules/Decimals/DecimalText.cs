@@ -24,7 +24,7 @@ internal static class DecimalText
             rest.Equals("inf", StringComparison.OrdinalIgnoreCase)
             || rest.Equals("infinity", StringComparison.OrdinalIgnoreCase);
         if (isInfinity)
-            return new DecimalObject(isNegative, 0, 0, DecimalKind.Infinite);
+            return DecimalObject.Infinity(isNegative);
         bool isSignaling = rest.StartsWith("s", StringComparison.OrdinalIgnoreCase);
         if (rest[(isSignaling ? 1 : 0)..].StartsWith("nan", StringComparison.OrdinalIgnoreCase))
         {
@@ -101,24 +101,14 @@ internal static class DecimalText
             : Remainder(left - 1) + 1;
         string text =
             InsertPoint(heap.Meter, digits, point, out string fraction) + (fraction.Length > 0 ? "." + fraction : "");
-        return left == point
-            ? sign + text
-            : string.Create(
-                CultureInfo.InvariantCulture,
-                $"{sign}{text}E{(left - point < 0 ? "" : "+")}{left - point}"
-            );
+        return sign + text + (left == point ? "" : ExponentText('E', left - point));
     }
 
     private static string FormatSmall(Heap heap, DecimalObject number, in FormatSpecification specification)
     {
         var buffer = new TextBuffer(heap);
-        NumberText.AppendScaled(
-            ref buffer,
-            number.IsNegative,
-            number.SmallDigits,
-            (int)-number.Exponent,
-            specification
-        );
+        int places = (int)-number.Exponent;
+        NumberText.AppendScaled(ref buffer, number.IsNegative, number.SmallDigits, places, specification);
         return buffer.Finish();
     }
 
@@ -151,13 +141,10 @@ internal static class DecimalText
         PowersOfTen.Charge(heap.Meter, precision + (isFixed ? Math.Abs(number.Exponent) : 0));
         if (precision >= 0 && isFixed)
             number = DecimalArithmetic.Rescale(number, -precision, context.Rounding);
+        else if (precision >= 0 && type is 'e' or 'E')
+            number = Shorten(number, precision + 1, context.Rounding, fills: true);
         else if (precision >= 0)
-            number = Shorten(
-                number,
-                type is 'e' or 'E' ? precision + 1 : Math.Max(precision, 1),
-                context.Rounding,
-                type is 'e' or 'E'
-            );
+            number = Shorten(number, Math.Max(precision, 1), context.Rounding, fills: false);
         if (number.IsZero && number.Exponent > 0 && isFixed)
             number = new DecimalObject(number.IsNegative, 0, 0);
         string digits = ChargedDigits(heap.Meter, number);
@@ -173,12 +160,7 @@ internal static class DecimalText
         string text = whole + (fraction.Length > 0 || specification.IsAlternate ? "." + fraction : "");
         long exponent = left - point;
         if (exponent != 0 || type is 'e' or 'E')
-        {
-            text += string.Create(
-                CultureInfo.InvariantCulture,
-                $"{(type is 'e' or 'g' or 'n' ? 'e' : 'E')}{(exponent < 0 ? "" : "+")}{exponent}"
-            );
-        }
+            text += ExponentText(type is 'e' or 'g' or 'n' ? 'e' : 'E', exponent);
         if (type == '%')
             text += "%";
         bool isNegative = number.IsNegative && !(number.IsZero && specification.DropsNegativeZero);
@@ -237,6 +219,9 @@ internal static class DecimalText
     }
 
     private static long Remainder(long number) => (number % 3 + 3) % 3;
+
+    private static string ExponentText(char mark, long exponent) =>
+        string.Create(CultureInfo.InvariantCulture, $"{mark}{exponent:+0;-0}");
 
     private static string Name(Meter meter, DecimalObject number)
     {

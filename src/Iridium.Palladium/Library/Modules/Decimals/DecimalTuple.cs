@@ -66,7 +66,7 @@ internal static class DecimalTuple
         bool isNegative = parts[0].Bits == 1;
         return parts[2].String switch
         {
-            "F" => new DecimalObject(isNegative, 0, 0, DecimalKind.Infinite),
+            "F" => DecimalObject.Infinity(isNegative),
             "n" => new DecimalObject(isNegative, digits, 0, DecimalKind.Nan),
             "N" => new DecimalObject(isNegative, digits, 0, DecimalKind.SignalingNan),
             null

@@ -3,13 +3,10 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Library.Modules.Decimals;
 
 /// <summary>The result of <c>localcontext</c>: a context that applies inside a <c>with</c> block.</summary>
-internal sealed class LocalContext : LibraryObject
+internal sealed class LocalContext() : LibraryObject(Type)
 {
     private DecimalContext? _inner;
     private DecimalContext? _outer;
-
-    private LocalContext()
-        : base(Type) { }
 
     public static ClassObject Type { get; } =
         new("ContextManager", "decimal", Classes.Object, () => new LocalContext());
@@ -19,9 +16,8 @@ internal sealed class LocalContext : LibraryObject
 
     public static Value Make(ref NativeCall call)
     {
-        DecimalContext context = (
-            call[0].IsNone ? DecimalMembers.Context(ref call) : call.Object<DecimalContext>(0)
-        ).Copy(call.Heap);
+        DecimalContext original = call[0].IsNone ? DecimalMembers.Context(ref call) : call.Object<DecimalContext>(0);
+        DecimalContext context = original.Copy(call.Heap);
         DictObject options = call.Object<DictObject>(1);
         foreach (int index in options.Indexes)
             ContextMembers.Set(context, options.KeyAt(index).String!, options.ItemAt(index));
