@@ -24,4 +24,13 @@ internal static class CodePointText
             text.AppendCode(code);
         return text.Finish();
     }
+
+    /// <summary>Returns a string, or bytes as Latin-1 characters.</summary>
+    public static string Read(Meter meter, Value source) =>
+        PlainData.Unwrap(source) switch
+        {
+            { Ref: string text } => text,
+            { Ref: BytesObject or ByteArrayObject } bytes => meter.ScratchLatin1(PlainData.Bytes(bytes)),
+            _ => throw ProgramErrors.Type($"decoding to str: need a bytes-like object, {source.TypeName} found"),
+        };
 }

@@ -119,8 +119,6 @@ internal static class MatchMembers
     private static Value Expand(ref NativeCall call)
     {
         MatchObject match = Self(ref call);
-        if (PlainData.Unwrap(call[1]).Ref is not (string or BytesObject or ByteArrayObject))
-            throw ProgramErrors.Type($"decoding to str: need a bytes-like object, {call[1].TypeName} found");
         var result = new Formatting.TextBuffer(call.Heap);
         foreach (Value part in SubstitutionTemplate.Parse(call.Heap, call[1], match.Pattern.Program))
         {

@@ -4,44 +4,32 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Library.Modules.Regex;
 
 /// <summary>A match: where a pattern and its groups were found.</summary>
-internal sealed class MatchObject : LibraryObject
+/// <param name="source">The string or bytes that was searched.</param>
+/// <param name="subject">The matcher's view of the source.</param>
+/// <param name="marks">The leading registers: the start and end of each group, and the last closed group.</param>
+/// <param name="from">The start of the search.</param>
+/// <param name="to">The end of the search.</param>
+internal sealed class MatchObject(
+    PatternObject? pattern,
+    Value source,
+    RegexSubject? subject,
+    int[] marks,
+    int from,
+    int to
+) : LibraryObject(Type)
 {
-    private PatternObject? _pattern;
-    private Value _source;
-    private RegexSubject? _subject;
-    private int[] _marks = [];
-    private int _from;
-    private int _to;
+    /// <summary>The size without the marks.</summary>
+    public const int FixedBytes = 176;
 
-    private MatchObject()
-        : base(Type) { }
+    private PatternObject? _pattern = pattern;
+    private Value _source = source;
+    private RegexSubject? _subject = subject;
+    private int[] _marks = marks;
+    private int _from = from;
+    private int _to = to;
 
-    /// <param name="source">The string or bytes that was searched.</param>
-    /// <param name="subject">The matcher's view of the source.</param>
-    /// <param name="marks">The leading registers: the start and end of each group, and the last closed group.</param>
-    /// <param name="from">The start of the search.</param>
-    /// <param name="to">The end of the search.</param>
-    public MatchObject(
-        Meter meter,
-        PatternObject pattern,
-        Value source,
-        RegexSubject subject,
-        ReadOnlySpan<int> marks,
-        int from,
-        int to
-    )
-        : base(Type)
-    {
-        meter.Take(Bytes);
-        _pattern = pattern;
-        _source = source;
-        _subject = subject;
-        _marks = meter.Copy(marks);
-        _from = from;
-        _to = to;
-    }
-
-    public static ClassObject Type { get; } = new("Match", "re", Classes.Object, () => new MatchObject());
+    public static ClassObject Type { get; } =
+        new("Match", "re", Classes.Object, () => new MatchObject(null, default, null, [], 0, 0));
 
     public PatternObject Pattern => _pattern!;
 
@@ -56,7 +44,7 @@ internal sealed class MatchObject : LibraryObject
     /// <summary>The group that ended last, or -1.</summary>
     public int LastGroup => _marks[^1];
 
-    public override long Bytes => 176 + 4 * _marks.Length;
+    public override long Bytes => FixedBytes + 4 * _marks.Length;
 
     public int Start(int group) => _marks[2 * group];
 

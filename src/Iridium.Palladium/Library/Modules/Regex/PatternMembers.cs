@@ -8,14 +8,18 @@ internal static class PatternMembers
     public static MemberTable Table { get; } =
         new()
         {
-            { "match", "self, string, pos=0, endpos=", Prefix },
-            { "fullmatch", "self, string, pos=0, endpos=", FullMatch },
-            { "search", "self, string, pos=0, endpos=", Search },
-            { "findall", "self, string, pos=0, endpos=", FindAll },
-            { "finditer", "self, string, pos=0, endpos=", FindEach },
-            { "split", "self, string, maxsplit=0", Split },
-            { "sub", "self, repl, string, count=0", Substitute },
-            { "subn", "self, repl, string, count=0", SubstituteAndCount },
+            { "match", "self, string, pos=0, endpos=", (ref call) => First(ref call, MatchKind.Prefix) },
+            { "fullmatch", "self, string, pos=0, endpos=", (ref call) => First(ref call, MatchKind.Full) },
+            { "search", "self, string, pos=0, endpos=", (ref call) => First(ref call, MatchKind.Anywhere) },
+            {
+                "findall",
+                "self, string, pos=0, endpos=",
+                (ref call) => Start(ref call, RegexTaskKind.Strings).Run(ref call)
+            },
+            { "finditer", "self, string, pos=0, endpos=", (ref call) => Start(ref call, RegexTaskKind.Each) },
+            { "split", "self, string, maxsplit=0", (ref call) => RegexModule.Split(ref call, Self(ref call)) },
+            { "sub", "self, repl, string, count=0", (ref call) => Substitute(ref call, isCounted: false) },
+            { "subn", "self, repl, string, count=0", (ref call) => Substitute(ref call, isCounted: true) },
             { "pattern", (ref call) => Self(ref call).Source },
             { "flags", (ref call) => (long)Self(ref call).Program.Flags },
             { "groups", (ref call) => Self(ref call).Program.Groups },
@@ -27,21 +31,10 @@ internal static class PatternMembers
 
     private static PatternObject Self(ref NativeCall call) => call.Object<PatternObject>(0);
 
-    private static Value Prefix(ref NativeCall call) =>
-        Start(ref call, RegexTaskKind.First, MatchKind.Prefix).Run(ref call);
+    private static Value First(ref NativeCall call, MatchKind kind) =>
+        Start(ref call, RegexTaskKind.First, kind).Run(ref call);
 
-    private static Value FullMatch(ref NativeCall call) =>
-        Start(ref call, RegexTaskKind.First, MatchKind.Full).Run(ref call);
-
-    private static Value Search(ref NativeCall call) =>
-        Start(ref call, RegexTaskKind.First, MatchKind.Anywhere).Run(ref call);
-
-    private static Value FindAll(ref NativeCall call) =>
-        Start(ref call, RegexTaskKind.Strings, MatchKind.Anywhere).Run(ref call);
-
-    private static Value FindEach(ref NativeCall call) => Start(ref call, RegexTaskKind.Each, MatchKind.Anywhere);
-
-    private static RegexTask Start(ref NativeCall call, RegexTaskKind kind, MatchKind matchKind)
+    private static RegexTask Start(ref NativeCall call, RegexTaskKind kind, MatchKind matchKind = MatchKind.Anywhere)
     {
         var task = new RegexTask(call.Heap, Self(ref call), call[1], kind, matchKind);
         long end = call.Integer(3, int.MaxValue);
@@ -51,16 +44,8 @@ internal static class PatternMembers
         return task;
     }
 
-    private static Value Split(ref NativeCall call) =>
-        new RegexTask(call.Heap, Self(ref call), call[1], RegexTaskKind.Between) { Limit = call.Integer(2) }.Run(
-            ref call
-        );
-
-    private static Value Substitute(ref NativeCall call) =>
-        RegexModule.Substitute(ref call, Self(ref call), call[1], call[2], call.Integer(3), isCounted: false);
-
-    private static Value SubstituteAndCount(ref NativeCall call) =>
-        RegexModule.Substitute(ref call, Self(ref call), call[1], call[2], call.Integer(3), isCounted: true);
+    private static Value Substitute(ref NativeCall call, bool isCounted) =>
+        RegexModule.Substitute(ref call, Self(ref call), isCounted);
 
     private static Value GroupIndex(ref NativeCall call)
     {

@@ -3,7 +3,7 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Library.Modules.Regex;
 
 /// <summary>The result of <c>re.compile</c>.</summary>
-internal sealed class PatternObject : LibraryObject
+internal sealed class PatternObject(Value source, RegexFlags flags) : LibraryObject(Type)
 {
     /// <summary>
     /// The size of the cache of compiled patterns, which all programs share. Long patterns are not cached, because
@@ -22,21 +22,12 @@ internal sealed class PatternObject : LibraryObject
 
     private static uint _misses;
 
-    private Value _source;
-    private int _flags;
+    private Value _source = source;
+    private int _flags = (int)flags;
     private RegexProgram? _program;
 
-    private PatternObject()
-        : base(Type) { }
-
-    private PatternObject(Value source, RegexFlags flags)
-        : base(Type)
-    {
-        _source = source;
-        _flags = (int)flags;
-    }
-
-    public static ClassObject Type { get; } = new("Pattern", "re", Classes.Object, () => new PatternObject());
+    public static ClassObject Type { get; } =
+        new("Pattern", "re", Classes.Object, () => new PatternObject(default, RegexFlags.None));
 
     /// <summary>The <c>str</c> or <c>bytes</c> that it was made from.</summary>
     public Value Source => _source;

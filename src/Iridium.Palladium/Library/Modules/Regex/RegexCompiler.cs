@@ -29,8 +29,7 @@ internal sealed class RegexCompiler
     private void Emit(RegexOperation operation, params ReadOnlySpan<int> operands)
     {
         _code.Add((int)operation);
-        foreach (int operand in operands)
-            _code.Add(operand);
+        _code.AddRange(operands);
     }
 
     /// <param name="next">The following node in the same sequence, or null.</param>

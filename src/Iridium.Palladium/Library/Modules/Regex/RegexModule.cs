@@ -5,20 +5,34 @@ namespace Iridium.Palladium.Library.Modules.Regex;
 /// <summary>The <c>re</c> module, except for its flags.</summary>
 internal static class RegexModule
 {
+    private const string SubstituteParameters = "pattern, repl, string, count=0, flags=0";
+
     public static NativeModule Module { get; } =
         new(
             "_re",
             new MemberTable
             {
-                { "match", "pattern, string, flags=0", Prefix },
-                { "fullmatch", "pattern, string, flags=0", FullMatch },
-                { "search", "pattern, string, flags=0", Search },
-                { "findall", "pattern, string, flags=0", FindAll },
-                { "finditer", "pattern, string, flags=0", FindEach },
-                { "split", "pattern, string, maxsplit=0, flags=0", Split },
-                { "sub", "pattern, repl, string, count=0, flags=0", Substitute },
-                { "subn", "pattern, repl, string, count=0, flags=0", SubstituteAndCount },
-                { "compile", "pattern, flags=0", Compile },
+                { "match", "pattern, string, flags=0", (ref call) => First(ref call, MatchKind.Prefix) },
+                { "fullmatch", "pattern, string, flags=0", (ref call) => First(ref call, MatchKind.Full) },
+                { "search", "pattern, string, flags=0", (ref call) => First(ref call, MatchKind.Anywhere) },
+                {
+                    "findall",
+                    "pattern, string, flags=0",
+                    (ref call) => Start(ref call, RegexTaskKind.Strings).Run(ref call)
+                },
+                { "finditer", "pattern, string, flags=0", (ref call) => Start(ref call, RegexTaskKind.Each) },
+                { "split", "pattern, string, maxsplit=0, flags=0", (ref call) => Split(ref call, Compile(ref call)) },
+                {
+                    "sub",
+                    SubstituteParameters,
+                    (ref call) => Substitute(ref call, Compile(ref call), isCounted: false)
+                },
+                {
+                    "subn",
+                    SubstituteParameters,
+                    (ref call) => Substitute(ref call, Compile(ref call), isCounted: true)
+                },
+                { "compile", "pattern, flags=0", (ref call) => Compile(ref call) },
                 { "escape", "pattern", Escape },
                 { "purge", "", (ref _) => Value.None },
                 { "_continue", RegexTask.Continue },
@@ -41,21 +55,12 @@ internal static class RegexModule
         };
 
     /// <summary>Replaces matches by a template, or lets the prelude call a function for each.</summary>
-    public static Value Substitute(
-        ref NativeCall call,
-        PatternObject pattern,
-        Value replacement,
-        Value source,
-        long count,
-        bool isCounted
-    )
+    public static Value Substitute(ref NativeCall call, PatternObject pattern, bool isCounted)
     {
-        if (PlainData.Unwrap(replacement).Ref is not (string or BytesObject or ByteArrayObject))
-        {
-            return replacement.Ref is HeapObject and not (ListObject or DictObject or TupleObject)
-                ? call.Defer("re_substitute", pattern, replacement, source, count, isCounted)
-                : throw ProgramErrors.Type($"decoding to str: need a bytes-like object, {replacement.TypeName} found");
-        }
+        (Value replacement, Value source, long count) = (call[1], call[2], call.Integer(3));
+        bool isTemplate = PlainData.Unwrap(replacement).Ref is string or BytesObject or ByteArrayObject;
+        if (!isTemplate && replacement.Ref is HeapObject and not (ListObject or DictObject or TupleObject))
+            return call.Defer("re_substitute", pattern, replacement, source, count, isCounted);
         RegexTaskKind kind = isCounted ? RegexTaskKind.ReplacedAndCounted : RegexTaskKind.Replaced;
         return new RegexTask(call.Heap, pattern, source, kind)
         {
@@ -64,59 +69,23 @@ internal static class RegexModule
         }.Run(ref call);
     }
 
-    private static Value Prefix(ref NativeCall call) => First(ref call, MatchKind.Prefix);
+    public static Value Split(ref NativeCall call, PatternObject pattern) =>
+        new RegexTask(call.Heap, pattern, call[1], RegexTaskKind.Between) { Limit = call.Integer(2) }.Run(ref call);
 
-    private static Value FullMatch(ref NativeCall call) => First(ref call, MatchKind.Full);
+    /// <summary>Every function takes the pattern first, and the flags last.</summary>
+    private static PatternObject Compile(ref NativeCall call) =>
+        PatternObject.Of(ref call, 0, call.Integer(call.Count - 1));
 
-    private static Value Search(ref NativeCall call) => First(ref call, MatchKind.Anywhere);
+    private static Value First(ref NativeCall call, MatchKind kind) =>
+        new RegexTask(call.Heap, Compile(ref call), call[1], RegexTaskKind.First, kind).Run(ref call);
 
-    private static Value First(ref NativeCall call, MatchKind kind)
-    {
-        PatternObject pattern = PatternObject.Of(ref call, 0, call.Integer(2));
-        return new RegexTask(call.Heap, pattern, call[1], RegexTaskKind.First, kind).Run(ref call);
-    }
-
-    private static Value FindAll(ref NativeCall call)
-    {
-        PatternObject pattern = PatternObject.Of(ref call, 0, call.Integer(2));
-        return new RegexTask(call.Heap, pattern, call[1], RegexTaskKind.Strings).Run(ref call);
-    }
-
-    private static Value FindEach(ref NativeCall call) =>
-        new RegexTask(call.Heap, PatternObject.Of(ref call, 0, call.Integer(2)), call[1], RegexTaskKind.Each);
-
-    private static Value Split(ref NativeCall call)
-    {
-        PatternObject pattern = PatternObject.Of(ref call, 0, call.Integer(3));
-        return new RegexTask(call.Heap, pattern, call[1], RegexTaskKind.Between) { Limit = call.Integer(2) }.Run(
-            ref call
-        );
-    }
-
-    private static Value Substitute(ref NativeCall call)
-    {
-        PatternObject pattern = PatternObject.Of(ref call, 0, call.Integer(4));
-        return Substitute(ref call, pattern, call[1], call[2], call.Integer(3), isCounted: false);
-    }
-
-    private static Value SubstituteAndCount(ref NativeCall call)
-    {
-        PatternObject pattern = PatternObject.Of(ref call, 0, call.Integer(4));
-        return Substitute(ref call, pattern, call[1], call[2], call.Integer(3), isCounted: true);
-    }
-
-    private static Value Compile(ref NativeCall call) => PatternObject.Of(ref call, 0, call.Integer(1));
+    private static RegexTask Start(ref NativeCall call, RegexTaskKind kind) =>
+        new(call.Heap, Compile(ref call), call[1], kind);
 
     private static Value Escape(ref NativeCall call)
     {
         const string Special = "()[]{}?*+-|^$\\.&~# \t\n\r\v\f";
-        Value source = PlainData.Unwrap(call[0]);
-        string text = source.Ref switch
-        {
-            string given => given,
-            BytesObject or ByteArrayObject => call.Meter.ScratchLatin1(PlainData.Bytes(source)),
-            _ => throw ProgramErrors.Type($"decoding to str: need a bytes-like object, {call[0].TypeName} found"),
-        };
+        string text = CodePointText.Read(call.Meter, call[0]);
         call.Meter.Loop(text.Length);
         var result = new Formatting.TextBuffer(call.Heap);
         foreach (char character in text)
@@ -125,6 +94,6 @@ internal static class RegexModule
                 result.Append('\\');
             result.Append(character);
         }
-        return source.Ref is string ? result.Finish() : result.FinishAsBytes();
+        return PlainData.Unwrap(call[0]).Ref is string ? result.Finish() : result.FinishAsBytes();
     }
 }

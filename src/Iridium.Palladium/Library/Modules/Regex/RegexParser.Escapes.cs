@@ -7,7 +7,7 @@ internal sealed partial class RegexParser
 {
     private RegexNode ParseEscape(RegexFlags flags)
     {
-        int start = _position - 1;
+        int start = Position - 1;
         int code = TakeEscaped();
         switch (code)
         {
@@ -29,13 +29,6 @@ internal sealed partial class RegexParser
         return Literal(ParseCode(code, start, inSet: false), flags);
     }
 
-    private int TakeEscaped()
-    {
-        if (Next == End)
-            throw Error("bad escape (end of pattern)", 1);
-        return _codes[_position++];
-    }
-
     private static CharacterRange ClassOf(int code) =>
         code switch
         {
@@ -45,37 +38,14 @@ internal sealed partial class RegexParser
             _ => default,
         };
 
-    /// <summary><c>\1</c> is a group, <c>\123</c> a character in octal digits.</summary>
     private RegexNode ParseNumbered(int code, int start, RegexFlags flags)
     {
-        int number = code - '0';
-        if (Next is >= '0' and <= '9')
-        {
-            number = number * 10 + Next - '0';
-            _position++;
-            if (code <= '7' && _codes[_position - 1] <= '7' && Next is >= '0' and <= '7')
-            {
-                _position++;
-                return Literal(ReadOctal(start), flags);
-            }
-        }
-        int length = _position - start;
+        if (ReadNumbered(code, start, out int number))
+            return Literal(number, flags);
+        int length = Position - start;
         return number < _groups.Count
             ? Reference(number, flags, length)
             : throw Error($"invalid group reference {number}", length - 1);
-    }
-
-    private int ReadOctal(int start)
-    {
-        int value = 0;
-        for (int index = start + 1; index < _position; index++)
-            value = value * 8 + _codes[index] - '0';
-        return value <= 0xFF
-            ? value
-            : throw Error(
-                $"octal escape value {Written(start, _position)} outside of range 0-0o377",
-                _position - start
-            );
     }
 
     /// <summary>The character that an escape stands for.</summary>
@@ -106,26 +76,22 @@ internal sealed partial class RegexParser
             case 'N' when _isString:
                 return ReadNamedCharacter(start);
             case '0' or (>= '1' and <= '7') when inSet || code == '0':
-                for (int more = 0; more < 2 && Next is >= '0' and <= '7'; more++)
-                    _position++;
                 return ReadOctal(start);
         }
         return code is >= 'a' and <= 'z' or >= 'A' and <= 'Z' or >= '0' and <= '9'
-            ? throw Error("bad escape " + Written(start, _position), _position - start)
+            ? throw Error("bad escape " + Written(start, Position), Position - start)
             : code;
     }
 
     private int ReadHexadecimal(int digits, int start)
     {
-        while (_position - start - 2 < digits && Next is >= 0 and < 128 && char.IsAsciiHexDigit((char)Next))
-            _position++;
-        string text = Written(start + 2, _position);
+        while (Position - start - 2 < digits && Next is >= 0 and < 128 && char.IsAsciiHexDigit((char)Next))
+            Position++;
+        string text = Written(start + 2, Position);
         if (text.Length < digits)
-            throw Error("incomplete escape " + Written(start, _position), _position - start);
+            throw Error("incomplete escape " + Written(start, Position), Position - start);
         long value = long.Parse(text, NumberStyles.HexNumber, CultureInfo.InvariantCulture);
-        return value <= 0x10FFFF
-            ? (int)value
-            : throw Error("bad escape " + Written(start, _position), _position - start);
+        return value <= 0x10FFFF ? (int)value : throw Error("bad escape " + Written(start, Position), Position - start);
     }
 
     private int ReadNamedCharacter(int start)
@@ -135,34 +101,34 @@ internal sealed partial class RegexParser
         string name = ReadUntil('}', "character name");
         return Unicode.CharacterNames.Find(name) is >= 0 and var code
             ? code
-            : throw Error($"undefined character name {Literals.Of(name)}", _position - start);
+            : throw Error($"undefined character name {Literals.Of(name)}", Position - start);
     }
 
     private RegexNode ParseSet(RegexFlags flags)
     {
-        int start = _position - 1;
+        int start = Position - 1;
         bool isNegated = Accept('^');
         var ranges = new List<CharacterRange>();
         while (!(Next == ']' && ranges.Count > 0))
         {
-            int first = _position;
+            int first = Position;
             CharacterRange low = ParseSetItem(start);
-            int second = _position + 1;
-            if (Next != '-' || second < _codes.Length && _codes[second] == ']')
+            int second = Position + 1;
+            if (Next != '-' || second < Codes.Length && Codes[second] == ']')
             {
                 ranges.Add(low);
                 continue;
             }
-            _position++;
+            Position++;
             CharacterRange high = ParseSetItem(start);
             if (low.Class != CharacterClass.None || high.Class != CharacterClass.None || high.Low < low.Low)
             {
-                string range = $"{SetItem(first, second - 1)}-{SetItem(second, _position)}";
+                string range = $"{SetItem(first, second - 1)}-{SetItem(second, Position)}";
                 throw Error("bad character range " + range, CodePointText.ToCodes(range).Length);
             }
             ranges.Add(new CharacterRange(low.Low, high.Low));
         }
-        _position++;
+        Position++;
         if (ranges is [{ Class: CharacterClass.None } only] && only.Low == only.High)
         {
             RegexNode literal = Literal(only.Low, flags);
@@ -177,14 +143,14 @@ internal sealed partial class RegexParser
     /// <summary>
     /// Formats a set item for an error message. CPython shows one character, or the first two of an escape.
     /// </summary>
-    private string SetItem(int from, int to) => Written(from, _codes[from] == '\\' ? Math.Min(from + 2, to) : to);
+    private string SetItem(int from, int to) => Written(from, Codes[from] == '\\' ? Math.Min(from + 2, to) : to);
 
     private CharacterRange ParseSetItem(int start)
     {
         if (Next == End)
-            throw Error("unterminated character set", _position - start);
-        int from = _position;
-        int code = _codes[_position++];
+            throw Error("unterminated character set", Position - start);
+        int from = Position;
+        int code = Codes[Position++];
         if (code != '\\')
             return new CharacterRange(code, code);
         code = TakeEscaped();

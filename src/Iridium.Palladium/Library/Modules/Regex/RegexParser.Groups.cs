@@ -10,7 +10,7 @@ internal sealed partial class RegexParser
 
     private RegexNode? ParseGroup(ref RegexFlags flags, bool mayBeGlobal)
     {
-        int start = _position - 1;
+        int start = Position - 1;
         if (!Accept('?'))
             return Capture("", start, flags);
         int code = Take("unexpected end of pattern");
@@ -33,11 +33,11 @@ internal sealed partial class RegexParser
                 return new RegexNode.Atomic(Close(flags, start));
             default:
                 if (code != '-' && FlagOf(code) == RegexFlags.None)
-                    throw Error("unknown extension ?" + Written(_position - 1, _position), 2);
+                    throw Error("unknown extension ?" + Written(Position - 1, Position), 2);
                 if (ParseFlags(code, ref flags, out RegexFlags within))
                     return Plain(Close(within, start));
                 if (!mayBeGlobal)
-                    throw Error("global flags not at the start of the expression", _position - start);
+                    throw Error("global flags not at the start of the expression", Position - start);
                 return null;
         }
     }
@@ -51,18 +51,11 @@ internal sealed partial class RegexParser
             ? new RegexNode.Never()
             : new RegexNode.Look(body, isBehind, isNegative);
 
-    private int Take(string message)
-    {
-        if (Next == End)
-            throw Error(message);
-        return _codes[_position++];
-    }
-
     /// <summary>Parses a group's body and its closing parenthesis.</summary>
     private RegexNode Close(RegexFlags flags, int start)
     {
         RegexNode body = ParseAlternatives(flags);
-        return Accept(')') ? body : throw Error("missing ), unterminated subpattern", _position - start);
+        return Accept(')') ? body : throw Error("missing ), unterminated subpattern", Position - start);
     }
 
     private RegexNode Capture(string name, int start, RegexFlags flags)
@@ -88,7 +81,7 @@ internal sealed partial class RegexParser
         if (!Accept('='))
         {
             Take("unexpected end of pattern");
-            throw Error("unknown extension ?P" + Written(_position - 1, _position), 3);
+            throw Error("unknown extension ?P" + Written(Position - 1, Position), 3);
         }
         string name = ReadName(')');
         if (!_names.TryGetValue(name, out int number))
@@ -130,24 +123,6 @@ internal sealed partial class RegexParser
         return name;
     }
 
-    private string ReadUntil(char terminator, string what)
-    {
-        int start = _position;
-        while (Next != terminator)
-        {
-            if (Next == End)
-                throw start == _position
-                    ? Error("missing " + what)
-                    : Error($"missing {terminator}, unterminated name", _position - start);
-            _position++;
-        }
-        bool isEmpty = start == _position;
-        _position++;
-        if (isEmpty)
-            throw Error("missing " + what, 1);
-        return Written(start, _position - 1);
-    }
-
     private bool IsIdentifier(string name)
     {
         if (char.IsAsciiDigit(name[0]))
@@ -166,17 +141,17 @@ internal sealed partial class RegexParser
         while (Next != ')')
         {
             if (Next == End)
-                throw Error("missing ), unterminated comment", _position - start);
-            _position++;
+                throw Error("missing ), unterminated comment", Position - start);
+            Position++;
         }
-        _position++;
+        Position++;
     }
 
     private RegexNode ParseLookbehind(int start, RegexFlags flags)
     {
         int code = Take("unexpected end of pattern");
         if (code is not ('=' or '!'))
-            throw Error("unknown extension ?<" + Written(_position - 1, _position), 3);
+            throw Error("unknown extension ?<" + Written(Position - 1, Position), 3);
         bool isOutermost = _groupsBeforeLookbehind < 0;
         if (isOutermost)
             _groupsBeforeLookbehind = _groups.Count;
@@ -184,7 +159,7 @@ internal sealed partial class RegexParser
         if (isOutermost)
             _groupsBeforeLookbehind = -1;
         if (body.MinLength != body.MaxLength)
-            throw RegexError.At("look-behind requires fixed-width pattern", _pattern, _codes, -1);
+            throw RegexError.At("look-behind requires fixed-width pattern", Source, Codes, -1);
         return Look(body, isBehind: true, isNegative: code == '!');
     }
 
@@ -204,7 +179,7 @@ internal sealed partial class RegexParser
                 throw Error("invalid group reference " + name, name.Length + 1);
             if (number == 0)
                 throw Error("bad group number", name.Length + 1);
-            _laterGroups.Add((number, _position - name.Length - 1));
+            _laterGroups.Add((number, Position - name.Length - 1));
         }
         CheckLookbehind(number);
         _depth++;
@@ -216,7 +191,7 @@ internal sealed partial class RegexParser
         if (Next == '|')
             throw Error("conditional backref with more than two branches");
         if (!Accept(')'))
-            throw Error("missing ), unterminated subpattern", _position - start);
+            throw Error("missing ), unterminated subpattern", Position - start);
         return new RegexNode.Conditional(number, yes, no);
     }
 

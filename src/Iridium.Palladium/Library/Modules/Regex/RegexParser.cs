@@ -6,16 +6,13 @@ namespace Iridium.Palladium.Library.Modules.Regex;
 
 /// <summary>Parses a pattern in Python's syntax. Errors have CPython's messages and positions.</summary>
 [ChargedByCaller("The weight of the pattern; see PatternObject.Compile.")]
-internal sealed partial class RegexParser
+internal sealed partial class RegexParser(Value pattern, int[] codes, RegexFlags explicitFlags)
+    : PatternCursor(pattern, codes)
 {
     /// <summary>The maximum nesting of groups. The parser and the compiler recurse for each level.</summary>
     private const int MaxDepth = 300;
 
-    private const int End = -1;
-
-    private readonly Value _pattern;
-    private readonly int[] _codes;
-    private readonly bool _isString;
+    private readonly bool _isString = PlainData.Unwrap(pattern).Ref is string;
     private readonly Dictionary<string, int> _names = [];
     private readonly List<RegexNode?> _groups = [null];
 
@@ -29,20 +26,11 @@ internal sealed partial class RegexParser
     /// </summary>
     private readonly Dictionary<(CharacterRange Range, bool IgnoresCase, bool AsciiOnly), RegexNode> _simpleSets = [];
 
-    private RegexFlags _flags;
-    private int _position;
+    private RegexFlags _flags = explicitFlags;
     private int _depth;
 
     /// <summary>How many groups there were when the outermost lookbehind began, or -1.</summary>
     private int _groupsBeforeLookbehind = -1;
-
-    private RegexParser(Value pattern, int[] codes, RegexFlags flags)
-    {
-        _pattern = pattern;
-        _codes = codes;
-        _isString = PlainData.Unwrap(pattern).Ref is string;
-        _flags = flags;
-    }
 
     /// <param name="pattern">The <c>str</c> or <c>bytes</c>, for error messages.</param>
     /// <param name="codes">The pattern's characters.</param>
@@ -67,9 +55,6 @@ internal sealed partial class RegexParser
         );
     }
 
-    /// <summary>The next character, or <see cref="End"/>.</summary>
-    private int Next => _position < _codes.Length ? _codes[_position] : End;
-
     private static RegexFlags CheckTypes(RegexFlags flags, bool isText)
     {
         if (isText)
@@ -85,23 +70,6 @@ internal sealed partial class RegexParser
             throw ProgramErrors.Value("cannot use UNICODE flag with a bytes pattern");
         return flags;
     }
-
-    private bool Accept(char wanted)
-    {
-        if (Next != wanted)
-            return false;
-        _position++;
-        return true;
-    }
-
-    private ProgramError Error(string message, int back = 0) =>
-        RegexError.At(message, _pattern, _codes, _position - back);
-
-    /// <summary>A piece of the pattern, as it is written.</summary>
-    private string Written(int from, int to) =>
-        CodePointText.ToText(
-            _codes.AsSpan(Math.Min(from, _codes.Length)..Math.Clamp(to, Math.Min(from, _codes.Length), _codes.Length))
-        );
 
     private bool IgnoresCase(RegexFlags flags) => flags.HasFlag(RegexFlags.IgnoreCase);
 
@@ -127,10 +95,11 @@ internal sealed partial class RegexParser
         var parts = new List<RegexNode>();
         while (Next is not (End or '|' or ')'))
         {
-            int start = _position;
-            int code = _codes[_position++];
+            int start = Position;
+            int code = Codes[Position++];
             if (flags.HasFlag(RegexFlags.Verbose) && SkipsBlank(code))
                 continue;
+            bool isMultiline = flags.HasFlag(RegexFlags.Multiline);
             switch (code)
             {
                 case '\\':
@@ -146,18 +115,10 @@ internal sealed partial class RegexParser
                     parts.Add(new RegexNode.AnyCharacter(flags.HasFlag(RegexFlags.DotAll)));
                     break;
                 case '^':
-                    parts.Add(
-                        new RegexNode.Place(
-                            flags.HasFlag(RegexFlags.Multiline) ? RegexOperation.LineStart : RegexOperation.TextStart
-                        )
-                    );
+                    parts.Add(new RegexNode.Place(isMultiline ? RegexOperation.LineStart : RegexOperation.TextStart));
                     break;
                 case '$':
-                    parts.Add(
-                        new RegexNode.Place(
-                            flags.HasFlag(RegexFlags.Multiline) ? RegexOperation.LineEnd : RegexOperation.LastLineEnd
-                        )
-                    );
+                    parts.Add(new RegexNode.Place(isMultiline ? RegexOperation.LineEnd : RegexOperation.LastLineEnd));
                     break;
                 case '(':
                     if (ParseGroup(ref flags, isFirst && parts.Count == 0) is { } group)
@@ -180,9 +141,9 @@ internal sealed partial class RegexParser
         while (Next is not (End or '\n'))
         {
             // A backslash takes the next character with it, even here.
-            if (Next == '\\' && _position + 1 < _codes.Length)
-                _position++;
-            _position++;
+            if (Next == '\\' && Position + 1 < Codes.Length)
+                Position++;
+            Position++;
         }
         return true;
     }
@@ -217,12 +178,12 @@ internal sealed partial class RegexParser
         int maximum = code == '?' ? 1 : RegexNode.NoLimit;
         if (code == '{' && !ParseBounds(ref minimum, ref maximum, start))
         {
-            _position = start + 1;
+            Position = start + 1;
             parts.Add(Literal(code, flags));
             return;
         }
         RegexNode? item = parts.Count > 0 ? parts[^1] : null;
-        int back = _position - start;
+        int back = Position - start;
         if (item is null or RegexNode.Place)
             throw Error("nothing to repeat", back);
         if (item is RegexNode.Repeat)
@@ -250,16 +211,16 @@ internal sealed partial class RegexParser
         if (high.Length > 0)
             maximum = ReadCount(high);
         if (maximum < minimum)
-            throw Error("min repeat greater than max repeat", _position - start - 1);
+            throw Error("min repeat greater than max repeat", Position - start - 1);
         return true;
     }
 
     private string ReadDigits()
     {
-        int start = _position;
+        int start = Position;
         while (Next is >= '0' and <= '9')
-            _position++;
-        return Written(start, _position);
+            Position++;
+        return Written(start, Position);
     }
 
     private static int ReadCount(string digits) =>

@@ -4,45 +4,37 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Library.Modules.Regex;
 
 /// <summary>A compiled pattern. It is immutable and shared between programs.</summary>
-internal sealed class RegexProgram
+internal sealed class RegexProgram(
+    ParsedPattern pattern,
+    int[] code,
+    CharacterSet[] sets,
+    int registers,
+    RegexStart start
+)
 {
-    private readonly char[] _prefixCharacters;
-    private readonly byte[] _prefixBytes;
+    private readonly char[] _prefixCharacters = Array.ConvertAll(start.Prefix, unit => (char)unit);
+    private readonly byte[] _prefixBytes = Array.ConvertAll(start.Prefix, unit => (byte)unit);
 
-    [ChargedByCaller("The weight of the pattern; see PatternObject.Compile.")]
-    public RegexProgram(ParsedPattern pattern, int[] code, CharacterSet[] sets, int registers, RegexStart start)
-    {
-        Groups = pattern.Groups;
-        Names = pattern.Names;
-        Flags = pattern.Flags;
-        Code = code;
-        Sets = sets;
-        Registers = registers;
-        Start = start;
-        _prefixCharacters = Array.ConvertAll(start.Prefix, unit => (char)unit);
-        _prefixBytes = Array.ConvertAll(start.Prefix, unit => (byte)unit);
-    }
+    public int Groups { get; } = pattern.Groups;
 
-    public int Groups { get; }
+    public IReadOnlyDictionary<string, int> Names { get; } = pattern.Names;
 
-    public IReadOnlyDictionary<string, int> Names { get; }
-
-    public RegexFlags Flags { get; }
+    public RegexFlags Flags { get; } = pattern.Flags;
 
     /// <summary>The <see cref="RegexOperation"/> instructions, each followed by its operands.</summary>
-    public int[] Code { get; }
+    public int[] Code { get; } = code;
 
-    public CharacterSet[] Sets { get; }
+    public CharacterSet[] Sets { get; } = sets;
 
     /// <summary>
     /// The number of registers: the start and end of each group, including the whole match, then the last closed group,
     /// then the state of repetitions.
     /// </summary>
-    public int Registers { get; }
+    public int Registers { get; } = registers;
 
     public int LastGroupRegister => 2 * Groups + 2;
 
-    public RegexStart Start { get; }
+    public RegexStart Start { get; } = start;
 
     /// <summary>Returns the literal prefix of every match, in the element type of the input.</summary>
     public ReadOnlySpan<T> Prefix<T>()
@@ -56,4 +48,8 @@ internal sealed class RegexProgram
 /// <param name="Prefix">The literal prefix.</param>
 /// <param name="First">The possible first characters, or null if unknown.</param>
 /// <param name="IsAnchored">Whether a match can start only at the beginning of the input.</param>
-internal sealed record RegexStart(int[] Prefix, CharacterSet? First, bool IsAnchored);
+internal sealed record RegexStart(
+    [property: Bounded("It has at most RegexStartFinder.MaxPrefixLength characters.")] int[] Prefix,
+    CharacterSet? First,
+    bool IsAnchored
+);

@@ -5,16 +5,10 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Library.Modules.Regex;
 
 /// <summary>What a pattern is matched against: a string or bytes. Positions count code points or bytes.</summary>
-internal sealed class RegexSubject
+internal sealed class RegexSubject(Value source)
 {
-    private readonly Value _source;
-    private readonly string? _text;
-
-    private RegexSubject(Value source, string? text)
-    {
-        _source = source;
-        _text = text;
-    }
+    private readonly Value _source = source;
+    private readonly string? _text = PlainData.Unwrap(source).String;
 
     public bool IsString => _text is not null;
 
@@ -23,12 +17,9 @@ internal sealed class RegexSubject
 
     /// <exception cref="ProgramError">It is neither a string nor bytes: a TypeError.</exception>
     public static RegexSubject Of(Value source) =>
-        PlainData.Unwrap(source).Ref switch
-        {
-            string text => new RegexSubject(source, text),
-            BytesObject or ByteArrayObject or MemoryView or ArrayObject => new RegexSubject(source, null),
-            _ => throw ProgramErrors.Type($"expected string or bytes-like object, got '{source.TypeName}'"),
-        };
+        PlainData.Unwrap(source).Ref is string || BytesLike.CanRead(source)
+            ? new RegexSubject(source)
+            : throw ProgramErrors.Type($"expected string or bytes-like object, got '{source.TypeName}'");
 
     public int Length(Heap heap) => _text is null ? Bytes.Length : heap.CodePoints.Length(_text);
 

@@ -203,10 +203,9 @@ internal sealed class RegexTask : NativeIterator
         Value result = default;
         switch ((RegexTaskKind)_kind)
         {
-            case RegexTaskKind.First:
-                return new MatchObject(heap.Meter, _pattern!, _source, _subject!, marks, _from, _to);
-            case RegexTaskKind.Each:
-                result = new MatchObject(heap.Meter, _pattern!, _source, _subject!, marks, _from, _to);
+            case RegexTaskKind.First or RegexTaskKind.Each:
+                heap.Meter.Take(MatchObject.FixedBytes);
+                result = new MatchObject(_pattern, _source, _subject, heap.Meter.Copy(marks), _from, _to);
                 break;
             case RegexTaskKind.Strings:
                 List(heap.Meter).Add(heap, MatchedStrings(heap, program, marks));

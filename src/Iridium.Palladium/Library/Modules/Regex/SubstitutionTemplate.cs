@@ -6,30 +6,17 @@ namespace Iridium.Palladium.Library.Modules.Regex;
 /// <summary>
 /// Parses the replacement template of <c>re.sub</c>: <c>\1</c>, <c>\g&lt;name&gt;</c>, <c>\n</c> and literal text.
 /// </summary>
-internal sealed class SubstitutionTemplate
+internal sealed class SubstitutionTemplate(Heap heap, Value source, int[] codes, RegexProgram program)
+    : PatternCursor(source, codes)
 {
-    private readonly Value _source;
-    private readonly int[] _codes;
-    private readonly RegexProgram _program;
-    private readonly MeteredList<Value> _parts;
-    private Formatting.TextBuffer _text;
-    private int _position;
-
-    private SubstitutionTemplate(Heap heap, Value source, int[] codes, RegexProgram program)
-    {
-        _parts = new MeteredList<Value>(heap.Meter);
-        _text = new Formatting.TextBuffer(heap);
-        _source = source;
-        _codes = codes;
-        _program = program;
-    }
+    private readonly MeteredList<Value> _parts = new(heap.Meter);
+    private Formatting.TextBuffer _text = new(heap);
 
     /// <returns>Strings and group numbers. Bytes are represented as Latin-1 strings.</returns>
     /// <exception cref="ProgramError">The template is invalid.</exception>
     public static Value[] Parse(Heap heap, Value source, RegexProgram program)
     {
-        Value plain = PlainData.Unwrap(source);
-        string text = plain.Ref as string ?? heap.Meter.ScratchLatin1(PlainData.Bytes(plain));
+        string text = CodePointText.Read(heap.Meter, source);
         heap.Meter.WorkInBulk(text.Length / 32);
         if (!text.Contains('\\'))
             return text.Length == 0 ? [] : [text];
@@ -70,19 +57,15 @@ internal sealed class SubstitutionTemplate
             : rest.Length;
     }
 
-    private int Next => _position < _codes.Length ? _codes[_position] : -1;
-
     private Value[] Parse()
     {
-        while (_position < _codes.Length)
+        while (Position < Codes.Length)
         {
-            int code = _codes[_position++];
+            int code = Codes[Position++];
             if (code != '\\')
                 _text.AppendCode(code);
-            else if (_position == _codes.Length)
-                throw Error("bad escape (end of pattern)", 1);
             else
-                ParseEscape(_codes[_position++]);
+                ParseEscape(TakeEscaped());
         }
         EndText();
         _text.Release();
@@ -97,10 +80,14 @@ internal sealed class SubstitutionTemplate
                 ParseNamed();
                 return;
             case '0':
-                _text.Append((char)(ReadOctal(2) & 0xFF));
+                _text.Append((char)ReadOctal(Position - 2));
                 return;
             case >= '1' and <= '9':
-                ParseNumbered(code);
+                int start = Position - 2;
+                if (ReadNumbered(code, start, out int number))
+                    _text.Append((char)number);
+                else
+                    AddGroup(number, Position - start - 1);
                 return;
         }
         int index = "abfnrtv\\".IndexOf((char)code);
@@ -117,22 +104,9 @@ internal sealed class SubstitutionTemplate
 
     private void ParseNamed()
     {
-        if (Next != '<')
-            throw Error("missing <", 0);
-        int start = ++_position;
-        while (Next != '>')
-        {
-            if (Next < 0)
-                throw start == _position
-                    ? Error("missing group name", 0)
-                    : Error("missing >, unterminated name", _position - start);
-            _position++;
-        }
-        bool isEmpty = start == _position;
-        _position++;
-        if (isEmpty)
-            throw Error("missing group name", 1);
-        string name = CodePointText.ToText(_codes.AsSpan(start, _position - 1 - start));
+        if (!Accept('<'))
+            throw Error("missing <");
+        string name = ReadUntil('>', "group name");
         if (name.All(char.IsAsciiDigit))
         {
             if (!int.TryParse(name, CultureInfo.InvariantCulture, out int group))
@@ -145,44 +119,14 @@ internal sealed class SubstitutionTemplate
             || char.IsAsciiDigit(name[0]);
         if (isInvalidName)
             throw Error($"bad character in group name {Literals.Of(name)}", name.Length + 1);
-        if (!_program.Names.TryGetValue(name, out int number))
+        if (!program.Names.TryGetValue(name, out int number))
             throw new ProgramError(ErrorKind.IndexError, $"unknown group name {Literals.Of(name)}");
         AddGroup(number, name.Length + 1);
     }
 
-    private void ParseNumbered(int code)
-    {
-        int number = code - '0';
-        int length = 1;
-        if (Next is >= '0' and <= '9')
-        {
-            int second = _codes[_position++];
-            if (code <= '7' && second <= '7' && Next is >= '0' and <= '7')
-            {
-                _position -= 2;
-                int value = ReadOctal(3);
-                if (value > 0xFF)
-                    throw Error($"octal escape value \\{Convert.ToString(value, 8)} outside of range 0-0o377", 4);
-                _text.Append((char)value);
-                return;
-            }
-            number = number * 10 + second - '0';
-            length = 2;
-        }
-        AddGroup(number, length);
-    }
-
-    private int ReadOctal(int digits)
-    {
-        int value = 0;
-        for (; digits > 0 && Next is >= '0' and <= '7'; digits--)
-            value = value * 8 + _codes[_position++] - '0';
-        return value;
-    }
-
     private void AddGroup(int number, int back)
     {
-        if (number > _program.Groups)
+        if (number > program.Groups)
             throw Error($"invalid group reference {number}", back);
         EndText();
         _parts.Add(number);
@@ -194,7 +138,4 @@ internal sealed class SubstitutionTemplate
             _parts.Add(_text.Heap.Meter.CopyString(_text.Written));
         _text.Truncate(0);
     }
-
-    [ChargedByCaller("The length of the template.")]
-    private ProgramError Error(string message, int back) => RegexError.At(message, _source, _codes, _position - back);
 }
