@@ -63,4 +63,22 @@ internal static class BytesLike
             ? (byte)plain.Bits
             : throw ProgramErrors.Value($"{what} must be in range(0, 256)");
     }
+
+    /// <summary>Returns two ASCII digits for each byte, with a separator between groups of bytes.</summary>
+    /// <param name="group">0 for none. Groups are counted from the end, or from the start if this is negative.</param>
+    public static byte[] ToHexadecimal(Meter meter, ReadOnlySpan<byte> bytes, byte separator, long group, bool isUpper)
+    {
+        meter.Loop(bytes.Length);
+        long size = Math.Abs(Math.Max(group, int.MinValue));
+        byte[] text = meter.NewArray<byte>(2L * bytes.Length + (size == 0 ? 0 : Math.Max(0, bytes.Length - 1) / size));
+        ReadOnlySpan<byte> digits = isUpper ? "0123456789ABCDEF"u8 : "0123456789abcdef"u8;
+        for (int index = 0, to = 0; index < bytes.Length; index++)
+        {
+            if (index > 0 && size != 0 && (group > 0 ? bytes.Length - index : index) % size == 0)
+                text[to++] = separator;
+            text[to++] = digits[bytes[index] >> 4];
+            text[to++] = digits[bytes[index] & 15];
+        }
+        return text;
+    }
 }

@@ -58,12 +58,8 @@ internal static class DirectCalls
                 return text;
             case ClassObject type
                 when item.Object is null && (type == Classes.Int || type == Classes.Float || type == Classes.Str):
-                return TryRun(
-                    ref call,
-                    (NativeFunction)call.Machine.Members.FindMember(type, "__new__").Ref!,
-                    type,
-                    item
-                );
+                var constructor = (NativeFunction)call.Machine.Members.FindMember(type, "__new__").Ref!;
+                return TryRun(ref call, constructor, type, item);
             default:
                 return default;
         }

@@ -100,19 +100,14 @@ internal static class Literals
         buffer.Append(quote);
     }
 
-    /// <summary>Whether <c>repr</c> shows a character as it is.</summary>
+    /// <summary>Whether <c>repr</c> shows a character as it is: all but separators and "Other" do.</summary>
     public static bool IsPrintable(int code) =>
         code == ' '
         || UnicodeVersion.CategoryOf(code)
             is not (
-                UnicodeCategory.Control
-                or UnicodeCategory.Format
-                or UnicodeCategory.Surrogate
-                or UnicodeCategory.PrivateUse
+                >= UnicodeCategory.SpaceSeparator
+                and <= UnicodeCategory.PrivateUse
                 or UnicodeCategory.OtherNotAssigned
-                or UnicodeCategory.LineSeparator
-                or UnicodeCategory.ParagraphSeparator
-                or UnicodeCategory.SpaceSeparator
             );
 
     /// <returns>The number of code units consumed.</returns>
@@ -164,28 +159,17 @@ internal static class Literals
 
     private static void AppendEscape(ref TextBuffer buffer, int code)
     {
-        buffer.Append('\\');
-        buffer.Append(
-            code switch
-            {
-                '\n' => 'n',
-                '\r' => 'r',
-                '\t' => 't',
-                < 0x100 => 'x',
-                < 0x10000 => 'u',
-                _ => 'U',
-            }
-        );
-        if (code is '\n' or '\r' or '\t')
-            return;
-        for (
-            int shift =
-                code < 0x100 ? 4
-                : code < 0x10000 ? 12
-                : 28;
-            shift >= 0;
-            shift -= 4
-        )
+        (string start, int digits) = code switch
+        {
+            '\n' => ("\\n", 0),
+            '\r' => ("\\r", 0),
+            '\t' => ("\\t", 0),
+            < 0x100 => ("\\x", 2),
+            < 0x10000 => ("\\u", 4),
+            _ => ("\\U", 8),
+        };
+        buffer.Append(start);
+        for (int shift = 4 * digits - 4; shift >= 0; shift -= 4)
             buffer.Append("0123456789abcdef"[code >> shift & 15]);
     }
 }

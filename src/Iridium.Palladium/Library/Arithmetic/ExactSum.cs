@@ -10,17 +10,17 @@ namespace Iridium.Palladium.Library.Arithmetic;
 internal sealed class ExactSum
 {
     private readonly List<double> _parts = [];
+
+    /// <summary>The sum of the infinities and NaNs, or 0 if there were none.</summary>
     private double _special;
-    private bool _isSpecial;
 
     public void Add(double number)
     {
         if (!double.IsFinite(number))
         {
-            if (_isSpecial && double.IsInfinity(number) && _special == -number)
+            if (double.IsInfinity(number) && _special == -number)
                 throw ProgramErrors.Value("-inf + inf in fsum");
-            _special = _isSpecial ? _special + number : number;
-            _isSpecial = true;
+            _special += number;
             return;
         }
         int kept = 0;
@@ -40,7 +40,7 @@ internal sealed class ExactSum
     /// <summary>The float nearest to the sum.</summary>
     public double Round()
     {
-        if (_isSpecial)
+        if (_special != 0)
             return _special;
         int index = _parts.Count - 1;
         if (index < 0)

@@ -62,25 +62,12 @@ internal readonly record struct FormatSpecification()
             index = 1;
         }
         bool isAlignGiven = index > 0;
-        char Current() => index < text.Length ? text[index] : '\0';
 
         if (Current() is '+' or '-' or ' ')
             result = result with { Sign = text[index++] };
-        if (Current() == 'z')
-        {
-            result = result with { DropsNegativeZero = true };
-            index++;
-        }
-        if (Current() == '#')
-        {
-            result = result with { IsAlternate = true };
-            index++;
-        }
-        if (!isFillGiven && Current() == '0')
-        {
+        result = result with { DropsNegativeZero = Accept('z'), IsAlternate = Accept('#') };
+        if (!isFillGiven && Accept('0'))
             result = result with { Fill = '0', Align = !isAlignGiven && align == '>' ? '=' : result.Align };
-            index++;
-        }
         result = result with { Width = ParseInteger(text, ref index, "Too many decimal digits in format string") };
         if (Current() is ',' or '_')
         {
@@ -88,9 +75,8 @@ internal readonly record struct FormatSpecification()
             if (Current() is ',' or '_' && text[index] != result.Grouping)
                 throw ProgramErrors.Value("Cannot specify both ',' and '_'.");
         }
-        if (Current() == '.')
+        if (Accept('.'))
         {
-            index++;
             result = result with { Precision = ParseInteger(text, ref index, "precision too big") };
             if (result.Precision < 0)
                 throw ProgramErrors.Value("Format specifier missing precision");
@@ -101,6 +87,15 @@ internal readonly record struct FormatSpecification()
         if (result.Grouping != 0)
             CheckGrouping(result, type == "str" && result.Type == 0 ? 's' : result.Type);
         return result;
+
+        char Current() => index < text.Length ? text[index] : '\0';
+
+        bool Accept(char wanted)
+        {
+            bool isThere = Current() == wanted;
+            index += isThere ? 1 : 0;
+            return isThere;
+        }
     }
 
     /// <summary>How much of the padding precedes the text.</summary>

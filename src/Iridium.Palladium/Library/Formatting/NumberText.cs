@@ -171,13 +171,9 @@ internal static class NumberText
 
     /// <summary>Converts like <c>int(number)</c>.</summary>
     public static BigInteger ToInteger(double number) =>
-        double.IsFinite(number)
-            ? new BigInteger(number)
-            : throw (
-                double.IsNaN(number)
-                    ? ProgramErrors.Value("cannot convert float NaN to integer")
-                    : ProgramErrors.Overflow("cannot convert float infinity to integer")
-            );
+        double.IsFinite(number) ? new BigInteger(number)
+        : double.IsNaN(number) ? throw ProgramErrors.Value("cannot convert float NaN to integer")
+        : throw ProgramErrors.Overflow("cannot convert float infinity to integer");
 
     /// <summary>The digits of a number in base 2, 8 or 16.</summary>
     [Bounded("The temporary bytes are no more than the number has, and fewer than the digits.")]

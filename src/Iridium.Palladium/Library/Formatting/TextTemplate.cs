@@ -78,14 +78,8 @@ internal ref struct TextTemplate(ValueMachine machine, ReadOnlySpan<Value> posit
         _machine.Meter.Take(
             ValueMachine.StringBytes(field.Name!.Length) + ValueMachine.StringBytes(field.Specification.Length)
         );
-        result.AddPlaceholder(
-            new TupleObject([
-                value,
-                path is null ? Value.None : path,
-                field.Conversion == '\0' ? "" : field.Conversion.ToString(),
-                specification,
-            ])
-        );
+        string conversion = field.Conversion == '\0' ? "" : field.Conversion.ToString();
+        result.AddPlaceholder(new TupleObject([value, path is null ? Value.None : path, conversion, specification]));
     }
 
     /// <returns>False if user code must format the value. The buffer is then unchanged.</returns>

@@ -31,49 +31,12 @@ internal sealed class GenericAlias(ClassObject @class, Value origin, TupleObject
                 (ref call) => new GenericAlias(call.Object<ClassObject>(0), call[1], AsTuple(call.Meter, call[2]))
             },
             { "__origin__", (ref call) => Self(ref call)._origin },
-            {
-                "__getattr__",
-                "self, name, /",
-                (ref call) =>
-                    call.String(1)
-                        is "__name__"
-                            or "__qualname__"
-                            or "__module__"
-                            or "__mro__"
-                            or "__value__"
-                            or "__type_params__"
-                            or not ['_', '_', ..]
-                        ? call.Call(StandardLibrary.Instance.BuiltIns["getattr"], Self(ref call)._origin, call[1])
-                        : call.Machine.Attributes.RaiseNoAttribute(call[0], call.String(1))
-            },
+            { "__getattr__", "self, name, /", Attribute },
             { "__unpacked__", (ref call) => Self(ref call).Class == Starred },
-            {
-                "__iter__",
-                "self, /",
-                (ref call) =>
-                    new IteratorObject(
-                        IteratorKind.Tuple,
-                        call.Meter.TakeObject(
-                            new TupleObject(
-                                call.Meter.TakeObject(
-                                    new GenericAlias(Starred, Self(ref call)._origin, Self(ref call)._arguments!)
-                                )
-                            )
-                        )
-                    )
-            },
+            { "__iter__", "self, /", Unpack },
             { "__args__", (ref call) => Self(ref call)._arguments! },
             { "__parameters__", (ref call) => call.Defer("type_parameters", Self(ref call)._arguments!) },
-            {
-                "__call__",
-                "self, /, *args, **kwargs",
-                (ref call) =>
-                    call.Machine.Continuation.CallWith(
-                        Self(ref call)._origin,
-                        call.Object<DictObject>(2),
-                        call.Object<TupleObject>(1).Items
-                    )
-            },
+            { "__call__", "self, /, *args, **kwargs", Call },
             {
                 "__getitem__",
                 "self, key, /",
@@ -160,6 +123,32 @@ internal sealed class GenericAlias(ClassObject @class, Value origin, TupleObject
     }
 
     private static GenericAlias Self(ref NativeCall call) => call.Object<GenericAlias>(0);
+
+    private static Value Attribute(ref NativeCall call) =>
+        call.String(1)
+            is "__name__"
+                or "__qualname__"
+                or "__module__"
+                or "__mro__"
+                or "__value__"
+                or "__type_params__"
+                or not ['_', '_', ..]
+            ? call.Call(StandardLibrary.Instance.BuiltIns["getattr"], Self(ref call)._origin, call[1])
+            : call.Machine.Attributes.RaiseNoAttribute(call[0], call.String(1));
+
+    private static Value Unpack(ref NativeCall call)
+    {
+        var starred = call.Meter.TakeObject(
+            new GenericAlias(Starred, Self(ref call)._origin, Self(ref call)._arguments!)
+        );
+        return new IteratorObject(IteratorKind.Tuple, call.Meter.TakeObject(new TupleObject(starred)));
+    }
+
+    private static Value Call(ref NativeCall call)
+    {
+        ReadOnlySpan<Value> arguments = call.Object<TupleObject>(1).Items;
+        return call.Machine.Continuation.CallWith(Self(ref call)._origin, call.Object<DictObject>(2), arguments);
+    }
 
     private static TupleObject AsTuple(Meter meter, Value value) =>
         value.Ref as TupleObject ?? meter.TakeObject(new TupleObject([value]));

@@ -52,11 +52,7 @@ internal sealed class UnionType(TupleObject types) : LibraryObject(Type), ICompo
         else
             types.Add(left.IsNone ? Classes.None : left);
         int count = types.Count;
-        foreach (
-            Value type in right.Ref is UnionType union
-                ? union._types!.Items
-                : new[] { right.IsNone ? Classes.None : right }
-        )
+        foreach (Value type in right.Ref is UnionType union ? union._types!.Items : [second])
         {
             heap.Meter.Work(2 + count);
             if (!Contains(heap, types.Items[..count], type))

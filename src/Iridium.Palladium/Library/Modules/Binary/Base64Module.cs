@@ -236,21 +236,8 @@ internal static class Base64Module
         byte[] separator = isSeparated ? Read(ref call, 1) : [0];
         if (separator.Length != 1)
             throw ProgramErrors.Value("sep must be length 1.");
-        // Groups are counted from the end, or from the start if their size is negative.
-        int group = isSeparated ? (int)Math.Clamp(call.Integer(2), -int.MaxValue, int.MaxValue) : 0;
-        call.Meter.Loop(bytes.Length);
-        byte[] result = call.Meter.NewArray<byte>(
-            2L * bytes.Length + (group == 0 ? 0 : (bytes.Length - 1) / Math.Abs(group) * Math.Sign(bytes.Length))
-        );
-        ReadOnlySpan<byte> digits = isUpper ? "0123456789ABCDEF"u8 : "0123456789abcdef"u8;
-        for (int index = 0, to = 0; index < bytes.Length; index++)
-        {
-            if (index > 0 && group != 0 && (group > 0 ? bytes.Length - index : index) % group == 0)
-                result[to++] = separator[0];
-            result[to++] = digits[bytes[index] >> 4];
-            result[to++] = digits[bytes[index] & 15];
-        }
-        return new BytesObject(result);
+        long group = isSeparated ? call.Integer(2) : 0;
+        return new BytesObject(BytesLike.ToHexadecimal(call.Meter, bytes, separator[0], group, isUpper));
     }
 
     private static Value FromHexadecimal(ref NativeCall call)

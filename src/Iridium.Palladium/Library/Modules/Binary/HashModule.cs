@@ -101,8 +101,7 @@ internal static class HashModule
     private static Digest ReadDigest(Value value) =>
         PlainData.Unwrap(value).Ref switch
         {
-            "" => throw ProgramErrors.Type("Missing required argument 'digestmod'."),
-            string name => Find(name),
+            string { Length: > 0 } name => Find(name),
             NativeFunction function => Find(function.Name),
             _ => throw ProgramErrors.Type("Missing required argument 'digestmod'."),
         };

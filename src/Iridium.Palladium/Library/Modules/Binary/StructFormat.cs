@@ -4,29 +4,20 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Library.Modules.Binary;
 
 /// <summary>A parsed <c>struct</c> format, such as <c>&lt;HI4s</c>.</summary>
-internal sealed class StructFormat
+internal sealed class StructFormat(bool isBig, MeteredList<StructFormat.Field> fields, long size, long count)
 {
-    private StructFormat(bool isBig, MeteredList<Field> fields, long size)
-    {
-        IsBig = isBig;
-        Fields = fields;
-        Size = size;
-        foreach (Field field in fields)
-            Count += field.Values;
-    }
-
     public static ClassObject Error { get; } = new("error", "struct", Classes.Of(ErrorKind.Exception));
 
     /// <summary>Whether numbers are big-endian.</summary>
-    public bool IsBig { get; }
+    public bool IsBig { get; } = isBig;
 
-    public MeteredList<Field> Fields { get; }
+    public MeteredList<Field> Fields { get; } = fields;
 
     /// <summary>The size in bytes.</summary>
-    public long Size { get; }
+    public long Size { get; } = size;
 
     /// <summary>The number of values.</summary>
-    public long Count { get; }
+    public long Count { get; } = count;
 
     public static ProgramError Fail(string message) => new(new ExceptionObject(Error, message));
 
@@ -38,6 +29,7 @@ internal sealed class StructFormat
         bool isAligned = order == '@';
         var fields = new MeteredList<Field>(meter);
         long size = 0;
+        long values = 0;
         while (index < format.Length)
         {
             if (char.IsWhiteSpace(format[index]))
@@ -65,10 +57,11 @@ internal sealed class StructFormat
                 size += width - size % width;
             fields.Add(new Field(letter, width, (int)count, size));
             size += width * count;
+            values += fields[^1].Values;
             if (size > int.MaxValue || fields.Count > 100_000)
                 throw Fail("total struct size too long");
         }
-        return new StructFormat(order is '>' or '!', fields, size);
+        return new StructFormat(order is '>' or '!', fields, size, values);
     }
 
     private static int WidthOf(char letter, bool isNative) =>

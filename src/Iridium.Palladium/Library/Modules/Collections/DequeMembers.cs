@@ -19,7 +19,11 @@ internal static class DequeMembers
             { "__reversed__", "self, /", (ref call) => new DequeIterator(Self(ref call), isReversed: true) },
             { "__getitem__", "self, key, /", (ref call) => Self(ref call)[ResolveIndex(ref call)] },
             { "__setitem__", "self, key, value, /", SetItem },
-            { "__delitem__", "self, key, /", DeleteItem },
+            {
+                "__delitem__",
+                "self, key, /",
+                (ref call) => Self(ref call).RemoveAt(call.Meter, ResolveIndex(ref call))
+            },
             { "__contains__", "self, value, /", Contains },
             { "__add__", "self, value, /", Add },
             { "__iadd__", "self, value, /", (ref call) => Extend(ref call, call[0]) },
@@ -33,7 +37,7 @@ internal static class DequeMembers
             { "popleft", "self, /", PopLeft },
             { "extend", "self, iterable, /", (ref call) => Extend(ref call, Value.None) },
             { "extendleft", "self, iterable, /", (ref call) => Extend(ref call, Value.None, atStart: true) },
-            { "clear", "self, /", Clear },
+            { "clear", "self, /", (ref call) => Self(ref call).Clear() },
             { "copy", "self, /", Copy },
             { "__copy__", "self, /", Copy },
             { "count", "self, value, /", Count },
@@ -97,13 +101,6 @@ internal static class DequeMembers
         return Value.None;
     }
 
-    private static Value DeleteItem(ref NativeCall call)
-    {
-        DequeObject deque = Self(ref call);
-        deque.RemoveAt(call.Meter, ResolveIndex(ref call));
-        return Value.None;
-    }
-
     /// <returns>False if the comparison needs user code.</returns>
     private static bool TryFind(ref NativeCall call, int start, int end, out int found)
     {
@@ -157,12 +154,6 @@ internal static class DequeMembers
     private static Value AppendLeft(ref NativeCall call)
     {
         Self(ref call).AddFirst(call.Meter, call[1]);
-        return Value.None;
-    }
-
-    private static Value Clear(ref NativeCall call)
-    {
-        Self(ref call).Clear();
         return Value.None;
     }
 

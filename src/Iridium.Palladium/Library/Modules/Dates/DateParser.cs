@@ -56,23 +56,17 @@ internal sealed class DateParser
         MatchState state = MatchState.Rent();
         state.Begin(program, 0);
         long steps = Steps;
-        MatchOutcome outcome = subject.Search(
-            program,
-            state,
-            MatchKind.Prefix,
-            subject.Decode(machine),
-            subject.Length(heap),
-            heap.Meter,
-            ref steps
-        );
+        int[]? codes = subject.Decode(machine);
+        int length = subject.Length(heap);
+        MatchOutcome outcome = subject.Search(program, state, MatchKind.Prefix, codes, length, heap.Meter, ref steps);
         heap.Meter.Work(20 + Steps - steps);
         if (outcome != MatchOutcome.Matched)
             _mismatch = ProgramErrors.Value(
                 $"time data {Literals.Of(text)} does not match format {Literals.Of(format)}"
             );
-        else if (state.Registers[1] != subject.Length(heap))
+        else if (state.Registers[1] != length)
             _mismatch = ProgramErrors.Value(
-                $"unconverted data remains: {subject.Slice(heap, state.Registers[1], subject.Length(heap)).String}"
+                $"unconverted data remains: {subject.Slice(heap, state.Registers[1], length).String}"
             );
         if (_mismatch is not null)
         {

@@ -14,22 +14,9 @@ internal static class FieldTuple
     public static ClassObject WeekType { get; } = new("IsoCalendarDate", "datetime", Classes.Tuple);
 
     public static MemberTable TimeTable { get; } =
-        Make(
-            TimeType,
-            "time.struct_time",
-            "tm_year",
-            "tm_mon",
-            "tm_mday",
-            "tm_hour",
-            "tm_min",
-            "tm_sec",
-            "tm_wday",
-            "tm_yday",
-            "tm_isdst"
-        );
+        Make(TimeType, "tm_year tm_mon tm_mday tm_hour tm_min tm_sec tm_wday tm_yday tm_isdst");
 
-    public static MemberTable WeekTable { get; } =
-        Make(WeekType, "datetime.IsoCalendarDate", "year", "week", "weekday");
+    public static MemberTable WeekTable { get; } = Make(WeekType, "year week weekday");
 
     /// <param name="isSummer">The daylight saving flag: 1, 0, or -1 if unknown.</param>
     public static TupleObject Of(Meter meter, DateTimeObject moment, int isSummer)
@@ -78,56 +65,45 @@ internal static class FieldTuple
         );
     }
 
-    private static MemberTable Make(
-        ClassObject type,
-        [Bounded("A literal.")] string fullName,
-        [Bounded("Literals.")] params string[] names
-    )
+    /// <param name="fields">The names, with spaces between them as for <c>namedtuple</c>.</param>
+    [Bounded("It builds a static table.")]
+    private static MemberTable Make(ClassObject type, string fields)
     {
+        string[] names = fields.Split(' ');
         var table = new MemberTable
         {
-            {
-                "__new__",
-                "cls, sequence, /",
-                (ref call) =>
-                {
-                    if (!Iterables.TryGet(ref call, call[1], out ReadOnlySpan<Value> items))
-                        return Iterables.Leave(ref call, 1);
-                    return items.Length >= names.Length
-                        ? new TupleObject(call.Meter.Copy(items[..names.Length]), type)
-                        : call.TypeError(
-                            $"{fullName}() takes an at least {names.Length}-sequence ({items.Length}-sequence given)"
-                        );
-                }
-            },
-            {
-                "__repr__",
-                "self, /",
-                (ref call) =>
-                {
-                    ReadOnlySpan<Value> items = call.Object<TupleObject>(0).Items;
-                    var text = new TextBuffer(call.Heap);
-                    text.Append(fullName);
-                    for (int index = 0; index < names.Length; index++)
-                    {
-                        text.Append(index == 0 ? "(" : ", ");
-                        text.Append(names[index]);
-                        AppendItem(ref text, "=", items[index]);
-                    }
-                    text.Append(')');
-                    return text.Finish();
-                }
-            },
+            { "__new__", "cls, sequence, /", (ref call) => New(ref call, type, names.Length) },
+            { "__repr__", "self, /", (ref call) => Describe(ref call, type, names) },
         };
-        for (int index = 0; index < names.Length; index++)
-        {
-            int place = index;
-            table.Add(names[index], (ref call) => Field(ref call, type, place));
-        }
+        foreach ((int place, string name) in names.Index())
+            table.Add(name, (ref call) => Field(ref call, type, place));
         foreach (string name in type == TimeType ? ["tm_zone", "tm_gmtoff"] : Array.Empty<string>())
             table.Add(name, (ref call) =>
                 call.Object<TupleObject>(0).Attributes?.Get(name) is { IsBound: true } known ? known : Value.None
             );
         return table;
+    }
+
+    private static Value New(ref NativeCall call, ClassObject type, int count)
+    {
+        if (!Iterables.TryGet(ref call, call[1], out ReadOnlySpan<Value> items))
+            return Iterables.Leave(ref call, 1);
+        return items.Length >= count
+            ? new TupleObject(call.Meter.Copy(items[..count]), type)
+            : call.TypeError($"{type.FullName}() takes an at least {count}-sequence ({items.Length}-sequence given)");
+    }
+
+    private static Value Describe(ref NativeCall call, ClassObject type, string[] names)
+    {
+        ReadOnlySpan<Value> items = call.Object<TupleObject>(0).Items;
+        var text = new TextBuffer(call.Heap);
+        text.Append(type.FullName);
+        for (int index = 0; index < names.Length; index++)
+        {
+            text.AppendAll(index == 0 ? "(" : ", ", names[index]);
+            AppendItem(ref text, "=", items[index]);
+        }
+        text.Append(')');
+        return text.Finish();
     }
 }

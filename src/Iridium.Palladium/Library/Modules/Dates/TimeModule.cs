@@ -93,12 +93,8 @@ internal static class TimeModule
     {
         if (DateParser.Parse(ref call, 0, out string? zone) is not { } moment)
             return default;
-        return InZone(
-            call.Heap,
-            FieldTuple.Of(call.Meter, moment, zone is null ? -1 : 0),
-            zone,
-            moment.Offset / TimeDeltaObject.Second
-        );
+        TupleObject fields = FieldTuple.Of(call.Meter, moment, zone is null ? -1 : 0);
+        return InZone(call.Heap, fields, zone, moment.Offset / TimeDeltaObject.Second);
     }
 
     /// <summary>Two fields of a <c>struct_time</c> are not among its items.</summary>

@@ -51,14 +51,7 @@ internal sealed class TimeObject(long microseconds, ZoneObject? zone = null, boo
 
     public override bool TryEquals(Heap heap, Value other, out bool equal)
     {
-        equal =
-            other.Ref is TimeObject clock
-            && (
-                ZoneObject.AreSame(_zone, clock._zone)
-                    ? clock._microseconds == _microseconds
-                    : clock.Offset.HasValue == Offset.HasValue
-                        && clock._microseconds - (clock.Offset ?? 0) == _microseconds - (Offset ?? 0)
-            );
+        equal = other.Ref is TimeObject clock && Compare(clock) == 0;
         return true;
     }
 
@@ -67,12 +60,13 @@ internal sealed class TimeObject(long microseconds, ZoneObject? zone = null, boo
         order = 0;
         if (other.Ref is not TimeObject clock)
             return false;
-        order = _microseconds.CompareTo(clock._microseconds);
-        if (ZoneObject.AreSame(_zone, clock._zone))
-            return true;
-        if (clock.Offset.HasValue != Offset.HasValue)
-            throw ProgramErrors.Type("can't compare offset-naive and offset-aware times");
-        order = (_microseconds - (Offset ?? 0)).CompareTo(clock._microseconds - (clock.Offset ?? 0));
+        order = Compare(clock) ?? throw ProgramErrors.Type("can't compare offset-naive and offset-aware times");
         return true;
     }
+
+    /// <returns>Null if only one of the times has an offset.</returns>
+    private int? Compare(TimeObject clock) =>
+        ZoneObject.AreSame(_zone, clock._zone) ? _microseconds.CompareTo(clock._microseconds)
+        : clock.Offset.HasValue != Offset.HasValue ? null
+        : (_microseconds - (Offset ?? 0)).CompareTo(clock._microseconds - (clock.Offset ?? 0));
 }

@@ -104,11 +104,7 @@ internal static class ContextMembers
             {
                 "create_decimal_from_float",
                 "self, f, /",
-                (ref call) =>
-                    DecimalMembers.Charged(
-                        ref call,
-                        Self(ref call).Finish(DecimalObject.Of(call.Float(1)).Charge(call.Meter))
-                    )
+                (ref call) => Finish(ref call, DecimalObject.Of(call.Float(1)))
             },
             { "Etiny", "self, /", (ref call) => Self(ref call).Emin - Self(ref call).Precision + 1 },
             { "Etop", "self, /", (ref call) => Self(ref call).Emax - Self(ref call).Precision + 1 },
@@ -167,13 +163,13 @@ internal static class ContextMembers
         // Converting a float exactly and rounding it takes several microseconds, even for a short result.
         if (PlainData.Unwrap(call[1]).IsFloat)
             call.Work(50);
-        return DecimalMembers.Charged(
-            ref call,
-            Self(ref call).Finish(DecimalMembers.Read(ref call, Self(ref call)).Charge(call.Meter))
-        );
+        return Finish(ref call, DecimalMembers.Read(ref call, Self(ref call)));
     }
 
     private static DecimalContext Self(ref NativeCall call) => call.Object<DecimalContext>(0);
+
+    private static Value Finish(ref NativeCall call, DecimalObject number) =>
+        DecimalMembers.Charged(ref call, Self(ref call).Finish(number.Charge(call.Meter)));
 
     private static Value New(ref NativeCall call)
     {

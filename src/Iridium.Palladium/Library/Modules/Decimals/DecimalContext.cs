@@ -45,11 +45,8 @@ internal sealed class DecimalContext : LibraryObject
         foreach (string name in DecimalSignals.Names)
         {
             _flags.TrySet(heap, DecimalSignals.Types[name], false);
-            _traps.TrySet(
-                heap,
-                DecimalSignals.Types[name],
-                name is "InvalidOperation" or "DivisionByZero" or "Overflow"
-            );
+            bool isTrapped = name is "InvalidOperation" or "DivisionByZero" or "Overflow";
+            _traps.TrySet(heap, DecimalSignals.Types[name], isTrapped);
         }
     }
 

@@ -215,12 +215,8 @@ internal sealed class DecimalObject : LibraryObject
             hash = PlainData.HashInteger(IsNegative ? -(long)residue : (long)residue);
             return true;
         }
-        BigInteger power = IntegerArithmetic.Power(
-            heap.Meter,
-            10,
-            Exponent >= 0 ? Exponent : Modulus - 1 - -Exponent % (Modulus - 1),
-            Modulus
-        );
+        BigInteger exponent = Exponent >= 0 ? Exponent : Modulus - 1 - -Exponent % (Modulus - 1);
+        BigInteger power = IntegerArithmetic.Power(heap.Meter, 10, exponent, Modulus);
         var result = (long)(Charge(heap.Meter).Digits % Modulus * power % Modulus);
         hash = PlainData.HashInteger(IsNegative ? -result : result);
         return true;

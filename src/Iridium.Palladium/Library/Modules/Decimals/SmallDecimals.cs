@@ -81,17 +81,10 @@ internal static class SmallDecimals
     {
         const int maxShift = 6;
         long divisor = right.SmallDigits;
-        for (
-            int shift = 0;
-            divisor > 0 && shift <= maxShift && Shift(left.SmallDigits, shift) is > 0 and var dividend;
-            shift++
-        )
-            if (dividend % divisor == 0)
-                return DecimalObject.Small(
-                    left.IsNegative != right.IsNegative,
-                    dividend / divisor,
-                    left.Exponent - right.Exponent - shift
-                );
+        bool isNegative = left.IsNegative != right.IsNegative;
+        for (int shift = 0; divisor > 0 && shift <= maxShift; shift++)
+            if (Shift(left.SmallDigits, shift) is > 0 and var dividend && dividend % divisor == 0)
+                return DecimalObject.Small(isNegative, dividend / divisor, left.Exponent - right.Exponent - shift);
         return null;
     }
 
@@ -107,14 +100,8 @@ internal static class SmallDecimals
                 ? DecimalObject.Small(number.IsNegative, padded, exponent)
                 : null;
         (long kept, long rest) = Math.DivRem(digits, Powers[(int)dropped]);
-        bool isUp =
-            rest != 0
-            && DecimalContext.RoundsUp(
-                rounding,
-                (2 * rest).CompareTo(Powers[(int)dropped]),
-                (int)(kept % 10),
-                number.IsNegative
-            );
+        int half = (2 * rest).CompareTo(Powers[(int)dropped]);
+        bool isUp = rest != 0 && DecimalContext.RoundsUp(rounding, half, (int)(kept % 10), number.IsNegative);
         return DecimalObject.Small(number.IsNegative, isUp ? kept + 1 : kept, exponent);
     }
 

@@ -25,24 +25,7 @@ internal sealed class CacheLookup() : CallShortcut(Type)
     public static NativeModule Module { get; } =
         new("_caching", new MemberTable { { Type.Name, Type } })
         {
-            Types =
-            {
-                [Type] = new()
-                {
-                    {
-                        "__new__",
-                        "cls, results, counts, limited, compute, /",
-                        (ref call) =>
-                            new CacheLookup
-                            {
-                                _results = call.Object<DictObject>(1),
-                                _counts = call.Object<ListObject>(2),
-                                _isLimited = call[3].Bits != 0,
-                                _compute = call[4],
-                            }
-                    },
-                },
-            },
+            Types = { [Type] = new() { { "__new__", "cls, results, counts, limited, compute, /", New } } },
         };
 
     public override long Bytes => 96;
@@ -92,4 +75,13 @@ internal sealed class CacheLookup() : CallShortcut(Type)
         meter.Take(TupleObject.BytesFor(items.Length));
         return new TupleObject(items);
     }
+
+    private static Value New(ref NativeCall call) =>
+        new CacheLookup
+        {
+            _results = call.Object<DictObject>(1),
+            _counts = call.Object<ListObject>(2),
+            _isLimited = call[3].Bits != 0,
+            _compute = call[4],
+        };
 }

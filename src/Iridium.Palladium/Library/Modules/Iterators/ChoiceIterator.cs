@@ -30,21 +30,16 @@ internal sealed class ChoiceIterator(Choice choice) : NativeIterator(Types[(int)
 
     public override long Bytes => 160 + 16L * (_items!.Length + _sizes!.Length + (_indexes?.Length ?? 0));
 
-    public static MemberTable TableOf(Choice choice)
-    {
-        var table = new MemberTable();
-        if (choice == Choice.Product)
-            table.Add("__new__", "cls, *iterables, repeat=1", NewProduct);
-        else
+    public static MemberTable TableOf(Choice choice) =>
+        choice switch
         {
-            table.Add(
-                "__new__",
-                choice == Choice.Permutations ? "cls, iterable, r=None" : "cls, iterable, r",
-                (ref call) => New(ref call, choice)
-            );
-        }
-        return table;
-    }
+            Choice.Product => new() { { "__new__", "cls, *iterables, repeat=1", NewProduct } },
+            Choice.Permutations => new()
+            {
+                { "__new__", "cls, iterable, r=None", (ref call) => New(ref call, choice) },
+            },
+            _ => new() { { "__new__", "cls, iterable, r", (ref call) => New(ref call, choice) } },
+        };
 
     public override void VisitFields(IFieldVisitor fields)
     {

@@ -47,13 +47,17 @@ internal static class JsonModule
                 [JsonReader.Type] = new()
                 {
                     { "run", RunningReader },
-                    { "give", "self, value, /", ResumeReader },
+                    { "give", "self, value, /", (ref call) => call.Object<JsonReader>(0).AcceptHookResult(call[1]) },
                     { "value", (ref call) => call.Object<JsonReader>(0).Value },
                 },
                 [JsonWriter.Type] = new()
                 {
                     { "run", RunningWriter },
-                    { "give", "self, value, /", ResumeWriter },
+                    {
+                        "give",
+                        "self, value, /",
+                        (ref call) => call.Object<JsonWriter>(0).AcceptDefault(call.Meter, call[1])
+                    },
                     { "value", (ref call) => call.Object<JsonWriter>(0).Value },
                     { "finish", "self, /", (ref call) => call.Object<JsonWriter>(0).Finish() },
                 },
@@ -173,12 +177,6 @@ internal static class JsonModule
         return reader.Failure is { } failure ? call.Raise(failure) : (int)hook;
     }
 
-    private static Value ResumeReader(ref NativeCall call)
-    {
-        call.Object<JsonReader>(0).AcceptHookResult(call[1]);
-        return Value.None;
-    }
-
     private static Value Dump(ref NativeCall call)
     {
         if (!call[5].IsNone)
@@ -249,10 +247,4 @@ internal static class JsonModule
 
     private static Value RunWriter(ref NativeCall call) =>
         call.Object<JsonWriter>(0).Step(call.Machine, out bool asks) ? asks : call.Call(RunningWriter, call[0]);
-
-    private static Value ResumeWriter(ref NativeCall call)
-    {
-        call.Object<JsonWriter>(0).AcceptDefault(call.Meter, call[1]);
-        return Value.None;
-    }
 }

@@ -29,13 +29,15 @@ internal sealed partial class JsonReader
             return _words.Get(heap.Meter, found).String!;
         // Short keys repeat often, so share one string object for each.
         if (length is 0 or > 24)
-            return Make(heap.Meter, found);
+            return WordCache.Make(heap.Meter, found);
         // Each hook ends a step, and a table would not last.
         if (_hooks != 0)
-            return KeyInPreviousObject() is { } known && found.SequenceEqual(known) ? known : Make(heap.Meter, found);
+            return KeyInPreviousObject() is { } known && found.SequenceEqual(known)
+                ? known
+                : WordCache.Make(heap.Meter, found);
         _keysSeen ??= new string?[text.Length < 4096 ? 32 : 256];
         ref string? seen = ref _keysSeen[(found[0] * 31 + found[^1] * 7 + length) & (_keysSeen.Length - 1)];
-        return seen is not null && found.SequenceEqual(seen) ? seen : seen = Make(heap.Meter, found);
+        return seen is not null && found.SequenceEqual(seen) ? seen : seen = WordCache.Make(heap.Meter, found);
     }
 
     /// <summary>
@@ -48,12 +50,6 @@ internal sealed partial class JsonReader
         && previous.IsAt(dict.Count)
             ? previous.KeyAt(dict.Count).String
             : null;
-
-    private static string Make(Meter meter, ReadOnlySpan<char> text)
-    {
-        meter.Take(32 + 2L * text.Length);
-        return new string(text);
-    }
 
     private string ReadEscapedString(Heap heap, int start, int plain)
     {

@@ -437,29 +437,17 @@ internal static class ProgramsModule
         // A program can give its function a name of any length, which is hashed.
         if (function.Ref is FunctionObject { Name.Length: var length })
             call.Work(length / 32);
-        Value to,
-            name;
+        Value to = Value.None;
+        Value name;
         if (function.Ref is ProgramFunction other)
-        {
-            to = other.Program;
-            name = other.Name;
-        }
+            (to, name) = (other.Program, other.Name);
         // Only what has a name in the module is found again when the time has come.
         else if (function.Ref is FunctionObject own && call.Machine.FindVariable(own.Name).Ref == own)
-        {
-            to = Value.None;
             name = own.Name;
-        }
         else if (NameInMainModule(ref call, function) is { } decorated)
-        {
-            to = Value.None;
             name = call.NewString(decorated);
-        }
         else if (function.Ref is FunctionObject tested && TestingModule.NameInTest(call.Machine, tested) is { } path)
-        {
-            to = Value.None;
             name = path;
-        }
         else
             return call.TypeError(
                 $"{what}() takes a function of a program, or one that this module defines, not {Describe(function)}"

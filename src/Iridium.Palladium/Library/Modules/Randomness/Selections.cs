@@ -124,11 +124,8 @@ internal static class Selections
         foreach (ref Value item in result.AsSpan())
         {
             double drawn = RandomModule.Self(ref call).Twister.NextFloat() * total;
-            item = ItemOf(
-                ref call,
-                call[1],
-                Find(sums, sums.Count, static (sums, index) => WeightOf(sums[index]), drawn)
-            );
+            int chosen = Find(sums, sums.Count, static (sums, index) => WeightOf(sums[index]), drawn);
+            item = ItemOf(ref call, call[1], chosen);
         }
         return ListObject.FromChargedArray(call.Meter, result);
     }

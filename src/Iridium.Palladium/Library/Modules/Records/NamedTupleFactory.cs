@@ -96,15 +96,7 @@ internal sealed class NamedTupleFactory(string? name, TupleObject? fields, DictO
         if (!type.IsSubclassOf(Classes.Tuple))
             return call.TypeError($"tuple.__new__({type.Name}): {type.Name} is not a subtype of tuple");
         ReadOnlySpan<Value> fields = maker._fields!.Items;
-        Value[] values = RecordsModule.Bind(
-            call.Machine,
-            maker._name!,
-            fields,
-            fields.Length,
-            maker._defaults!,
-            call.Object<TupleObject>(2),
-            call.Object<DictObject>(3)
-        );
+        Value[] values = RecordsModule.Bind(ref call, 2, maker._name!, fields, fields.Length, maker._defaults!);
         return new TupleObject(values, type);
     }
 }

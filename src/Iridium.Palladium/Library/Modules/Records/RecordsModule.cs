@@ -111,31 +111,23 @@ internal static class RecordsModule
         call.Meter.TakeScratch(TupleObject.BytesFor(positional.Length + keywordOnly.Length));
         ReadOnlySpan<Value> names = [.. positional, .. keywordOnly];
         CheckNames(call.Meter, names);
-        return new TupleObject(
-            Bind(
-                call.Machine,
-                call.String(0),
-                names,
-                positional.Length,
-                call.Object<DictObject>(2),
-                call.Object<TupleObject>(3),
-                call.Object<DictObject>(4)
-            )
-        );
+        return new TupleObject(Bind(ref call, 3, call.String(0), names, positional.Length, call.Object<DictObject>(2)));
     }
 
     /// <summary>Returns a record's fields, and charges for a tuple of them. The errors are those of a method.</summary>
     /// <exception cref="ProgramError">TypeError: the arguments do not match.</exception>
+    /// <param name="first">The index of the positional arguments, which the named ones follow.</param>
     public static Value[] Bind(
-        ValueMachine machine,
+        ref NativeCall call,
+        int first,
         string function,
-        ReadOnlySpan<Value> names,
+        scoped ReadOnlySpan<Value> names,
         int positional,
-        DictObject defaults,
-        TupleObject given,
-        DictObject named
+        DictObject defaults
     )
     {
+        ValueMachine machine = call.Machine;
+        (TupleObject given, DictObject named) = (call.Object<TupleObject>(first), call.Object<DictObject>(first + 1));
         machine.Meter.Work(WorkFor(names) * (8L + named.End) / 8 + named.End);
         machine.Meter.Take(TupleObject.BytesFor(names.Length));
         Value[] keywords = machine.Meter.Scratch<Value>(named.Count);

@@ -53,8 +53,8 @@ internal abstract record RegexNode(long MinLength, long MaxLength)
     /// <param name="Operation">A zero-width assertion.</param>
     internal sealed record Place(RegexOperation Operation) : RegexNode(0, 0);
 
-    internal sealed record GroupReference(int Number, bool IgnoresCase, bool AsciiOnly, long Shortest, long MaxLength)
-        : RegexNode(Shortest, MaxLength);
+    internal sealed record GroupReference(int Number, RegexNode Body, bool IgnoresCase, bool AsciiOnly)
+        : RegexNode(Body.MinLength, Body.MaxLength);
 
     internal sealed record Look(RegexNode Body, bool IsBehind, bool IsNegative) : RegexNode(0, 0);
 

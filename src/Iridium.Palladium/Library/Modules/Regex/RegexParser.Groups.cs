@@ -96,13 +96,7 @@ internal sealed partial class RegexParser
         if (_groups[number] is not { } group)
             throw Error("cannot refer to an open group", back);
         CheckLookbehind(number);
-        return new RegexNode.GroupReference(
-            number,
-            IgnoresCase(flags),
-            IsAsciiOnly(flags),
-            group.MinLength,
-            group.MaxLength
-        );
+        return new RegexNode.GroupReference(number, group, IgnoresCase(flags), IsAsciiOnly(flags));
     }
 
     private void CheckLookbehind(int number)

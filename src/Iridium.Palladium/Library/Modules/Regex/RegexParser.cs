@@ -47,12 +47,8 @@ internal sealed partial class RegexParser(Value pattern, int[] codes, RegexFlags
             if (group >= parser._groups.Count)
                 throw RegexError.At($"invalid group reference {group}", pattern, codes, position);
         }
-        return new ParsedPattern(
-            root,
-            parser._groups.Count - 1,
-            parser._names,
-            CheckTypes(parser._flags, parser._isString)
-        );
+        RegexFlags allFlags = CheckTypes(parser._flags, parser._isString);
+        return new ParsedPattern(root, parser._groups.Count - 1, parser._names, allFlags);
     }
 
     private static RegexFlags CheckTypes(RegexFlags flags, bool isText)

@@ -42,12 +42,10 @@ internal static class CsvModule
                 : rest.Length;
             if (end < 0 || end < rest.Length && rest[end] != delimiter)
                 return Value.None;
-            fields.Add(
-                call.Heap,
-                rest.StartsWith(quote)
-                    ? Unquote(call.Heap, rest[1..(end - 1)], quote)
-                    : call.Meter.CopyString(rest[..end])
-            );
+            if (rest.StartsWith(quote))
+                fields.Add(call.Heap, Unquote(call.Heap, rest[1..(end - 1)], quote));
+            else
+                fields.Add(call.Heap, call.Meter.CopyString(rest[..end]));
             if (end == rest.Length)
                 return fields;
             rest = rest[(end + 1)..];

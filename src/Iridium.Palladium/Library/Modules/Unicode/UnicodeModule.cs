@@ -59,14 +59,9 @@ internal static class UnicodeModule
     private static Value DefaultOr(ref NativeCall call, string error) => call.Has(1) ? call[1] : call.ValueError(error);
 
     private static Value Normalize(ref NativeCall call) =>
-        call.String(0) switch
-        {
-            "NFC" => Normalization.Apply(call.Heap, call.String(1), isCompatible: false, isComposed: true),
-            "NFD" => Normalization.Apply(call.Heap, call.String(1), isCompatible: false, isComposed: false),
-            "NFKC" => Normalization.Apply(call.Heap, call.String(1), isCompatible: true, isComposed: true),
-            "NFKD" => Normalization.Apply(call.Heap, call.String(1), isCompatible: true, isComposed: false),
-            _ => throw ProgramErrors.Value("invalid normalization form"),
-        };
+        call.String(0) is ("NFC" or "NFD" or "NFKC" or "NFKD") and var form
+            ? Normalization.Apply(call.Heap, call.String(1), isCompatible: form[2] == 'K', isComposed: form[^1] == 'C')
+            : throw ProgramErrors.Value("invalid normalization form");
 
     private static Value Name(ref NativeCall call) =>
         CharacterNames.Of(Read(ref call)) is { } name ? name : DefaultOr(ref call, "no such name");

@@ -53,13 +53,11 @@ internal static partial class BytesMembers
     private static Value Append(ref NativeCall call) =>
         Replace(ref call, Target(ref call).Count, 0, [BytesLike.OneOf(call[1])]);
 
-    private static Value Insert(ref NativeCall call) =>
-        Replace(
-            ref call,
-            SliceIndexes.Insertion(call.Integer(1), Target(ref call).Count),
-            0,
-            [BytesLike.OneOf(call[2])]
-        );
+    private static Value Insert(ref NativeCall call)
+    {
+        int index = SliceIndexes.Insertion(call.Integer(1), Target(ref call).Count);
+        return Replace(ref call, index, 0, [BytesLike.OneOf(call[2])]);
+    }
 
     private static Value Extend(ref NativeCall call, Value result)
     {

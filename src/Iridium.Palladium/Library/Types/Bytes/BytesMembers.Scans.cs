@@ -91,12 +91,9 @@ internal static partial class BytesMembers
         ReadOnlySpan<byte> bytes = Self(ref call),
             part = BytesLike.Read(call[1]);
         call.Meter.Scan<byte>(Math.Min(bytes.Length, part.Length));
-        return Keep(
-            ref call,
-            atEnd && bytes.EndsWith(part) ? ..^part.Length
-                : !atEnd && bytes.StartsWith(part) ? part.Length..
-                : ..
-        );
+        if (atEnd ? !bytes.EndsWith(part) : !bytes.StartsWith(part))
+            return Keep(ref call, ..);
+        return Keep(ref call, atEnd ? ..^part.Length : part.Length..);
     }
 
     /// <summary>Returns a part of the receiver. As in CPython, bytes that are kept whole are not copied.</summary>

@@ -279,20 +279,9 @@ internal static partial class BytesMembers
             return call.ValueError("sep must be length 1.");
         if (!Ascii.IsValid(separator))
             return call.ValueError("sep must be ASCII.");
-        long group = separator.Length == 0 ? 0 : Math.Max(call.Integer(2), int.MinValue);
-        // Groups are counted from the end, unless their size is negative.
-        long first = group > 0 ? bytes.Length % group : 0;
-        group = Math.Abs(group);
-        call.Meter.Loop(bytes.Length);
-        var text = new Formatting.TextBuffer(call.Heap);
-        for (int index = 0; index < bytes.Length; index++)
-        {
-            if (group > 0 && index > 0 && (index - first) % group == 0)
-                text.Append(separator);
-            text.Append("0123456789abcdef"[bytes[index] >> 4]);
-            text.Append("0123456789abcdef"[bytes[index] & 15]);
-        }
-        return text.Finish();
+        (char between, long group) = separator is [var only] ? (only, call.Integer(2)) : ('\0', 0);
+        byte[] digits = BytesLike.ToHexadecimal(call.Meter, bytes, (byte)between, group, isUpper: false);
+        return call.Meter.NewString(digits.Length, digits, static (text, digits) => Ascii.ToUtf16(digits, text, out _));
     }
 
     private static Value FromHexadecimal(ref NativeCall call)

@@ -116,12 +116,8 @@ internal static class IntegerArithmetic
         if (modulus.IsZero)
             throw ProgramErrors.Value("pow() 3rd argument cannot be 0");
         long bits = modulus.GetBitLength();
-        Charge(
-            meter,
-            bits,
-            (2 + exponent.GetBitLength()) * ((bits < 64 ? 1 : 2) + 3 * Cost(bits, bits))
-                + Cost(value.GetBitLength(), bits)
-        );
+        long perBit = (bits < 64 ? 1 : 2) + 3 * Cost(bits, bits);
+        Charge(meter, bits, (2 + exponent.GetBitLength()) * perBit + Cost(value.GetBitLength(), bits));
         if (exponent.Sign < 0)
         {
             value = Invert(meter, value, BigInteger.Abs(modulus));

@@ -26,7 +26,7 @@ internal static class ListMembers
             { "__rmul__", "self, value, /", Multiply },
             { "__imul__", "self, value, /", MultiplyInPlace },
             { "append", "self, object, /", Append },
-            { "clear", "self, /", Clear },
+            { "clear", "self, /", (ref call) => Self(ref call).Clear() },
             { "copy", "self, /", (ref call) => new ListObject(call.Meter, Self(ref call).Items) },
             { "count", "self, value, /", (ref call) => SequenceItems.Count(ref call, Self(ref call).Items) },
             { "extend", "self, iterable, /", (ref call) => Extend(ref call, Value.None) },
@@ -200,12 +200,6 @@ internal static class ListMembers
     private static Value Append(ref NativeCall call)
     {
         Self(ref call).Add(call.Heap, call[1]);
-        return Value.None;
-    }
-
-    private static Value Clear(ref NativeCall call)
-    {
-        Self(ref call).Clear();
         return Value.None;
     }
 

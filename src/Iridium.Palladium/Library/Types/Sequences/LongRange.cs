@@ -87,13 +87,9 @@ internal sealed class LongRange(Value start, Value stop, Value step) : LibraryOb
 
     public override bool TryHash(Heap heap, int seed, out long hash)
     {
-        hash = PlainData.HashInteger(Charge(heap.Meter).Count);
-        return PlainData.TryHash(
-            heap,
-            new TupleObject(hash, Count > 0 ? _start : Value.None, Count > 1 ? _step : Value.None),
-            seed,
-            out hash
-        );
+        long count = PlainData.HashInteger(Charge(heap.Meter).Count);
+        var parts = new TupleObject(count, Count > 0 ? _start : Value.None, Count > 1 ? _step : Value.None);
+        return PlainData.TryHash(heap, parts, seed, out hash);
     }
 
     public override bool TryEquals(Heap heap, Value other, out bool equal)

@@ -8,7 +8,15 @@ internal static class RangeMembers
 {
     public static MemberTable Table { get; } = MakeTable();
 
-    public static MemberTable SliceTable { get; } = MakeSliceTable();
+    public static MemberTable SliceTable { get; } =
+        new()
+        {
+            { "__new__", "cls, start, stop=, step=None, /", NewSlice },
+            { "start", (ref call) => call.Object<SliceObject>(0).Start },
+            { "stop", (ref call) => call.Object<SliceObject>(0).Stop },
+            { "step", (ref call) => call.Object<SliceObject>(0).Step },
+            { "indices", "self, length, /", Indices },
+        };
 
     private static MemberTable MakeTable()
     {
@@ -20,49 +28,15 @@ internal static class RangeMembers
             { "__iter__", "self, /", (ref call) => new IteratorObject(IteratorKind.Range, call[0]) },
             { "__reversed__", "self, /", (ref call) => Reverse(Self(ref call)) },
             { "__getitem__", "self, key, /", GetItem },
-            {
-                "__contains__",
-                "self, key, /",
-                (ref call) =>
-                    IndexOf(ref call, "items_contain") is { IsBound: true } index ? index.Bits >= 0 : default(Value)
-            },
+            { "__contains__", "self, key, /", Contains },
             { "start", (ref call) => Self(ref call).Start },
             { "stop", (ref call) => Self(ref call).Stop },
             { "step", (ref call) => Self(ref call).Step },
-            {
-                "count",
-                "self, value, /",
-                (ref call) =>
-                    IndexOf(ref call, "items_count") is { IsBound: true } index
-                        ? index.Bits >= 0
-                            ? 1
-                            : 0
-                        : default(Value)
-            },
+            { "count", "self, value, /", Count },
             { "index", "self, value, /", Index },
         };
         Comparisons.AddTo(table, static value => value.Ref is RangeObject, isOrdered: false);
         Comparisons.AddHash(table);
-        return table;
-    }
-
-    private static MemberTable MakeSliceTable()
-    {
-        var table = new MemberTable
-        {
-            {
-                "__new__",
-                "cls, start, stop=, step=None, /",
-                (ref call) =>
-                    call.Has(2)
-                        ? new SliceObject(call[1], call[2], call[3])
-                        : new SliceObject(Value.None, call[1], Value.None)
-            },
-            { "start", (ref call) => call.Object<SliceObject>(0).Start },
-            { "stop", (ref call) => call.Object<SliceObject>(0).Stop },
-            { "step", (ref call) => call.Object<SliceObject>(0).Step },
-            { "indices", "self, length, /", Indices },
-        };
         return table;
     }
 
@@ -78,13 +52,12 @@ internal static class RangeMembers
             isLong |= PlainData.Unwrap(call[index]).Ref is BigIntegerObject;
         }
         if (isLong && PlainData.Unwrap(call[3]) is not { IsIntegral: true, Bits: 0 })
-            return !call.Has(2)
-                ? new LongRange(0, IntegerAt(ref call, 1), 1)
-                : new LongRange(
-                    IntegerAt(ref call, 1),
-                    IntegerAt(ref call, 2),
-                    call.Has(3) ? IntegerAt(ref call, 3) : 1
-                );
+        {
+            Value stride = call.Has(3) ? IntegerAt(ref call, 3) : 1;
+            return call.Has(2)
+                ? new LongRange(IntegerAt(ref call, 1), IntegerAt(ref call, 2), stride)
+                : new LongRange(0, IntegerAt(ref call, 1), 1);
+        }
         if (!call.Has(2))
             return new RangeObject(0, call.Integer(1), 1);
         long step = call.Integer(3, 1);
@@ -98,6 +71,9 @@ internal static class RangeMembers
 
     private static Value IntegerAt(ref NativeCall call, int index) =>
         PlainData.Unwrap(call[index]) is { Ref: BigIntegerObject } big ? big : call.Integer(index);
+
+    private static Value NewSlice(ref NativeCall call) =>
+        call.Has(2) ? new SliceObject(call[1], call[2], call[3]) : new SliceObject(Value.None, call[1], Value.None);
 
     /// <summary>Reverses by count, because the stop of the reversed range might not fit in 64 bits.</summary>
     private static IteratorObject Reverse(RangeObject range) =>
@@ -160,6 +136,14 @@ internal static class RangeMembers
             ? (long)index
             : -1;
     }
+
+    private static Value Contains(ref NativeCall call) =>
+        IndexOf(ref call, "items_contain") is { IsBound: true } index ? index.Bits >= 0 : default(Value);
+
+    private static Value Count(ref NativeCall call) =>
+        IndexOf(ref call, "items_count") is not { IsBound: true } index ? default(Value)
+        : index.Bits >= 0 ? 1
+        : 0;
 
     private static Value Index(ref NativeCall call)
     {

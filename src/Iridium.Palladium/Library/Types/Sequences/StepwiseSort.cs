@@ -60,13 +60,8 @@ internal static class StepwiseSort
         var order = new Order(call.Heap, keys, isReversed);
         try
         {
-            Merge(
-                order,
-                source[first..middle],
-                source[middle..(int)Math.Min(middle + width, keys.Length)],
-                (int)start - first,
-                target
-            );
+            int end = (int)Math.Min(middle + width, keys.Length);
+            Merge(order, source[first..middle], source[middle..end], (int)start - first, target);
             return true;
         }
         catch (Exception other) when (other is ProgramNeededException or ProgramError)

@@ -26,7 +26,7 @@ internal static class DictMembers
             { "__or__", "self, value, /", (ref call) => Merge(ref call, call[0], call[1]) },
             { "__ror__", "self, value, /", (ref call) => Merge(ref call, call[1], call[0]) },
             { "__ior__", "self, value, /", (ref call) => Update(ref call, Self(ref call), call[1], call[0]) },
-            { "clear", "self, /", Clear },
+            { "clear", "self, /", (ref call) => Self(ref call).Clear() },
             { "copy", "self, /", (ref call) => CopyAsSeen(ref call, Self(ref call)) },
             { "get", "self, key, default=None, /", Get },
             { "items", "self, /", (ref call) => new DictViewObject(DictViewObject.Pairs, Self(ref call)) },
@@ -234,12 +234,6 @@ internal static class DictMembers
         var pair = new TupleObject([dict.KeyAt(last), dict.ItemAt(last)]);
         dict.RemoveAt(call.Meter, last);
         return pair;
-    }
-
-    private static Value Clear(ref NativeCall call)
-    {
-        Self(ref call).Clear();
-        return Value.None;
     }
 
     private static Value Merge(ref NativeCall call, Value left, Value right)

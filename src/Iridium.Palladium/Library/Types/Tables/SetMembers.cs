@@ -44,17 +44,10 @@ internal static class SetMembers
             { "issubset", "self, other, /", (ref call) => Compare(ref call, "set_is_subset") },
             { "issuperset", "self, other, /", (ref call) => Compare(ref call, "set_is_superset") },
         };
-        AddCombination(table, "or", "union", "update", Combination.Union, isFrozen);
-        AddCombination(table, "and", "intersection", "intersection_update", Combination.Intersection, isFrozen);
-        AddCombination(table, "sub", "difference", "difference_update", Combination.Difference, isFrozen);
-        AddCombination(
-            table,
-            "xor",
-            "symmetric_difference",
-            "symmetric_difference_update",
-            Combination.SymmetricDifference,
-            isFrozen
-        );
+        AddCombination(table, "or", "union", Combination.Union, isFrozen);
+        AddCombination(table, "and", "intersection", Combination.Intersection, isFrozen);
+        AddCombination(table, "sub", "difference", Combination.Difference, isFrozen);
+        AddCombination(table, "xor", "symmetric_difference", Combination.SymmetricDifference, isFrozen);
         Comparisons.AddTo(table, static value => value.Ref is SetObject);
         table.AddClassMethod("__class_getitem__", "cls, key, /", GenericAlias.Of);
         if (isFrozen)
@@ -70,65 +63,40 @@ internal static class SetMembers
         table.Add("add", "self, object, /", (ref call) =>
             Self(ref call).TryAdd(call.Heap, call[1]) ? Value.None : call.Defer("set_add", call[0], call[1])
         );
-        table.Add("clear", "self, /", Clear);
+        table.Add("clear", "self, /", (ref call) => Self(ref call).Clear());
         table.Add("discard", "self, object, /", (ref call) => Remove(ref call, mustExist: false));
         table.Add("remove", "self, object, /", (ref call) => Remove(ref call, mustExist: true));
         table.Add("pop", "self, /", Pop);
     }
 
     [Bounded("It builds a static table.")]
-    private static void AddCombination(
-        MemberTable table,
-        string symbol,
-        string method,
-        string change,
-        Combination combination,
-        bool isFrozen
-    )
+    private static void AddCombination(MemberTable table, string symbol, string method, Combination kind, bool isFrozen)
     {
-        table.Add($"__{symbol}__", "self, value, /", (ref call) =>
-            IsSet(call[1]) ? Combine(ref call, Self(ref call), call[1], combination) : SingletonObject.NotImplemented
-        );
-        table.Add($"__r{symbol}__", "self, value, /", (ref call) =>
-            call[1].Ref is SetObject left
-                ? Combine(ref call, left, call[0], combination)
+        string parameters = kind == Combination.SymmetricDifference ? "self, other, /" : "self, /, *others";
+        table.AddOperator(symbol, (ref call, left, right) =>
+            left.Ref is SetObject set && IsSet(right)
+                ? Combine(ref call, set, right, kind)
                 : SingletonObject.NotImplemented
         );
-        bool takesOne = combination == Combination.SymmetricDifference;
-        table.Add(method, takesOne ? "self, other, /" : "self, /, *others", (ref call) =>
-            CombineAll(ref call, combination, method)
-        );
+        table.Add(method, parameters, (ref call) => CombineAll(ref call, kind, method));
         if (isFrozen)
             return;
-        if (combination is Combination.Union or Combination.Difference)
-        {
-            bool adds = combination == Combination.Union;
-            table.Add($"__i{symbol}__", "self, value, /", (ref call) =>
-                IsSet(call[1])
-                    ? Change(ref call, Self(ref call), [call[1]], adds, call[0])
-                    : SingletonObject.NotImplemented
-            );
-            table.Add(change, "self, /, *others", (ref call) =>
-                Change(ref call, Self(ref call), call.Object<TupleObject>(1).Items, adds, Value.None)
-            );
-            return;
-        }
-        if (takesOne)
-        {
-            table.Add($"__i{symbol}__", "self, value, /", (ref call) =>
-                IsSet(call[1]) ? Toggle(ref call, call[0]) : SingletonObject.NotImplemented
-            );
-            table.Add(change, "self, other, /", (ref call) => Toggle(ref call, Value.None));
-            return;
-        }
         table.Add($"__i{symbol}__", "self, value, /", (ref call) =>
-            IsSet(call[1])
-                ? Replace(ref call, Combine(ref call, Self(ref call), call[1], combination), call[0])
-                : SingletonObject.NotImplemented
+            IsSet(call[1]) ? Update(ref call, kind, call[0]) : SingletonObject.NotImplemented
         );
-        table.Add(change, "self, /, *others", (ref call) =>
-            Replace(ref call, CombineAll(ref call, combination, method), Value.None)
-        );
+        string update = kind == Combination.Union ? "update" : $"{method}_update";
+        table.Add(update, parameters, (ref call) => Update(ref call, kind, Value.None));
+    }
+
+    /// <summary>Applies an operation in place, with an operator's set or a method's arguments.</summary>
+    private static Value Update(ref NativeCall call, Combination kind, Value result)
+    {
+        if (kind == Combination.SymmetricDifference)
+            return Toggle(ref call, result);
+        if (kind == Combination.Intersection)
+            return Replace(ref call, CombineAll(ref call, kind, "intersection"), result);
+        ReadOnlySpan<Value> sources = call[1].Ref is TupleObject others ? others.Items : call.Arguments[1..];
+        return Change(ref call, Self(ref call), sources, adds: kind == Combination.Union, result);
     }
 
     private static SetObject Self(ref NativeCall call) => call.Object<SetObject>(0);
@@ -258,12 +226,6 @@ internal static class SetMembers
         Value key = set.KeyAt(first);
         set.RemoveAt(call.Meter, first);
         return key;
-    }
-
-    private static Value Clear(ref NativeCall call)
-    {
-        Self(ref call).Clear();
-        return Value.None;
     }
 
     private static Value Hash(ref NativeCall call)

@@ -23,7 +23,8 @@ internal readonly struct WordCache(int length)
         return known is not null && word.SequenceEqual(known) ? known : known = Make(meter, word);
     }
 
-    private static string Make(Meter meter, ReadOnlySpan<char> word)
+    /// <summary>Copies a word without looking for it.</summary>
+    public static string Make(Meter meter, ReadOnlySpan<char> word)
     {
         meter.Take(32 + 2L * word.Length);
         return word.ToString();
