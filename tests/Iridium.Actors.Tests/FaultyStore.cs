@@ -26,7 +26,7 @@ internal sealed class FaultyStore
         public IReadOnlyList<string> Keys => Subject as IReadOnlyList<string> ?? [];
 
         /// <summary>The name that it looks up for an activation.</summary>
-        public ProgramId? Lookup => (Subject as NameLookups.Pending[])?.Single().Id;
+        public ProgramId? Lookup => (Subject as ProgramId[])?.Single();
 
         /// <summary>Whether it is a query that has this string among its arguments.</summary>
         public bool Mentions(string text) =>

@@ -129,6 +129,7 @@ internal sealed class HttpModule(HttpOptions options, NodeAccessor accessor, Htt
                 return response;
             // The token may have been revoked. A server that answers 401 has not acted on the request.
             (token, _) = await GetToken(rejected: token).ConfigureAwait(false);
+            await _permits.AdmitAsync(request.Url, cancellationToken).ConfigureAwait(false);
             return await SendWith(token).ConfigureAwait(false);
 
             Task<HttpReply> SendWith(string value) =>
@@ -137,7 +138,10 @@ internal sealed class HttpModule(HttpOptions options, NodeAccessor accessor, Htt
                 tokens.GetAsync(secret, rejected, AskForTokenAsync, cancellationToken);
         }
 
-        /// <remarks>The program neither chooses nor reads this, so only its tenant's grants count.</remarks>
+        /// <remarks>
+        /// The program neither chooses nor reads this, so only its tenant's grants count. It needs no permit, because
+        /// calls that wait for this token could hold all of them.
+        /// </remarks>
         private async Task<HttpReply> AskForTokenAsync(OutgoingRequest request)
         {
             var ofTenant = new GrantCheck(context.Tenant, _grants.OfTenant, new Grants());

@@ -41,10 +41,26 @@ internal sealed class CallPermits(
     /// <summary>Whether a wildcard or a range has matched. The tenant's own server must not pause the others.</summary>
     private bool _isAnyHost;
 
+    /// <summary>Null unless the call has waited in the store.</summary>
+    private QueuePlace? _place;
+
     /// <summary>The row of a call that has waited in the store, once it has started.</summary>
     private WaitingCall? _started;
 
     private string Tenant => activation.Id.Tenant;
+
+    /// <summary>Whether the call is an unnamed script's, which cannot wait in the store.</summary>
+    private bool IsTransient => activation.Id.Node is not null;
+
+    /// <summary>Finds a pending call's place in its queue. This comes first, and needs no slot.</summary>
+    /// <remarks>An activation can repeat thousands of calls, which must not hold up the tenant's others.</remarks>
+    /// <returns>The outcome that keeps the call waiting; null if it has no place, or has been summoned.</returns>
+    public async ValueTask<HostResultData?> CheckPlaceAsync()
+    {
+        if (effect.IsDeferred && !IsTransient)
+            _place = await node.FindPlaceAsync(activation.Record.Instance, effect.Number).ConfigureAwait(false);
+        return _place is { IsSummoned: false } ? HostResultData.Deferred(Reminder) : null;
+    }
 
     public async ValueTask TakeSlotAsync() =>
         _slot = await activation.Tenant.HostCalls.AcquireAsync(1, cancelled).ConfigureAwait(false);
@@ -69,23 +85,19 @@ internal sealed class CallPermits(
         if (_limit is null || (options is { RequiresApproval: true } && !isApproved))
             return null;
         node.Catalog.WarnIfUndefined(_limit, function.Name);
-        bool isTransient = activation.Id.Node is not null;
         var call = new WaitingCall(_limit, Tenant, activation.Record.Instance, effect.Number);
-        bool? isSummoned =
-            effect.IsDeferred && !isTransient ? await node.IsSummonedAsync(call).ConfigureAwait(false) : null;
-        if (isSummoned is false)
-            return HostResultData.Deferred(Reminder);
+        // A release of the application, or an operator, can move a call to another limit while it waits.
+        bool isSummoned = _place?.Limit == _limit;
         _slot!.Dispose();
         // A burst would otherwise fill the transmitter with requests, which the keeper could only refuse.
         using RateLimitLease asking = activation.Tenant.PermitRequests.AttemptAcquire();
-        bool asks = asking.IsAcquired || isSummoned is true;
-        if (asks && await AskWithSlotAsync(isSummoned is true, isTransient).ConfigureAwait(false))
+        if ((asking.IsAcquired || isSummoned) && await AskWithSlotAsync(isSummoned).ConfigureAwait(false))
         {
-            _started = isSummoned is true ? call : null;
+            _started = _place is null ? null : call;
             return null;
         }
         asking.Dispose();
-        if (isTransient)
+        if (IsTransient)
             return HostResultData.Deferred(Repetition);
         Telemetry.RecordRateLimit(_limit, Tenant, "queued");
         await node.EnqueueAsync(call).ConfigureAwait(false);
@@ -93,7 +105,7 @@ internal sealed class CallPermits(
     }
 
     /// <summary>
-    /// Gets a permit for each request of an HTTP call. That of a redirect waits in memory, because the call cannot be
+    /// Gets a permit for each request of an HTTP call. Any but the first waits in memory, because the call cannot be
     /// repeated from its start.
     /// </summary>
     public async Task AdmitAsync(Uri url, CancellationToken cancellationToken)
@@ -150,9 +162,9 @@ internal sealed class CallPermits(
         }
     }
 
-    private async Task<bool> AskWithSlotAsync(bool isSummoned, bool isTransient)
+    private async Task<bool> AskWithSlotAsync(bool isSummoned)
     {
-        if (!await AskAsync(isSummoned, isTransient, cancelled).ConfigureAwait(false))
+        if (!await AskAsync(isSummoned, IsTransient, cancelled).ConfigureAwait(false))
             return false;
         _slot = activation.Tenant.HostCalls.AttemptAcquire();
         if (_slot.IsAcquired)
@@ -160,7 +172,7 @@ internal sealed class CallPermits(
         // A tenant whose slots are taken could otherwise collect permits, and use them all at once.
         ReturnPermit();
         await TakeSlotAsync().ConfigureAwait(false);
-        return await AskAsync(isSummoned: true, isTransient, cancelled).ConfigureAwait(false);
+        return await AskAsync(isSummoned: true, IsTransient, cancelled).ConfigureAwait(false);
     }
 
     private async Task<bool> AskAsync(bool isSummoned, bool isTransient, CancellationToken cancellationToken)

@@ -25,11 +25,13 @@ internal sealed class HostFunctionCaller(
         CancellationToken cancelled
     )
     {
+        var permits = new CallPermits(activation, effect, rateLimits, cancelled);
+        if (await permits.CheckPlaceAsync().ConfigureAwait(false) is { } stillWaiting)
+            return stillWaiting;
         ProgramId program = activation.Id;
         int heapBytes = activation.Tenant.ProgramLimits.HeapBytes;
         Task running = Task.CompletedTask;
         var ledger = new HostCallLedger(activation, effect, function, ledgers, cancelled);
-        var permits = new CallPermits(activation, effect, rateLimits, cancelled);
         var context = new HostCallContext(KeyOf(effect.Cause, program.Tenant))
         {
             Ledger = ledger,

@@ -15,8 +15,6 @@ internal sealed class NodePermits(
     Transmitter transmitter
 )
 {
-    private const int MaxBatch = 500;
-
     /// <summary>The keeper replies sooner, unless it has failed.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromMilliseconds(RateLimitLine.PatienceMilliseconds + 1000);
 
@@ -26,8 +24,6 @@ internal sealed class NodePermits(
     private readonly Dictionary<long, HeldPermit?> _tickets = [];
     private long _latestTicket;
     private long _term;
-    private List<WaitingCall>? _batch;
-    private Task _writing = Task.CompletedTask;
 
     public RateLimitCatalog Catalog => catalog;
 
@@ -109,9 +105,9 @@ internal sealed class NodePermits(
         }
     }
 
-    /// <inheritdoc cref="RateLimitTable.IsSummonedAsync"/>
-    public Task<bool?> IsSummonedAsync(WaitingCall call) =>
-        session.ReadAsync(store => store.RateLimits.IsSummonedAsync(call), CancellationToken.None);
+    /// <inheritdoc cref="RateLimitTable.FindAsync"/>
+    public Task<QueuePlace?> FindPlaceAsync(long instance, long number) =>
+        session.ReadAsync(store => store.RateLimits.FindAsync(instance, number), CancellationToken.None);
 
     /// <remarks>If this fails, the row expires.</remarks>
     public async Task RemoveAsync(WaitingCall call) =>
@@ -119,22 +115,12 @@ internal sealed class NodePermits(
             ConfigureAwaitOptions.SuppressThrowing
         );
 
-    /// <summary>
-    /// Has a call wait in the store. One transaction is in flight at a time, so a burst of calls delays no commit.
-    /// </summary>
-    public Task EnqueueAsync(WaitingCall call)
+    /// <summary>Has a call wait in the store.</summary>
+    public async Task EnqueueAsync(WaitingCall call)
     {
-        lock (_lock)
-        {
-            if (_batch is null or { Count: MaxBatch })
-            {
-                List<WaitingCall> calls = _batch = [];
-                Task previous = _writing;
-                _writing = Task.Run(() => WriteAsync(previous, calls));
-            }
-            _batch.Add(call);
-            return _writing;
-        }
+        ProgramStore store = await session.GetAsync().ConfigureAwait(false);
+        if (await store.RateLimits.AddAsync(call).ConfigureAwait(false))
+            _ = SendAsync(Keeper, call.Tenant, new NoteWaiting(call.Limit));
     }
 
     /// <returns>Null if there is no such node, it has not replied in time, or the wait was cancelled.</returns>
@@ -160,18 +146,4 @@ internal sealed class NodePermits(
     }
 
     private static bool KnowsLimits(Peer node) => node.Profile.Level >= Compatibility.RateLimits;
-
-    private async Task WriteAsync(Task previous, List<WaitingCall> calls)
-    {
-        await previous.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        lock (_lock)
-        {
-            if (_batch == calls)
-                _batch = null;
-        }
-        ProgramStore store = await session.GetAsync().ConfigureAwait(false);
-        await store.RateLimits.AddAsync(calls).ConfigureAwait(false);
-        foreach ((string limit, string tenant) in calls.Select(call => (call.Limit, call.Tenant)).Distinct())
-            _ = SendAsync(Keeper, tenant, new NoteWaiting(limit));
-    }
 }

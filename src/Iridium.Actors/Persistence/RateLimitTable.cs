@@ -9,6 +9,9 @@ internal sealed record StoredRateLimit(string Name, string? Tenant, RateLimit Li
 /// <param name="Number">The host call's number in its program.</param>
 internal sealed record WaitingCall(string Limit, string Tenant, long Instance, long Number);
 
+/// <summary>The row of a waiting call.</summary>
+internal sealed record QueuePlace(string Limit, bool IsSummoned);
+
 internal sealed record WaitingCount(string Limit, string Tenant, long Calls);
 
 /// <param name="Calls">How many calls will now ask for their permits.</param>
@@ -26,6 +29,14 @@ internal sealed class RateLimitTable(SqlDatabase database)
     private const string Operation = "rate-limit";
 
     private static readonly TimeSpan SummonedRetention = TimeSpan.FromMinutes(10);
+
+    // With one lane each, a burst of calls delays no commit and takes at most one of the store's readers.
+    private readonly Batcher<WaitingCall, bool> _additions = new(database, lanes: 1, calls =>
+        InsertAsync(database, calls)
+    );
+    private readonly Batcher<(long Instance, long Number), QueuePlace?> _lookups = new(database, lanes: 1, calls =>
+        FindSummonsAsync(database, calls)
+    );
 
     public static void Settle(SqlTransaction transaction, long instance, long[] numbers) =>
         transaction.Add($"DELETE FROM iridium_waiting WHERE instance = {instance} AND number IN {numbers}");
@@ -72,30 +83,12 @@ internal sealed class RateLimitTable(SqlDatabase database)
             return deletion.Changes > 0;
         });
 
-    /// <summary>Adds calls to their queues. One that has a row keeps its place, and is no longer summoned.</summary>
-    public Task AddAsync(List<WaitingCall> calls) => database.WriteAsync(Operation, transaction =>
-        {
-            foreach (WaitingCall call in calls)
-                transaction.Add(
-                    $"""
-                    INSERT INTO iridium_waiting (tenant, instance, number, name)
-                    SELECT tenant, instance, {call.Number}, {call.Limit} FROM iridium_program
-                    WHERE instance = {call.Instance}
-                    ON CONFLICT (instance, number) DO UPDATE SET name = excluded.name, expires_at = NULL
-                    """
-                );
-            return ValueTask.FromResult(true);
-        });
+    /// <summary>Adds a call to its queue. One that has a row keeps its place, and is no longer summoned.</summary>
+    /// <returns>Whether it is the first of its queue in its transaction, and so must tell the keeper.</returns>
+    public Task<bool> AddAsync(WaitingCall call) => _additions.RunAsync(call);
 
     /// <returns>Null if the call has no row.</returns>
-    public Task<bool?> IsSummonedAsync(WaitingCall call) =>
-        database.FindAsync(
-            $"""
-            SELECT expires_at FROM iridium_waiting
-            WHERE instance = {call.Instance} AND number = {call.Number} AND name = {call.Limit}
-            """,
-            row => (bool?)(row.LongOrNull("expires_at") is not null)
-        );
+    public Task<QueuePlace?> FindAsync(long instance, long number) => _lookups.RunAsync((instance, number));
 
     public Task<bool> HasSummonedCallAsync(long instance) =>
         database.FindAsync<bool>(
@@ -166,6 +159,41 @@ internal sealed class RateLimitTable(SqlDatabase database)
             $"SELECT DISTINCT instance, name FROM iridium_waiting WHERE instance IN {instances} AND expires_at IS NULL",
             row => (row.Long("instance"), row.Text("name"))
         );
+
+    private static Task<bool[]> InsertAsync(SqlDatabase database, WaitingCall[] calls) =>
+        database.WriteAsync(Operation, transaction =>
+        {
+            foreach (WaitingCall call in calls)
+                transaction.Add(
+                    $"""
+                    INSERT INTO iridium_waiting (tenant, instance, number, name)
+                    SELECT tenant, instance, {call.Number}, {call.Limit} FROM iridium_program
+                    WHERE instance = {call.Instance}
+                    ON CONFLICT (instance, number) DO UPDATE SET name = excluded.name, expires_at = NULL
+                    """
+                );
+            HashSet<(string Limit, string Tenant)> queues = [];
+            return ValueTask.FromResult(Array.ConvertAll(calls, call => queues.Add((call.Limit, call.Tenant))));
+        });
+
+    private static async Task<QueuePlace?[]> FindSummonsAsync(
+        SqlDatabase database,
+        (long Instance, long Number)[] calls
+    )
+    {
+        SqlQuery<QueuePlace>[] queries = await database
+            .ReadAsync(transaction => ValueTask.FromResult(Array.ConvertAll(calls, call => Find(transaction, call))))
+            .ConfigureAwait(false);
+        return Array.ConvertAll(queries, query => query.Rows.FirstOrDefault());
+
+        static SqlQuery<QueuePlace> Find(SqlTransaction transaction, (long Instance, long Number) call) =>
+            transaction.Add(
+                $"""
+                SELECT name, expires_at FROM iridium_waiting WHERE instance = {call.Instance} AND number = {call.Number}
+                """,
+                row => new QueuePlace(row.Text("name"), row.LongOrNull("expires_at") is not null)
+            );
+    }
 
     /// <param name="Program">Null if it has ended, or has been deleted.</param>
     private sealed record Row(long Id, long Tenant, long Number, string? Program, long? Suspension);

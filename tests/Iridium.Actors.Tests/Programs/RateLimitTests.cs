@@ -24,6 +24,7 @@ public sealed class RateLimitTests : IAsyncLifetime
         def free(): return host.free()
         def approved(item): host.approved(item)
         def get(*urls): return [http.get(url).status_code for url in urls]
+        def get_with_secret(url): return http.get(url, secret="api").status_code
         async def get_in_task(url): return (await call(http.get, url)).status_code
         """;
 
@@ -104,6 +105,27 @@ public sealed class RateLimitTests : IAsyncLifetime
         Assert.Equal("0 hold", Calls);
         _hold.SetResult();
         await waiting;
+    }
+
+    [Fact]
+    public async Task An_activation_checks_its_waiting_calls_together_and_takes_no_host_call_for_that()
+    {
+        var faults = new FaultyStore();
+        await StartAsync(OneASecond, options => options.Limits.MaxConcurrentHostCalls = 1, faults);
+        await App.SendAsync("awaited", [.. Enumerable.Repeat("x", 50)]);
+        await AdvanceAsync(0);
+        await PassivateAsync();
+        faults.Operations.Clear();
+        faults.Before = operation => IsCheck(operation) ? _hold.Task : Task.CompletedTask;
+
+        Assert.Equal(7, await App.Call<int>("free"));
+        _hold.SetResult();
+        await AdvanceAsync(0);
+
+        // The first call's read starts at once, and the others share the next.
+        Assert.Equal(2, faults.Operations.Count(IsCheck));
+
+        static bool IsCheck(FaultyStore.Operation read) => read.Name.Contains("Summon", StringComparison.Ordinal);
     }
 
     [Theory, InlineData("blocking"), InlineData("awaited")]
@@ -293,6 +315,39 @@ public sealed class RateLimitTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_request_that_is_repeated_with_a_new_access_token_counts_twice()
+    {
+        await using WebServer server = await WebServer.StartAsync(hasOAuth: true);
+        await StartAsync(new() { PerSecond = 2, Hosts = ["api.test"] }, options =>
+        {
+            options.Secrets.Keys = Convert.ToBase64String(new byte[32]);
+            options.Modules.Http.AllowedHosts = "*";
+            options.Modules.Http.Timeout = TestNode.Patience;
+        });
+        var client = new OAuthClient
+        {
+            TokenUrl = $"https://auth.test:{server.Port}/token",
+            ClientId = WebServer.ClientId,
+            Scope = "refunds",
+        };
+        await _node.Client.Secrets.SetAsync(
+            "api",
+            WebServer.ClientSecret,
+            new() { Host = server.Host, OAuth = client }
+        );
+        string url = $"{server.Url}/protected";
+        await App.Call("get_with_secret", url);
+        server.Tokens[server.Tokens.Single().Key] = false;
+        await AdvanceAsync(1);
+
+        Assert.Equal(200, await App.Call<int>("get_with_secret", url));
+        CallId third = await App.SendAsync("get_with_secret", [url]);
+        await AdvanceAsync(0);
+
+        Assert.False(await _node.Client.IsCompletedAsync(third));
+    }
+
+    [Fact]
     public async Task A_429_from_a_host_that_a_wildcard_matches_pauses_only_its_tenant()
     {
         await using WebServer server = await WebServer.StartAsync();
@@ -332,13 +387,18 @@ public sealed class RateLimitTests : IAsyncLifetime
         Assert.Single(_node.Log, line => line.StartsWith("host.crm() names the rate limit crm, which does not exist"));
     }
 
-    private async Task StartAsync(RateLimit? limit, Action<IridiumOptions>? configure = null)
+    private async Task StartAsync(
+        RateLimit? limit,
+        Action<IridiumOptions>? configure = null,
+        FaultyStore? faults = null
+    )
     {
         _node = await TestNode.StartAsync(_store.Location, configure: configure, time: _time, build: iridium =>
         {
             iridium.AddHostFunctions(AddFunctions).Services.AddSingleton(WebServer.PublicNetwork);
             if (limit is not null)
                 iridium.AddRateLimit("crm", limit);
+            faults?.Install(iridium, _store.Location);
         });
         _clock = new IridiumTestClock(_time, _node.Get<ClientContext>(), []) { RestTimeout = TestNode.Patience };
         await _node.DeployAsync("app", Source);
