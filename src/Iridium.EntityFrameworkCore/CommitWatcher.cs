@@ -19,7 +19,7 @@ internal sealed class CommitWatcher(OutboxRelay relay) : DbTransactionIntercepto
     }
 
     public override void TransactionCommitted(DbTransaction transaction, TransactionEndEventData eventData) =>
-        Wake(eventData.Context);
+        _ = relay.WakeAsync(TakeTenants(eventData.Context));
 
     public override Task TransactionCommittedAsync(
         DbTransaction transaction,
@@ -27,23 +27,22 @@ internal sealed class CommitWatcher(OutboxRelay relay) : DbTransactionIntercepto
         CancellationToken cancellationToken
     )
     {
-        Wake(eventData.Context);
+        TransactionCommitted(transaction, eventData);
         return Task.CompletedTask;
     }
 
-    private void OnSaved(object? sender, SavedChangesEventArgs _)
+    private void OnSaved(object? sender, SavedChangesEventArgs saved)
     {
         if (sender is not DbContext { Database.CurrentTransaction: null } db)
             return;
+        // A pooled context can have another user by the time that an ambient transaction completes.
+        HashSet<string> tenants = TakeTenants(db);
         if (Transaction.Current is { } ambient)
-            ambient.TransactionCompleted += (_, _) => Wake(db);
+            ambient.TransactionCompleted += (_, _) => _ = relay.WakeAsync(tenants);
         else
-            Wake(db);
-    }
-
-    private void Wake(DbContext? db)
-    {
-        if (db is not null && _tenants.Remove(db, out HashSet<string>? tenants))
             _ = relay.WakeAsync(tenants);
     }
+
+    private HashSet<string> TakeTenants(DbContext? db) =>
+        db is not null && _tenants.Remove(db, out HashSet<string>? tenants) ? tenants : [];
 }

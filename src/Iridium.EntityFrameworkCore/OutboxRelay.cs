@@ -44,7 +44,12 @@ internal sealed partial class OutboxRelay(
     public Task WakeAsync(IEnumerable<string> tenants) => Task.WhenAll(tenants.Select(WakeAsync));
 
     public Task FlushAsync(CancellationToken cancellationToken) =>
-        Task.Run(async () => await WakeAsync(await WithContextAsync(PollAsync))).WaitAsync(cancellationToken);
+        Task.Run(async () =>
+            {
+                await WakeAsync(await WithContextAsync(ListTenantsAsync));
+                await WithContextAsync(ForgetOldKeysAsync);
+            })
+            .WaitAsync(cancellationToken);
 
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken)
     {
@@ -54,13 +59,15 @@ internal sealed partial class OutboxRelay(
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        using CancellationTokenRegistration stop = stoppingToken.Register(_stopping.Cancel);
+        stoppingToken.Register(_stopping.Cancel);
         using var polls = new PeriodicTimer(options.PollInterval);
         do
         {
             try
             {
-                _ = WakeAsync(await WithContextAsync(PollAsync));
+                // The events come first, so that a deletion of keys that keeps failing does not hold them.
+                _ = WakeAsync(await WithContextAsync(ListTenantsAsync));
+                await WithContextAsync(ForgetOldKeysAsync);
                 _problems.TryRemove("", out _);
             }
             catch (Exception failure)
@@ -70,16 +77,19 @@ internal sealed partial class OutboxRelay(
         } while (await polls.WaitForNextTickAsync(stoppingToken));
     }
 
-    /// <summary>Forgets old keys, and returns the tenants that have rows or have had a problem.</summary>
-    private async Task<List<string>> PollAsync(DbContext db)
+    /// <summary>Returns the tenants that have rows, or have had a problem.</summary>
+    private async Task<List<string>> ListTenantsAsync(DbContext db)
+    {
+        IQueryable<string> tenants = db.Rows<OutboxEvent>().Select(row => row.Tenant).Distinct();
+        return [.. (await tenants.ToListAsync(_stopping.Token)).Union(_problems.Keys.Except([""]))];
+    }
+
+    private async Task<int> ForgetOldKeysAsync(DbContext db)
     {
         DateTime oldest = db.Now().UtcDateTime - options.KeyRetention;
         IQueryable<SavedHostCall> old = db.Rows<SavedHostCall>().Where(call => call.SavedAt < oldest);
         // On SQLite, even a deletion of nothing would contend with the application's writes.
-        if (await old.AnyAsync(_stopping.Token))
-            await DeleteAsync(db, old);
-        IQueryable<string> tenants = db.Rows<OutboxEvent>().Select(row => row.Tenant).Distinct();
-        return [.. (await tenants.ToListAsync(_stopping.Token)).Union(_problems.Keys.Except([""]))];
+        return await old.AnyAsync(_stopping.Token) ? await DeleteAsync(db, old) : 0;
     }
 
     private Task WakeAsync(string tenant)

@@ -133,6 +133,22 @@ public sealed class OutboxTests
         Assert.Equal(3, await shop.NextAsync());
     }
 
+    [Fact]
+    public async Task A_poll_finds_rows_although_old_keys_cannot_be_deleted()
+    {
+        await using Shop shop = await Shop.StartAsync(
+            (iridium, _) =>
+                iridium.UseOutbox<ShopDb>(new OutboxOptions { PollInterval = TimeSpan.FromMilliseconds(20) })
+        );
+        await using ShopDb db = shop.Database.Open();
+        await db.Database.ExecuteSqlRawAsync("DROP TABLE \"IridiumHostCalls\"");
+
+        db.Add(Row(1, """{"type": "counted", "id": "late", "data": {"number": 3}}"""));
+        await db.SaveChangesAsync();
+
+        Assert.Equal(3, await shop.NextAsync());
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
