@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using Iridium.Actors;
+using Iridium.Actors.Client;
 using Iridium.Palladium;
 
 namespace Iridium.Benchmarks.Durable;
@@ -17,6 +18,9 @@ internal sealed class RateLimitsBenchmark : IBenchmark
 
     private const int CallsOfProgram = 500;
 
+    /// <summary>It includes one of the keeper's counts of the waiting calls.</summary>
+    private static readonly TimeSpan Period = TimeSpan.FromSeconds(5);
+
     private static readonly RateLimit Closed = new() { PerSecond = 0.00001 };
 
     private static readonly RateLimit Fifty = new() { PerSecond = 50 };
@@ -30,12 +34,14 @@ internal sealed class RateLimitsBenchmark : IBenchmark
     public IEnumerable<Figure> Run(BenchmarkOptions options) =>
         [.. options.Wants("rate") ? MeasureRate(options) : [], .. options.Wants("waiting") ? MeasureWait(options) : []];
 
+    /// <remarks>The tenants share a worker on each node, because starting hundreds of them takes minutes.</remarks>
     private IEnumerable<Figure> MeasureRate(BenchmarkOptions options)
     {
         using var store = new BenchmarkStore();
-        using BenchmarkNode first = Start(store, "node1", seed: null);
-        using BenchmarkNode second = Start(store, "node2", first);
-        using BenchmarkNode third = Start(store, "node3", first);
+        Action<IridiumOptions> share = iridium => iridium.Isolation.Default = "shared:tenants";
+        using BenchmarkNode first = Start(store, "node1", seed: null, share);
+        using BenchmarkNode second = Start(store, "node2", first, share);
+        using BenchmarkNode third = Start(store, "node3", first, share);
         int tenants = options.Scaled(100);
         int callsOfTenant = 800 / tenants + 1;
         first.Client.RateLimits.SetAsync("crm", tenant: null, Closed).Wait();
@@ -53,7 +59,7 @@ internal sealed class RateLimitsBenchmark : IBenchmark
         long[] starts = [.. _starts.Skip(before).Order()];
         double seconds = Stopwatch.GetElapsedTime(starts[0], starts[^1]).TotalSeconds;
         yield return Duel.Once(
-            $"rate with {tenants} tenants on {BenchmarkStore.Kind}",
+            $"rate with {tenants} tenants in shared workers on {BenchmarkStore.Kind}",
             "/s",
             () => (starts.Length - 1) / seconds,
             "at least 47"
@@ -66,28 +72,42 @@ internal sealed class RateLimitsBenchmark : IBenchmark
         );
     }
 
-    /// <remarks>The unrelated call is the same tenant's, and the limit passes 50 calls a second meanwhile.</remarks>
+    /// <remarks>
+    /// The unrelated call is the same tenant's. Meanwhile the limit passes 50 calls a second, and activates their
+    /// programs. The others have been passivated, like any that waits for long. Their snapshots are a cost of beginning
+    /// to wait, and would otherwise fall into the measurement on one machine and not on another.
+    /// </remarks>
     private IEnumerable<Figure> MeasureWait(BenchmarkOptions options)
     {
         using var store = new BenchmarkStore();
-        using BenchmarkNode node = Start(store, "node1", seed: null);
+        using BenchmarkNode node = Start(store, "node1", seed: null, iridium =>
+            iridium.Node.PassivateAfter = TimeSpan.FromSeconds(2)
+        );
         node.Client.DeployAsync("contacts", new ProgramSource(Source, "contacts.py")).Wait();
-        Latency();
         double alone = Latency();
 
-        int programs = options.Scaled(100_000 / CallsOfProgram);
+        ProgramHandle[] programs =
+        [
+            .. Enumerable
+                .Range(0, options.Scaled(100_000 / CallsOfProgram))
+                .Select(key => node.Client.GetProgram("contacts", $"{key}")),
+        ];
+        int calls = programs.Length * CallsOfProgram;
         node.Client.RateLimits.SetAsync("crm", tenant: null, Closed).Wait();
         long began = Stopwatch.GetTimestamp();
-        for (int key = 0; key < programs; key++)
-            node.Client.GetProgram("contacts", $"{key}").SendAsync("sync", [CallsOfProgram]).Wait();
+        foreach (ProgramHandle program in programs)
+            program.SendAsync("sync", [CallsOfProgram]).Wait();
         // The limit has one call to spare.
-        Until(() => Waiting(node) >= programs * CallsOfProgram - 1);
-        double queued = programs * CallsOfProgram / Stopwatch.GetElapsedTime(began).TotalSeconds;
+        Until(() => Waiting(node) >= calls - 1);
+        foreach (ProgramHandle program in programs)
+            Until(() => program.DescribeAsync().Result.Node is null);
+        double queued = calls / Stopwatch.GetElapsedTime(began).TotalSeconds;
         node.Client.RateLimits.SetAsync("crm", tenant: null, Fifty).Wait();
-        int served = _starts.Count;
-        Until(() => _starts.Count >= served + 100);
 
+        int served = _starts.Count;
+        began = Stopwatch.GetTimestamp();
         double beside = Latency();
+        double passed = (_starts.Count - served) / Stopwatch.GetElapsedTime(began).TotalSeconds;
         yield return new Figure(
             $"a host call beside {Waiting(node):N0} waiting",
             beside,
@@ -97,19 +117,28 @@ internal sealed class RateLimitsBenchmark : IBenchmark
             0,
             "1.5"
         );
-        yield return Duel.Once("calls that begin waiting", "/s", () => queued);
+        yield return Duel.Once("waiting calls that start meanwhile", "/s", () => passed);
+        yield return Duel.Once("calls that begin waiting, until passivated", "/s", () => queued);
 
-        double Latency() =>
-            Duel.Median(
-                Enumerable
-                    .Range(0, 1000)
-                    .Select(_ =>
-                    {
-                        long sent = Stopwatch.GetTimestamp();
-                        node.Client.GetProgram("contacts").CallAsync<object?>("unrelated", []).Wait();
-                        return Stopwatch.GetElapsedTime(sent).TotalMilliseconds;
-                    })
-            );
+        // The first period lets .NET finish compiling the code that has just become hot.
+        double Latency()
+        {
+            TimeCalls(node);
+            return Duel.Median(TimeCalls(node));
+        }
+    }
+
+    /// <summary>Returns the milliseconds of each unrelated call in one period.</summary>
+    private static List<double> TimeCalls(BenchmarkNode node)
+    {
+        List<double> times = [];
+        for (long began = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(began) < Period; )
+        {
+            long sent = Stopwatch.GetTimestamp();
+            node.Client.GetProgram("contacts").CallAsync<object?>("unrelated", []).Wait();
+            times.Add(Stopwatch.GetElapsedTime(sent).TotalMilliseconds);
+        }
+        return times;
     }
 
     private static long Waiting(BenchmarkNode node) => node.Client.RateLimits.ListAsync().Result.Single().Waiting;
@@ -120,9 +149,14 @@ internal sealed class RateLimitsBenchmark : IBenchmark
             Thread.Sleep(200);
     }
 
-    private BenchmarkNode Start(BenchmarkStore store, string alias, BenchmarkNode? seed) =>
+    private BenchmarkNode Start(
+        BenchmarkStore store,
+        string alias,
+        BenchmarkNode? seed,
+        Action<IridiumOptions> configure
+    ) =>
         new(
-            iridium => (iridium.Store.Location, iridium.Node.Alias) = (store.Location, alias),
+            configure + (iridium => (iridium.Store.Location, iridium.Node.Alias) = (store.Location, alias)),
             seed,
             host: host =>
                 host.Add("other", () => { })
