@@ -83,9 +83,12 @@ public sealed class RateLimitStories(ITestOutputHelper output) : StoreStories(ou
         }
     }
 
-    /// <summary>Takes a tenth of a second for each request.</summary>
+    /// <summary>Records its peaks.</summary>
     private sealed class Downstream : IDisposable
     {
+        /// <summary>It makes requests overlap. The test's bounds hold however long it takes.</summary>
+        private static readonly TimeSpan ServiceTime = TimeSpan.FromMilliseconds(100);
+
         private readonly HttpListener _listener = new();
         private readonly HashSet<string> _paths = [];
         private readonly Queue<long> _latestSecond = [];
@@ -123,7 +126,7 @@ public sealed class RateLimitStories(ITestOutputHelper output) : StoreStories(ou
                 _running++;
                 Peaks = (Math.Max(Peaks.InASecond, _latestSecond.Count), Math.Max(Peaks.AtOnce, _running));
             }
-            await Task.Delay(100);
+            await Task.Delay(ServiceTime);
             lock (_paths)
                 _running--;
             context.Response.Close();

@@ -190,13 +190,6 @@ public sealed class ConsoleTests(DashboardHost host) : IClassFixture<DashboardHo
             new IridiumEvent("ticket.created", new DashboardHost.TicketCreated(new("Ada"), 2)) { Subject = subject }
         );
 
-    private static async Task UntilAsync(Func<Task<bool>> condition)
-    {
-        using var patience = new CancellationTokenSource(Client.Daemon.Patience);
-        while (!await condition())
-            await Task.Delay(10, patience.Token);
-    }
-
     /// <summary>Gives a tenant more than a page of runs, a failure that holds two events, and rejections.</summary>
     private async Task<IridiumClient> PrepareAsync(string tenant)
     {
@@ -204,12 +197,12 @@ public sealed class ConsoleTests(DashboardHost host) : IClassFixture<DashboardHo
         await client.DeployAsync("rules", new ProgramSource(Rules, "rules.py"));
         for (int ticket = 1; ticket <= 14; ticket++)
             await PublishTicketAsync(client, $"ticket-{ticket}");
-        await UntilAsync(async () => (await client.Runs.ListAsync(new RunQuery(50), default)).Length == 28);
+        await Poll.UntilAsync(async () => (await client.Runs.ListAsync(new RunQuery(50), default)).Length == 28);
         for (int update = 0; update < 3; update++)
             await client.PublishAsync(
                 new IridiumEvent("ticket.updated", new { }) { Subject = "ticket-1", Id = $"update-{update}" }
             );
-        await UntilAsync(async () =>
+        await Poll.UntilAsync(async () =>
             await client.ListEventsAsync().CountAsync(one => one.Reason.Contains("has failed")) == 2
         );
         await client.GetProgram("rules").CallAsync<int>("count", [3]);

@@ -22,7 +22,7 @@ public sealed class DemoShopTests(DashboardHost host) : IClassFixture<DashboardH
         var orders = host.Acme.ForTenant("shop").GetDeploymentHandle("order");
         IProgramAdmin bank = shop.GetProgram("bank");
         var failed = new ProgramQuery { Deployment = "order", Status = ProgramStatus.Failing };
-        await UntilAsync(async () => await shop.CountProgramsAsync(failed) == 40);
+        await Poll.UntilAsync(async () => await shop.CountProgramsAsync(failed) == 40);
         string charges = (await bank.QueryAsync<JsonElement>("charges")).GetRawText();
         Assert.Equal(216, await bank.QueryAsync<int>("len(charges)"));
 
@@ -36,16 +36,9 @@ public sealed class DemoShopTests(DashboardHost host) : IClassFixture<DashboardH
 
         Assert.Equal((40, 0), (job.Succeeded, job.Failed));
         for (int number = 1006; number <= 1240; number += 6)
-            await UntilAsync(() => shop.GetProgram("order", $"{number}").QueryAsync<bool>("status == 'shipped'"));
+            await Poll.UntilAsync(() => shop.GetProgram("order", $"{number}").QueryAsync<bool>("status == 'shipped'"));
         Assert.Equal(charges, (await bank.QueryAsync<JsonElement>("charges")).GetRawText());
         Assert.Empty(await bank.QueryAsync<string[]>("charged_twice"));
-
-        async Task UntilAsync(Func<Task<bool>> condition)
-        {
-            using var poll = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
-            while (!await condition())
-                await poll.WaitForNextTickAsync(patience.Token);
-        }
     }
 
     /// <summary>

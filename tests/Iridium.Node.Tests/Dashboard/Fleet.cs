@@ -1,5 +1,4 @@
 using Iridium.Actors;
-using Iridium.Node.Tests.Client;
 
 namespace Iridium.Node.Tests.Dashboard;
 
@@ -74,11 +73,8 @@ internal static class Fleet
             );
     }
 
-    public static async Task UntilAsync(IridiumClient client, Func<ProgramSummary, bool> condition)
-    {
-        using var deadline = new CancellationTokenSource(Daemon.Patience);
-        using var polls = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
-        while (!condition(await client.SummarizeProgramsAsync(new ProgramQuery { Deployment = "order" })))
-            await polls.WaitForNextTickAsync(deadline.Token);
-    }
+    public static Task UntilAsync(IridiumClient client, Func<ProgramSummary, bool> condition) =>
+        Poll.UntilAsync(async () =>
+            condition(await client.SummarizeProgramsAsync(new ProgramQuery { Deployment = "order" }))
+        );
 }

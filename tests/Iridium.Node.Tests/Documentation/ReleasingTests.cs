@@ -72,11 +72,11 @@ public sealed class ReleasingTests : IAsyncLifetime
         // A release that the check would have stopped: the old replica serves the version for as long as it runs.
         await StartAsync<Breaking.Helpdesk>();
         await StopOldestAsync();
-        await UntilAsync(async () => await HealthAsync() == "Degraded");
+        await Poll.UntilAsync(async () => await HealthAsync() == "Degraded");
         await FinishAsync(3, "3 system: Printer 3 is overdue");
         await StopOldestAsync();
         Task finishing = FinishAsync(4, "4 system: Printer 4 is overdue");
-        await UntilAsync(async () => (await DescribeAsync(4)).Detail?.StartsWith("no node can serve") == true);
+        await Poll.UntilAsync(async () => (await DescribeAsync(4)).Detail?.StartsWith("no node can serve") == true);
         AssertShown((await DescribeAsync(4)).Detail!);
         Assert.Contains("escalate/4", (await _tool.RunAsync("ps", "--status", "stalled")).Succeeded());
         await StartAsync<Renamed.Helpdesk>();
@@ -105,7 +105,7 @@ public sealed class ReleasingTests : IAsyncLifetime
         await BeginWorkflowsAsync();
         await StartAsync<Contracted.Helpdesk>();
         await StopOldestAsync();
-        await UntilAsync(async () => await HealthAsync() == "Degraded");
+        await Poll.UntilAsync(async () => await HealthAsync() == "Degraded");
         AssertShown((await CheckAsync<Contracted.Helpdesk>()).Succeeded());
 
         await DeployAsync(Scripts[1]);
@@ -113,21 +113,13 @@ public sealed class ReleasingTests : IAsyncLifetime
         (await _tool.RunAsync("retry", "escalate", "--waiting", "--yes")).Succeeded();
 
         await FinishAsync(1, "1 escalation: Printer 1 is overdue");
-        await UntilAsync(async () => await HealthAsync() == "Healthy");
+        await Poll.UntilAsync(async () => await HealthAsync() == "Healthy");
     }
 
     private static string[] Scripts =>
         [.. Guide.Blocks.Where(block => block.File == "escalate.py").Select(block => block.Text)];
 
     private static void AssertShown(string text) => Assert.Contains(text.Trim(), Guide.Text);
-
-    private static async Task UntilAsync(Func<Task<bool>> condition)
-    {
-        using var patience = new CancellationTokenSource(Daemon.Patience);
-        using var poll = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
-        while (!await condition())
-            await poll.WaitForNextTickAsync(patience.Token);
-    }
 
     private async Task DeployAsync(string script) =>
         (await _tool.RunAsync("deploy", _tool.Folder.File("escalate.py", script))).Succeeded();
@@ -147,7 +139,7 @@ public sealed class ReleasingTests : IAsyncLifetime
         await Client
             .GetProgram("escalate", $"{ticket}")
             .CallAsync<object?>("expire", [], new CallOptions { Timeout = Daemon.Patience });
-        await UntilAsync(() => Task.FromResult(_comments.All.Contains(comment)));
+        await Poll.UntilAsync(() => Task.FromResult(_comments.All.Contains(comment)));
     }
 
     private async Task<string> HealthAsync() =>
@@ -181,7 +173,7 @@ public sealed class ReleasingTests : IAsyncLifetime
     {
         _replicas.Enqueue((await StartAsync<THelpdesk>([], Store, _comments))!);
         _tool.Variables["IRIDIUM_SERVER"] = $"{_replicas.Last().Urls.Single()}/iridium";
-        await UntilAsync(async () => await HealthAsync() != "Unhealthy");
+        await Poll.UntilAsync(async () => await HealthAsync() != "Unhealthy");
     }
 
     private async Task StopOldestAsync()
