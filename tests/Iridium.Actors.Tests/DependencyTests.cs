@@ -278,6 +278,7 @@ public sealed class DependencyTests
         [
             .. Directory
                 .GetDirectories(Sources, "Iridium.*")
+                .Where(folder => Path.GetFileName(folder) != "Iridium.Templates") // It has no code of its own.
                 .SelectMany(folder => Directory.GetFiles(folder, "*.csproj")),
         ];
         Assert.Contains(projects, project => project.EndsWith("Iridium.Vm.csproj", StringComparison.Ordinal));

@@ -1,4 +1,4 @@
-// An application that hosts Iridium as the README describes, for tests on real processes. It reads one command per line
+// An application that hosts Iridium as hosting.md describes, for tests on real processes. It reads one command per line
 // and replies with "= <JSON>" or "! <exception>: <message>".
 //     --Iridium:Node:Alias <name> --Iridium:Store:Location <store> [--port <port> --seed <port>]
 

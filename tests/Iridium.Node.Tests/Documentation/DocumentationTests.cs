@@ -50,8 +50,12 @@ public sealed class DocumentationTests
         );
 
     [Fact]
-    public void The_readme_has_at_most_200_lines() =>
-        Assert.InRange(File.ReadLines(new Page("README.md").Path).Count(), 1, 200);
+    public void The_readme_has_fewer_than_150_lines_of_at_most_120_columns()
+    {
+        string[] lines = File.ReadAllLines(new Page("README.md").Path);
+        Assert.InRange(lines.Length, 1, 149);
+        Assert.DoesNotContain(lines, line => line.Length > 120);
+    }
 
     [Fact]
     public void Every_exit_code_is_documented() =>

@@ -17,7 +17,7 @@ public sealed class WalkthroughTests : IAsyncLifetime
     private TutorialApplication? _application;
 
     [Theory]
-    [InlineData("README.md")]
+    [InlineData("docs/demo.md")]
     [InlineData("docs/tutorial.md")]
     [Trait("Category", "Long")]
     public async Task Commands_print_what_the_page_shows(string page)

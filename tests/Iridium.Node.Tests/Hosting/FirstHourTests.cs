@@ -7,7 +7,7 @@ using Iridium.Node.Tests.Shell;
 
 namespace Iridium.Node.Tests.Hosting;
 
-/// <summary>What a newcomer meets who kills and restarts nodes, as the README and the tutorial invite.</summary>
+/// <summary>What a newcomer meets who kills and restarts nodes, as the demo and the tutorial invite.</summary>
 public sealed class FirstHourTests : IAsyncLifetime
 {
     private readonly Daemon _tool = new();
@@ -21,8 +21,8 @@ public sealed class FirstHourTests : IAsyncLifetime
     public Task DisposeAsync() => _tool.DisposeAsync();
 
     [Fact]
-    public void The_readme_spawns_the_program_that_it_kills_on_another_node_than_the_shells() =>
-        Assert.Contains(new Page("README.md").Blocks, block =>
+    public void The_tour_of_the_demo_spawns_the_program_that_it_kills_on_another_node_than_the_shells() =>
+        Assert.Contains(new Page("docs/demo.md").Blocks, block =>
             Regex.IsMatch(block.Text, @"!spawn .* --on node2\nSpawned till on node2 .*\n(.*\n)*.*kill -9")
         );
 

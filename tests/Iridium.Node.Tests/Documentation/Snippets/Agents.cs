@@ -10,7 +10,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Iridium.Node.Tests.Documentation.Snippets;
 
-/// <summary>The code of docs/agents.md, and of the README's section on agents.</summary>
+/// <summary>The code of docs/agents.md.</summary>
 internal static class Agents
 {
     public static async Task StartAsync(
@@ -48,14 +48,6 @@ internal static class Agents
         // end-snippet
 
         static bool Ask(ToolCallContent call) => call is FunctionCallContent;
-    }
-
-    public static async Task InReadmeAsync(IChatClient model, AIFunction find, AIFunction refund)
-    {
-        // begin-snippet: readme-agents
-        await using var host = await CodeModeHost.StartAsync("a.db", [find, new ApprovalRequiredAIFunction(refund)]);
-        AIAgent agent = model.AsAIAgent().WithCodeMode(host.Client);
-        // end-snippet
     }
 
     public static void Host(WebApplicationBuilder builder, IChatClient model, AIFunction[] tools)

@@ -16,26 +16,6 @@ namespace Iridium.Node.Tests.Documentation.Snippets;
 /// </summary>
 internal static class Hosting
 {
-    public static async Task ReadmeAsync(WebApplicationBuilder builder)
-    {
-        // begin-snippet: readme-hosting
-        builder
-            .Services.AddIridium()
-            .UseSqlite("programs.db") // or UsePostgreSql(connectionString)
-            .AddHostModule<Payments>("payments"); // scripts can now `import payments`
-        builder.Services.AddAkka("shop", akka => akka.WithIridium());
-
-        var app = builder.Build();
-        app.MapIridiumApi("/iridium"); // the command line works against your application too
-        app.MapIridiumDashboard("/dashboard");
-        await app.StartAsync();
-
-        var iridium = app.Services.GetRequiredService<IIridiumClient>();
-        await iridium.DeployAsync("counter", new ProgramSource(File.ReadAllText("counter.py"), "counter.py"));
-        long total = await iridium.GetProgram("counter", "ada").CallAsync<long>("add", [5]);
-        // end-snippet
-    }
-
     public static void Register(WebApplicationBuilder builder)
     {
         // begin-snippet: register

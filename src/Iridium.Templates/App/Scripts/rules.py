@@ -1,0 +1,14 @@
+import asyncio
+from buyers import notify
+from host import OrderPlaced
+from iridium import Event, on
+
+orders = 0  # Each buyer has an instance of this script, with its own variables.
+
+@on("order.placed", per="subject")
+async def thank(event: Event[OrderPlaced]):
+    global orders
+    orders += 1
+    notify(event.subject, f"Thank you for order number {orders}.")
+    await asyncio.sleep(60)  # This could be a month. It survives restarts.
+    notify(event.subject, f"How do you like your {event.data.item}?")
