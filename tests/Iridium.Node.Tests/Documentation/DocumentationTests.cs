@@ -14,6 +14,9 @@ public sealed class DocumentationTests
         HelpdeskScripts = "src/samples/Helpdesk/Scripts",
         Stubs = "tests/Iridium.Node.Tests/Documentation/Snippets";
 
+    private static IEnumerable<string> PagesBesideTheIndex =>
+        Page.FilesIn("docs", "*.md").Select(name => Path.GetRelativePath("docs", name)).Except(["README.md"]);
+
     [Fact]
     public void Links_lead_to_existing_files_and_headings() =>
         Assert.Empty(
@@ -41,13 +44,20 @@ public sealed class DocumentationTests
             select $"{page.Name}: {link}"
         );
 
+    /// <summary>GitHub has no sidebar, so a reader there must find each page from the index or a section.</summary>
     [Fact]
-    public void The_index_lists_every_page() =>
-        Assert.Empty(
-            Page.FilesIn("docs", "*.md")
-                .Select(Path.GetFileName)
-                .Except([.. new Page("docs/README.md").Links, "README.md"])
-        );
+    public void The_index_and_its_sections_list_every_page()
+    {
+        string[] lists = ["README", "for-developers", "for-script-authors", "for-operators", "reference"];
+        Assert.Empty(PagesBesideTheIndex.Except(lists.SelectMany(name => new Page($"docs/{name}.md").Links)));
+    }
+
+    [Fact]
+    public void The_sidebar_of_the_site_lists_every_page()
+    {
+        string sidebar = File.ReadAllText(Path.Combine(Page.Root, "docs/site/toc.yml"));
+        Assert.All(PagesBesideTheIndex, name => Assert.Contains($": ../{name}\n", sidebar));
+    }
 
     [Fact]
     public void The_readme_has_fewer_than_150_lines_of_at_most_120_columns()
