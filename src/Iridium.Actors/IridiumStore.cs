@@ -1,7 +1,7 @@
 using Iridium.Actors.Archives;
-using Iridium.Actors.Client;
-using Iridium.Actors.Persistence;
-using Iridium.Actors.Persistence.Sql;
+using Iridium.Actors.Operations;
+using Iridium.Actors.Store;
+using Iridium.Actors.Store.Sql;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Iridium.Actors;

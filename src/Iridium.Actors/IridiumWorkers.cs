@@ -1,5 +1,5 @@
 using Akka.Actor;
-using Iridium.Actors.Node;
+using Iridium.Actors.Tenants;
 using Iridium.Actors.Workers;
 using Microsoft.Extensions.Logging.Abstractions;
 

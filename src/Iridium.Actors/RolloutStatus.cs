@@ -21,7 +21,7 @@ internal sealed record RolloutStatus(
 /// <param name="Rejected">How many of those rejected the latest version.</param>
 internal sealed record VersionUsage(int Version, long Instances, long Rejected);
 
-/// <summary>The result of <see cref="Client.DeploymentHandle.UpgradeAsync"/>.</summary>
+/// <summary>The result of <see cref="Operations.DeploymentHandle.UpgradeAsync"/>.</summary>
 /// <param name="Upgraded">The instances that are now on the version that their key gets.</param>
 /// <param name="Rejected">The instances that rejected it.</param>
 /// <param name="Skipped">The instances that are in a call, were restored, or could not be activated.</param>

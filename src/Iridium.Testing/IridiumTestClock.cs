@@ -1,9 +1,9 @@
 using System.Diagnostics;
 using Iridium.Actors;
-using Iridium.Actors.Client;
-using Iridium.Actors.Delivery;
 using Iridium.Actors.Node;
-using Iridium.Actors.Persistence;
+using Iridium.Actors.Operations;
+using Iridium.Actors.Routing;
+using Iridium.Actors.Store;
 using Iridium.Runtime.Protocol;
 using Microsoft.Extensions.Time.Testing;
 

@@ -306,7 +306,7 @@ public sealed class NotebookTests : IAsyncLifetime
         // The timeline replays the journal, and must reach the same abort.
         Assert.Equal(
             3,
-            (await ((Actors.Client.ProgramHandle)Client.GetProgram(notebook.Id)).OpenHistoryAsync())
+            (await ((Actors.Operations.ProgramHandle)Client.GetProgram(notebook.Id)).OpenHistoryAsync())
                 .GetTimeline()
                 .Count(one => one.Name == "run")
         );
@@ -375,7 +375,7 @@ public sealed class NotebookTests : IAsyncLifetime
         Assert.Empty(_shop.Effects);
         // The timeline replays the journal, and must drop the same tasks.
         IProgramHistory history = await (
-            (Actors.Client.ProgramHandle)Client.GetProgram(notebook.Id)
+            (Actors.Operations.ProgramHandle)Client.GetProgram(notebook.Id)
         ).OpenHistoryAsync();
         Assert.Equal(cells.Length + 1, history.GetTimeline().Count(one => one.Name == "run"));
     }
@@ -530,7 +530,7 @@ public sealed class NotebookTests : IAsyncLifetime
         await notebook.RunAsync("address = '12 Secret Road'\norder = lookup_order('A-1001')");
         _tools.Clear();
         IProgramHistory history = await (
-            (Actors.Client.ProgramHandle)Client.GetProgram(notebook.Id)
+            (Actors.Operations.ProgramHandle)Client.GetProgram(notebook.Id)
         ).OpenHistoryAsync();
         Assert.Contains(history.GetTimeline(), entry => entry.Arguments.Contains("Secret Road"));
         using var archive = new MemoryStream();

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using Iridium.Actors;
-using Iridium.Actors.Client;
+using Iridium.Actors.Operations;
 using Iridium.Palladium;
 using Iridium.Testing;
 using Microsoft.Extensions.AI;

@@ -13,14 +13,19 @@ public sealed class DependencyTests
     private static readonly string[] Folders =
     [
         "Hosting",
-        "Client",
+        "Operations",
         "HostModules",
         "Node",
+        "Activations",
+        "Jobs",
+        "RateLimits",
+        "Events",
+        "Tenants",
         "Workers",
-        "Delivery",
+        "Routing",
         "Archives",
-        "Persistence",
-        "Cluster",
+        "Store",
+        "Membership",
         "Protocol",
         "Diagnostics",
     ];

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using Iridium.Actors.Hosting;
-using Iridium.Actors.Persistence;
-using Iridium.Actors.Persistence.Sql;
+using Iridium.Actors.Store;
+using Iridium.Actors.Store.Sql;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 

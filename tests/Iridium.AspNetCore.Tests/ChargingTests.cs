@@ -1,7 +1,7 @@
 using System.IO.Pipelines;
-using Iridium.Actors.Delivery;
 using Iridium.Actors.Diagnostics;
-using Iridium.Actors.Node;
+using Iridium.Actors.Routing;
+using Iridium.Actors.Tenants;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Time.Testing;

@@ -2,8 +2,9 @@ using System.Net.ServerSentEvents;
 using System.Net.Sockets;
 using System.Text;
 using System.Threading.Channels;
-using Iridium.Actors.Delivery;
 using Iridium.Actors.Node;
+using Iridium.Actors.Routing;
+using Iridium.Actors.Tenants;
 using Microsoft.Extensions.Time.Testing;
 using Channel = System.Threading.Channels.Channel;
 

@@ -1,7 +1,7 @@
 using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Text;
-using Iridium.Actors.Node;
+using Iridium.Actors.Tenants;
 
 namespace Iridium.AspNetCore.Tests;
 

@@ -9,7 +9,7 @@ using Akka.Cluster.Hosting;
 using Akka.Hosting;
 using Akka.Remote.Hosting;
 using Iridium.Actors;
-using Iridium.Actors.Client;
+using Iridium.Actors.Operations;
 using Iridium.Palladium;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;

@@ -1,5 +1,5 @@
 using Google.Protobuf;
-using Iridium.Actors.Persistence;
+using Iridium.Actors.Store;
 using Iridium.Palladium.Code;
 
 namespace Iridium.Actors.Archives;

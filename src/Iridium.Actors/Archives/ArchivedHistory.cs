@@ -1,5 +1,5 @@
 using Google.Protobuf;
-using Iridium.Actors.Persistence;
+using Iridium.Actors.Store;
 
 namespace Iridium.Actors.Archives;
 

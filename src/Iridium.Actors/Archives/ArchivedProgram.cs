@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using System.Text.Json;
-using Iridium.Actors.Persistence;
+using Iridium.Actors.Store;
 
 namespace Iridium.Actors.Archives;
 

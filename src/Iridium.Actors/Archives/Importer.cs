@@ -1,4 +1,4 @@
-using Iridium.Actors.Persistence;
+using Iridium.Actors.Store;
 
 namespace Iridium.Actors.Archives;
 

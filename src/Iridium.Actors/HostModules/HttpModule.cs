@@ -1,6 +1,8 @@
 using System.Net;
 using System.Net.Http.Headers;
+using Iridium.Actors.Activations;
 using Iridium.Actors.Node;
+using Iridium.Actors.Tenants;
 using Iridium.Palladium;
 using Iridium.Palladium.Library.Modules.Programs;
 

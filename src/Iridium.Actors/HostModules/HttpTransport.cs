@@ -5,8 +5,8 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Text;
-using Iridium.Actors.Cluster;
-using Iridium.Actors.Node;
+using Iridium.Actors.Membership;
+using Iridium.Actors.Tenants;
 using Iridium.Palladium;
 
 namespace Iridium.Actors.HostModules;

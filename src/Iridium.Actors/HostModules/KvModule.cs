@@ -1,7 +1,8 @@
-using Iridium.Actors.Delivery;
 using Iridium.Actors.Node;
-using Iridium.Actors.Persistence;
 using Iridium.Actors.Protocol;
+using Iridium.Actors.Routing;
+using Iridium.Actors.Store;
+using Iridium.Actors.Tenants;
 using Iridium.Palladium;
 using Iridium.Palladium.Exchange;
 

@@ -1,5 +1,5 @@
 using Iridium.Actors.Node;
-using Iridium.Actors.Persistence;
+using Iridium.Actors.Store;
 using Iridium.Palladium;
 
 namespace Iridium.Actors.HostModules;

@@ -1,10 +1,14 @@
 using Akka.Actor;
-using Iridium.Actors.Client;
-using Iridium.Actors.Cluster;
-using Iridium.Actors.Delivery;
+using Iridium.Actors.Activations;
 using Iridium.Actors.Diagnostics;
+using Iridium.Actors.Jobs;
+using Iridium.Actors.Membership;
 using Iridium.Actors.Node;
+using Iridium.Actors.Operations;
 using Iridium.Actors.Protocol;
+using Iridium.Actors.RateLimits;
+using Iridium.Actors.Routing;
+using Iridium.Actors.Store;
 
 namespace Iridium.Actors.Hosting;
 
@@ -131,7 +135,7 @@ internal sealed class GuardianActor : ReceiveActor
                 new WorkerSeat(activation, node.Workers, actor),
                 new ProgramEffects(activation, settings, node.Tenants, outlets, () => HostCallsOf(activation, actor)),
                 new ProgramMemory(activation, node.Memory, node.Catalog, actor),
-                new ProgramAlarm(node.Clock, actor),
+                new ClockAlarm(node.Clock, actor, ActivationTimer.Alarm),
                 node.Clock
             );
         return activation => VmActor.Props(activation, settings, createParts);

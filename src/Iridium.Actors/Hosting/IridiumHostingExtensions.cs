@@ -1,10 +1,10 @@
 using Akka.Hosting;
-using Iridium.Actors.Client;
 using Iridium.Actors.Diagnostics;
 using Iridium.Actors.Hosting;
 using Iridium.Actors.HostModules;
 using Iridium.Actors.Node;
-using Iridium.Actors.Persistence;
+using Iridium.Actors.Operations;
+using Iridium.Actors.Store;
 using Iridium.Palladium;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;

@@ -1,10 +1,14 @@
 using System.Globalization;
 using Akka.Actor;
-using Iridium.Actors.Client;
-using Iridium.Actors.Cluster;
-using Iridium.Actors.Delivery;
+using Iridium.Actors.Activations;
+using Iridium.Actors.Events;
+using Iridium.Actors.Membership;
 using Iridium.Actors.Node;
-using Iridium.Actors.Persistence;
+using Iridium.Actors.Operations;
+using Iridium.Actors.RateLimits;
+using Iridium.Actors.Routing;
+using Iridium.Actors.Store;
+using Iridium.Actors.Tenants;
 using Iridium.Actors.Workers;
 using Iridium.Palladium;
 using Microsoft.Extensions.DependencyInjection;
@@ -19,7 +23,7 @@ internal sealed record ConfiguredStore(ProgramStore? Store);
 /// <param name="IsDowningProvider">Whether the store decides removals.</param>
 /// <param name="Transmitters">The number of its <see cref="TransmitterActor"/>s.</param>
 internal sealed record ClusterBinding(
-    Membership Membership,
+    ClusterMembership Membership,
     IClusterNetwork Network,
     Formation Formation,
     bool IsDowningProvider,
@@ -50,7 +54,7 @@ internal sealed class NodeFactory(
 
     public void Start(ActorSystem system)
     {
-        var membership = new Membership(system, options.Node, host.Names);
+        var membership = new ClusterMembership(system, options.Node, host.Names);
         var cluster = new ClusterBinding(
             membership,
             new AkkaClusterNetwork(system, membership, Routes.NodeActorName),
@@ -76,7 +80,7 @@ internal sealed class NodeFactory(
     /// <summary>Builds the node's services, each from those that it needs, and starts its actors.</summary>
     public NodeServices Start(ActorSystem system, ClusterBinding cluster)
     {
-        Membership membership = cluster.Membership;
+        ClusterMembership membership = cluster.Membership;
         services
             .GetRequiredService<NodePorts>()
             .PublishTo(ports => membership.UpdateProfile(profile => profile with { Ports = ports }));
@@ -150,7 +154,10 @@ internal sealed class NodeFactory(
             Ledger = new LedgerServices(session, clock, options.Store, notifier, id),
         };
         ClientContext clients = services.GetRequiredService<ClientContext>();
-        system.ActorOf(Props.Create(() => new GuardianActor(node, cluster.Network, clients)), Membership.GuardianName);
+        system.ActorOf(
+            Props.Create(() => new GuardianActor(node, cluster.Network, clients)),
+            ClusterMembership.GuardianName
+        );
         return node;
     }
 
@@ -187,7 +194,7 @@ internal sealed class NodeFactory(
             .Any(name => name.Contains("ClusterBootstrap", StringComparison.Ordinal))
         || system.Settings.Config.HasPath("akka.management.cluster.bootstrap");
 
-    private Formation FormationOf(ActorSystem system, Membership membership)
+    private Formation FormationOf(ActorSystem system, ClusterMembership membership)
     {
         if (!IridiumHostingExtensions.JoinsThroughStore(system))
         {

@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Akka.Hosting;
-using Iridium.Actors.Cluster;
 using Iridium.Actors.Hosting;
+using Iridium.Actors.Membership;
 
 namespace Iridium.Actors;
 

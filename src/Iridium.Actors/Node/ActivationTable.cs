@@ -1,3 +1,5 @@
+using Iridium.Actors.Activations;
+
 namespace Iridium.Actors.Node;
 
 /// <summary>

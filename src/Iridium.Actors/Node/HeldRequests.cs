@@ -1,4 +1,5 @@
 using Iridium.Actors.Protocol;
+using Iridium.Actors.Routing;
 
 namespace Iridium.Actors.Node;
 

@@ -1,5 +1,6 @@
-using Iridium.Actors.Cluster;
-using Iridium.Actors.Persistence;
+using Iridium.Actors.Activations;
+using Iridium.Actors.Membership;
+using Iridium.Actors.Store;
 
 namespace Iridium.Actors.Node;
 

@@ -1,9 +1,12 @@
 using Akka.Actor;
 using Akka.Event;
-using Iridium.Actors.Cluster;
-using Iridium.Actors.Delivery;
-using Iridium.Actors.Persistence;
+using Iridium.Actors.Activations;
+using Iridium.Actors.Jobs;
+using Iridium.Actors.Membership;
 using Iridium.Actors.Protocol;
+using Iridium.Actors.Routing;
+using Iridium.Actors.Store;
+using Iridium.Actors.Tenants;
 using Iridium.Actors.Workers;
 
 namespace Iridium.Actors.Node;
@@ -58,7 +61,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers, IPlacementHost
     /// <summary>What performs the actor's effects.</summary>
     /// <param name="VmProps">Returns the <see cref="VmActor"/> of an activation.</param>
     public sealed record Parts(
-        Membership Membership,
+        ClusterMembership Membership,
         StoreSession Session,
         Routes Routes,
         ProgramPlacer Placer,

@@ -1,13 +1,14 @@
-using Iridium.Actors.Cluster;
-using Iridium.Actors.Persistence;
+using Iridium.Actors.Membership;
 using Iridium.Actors.Protocol;
+using Iridium.Actors.Store;
+using Iridium.Actors.Tenants;
 using Iridium.Actors.Workers;
 
 namespace Iridium.Actors.Node;
 
 /// <summary>Looks after what tenants use on a node, and reports it: memory, workers and CPU time.</summary>
 internal sealed class NodeResources(
-    Membership membership,
+    ClusterMembership membership,
     TenantRegistry tenants,
     MemoryBudget memory,
     WorkerPool workers,

@@ -1,6 +1,10 @@
-using Iridium.Actors.Cluster;
-using Iridium.Actors.Delivery;
-using Iridium.Actors.Persistence;
+using Iridium.Actors.Activations;
+using Iridium.Actors.Events;
+using Iridium.Actors.Membership;
+using Iridium.Actors.RateLimits;
+using Iridium.Actors.Routing;
+using Iridium.Actors.Store;
+using Iridium.Actors.Tenants;
 using Iridium.Actors.Workers;
 using Iridium.Palladium;
 using Microsoft.Extensions.Logging;
@@ -21,7 +25,7 @@ internal sealed class NodeServices
 
     public required ClusterClock Clock { get; init; }
 
-    public required Membership Membership { get; init; }
+    public required ClusterMembership Membership { get; init; }
 
     public required StoreSession Session { get; init; }
 

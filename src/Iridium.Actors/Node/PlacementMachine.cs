@@ -1,5 +1,8 @@
+using Iridium.Actors.Activations;
 using Iridium.Actors.Diagnostics;
-using Iridium.Actors.Persistence;
+using Iridium.Actors.Routing;
+using Iridium.Actors.Store;
+using Iridium.Actors.Tenants;
 
 namespace Iridium.Actors.Node;
 

@@ -1,9 +1,11 @@
 using System.Collections.Immutable;
-using Iridium.Actors.Cluster;
-using Iridium.Actors.Delivery;
+using Iridium.Actors.Activations;
 using Iridium.Actors.Diagnostics;
-using Iridium.Actors.Persistence;
+using Iridium.Actors.Membership;
 using Iridium.Actors.Protocol;
+using Iridium.Actors.Routing;
+using Iridium.Actors.Store;
+using Iridium.Actors.Tenants;
 
 namespace Iridium.Actors.Node;
 

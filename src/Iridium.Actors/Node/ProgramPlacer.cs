@@ -1,6 +1,8 @@
-using Iridium.Actors.Cluster;
+using Iridium.Actors.Activations;
 using Iridium.Actors.Diagnostics;
-using Iridium.Actors.Persistence;
+using Iridium.Actors.Membership;
+using Iridium.Actors.Store;
+using Iridium.Actors.Tenants;
 using Iridium.Actors.Workers;
 using Microsoft.Extensions.Logging;
 using static Iridium.Actors.Node.PlacementPolicy;
@@ -12,7 +14,7 @@ namespace Iridium.Actors.Node;
 /// </summary>
 internal sealed class ProgramPlacer(
     StoreSession session,
-    Membership membership,
+    ClusterMembership membership,
     TenantRegistry tenants,
     TenantHosts hosts,
     ProgramCatalog catalog,

@@ -1,4 +1,5 @@
-using Iridium.Actors.Cluster;
+using Iridium.Actors.Activations;
+using Iridium.Actors.Membership;
 
 namespace Iridium.Actors.Node;
 

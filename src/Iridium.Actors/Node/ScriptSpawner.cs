@@ -1,7 +1,9 @@
 using Google.Protobuf;
-using Iridium.Actors.Cluster;
-using Iridium.Actors.Persistence;
+using Iridium.Actors.Activations;
+using Iridium.Actors.Membership;
 using Iridium.Actors.Protocol;
+using Iridium.Actors.Store;
+using Iridium.Actors.Tenants;
 using Iridium.Actors.Workers;
 
 namespace Iridium.Actors.Node;
@@ -10,7 +12,7 @@ namespace Iridium.Actors.Node;
 /// Prepares the activations that have no catalog row: unnamed scripts and prompts. Only the NodeActor uses it.
 /// </summary>
 internal sealed class ScriptSpawner(
-    Membership membership,
+    ClusterMembership membership,
     TenantRegistry tenants,
     ProgramCatalog catalog,
     WorkerPool workers,

@@ -1,7 +1,9 @@
 using System.Diagnostics;
-using Iridium.Actors.Delivery;
+using Iridium.Actors.Activations;
 using Iridium.Actors.Diagnostics;
-using Iridium.Actors.Persistence;
+using Iridium.Actors.Routing;
+using Iridium.Actors.Store;
+using Iridium.Actors.Tenants;
 using Microsoft.Extensions.Logging;
 
 namespace Iridium.Actors.Node;

@@ -1,5 +1,5 @@
 using System.Buffers.Binary;
-using Iridium.Actors.Delivery;
+using Iridium.Actors.Routing;
 using Iridium.Palladium;
 using Iridium.Runtime.Wire;
 

@@ -1,5 +1,5 @@
 using System.Runtime.InteropServices;
-using Iridium.Actors.Delivery;
+using Iridium.Actors.Routing;
 
 namespace Iridium.Actors.Workers;
 

@@ -1,5 +1,5 @@
 using System.Threading.RateLimiting;
-using Iridium.Actors.Node;
+using Iridium.Actors.Tenants;
 using Iridium.AspNetCore.Responses;
 using Microsoft.Extensions.Options;
 

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text.Json;
-using Iridium.Actors.Node;
+using Iridium.Actors.Tenants;
 using Iridium.AspNetCore.Responses;
 using Iridium.Palladium.Errors;
 using Microsoft.AspNetCore.Http.Features;

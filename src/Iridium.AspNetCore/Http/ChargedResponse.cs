@@ -1,5 +1,5 @@
-using Iridium.Actors.Delivery;
-using Iridium.Actors.Node;
+using Iridium.Actors.Routing;
+using Iridium.Actors.Tenants;
 using Iridium.AspNetCore.Responses;
 
 namespace Iridium.AspNetCore.Http;

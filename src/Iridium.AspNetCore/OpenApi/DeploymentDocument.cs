@@ -9,7 +9,7 @@ namespace Iridium.AspNetCore.OpenApi;
 /// </summary>
 internal static class DeploymentDocument
 {
-    /// <summary>Returns the template for <see cref="Actors.Client.DeploymentHandle.GetOpenApiAsync"/>.</summary>
+    /// <summary>Returns the template for <see cref="Actors.Operations.DeploymentHandle.GetOpenApiAsync"/>.</summary>
     public static string TemplateOf(
         ApiRequest request,
         Deployment deployment,

@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Iridium.Actors.Node;
+using Iridium.Actors.Activations;
 using Iridium.AspNetCore.Http;
 using Iridium.AspNetCore.Responses;
 using Iridium.Client.Http;

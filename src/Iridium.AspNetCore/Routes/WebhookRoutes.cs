@@ -1,5 +1,5 @@
 using System.Text.Json.Serialization;
-using Iridium.Actors.Persistence;
+using Iridium.Actors.Store;
 using Iridium.AspNetCore.Http;
 using Iridium.AspNetCore.Responses;
 using Iridium.Client.Http;

@@ -1,6 +1,6 @@
 using System.Text;
 using System.Text.RegularExpressions;
-using Iridium.Actors.Persistence;
+using Iridium.Actors.Store;
 using static Iridium.Dashboard.Pages.Parts;
 
 namespace Iridium.Dashboard.Pages;

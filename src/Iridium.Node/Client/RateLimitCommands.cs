@@ -2,7 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using System.Numerics;
 using Iridium.Actors;
-using Iridium.Actors.Client;
+using Iridium.Actors.Operations;
 using Iridium.Node.Options;
 
 namespace Iridium.Node.Client;

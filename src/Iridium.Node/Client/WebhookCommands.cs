@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Iridium.Actors.Client;
+using Iridium.Actors.Operations;
 using Iridium.AspNetCore.Routes;
 using Iridium.Node.Options;
 

@@ -377,7 +377,7 @@ public sealed class ImportTests : IAsyncLifetime
         template.Module = "module";
         template.Kind = (int)kind;
         program.Name = name;
-        program.Template = Actors.Persistence.BlobHash.Of(template.ToByteArray()).Hex;
+        program.Template = Actors.Store.BlobHash.Of(template.ToByteArray()).Hex;
         ChangeIdentity(sample, identity => identity.Template = program.Template);
         ArchiveRecord snapshot = sample.FindLast(record => record.Snapshot is not null)!;
         program.LastSequence = snapshot.Snapshot.Sequence;

@@ -1,4 +1,4 @@
-using Iridium.Actors.Persistence;
+using Iridium.Actors.Store;
 using Iridium.Actors.Tests.Archives;
 
 namespace Iridium.Actors.Tests.Contract;

@@ -238,7 +238,7 @@ public sealed class StallTests : IDisposable
     [InlineData("{}", "invalid at $")]
     public void A_contract_can_have_further_sections_but_no_other_format(string contract, string? error)
     {
-        Exception? failure = Record.Exception(() => Actors.Client.HostContract.Parse(contract));
+        Exception? failure = Record.Exception(() => Actors.Operations.HostContract.Parse(contract));
 
         Assert.Equal(error is null, failure is null);
         Assert.Contains(error ?? "", (failure as ArgumentException)?.Message ?? "");

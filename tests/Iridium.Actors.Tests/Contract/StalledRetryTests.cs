@@ -1,8 +1,8 @@
 using Akka.Actor;
-using Iridium.Actors.Cluster;
-using Iridium.Actors.Node;
-using Iridium.Actors.Persistence;
+using Iridium.Actors.Jobs;
+using Iridium.Actors.Membership;
 using Iridium.Actors.Protocol;
+using Iridium.Actors.Store;
 
 namespace Iridium.Actors.Tests.Contract;
 

@@ -1,6 +1,6 @@
 using System.Text;
 using Iridium.Actors.HostModules;
-using Iridium.Actors.Persistence;
+using Iridium.Actors.Store;
 using Iridium.Palladium;
 using Microsoft.Extensions.Time.Testing;
 

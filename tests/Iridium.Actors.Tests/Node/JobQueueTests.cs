@@ -1,5 +1,5 @@
-using Iridium.Actors.Node;
-using Iridium.Actors.Persistence;
+using Iridium.Actors.Jobs;
+using Iridium.Actors.Store;
 
 namespace Iridium.Actors.Tests.Node;
 

@@ -1,5 +1,5 @@
-using Iridium.Actors.Node;
-using static Iridium.Actors.Node.MemoryBudget;
+using Iridium.Actors.Tenants;
+using static Iridium.Actors.Tenants.MemoryBudget;
 
 namespace Iridium.Actors.Tests.Node;
 

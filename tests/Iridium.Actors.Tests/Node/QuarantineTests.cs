@@ -1,5 +1,5 @@
-using Iridium.Actors.Node;
-using Iridium.Actors.Persistence;
+using Iridium.Actors.Activations;
+using Iridium.Actors.Store;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Iridium.Actors.Tests.Node;

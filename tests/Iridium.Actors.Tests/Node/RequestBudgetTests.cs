@@ -1,5 +1,5 @@
 using Iridium.Actors.Diagnostics;
-using Iridium.Actors.Node;
+using Iridium.Actors.Tenants;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Iridium.Actors.Tests.Node;

@@ -1,7 +1,7 @@
 using Iridium.Actors.Diagnostics;
-using Iridium.Actors.Node;
+using Iridium.Actors.Tenants;
 using Microsoft.Extensions.Time.Testing;
-using static Iridium.Actors.Node.RequestTurns;
+using static Iridium.Actors.Tenants.RequestTurns;
 
 namespace Iridium.Actors.Tests.Node;
 

@@ -1,4 +1,4 @@
-using Iridium.Actors.Persistence;
+using Iridium.Actors.Store;
 using Iridium.Palladium;
 
 namespace Iridium.Actors.Tests.Programs;

@@ -212,7 +212,7 @@ public sealed class DurabilityTests : IDisposable
         Task<int> call = counter.Call<int>("add", 1);
         await TestNode.Until(() =>
             node.Log.Count(line => line.Contains("is stalled", StringComparison.Ordinal))
-            > Actors.Node.Quarantine.MaxStrikes
+            > Actors.Activations.Quarantine.MaxStrikes
         );
         await TestNode.Until(counter, described => described.Status == ProgramStatus.Stalled);
         Assert.False(call.IsCompleted);
@@ -229,7 +229,7 @@ public sealed class DurabilityTests : IDisposable
     [Trait("Category", "Long")]
     public async Task A_shortage_of_memory_is_never_a_result_and_never_counts_against_the_program()
     {
-        var sink = new FailingSink { Failures = 2 * Actors.Node.Quarantine.MaxStrikes };
+        var sink = new FailingSink { Failures = 2 * Actors.Activations.Quarantine.MaxStrikes };
         await using TestNode node = await TestNode.StartAsync(_store.Location, build: iridium =>
             iridium.Services.AddSingleton<IProgramOutputSink>(sink)
         );

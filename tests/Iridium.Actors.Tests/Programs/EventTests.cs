@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using Iridium.Actors.Persistence;
+using Iridium.Actors.Store;
 using Iridium.Palladium;
 using static Iridium.Actors.Tests.TestNode;
 

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using System.Security.Cryptography;
-using Iridium.Actors.Persistence;
+using Iridium.Actors.Store;
 
 namespace Iridium.Actors.Tests.Programs;
 

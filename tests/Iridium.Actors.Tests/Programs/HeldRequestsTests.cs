@@ -1,4 +1,5 @@
 using Iridium.Actors.Node;
+using Iridium.Actors.Routing;
 
 namespace Iridium.Actors.Tests.Programs;
 

@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Akka.TestKit.Xunit2;
-using Iridium.Actors.Cluster;
-using Iridium.Actors.Delivery;
+using Iridium.Actors.Membership;
+using Iridium.Actors.Routing;
 using Iridium.Actors.Tests.Workers;
 
 namespace Iridium.Actors.Tests.Programs;
@@ -216,8 +216,7 @@ public sealed class MultiNodeSpec : IAsyncLifetime
 
         int share = counters[20..]
             .Count(counter =>
-                Actors.Delivery.Rendezvous.HomeOf(counter.Id, first.Services.Membership.View.Nodes)!.Profile.Alias
-                == "b"
+                Actors.Routing.Rendezvous.HomeOf(counter.Id, first.Services.Membership.View.Nodes)!.Profile.Alias == "b"
             );
         Assert.InRange(share, 5, 15);
         await TestNode.Until(() => first.Services.Memory.Programs == counters.Length - share);

@@ -1,10 +1,11 @@
 using Akka.Actor;
 using Google.Protobuf;
-using Iridium.Actors.Cluster;
+using Iridium.Actors.Activations;
+using Iridium.Actors.Membership;
 using Iridium.Actors.Node;
-using Iridium.Actors.Persistence;
-using Iridium.Actors.Persistence.Sql;
 using Iridium.Actors.Protocol;
+using Iridium.Actors.Store;
+using Iridium.Actors.Store.Sql;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Iridium.Actors.Tests.Programs;
@@ -137,7 +138,7 @@ public sealed class NextReleaseTests : IDisposable
 
         Assert.Equal(2, await old.Call<int>("add", 1));
         Assert.True(await old.DescribeAsync() is { Version: 1, Rejection: null });
-        var creation = new Actors.Delivery.PendingRequest(
+        var creation = new Actors.Routing.PendingRequest(
             ProgramId.Create(Id.Tenant, "counter", "new"),
             new Invoke("", [], CallMode.Call)
         )

@@ -1,5 +1,5 @@
-using Iridium.Actors.Node;
-using Iridium.Actors.Persistence;
+using Iridium.Actors.Store;
+using Iridium.Actors.Tenants;
 using Iridium.Palladium;
 using Microsoft.Extensions.Time.Testing;
 

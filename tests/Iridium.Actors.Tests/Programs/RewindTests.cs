@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
-using Iridium.Actors.Delivery;
 using Iridium.Actors.Protocol;
+using Iridium.Actors.Routing;
 using Iridium.Palladium;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Time.Testing;

@@ -1,4 +1,4 @@
-using Iridium.Actors.Persistence;
+using Iridium.Actors.Store;
 using Iridium.Actors.Tests.Archives;
 using Iridium.Palladium;
 using static Iridium.Actors.Tests.TestNode;

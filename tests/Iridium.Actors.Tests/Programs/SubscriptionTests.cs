@@ -1,5 +1,6 @@
-using Iridium.Actors.Node;
+using Iridium.Actors.Activations;
 using Iridium.Actors.Protocol;
+using Iridium.Actors.Routing;
 
 namespace Iridium.Actors.Tests.Programs;
 

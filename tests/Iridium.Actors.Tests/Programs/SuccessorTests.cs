@@ -1,6 +1,6 @@
 using Akka.Actor;
-using Iridium.Actors.Node;
-using Iridium.Actors.Persistence;
+using Iridium.Actors.Activations;
+using Iridium.Actors.Store;
 using Iridium.Actors.Tests.Archives;
 using Iridium.Palladium;
 using Microsoft.Extensions.Logging.Abstractions;

@@ -1,5 +1,5 @@
-using Iridium.Actors.Delivery;
 using Iridium.Actors.Protocol;
+using Iridium.Actors.Routing;
 using Iridium.Palladium;
 
 namespace Iridium.Actors.Tests.Programs;

@@ -1,4 +1,4 @@
-using Iridium.Actors.Persistence;
+using Iridium.Actors.Store;
 using Iridium.Palladium;
 using Microsoft.Extensions.Time.Testing;
 

@@ -1,8 +1,11 @@
 using System.Reflection;
-using Iridium.Actors.Cluster;
-using Iridium.Actors.Delivery;
+using Iridium.Actors.Activations;
+using Iridium.Actors.Jobs;
+using Iridium.Actors.Membership;
 using Iridium.Actors.Node;
-using Iridium.Actors.Persistence;
+using Iridium.Actors.RateLimits;
+using Iridium.Actors.Routing;
+using Iridium.Actors.Store;
 
 namespace Iridium.Actors.Tests.Simulator;
 

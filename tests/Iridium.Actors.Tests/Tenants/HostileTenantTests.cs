@@ -1,7 +1,6 @@
 using System.Security.Cryptography;
 using Google.Protobuf;
-using Iridium.Actors.Node;
-using Iridium.Actors.Persistence;
+using Iridium.Actors.Store;
 using Iridium.Palladium;
 
 namespace Iridium.Actors.Tests.Tenants;
@@ -44,7 +43,7 @@ public sealed class HostileTenantTests : IDisposable
         var faults = new FaultyStore();
         var never = new TaskCompletionSource();
         faults.Before = operation =>
-            operation.Name == nameof(Actors.Persistence.WatchTable.ListDueAsync) && !operation.Mentions("victim")
+            operation.Name == nameof(Actors.Store.WatchTable.ListDueAsync) && !operation.Mentions("victim")
                 ? never.Task
                 : Task.CompletedTask;
         await using TestNode node = await TestNode.StartAsync(_store.Location, build: iridium =>

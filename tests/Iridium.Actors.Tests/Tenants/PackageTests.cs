@@ -1,5 +1,5 @@
 using System.Text;
-using Iridium.Actors.Node;
+using Iridium.Actors.Tenants;
 using Iridium.Actors.Tests.Workers;
 using Iridium.Vm.Image;
 

@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
-using Iridium.Actors.Persistence;
+using Iridium.Actors.Store;
 
 namespace Iridium.Actors.Tests.Tenants;
 

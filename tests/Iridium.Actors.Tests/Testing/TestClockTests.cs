@@ -4,7 +4,7 @@ using Akka.Cluster.Hosting;
 using Akka.Hosting;
 using Akka.Remote.Hosting;
 using Iridium.Actors.Node;
-using Iridium.Actors.Persistence;
+using Iridium.Actors.Store;
 using Iridium.Palladium;
 using Iridium.Testing;
 using Microsoft.Extensions.DependencyInjection;

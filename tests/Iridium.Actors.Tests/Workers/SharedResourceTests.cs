@@ -1,8 +1,9 @@
 using System.Diagnostics;
-using Iridium.Actors.Delivery;
-using Iridium.Actors.Node;
-using Iridium.Actors.Persistence;
+using Iridium.Actors.Activations;
 using Iridium.Actors.Protocol;
+using Iridium.Actors.Routing;
+using Iridium.Actors.Store;
+using Iridium.Actors.Tenants;
 using Iridium.Actors.Tests.Programs;
 
 namespace Iridium.Actors.Tests.Workers;

@@ -5,7 +5,7 @@ using Akka.Cluster.Hosting;
 using Akka.Hosting;
 using Akka.Remote.Hosting;
 using Iridium.Actors;
-using Iridium.Actors.Client;
+using Iridium.Actors.Operations;
 using Iridium.AspNetCore;
 using Iridium.Benchmarks.Calls;
 using Microsoft.AspNetCore.Builder;

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using Iridium.Actors;
-using Iridium.Actors.Client;
+using Iridium.Actors.Operations;
 using Iridium.Benchmarks.Durable;
 
 namespace Iridium.Benchmarks.Operations;

@@ -16,9 +16,10 @@ public sealed class DemoShopTests(DashboardHost host) : IClassFixture<DashboardH
         IIridiumAdmin shop = host.Acme.ForTenant("shop");
         using var patience = new CancellationTokenSource(3 * Daemon.Patience);
         IIridiumAdmin busy = LateReplies.Of(shop);
-        await new DemoShop(busy, host.Services.GetRequiredService<Iridium.Actors.Client.IridiumCluster>()).OpenAsync(
-            patience.Token
-        );
+        await new DemoShop(
+            busy,
+            host.Services.GetRequiredService<Iridium.Actors.Operations.IridiumCluster>()
+        ).OpenAsync(patience.Token);
         var orders = host.Acme.ForTenant("shop").GetDeploymentHandle("order");
         IProgramAdmin bank = shop.GetProgram("bank");
         var failed = new ProgramQuery { Deployment = "order", Status = ProgramStatus.Failing };

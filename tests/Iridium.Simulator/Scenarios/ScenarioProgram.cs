@@ -1,5 +1,5 @@
 using System.Text;
-using Iridium.Actors.Client;
+using Iridium.Actors.Operations;
 using Iridium.Palladium;
 
 namespace Iridium.Simulator.Scenarios;

@@ -111,7 +111,7 @@ internal static class UpkeepScenarios
         );
         store.Read(
             "UPDATE iridium_program SET unbilled_bytes = unbilled_bytes + "
-                + $"(SELECT SUM({Actors.Persistence.StoredBytes.OfResult}) FROM iridium_call)"
+                + $"(SELECT SUM({Actors.Store.StoredBytes.OfResult}) FROM iridium_call)"
         );
         return
         [

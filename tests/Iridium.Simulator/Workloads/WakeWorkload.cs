@@ -1,4 +1,4 @@
-using Iridium.Actors.Client;
+using Iridium.Actors.Operations;
 using Iridium.Simulator.World;
 
 namespace Iridium.Simulator.Workloads;

@@ -1,6 +1,6 @@
 using Akka.Actor;
 using Akka.Remote;
-using Iridium.Actors.Cluster;
+using Iridium.Actors.Membership;
 
 namespace Iridium.Simulator.World;
 

@@ -1,11 +1,13 @@
 using Akka.Actor;
 using Akka.Event;
-using Iridium.Actors.Client;
-using Iridium.Actors.Cluster;
+using Iridium.Actors.Activations;
 using Iridium.Actors.Hosting;
+using Iridium.Actors.Membership;
 using Iridium.Actors.Node;
-using Iridium.Actors.Persistence;
+using Iridium.Actors.Operations;
 using Iridium.Actors.Protocol;
+using Iridium.Actors.Store;
+using Iridium.Actors.Tenants;
 using Iridium.Actors.Workers;
 using Iridium.Runtime.Programs;
 using Iridium.Runtime.Protocol;
@@ -52,7 +54,9 @@ internal sealed class SimulatedNode : ILogger
         {
             Uid = world.AllNodes.Count + 1,
         };
-        Membership = new Membership(_system, self, membership => Props.Create(() => new MemberActor(membership)));
+        Membership = new ClusterMembership(_system, self, membership =>
+            Props.Create(() => new MemberActor(membership))
+        );
         Gossip = new SimulatedCluster(world, this);
         Formation formation = world.Settings.JoinsThroughStore ? Formation.ThroughStore : Formation.Automatic;
         var cluster = new ClusterBinding(Membership, Gossip, formation, IsDowningProvider: true, Transmitters: 1);
@@ -78,7 +82,7 @@ internal sealed class SimulatedNode : ILogger
 
     public SimulatedProcess Process { get; }
 
-    public Membership Membership { get; }
+    public ClusterMembership Membership { get; }
 
     public SimulatedCluster Gossip { get; }
 
@@ -256,7 +260,7 @@ internal sealed class SimulatedNode : ILogger
     /// <summary>Takes the place of the MembershipActor. The <see cref="SimulatedCluster"/> does its work.</summary>
     private sealed class MemberActor : ReceiveActor
     {
-        public MemberActor(Membership membership)
+        public MemberActor(ClusterMembership membership)
         {
             membership.Attach(Self, Context.Parent);
             ReceiveAny(_ => { });

@@ -1,4 +1,4 @@
-using Iridium.Actors.Persistence.Sql;
+using Iridium.Actors.Store.Sql;
 using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -1,0 +1,31 @@
+using Iridium.Actors.Store;
+
+namespace Iridium.Actors.Activations;
+
+/// <summary>Adds up one activation's failures until its next commit, in a bounded number of rows.</summary>
+internal sealed class FailureTally
+{
+    private const int MaxKinds = 32;
+
+    private readonly Dictionary<(string Type, SourceLocation Place, int Version), FailureOccurrence> _kinds = [];
+
+    public bool IsEmpty => _kinds.Count == 0;
+
+    public void Add(FailureOccurrence failure)
+    {
+        if (_kinds.Count >= MaxKinds && !_kinds.ContainsKey(KindOf(failure)))
+            failure = failure.AsOther();
+        long earlier = _kinds.GetValueOrDefault(KindOf(failure))?.Count ?? 0;
+        _kinds[KindOf(failure)] = failure with { Count = earlier + failure.Count };
+    }
+
+    public FailureOccurrence[] Take()
+    {
+        FailureOccurrence[] taken = [.. _kinds.Values];
+        _kinds.Clear();
+        return taken;
+    }
+
+    private static (string, SourceLocation, int) KindOf(FailureOccurrence failure) =>
+        (failure.Type, failure.Place, failure.Version);
+}

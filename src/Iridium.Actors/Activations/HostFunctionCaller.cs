@@ -1,0 +1,123 @@
+using System.Diagnostics;
+using System.Security.Cryptography;
+using System.Text;
+using Iridium.Actors.Diagnostics;
+using Iridium.Actors.RateLimits;
+using Iridium.Actors.Tenants;
+using Iridium.Palladium;
+using Iridium.Palladium.Exchange;
+
+namespace Iridium.Actors.Activations;
+
+/// <summary>
+/// Calls the application's host functions for programs, within their tenants' limits. It is thread-safe.
+/// </summary>
+internal sealed class HostFunctionCaller(
+    TenantHosts hosts,
+    LedgerServices ledgers,
+    NodePermits rateLimits,
+    LimitOptions limits,
+    TimeProvider time
+)
+{
+    public async Task<HostResultData> CallAsync(
+        Activation activation,
+        HostCallRequest.HostFunction function,
+        ProgramEffect.CallHost effect,
+        CancellationToken cancelled
+    )
+    {
+        var permits = new CallPermits(activation, effect, rateLimits, cancelled);
+        if (await permits.CheckPlaceAsync().ConfigureAwait(false) is { } stillWaiting)
+            return stillWaiting;
+        ProgramId program = activation.Id;
+        int heapBytes = activation.Tenant.ProgramLimits.HeapBytes;
+        Task running = Task.CompletedTask;
+        var ledger = new HostCallLedger(activation, effect, function, ledgers, cancelled);
+        var context = new HostCallContext(KeyOf(effect.Cause, program.Tenant))
+        {
+            Ledger = ledger,
+            Permit = permits,
+            Program = program.Name,
+            CallNumber = effect.Number,
+            ProgramKey = effect.Cause,
+            Caller = activation.Grants,
+            IsFromSharedWorker = activation.IsInSharedWorker,
+            Started = call => running = call,
+            Meter = activation.Tenant.CpuRate is { } cpu ? (time, used => cpu.Spend(used.TotalSeconds)) : null,
+        };
+        if (effect.Depth > 0)
+            IridiumEvent.AmbientDepth.Value = effect.Depth;
+        long began = Stopwatch.GetTimestamp();
+        using Activity? span = Telemetry.StartHostCall(program, function.Name, effect.TraceParent);
+        HostResultData result;
+        try
+        {
+            await permits.TakeSlotAsync().ConfigureAwait(false);
+            HostFunctions host = await hosts.GetAsync(activation.Tenant).ConfigureAwait(false);
+            await RequireServedAsync(activation, host).ConfigureAwait(false);
+            result = await ledger.RunAsync(host, heapBytes, () => RunAsync(host)).ConfigureAwait(false);
+            await permits.EndAsync(result).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (cancelled.IsCancellationRequested)
+        {
+            // The runtime no longer waits for this number, and ignores the result.
+            result = HostResultData.Cancelled;
+        }
+        finally
+        {
+            _ = ReleaseAfterAsync(running, permits);
+        }
+        Telemetry.EndHostCall(span, program.Tenant, function.Name, began, result.Type);
+        return result;
+
+        async Task<HostResultData> RunAsync(HostFunctions host)
+        {
+            HostFunctionOptions? options = function.Target is null ? host.Function(function.Name)?.Options : null;
+            return await permits.AdmitAsync(function, options, context, ledger.IsApproved).ConfigureAwait(false)
+                ?? await HostCalls.CallAsync(host, function, context, heapBytes, cancelled).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>
+    /// Ends an activation whose version this node cannot serve, because a tenant's functions have changed or the
+    /// program has rejected its upgrade. The call then waits for another node, instead of failing. Code that only has
+    /// to finish before an upgrade continues, and gets <c>HostError</c> from a function that has changed.
+    /// </summary>
+    private async ValueTask RequireServedAsync(Activation activation, HostFunctions host)
+    {
+        Template version = activation.Template;
+        bool isChecked = activation.Served.Host == host && ReferenceEquals(activation.Served.Version, version);
+        bool awaitsUpgrade =
+            activation.Upgrade is { Obstacle: null } offer
+            && offer.Version > Math.Max(version.Version, activation.HeldVersion);
+        if (isChecked || awaitsUpgrade || activation.Id.Node is not null)
+            return;
+        if (await hosts.FindObstacleAsync(activation.Id.Tenant, version).ConfigureAwait(false) is { } obstacle)
+            throw new NodeUnavailableException($"its node cannot serve its host calls, because of {obstacle}");
+        activation.Served = (host, version);
+    }
+
+    /// <summary>
+    /// Keeps permits while their function runs on after a cancellation. Otherwise a program could start any number of
+    /// threads by abandoning its calls. A function that hangs does not keep them for good.
+    /// </summary>
+    private async Task ReleaseAfterAsync(Task running, CallPermits permits)
+    {
+        await running
+            .WaitAsync(limits.EffectiveHostCallTimeout, time)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        permits.Dispose();
+    }
+
+    /// <summary>Derives a host call's idempotency key.</summary>
+    /// <remarks>
+    /// A worker or a forged archive can choose the cause. The key is a hash of the cause and the tenant, so no choice
+    /// leads to another tenant's key.
+    /// </remarks>
+    private static IdempotencyKey KeyOf(Guid cause, string tenant)
+    {
+        byte[] hash = SHA256.HashData([.. cause.ToByteArray(), .. Encoding.UTF8.GetBytes(tenant)]);
+        return new IdempotencyKey(new Guid(hash.AsSpan(0, 16))) { Tenant = tenant };
+    }
+}

@@ -1,0 +1,123 @@
+using System.Buffers.Text;
+using System.Security.Cryptography;
+using Google.Protobuf;
+using Iridium.Actors.Store;
+using Iridium.Actors.Tenants;
+
+namespace Iridium.Actors.Activations;
+
+/// <summary>Makes and checks links. It is thread-safe.</summary>
+/// <remarks>
+/// Nothing is stored for a link. Its URL has all of its content, encrypted and authenticated with a key that the store
+/// has for all tenants. So a forged link costs no read, and cannot name a tenant that would be looked up or charged.
+/// </remarks>
+internal sealed class LinkIssuer(StoreSession session, TenantRegistry tenants, ClusterClock clock, ApiAddress api)
+{
+    private const int SaltBytes = 16;
+
+    private const int TagBytes = 16;
+
+    /// <summary>Each link has a key of its own, so the nonce can be the same for all.</summary>
+    private static readonly byte[] Nonce = new byte[12];
+
+    private volatile Tuple<long, byte[]>? _keyOfGeneration;
+
+    /// <summary>Binds a link to the instance that has a name now, and returns its URL.</summary>
+    /// <param name="link">It has its function or its expression, and gets the rest here.</param>
+    /// <param name="apiUrl">The API's URL; null for the one that the node knows.</param>
+    /// <exception cref="ArgumentException">The link cannot be made.</exception>
+    /// <exception cref="ProgramNotFoundException">There is no such instance.</exception>
+    /// <exception cref="ProgramEndedException">It has ended, and the link is to a function.</exception>
+    public async Task<string> IssueAsync(
+        ProgramId id,
+        LinkContent link,
+        TimeSpan? lifetime,
+        string? apiUrl,
+        CancellationToken cancellationToken
+    )
+    {
+        link.Begin(clock.Now, lifetime);
+        if (Names.FindInternalUse(id.Name) is { } reserved)
+            throw new ArgumentException(reserved);
+        apiUrl ??= await api.FindAsync(cancellationToken).ConfigureAwait(false)
+            ?? throw new ProgramRejectedException(
+                "This node does not know the URL of its HTTP API, which a link begins with. An operator can set it "
+                    + "with --public-url, or with NodeOptions.PublicUrl."
+            );
+        ProgramRecord record = await FindAsync(id, cancellationToken).ConfigureAwait(false)
+            ?? throw new ProgramNotFoundException($"There is no program '{id}'. A link does not create its instance.");
+        if (!link.IsQuery && record.Origin.Kind != ProgramKind.Service)
+            throw new ArgumentException($"'{id}' is a script, and has no functions to call. Deploy it as a service.");
+        if (!link.IsQuery && record.State.Status.IsFinal)
+            throw new ProgramEndedException(Failed.Ended(id, record.State.Status).Message);
+        link.Tenant = id.Tenant;
+        link.Program = id.Name;
+        link.Instance = record.Instance;
+        link.Restarts = record.State.Restarts;
+        link.Epoch = (await tenants.GetAsync(id.Tenant).ConfigureAwait(false)).LinkEpoch;
+        return $"{apiUrl}/links/{Seal(link, await GetKeyAsync(cancellationToken).ConfigureAwait(false))}";
+    }
+
+    /// <param name="secret">The last segment of a URL.</param>
+    /// <returns>Null if the link is forged.</returns>
+    public async Task<LinkContent?> OpenAsync(string secret, CancellationToken cancellationToken)
+    {
+        if (!secret.StartsWith(UrlSecret.Prefix, StringComparison.Ordinal))
+            return null;
+        string text = secret[UrlSecret.Prefix.Length..];
+        byte[] data = Base64Url.IsValid(text) ? Base64Url.DecodeFromChars(text) : [];
+        // The decoder accepts padding and spaces, which would give one link many URLs.
+        if (data.Length < SaltBytes + TagBytes || Base64Url.EncodeToString(data) != text)
+            return null;
+        using AesGcm cipher = CipherOf(await GetKeyAsync(cancellationToken).ConfigureAwait(false), data);
+        byte[] plain = new byte[data.Length - SaltBytes - TagBytes];
+        try
+        {
+            cipher.Decrypt(Nonce, data.AsSpan(SaltBytes + TagBytes), data.AsSpan(SaltBytes, TagBytes), plain);
+            return LinkContent.Parser.ParseFrom(plain);
+        }
+        catch (AuthenticationTagMismatchException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>Returns whether a link has neither expired nor been revoked. This rarely reads the store.</summary>
+    public async ValueTask<bool> IsCurrentAsync(LinkContent link) =>
+        !link.HasExpired(clock.Now)
+        && link.Epoch >= (await tenants.GetAsync(link.Tenant).ConfigureAwait(false)).LinkEpoch;
+
+    /// <summary>Returns whether a link's instance exists. One that has ended can still show an expression.</summary>
+    public async Task<bool> IsAliveAsync(LinkContent link, CancellationToken cancellationToken) =>
+        await FindAsync(link.ProgramId, cancellationToken).ConfigureAwait(false) is { } record
+        && link.Opens(record.Instance, record.Origin.Kind == ProgramKind.Service ? record.State.Restarts + 1 : 0)
+        && (link.IsQuery || !record.State.Status.IsFinal);
+
+    /// <summary>Returns the store's key.</summary>
+    /// <remarks>A store that has gone back in time may have lost the key, and then gets another.</remarks>
+    public async ValueTask<byte[]> GetKeyAsync(CancellationToken cancellationToken)
+    {
+        long generation = session.Generation;
+        if (_keyOfGeneration is { } known && known.Item1 == generation)
+            return known.Item2;
+        byte[] key = await session.ReadAsync(store => store.GetLinkKeyAsync(), cancellationToken).ConfigureAwait(false);
+        _keyOfGeneration = new(generation, key);
+        return key;
+    }
+
+    /// <remarks>The salt derives the key, because random nonces are safe for only some billions of messages.</remarks>
+    private static AesGcm CipherOf(byte[] key, byte[] data) =>
+        new(HMACSHA256.HashData(key, data.AsSpan(0, SaltBytes)), TagBytes);
+
+    private string Seal(LinkContent link, byte[] key)
+    {
+        byte[] plain = link.ToByteArray();
+        byte[] data = [.. clock.Environment.NewSecret(SaltBytes), .. new byte[TagBytes + plain.Length]];
+        using AesGcm cipher = CipherOf(key, data);
+        cipher.Encrypt(Nonce, plain, data.AsSpan(SaltBytes + TagBytes), data.AsSpan(SaltBytes, TagBytes));
+        return UrlSecret.Prefix + Base64Url.EncodeToString(data);
+    }
+
+    private Task<ProgramRecord?> FindAsync(ProgramId id, CancellationToken cancellationToken) =>
+        session.ReadAsync(store => store.FindProgramAsync(id), cancellationToken);
+}

@@ -1,0 +1,192 @@
+using Iridium.Actors.Diagnostics;
+using Iridium.Actors.Events;
+using Iridium.Actors.Routing;
+using Iridium.Actors.Tenants;
+using Microsoft.Extensions.Logging;
+
+namespace Iridium.Actors.Activations;
+
+/// <summary>Where the effects of a node's programs go that have no result.</summary>
+/// <param name="Logger">Receives the records of Python's <c>logging</c>.</param>
+internal sealed record ProgramOutlets(
+    IReadOnlyList<IProgramOutputSink> Sinks,
+    ILogger Logger,
+    Transmitter Transmitter,
+    WatchDelivery Watches,
+    EventDelivery Events,
+    ChangeNotices Changes
+);
+
+/// <summary>
+/// Performs what one program does to the outside, and charges it to the program's tenant. The tenant and the program of
+/// every effect are the activation's, whatever its worker says. Only its <see cref="VmActor"/> uses it.
+/// </summary>
+internal sealed class ProgramEffects(
+    Activation activation,
+    ActivationSettings node,
+    TenantRegistry tenants,
+    ProgramOutlets outlets,
+    Func<HostCallRunner> createHostCalls
+) : IDisposable
+{
+    private static readonly TimeSpan StorageCheck = TimeSpan.FromSeconds(1);
+
+    private HostCallRunner? _hostCalls;
+    private CallSpans? _spans;
+    private TokenBucket? _outputRate;
+
+    public HostCallRunner HostCalls => _hostCalls ??= createHostCalls();
+
+    public ChangeNotices Changes => outlets.Changes;
+
+    /// <summary>The bytes of the host calls and sends that are in flight.</summary>
+    public long Bytes => _hostCalls?.Bytes ?? 0;
+
+    /// <inheritdoc cref="IActivationHost.LatestDeletion"/>
+    public long? LatestDeletion => outlets.Transmitter.LatestDeletion.Value;
+
+    /// <summary>
+    /// Returns why the tenant's or the program's limits do not let it do new work now; null if they do.
+    /// </summary>
+    public Pause? FindPause()
+    {
+        Tenant tenant = activation.Tenant;
+        if (tenant.Limits.MaxStoredBytes is { } maxStored && activation.Id.Node is null)
+        {
+            // Timers and sends need no client, whose calls would keep the tenant's usage current.
+            tenants.Refresh(tenant);
+            if (tenant.StoredBytes > maxStored)
+                return new Pause(
+                    ProgramStatus.Stalled,
+                    "its tenant is over its limit of stored bytes (MaxStoredBytes)",
+                    StorageCheck
+                );
+        }
+        if (tenant.FuelDelay is { Ticks: > 0 } fuel)
+            return new Pause(ProgramStatus.Throttled, "its tenant is at its limit of fuel per second", fuel);
+        return _outputRate?.Delay is { Ticks: > 0 } output ? new Pause(ProgramStatus.Throttled, null, output) : null;
+    }
+
+    /// <inheritdoc cref="IActivationHost.FindOverrun"/>
+    public string? FindOverrun()
+    {
+        string? overrun = activation.Tenant.Overrun;
+        if (overrun is not null)
+            tenants.Refresh(activation.Tenant);
+        return overrun;
+    }
+
+    public void Perform(ProgramEffect effect)
+    {
+        switch (effect)
+        {
+            case ProgramEffect.Print print:
+                Print(print.Chunk);
+                break;
+            case ProgramEffect.Log log:
+                activation.Tenant.Log.Write(
+                    outlets.Logger,
+                    activation.Id,
+                    log with
+                    {
+                        TraceParent = Resolve(log.TraceParent),
+                    }
+                );
+                break;
+            case ProgramEffect.CallHost call:
+                HostCalls.Start(
+                    call.TraceParent.Length == 0 ? call : call with { TraceParent = Resolve(call.TraceParent) }
+                );
+                break;
+            case ProgramEffect.Send send:
+                HostCalls.Send(send, Resolve(send.Invoke.TraceParent ?? ""));
+                break;
+            case ProgramEffect.Abandon abandon:
+                HostCalls.Abandon(abandon.Number, abandon.IsWithdrawn);
+                break;
+            case ProgramEffect.CancelHostCall cancel:
+                HostCalls.Cancel(cancel.Number);
+                break;
+        }
+    }
+
+    public void Record(StepNotice notice)
+    {
+        switch (notice)
+        {
+            case StepNotice.CallDequeued dequeued:
+                Telemetry.QueueTime.Record(dequeued.Waited.TotalSeconds);
+                break;
+            case StepNotice.TimerFired fired:
+                Telemetry.TimerLateness.Record(fired.Lateness.TotalSeconds);
+                break;
+            case StepNotice.QueryRan query:
+                activation.Tenant.FuelRate?.Spend(query.Fuel);
+                break;
+            case StepNotice.Upgraded upgraded:
+                activation.Tenant.FuelRate?.Spend(upgraded.Fuel);
+                Telemetry.RecordUpgrade(
+                    activation.Id.Tenant,
+                    activation.Template.Deployment,
+                    upgraded.Rejection is null,
+                    upgraded.Duration
+                );
+                break;
+            case StepNotice.SpanStarted started:
+                _spans ??= new CallSpans(activation.Id, node.Alias);
+                _spans.Start(started);
+                break;
+            case StepNotice.SpanEnded ended:
+                _spans?.End(ended);
+                break;
+        }
+    }
+
+    /// <inheritdoc cref="HostCallRunner.FindWork"/>
+    public string? FindWork() => _hostCalls?.FindWork();
+
+    public void DeliverWatches() => outlets.Watches.Nudge(activation.Id.Tenant);
+
+    public void DeliverEvents(bool hasEnded)
+    {
+        if (hasEnded)
+            outlets.Events.OfferRoom(activation.Id.Tenant);
+        if (!hasEnded || activation.Template.Handlers.Length > 0)
+            outlets.Events.Nudge(activation.Id);
+    }
+
+    public void AskAgain(long message) => _hostCalls?.AskAgain(message);
+
+    public void NoteStepSent() => _hostCalls?.NoteStepSent();
+
+    public void NoteStepAnswered() => _hostCalls?.NoteStepAnswered();
+
+    public void StopCalls() => _hostCalls?.Dispose();
+
+    public void Dispose()
+    {
+        StopCalls();
+        _spans?.Dispose();
+    }
+
+    private string Resolve(string traceParent) =>
+        traceParent.Length == 0 ? "" : _spans?.Resolve(traceParent) ?? SpanAlias.CauseOf(traceParent);
+
+    private void Print(OutputChunk chunk)
+    {
+        OutputOptions limits = node.Options.Vm.Output;
+        _outputRate ??= new TokenBucket(limits.Rate, limits.Burst, activation.Tenant.Environment.Time);
+        _outputRate.Spend(chunk.Text.Length);
+        foreach (IProgramOutputSink sink in outlets.Sinks)
+        {
+            try
+            {
+                sink.Write(activation.Id, chunk);
+            }
+            catch (Exception failure) when (failure is not OutOfMemoryException)
+            {
+                node.Logger.OperationFailed(failure, $"The output sink {sink.GetType().Name}");
+            }
+        }
+    }
+}

@@ -1,0 +1,122 @@
+using Iridium.Actors.Protocol;
+using Iridium.Actors.Routing;
+
+namespace Iridium.Actors.Activations;
+
+/// <summary>
+/// Those who have addressed one activation. Each of their requests gets a response, or they learn that the activation
+/// has ended, and repeat it.
+/// </summary>
+internal sealed class ReplyRouter(Activation activation, IActivationHost host)
+{
+    private readonly HashSet<object> _addresses = [];
+    private readonly Requesters _requesters = new();
+    private readonly List<Requester> _delivered = [];
+
+    /// <summary>Whether the step in flight has requests, which the worker may hand back.</summary>
+    public bool HasDelivered => _delivered.Count > 0;
+
+    /// <summary>Whether the worker's latest response has told its requester to try again.</summary>
+    public bool ExpectsRepetition { get; private set; }
+
+    /// <summary>The size of the stored results that those requests have with them.</summary>
+    public long DeliveredResultBytes { get; private set; }
+
+    /// <summary>Notes a transmitter that may send further requests directly.</summary>
+    public void Add(object address) => _addresses.Add(address);
+
+    /// <summary>Returns a request as the worker gets it: with a number in place of its sender's address.</summary>
+    public DeliveredRequest Deliver(RequestQueue.Ready ready, IRequest body)
+    {
+        _delivered.Add(ready.Requester);
+        DeliveredResultBytes += ready.Stored?.Size ?? 0;
+        Request request = ready.Requester.Request;
+        Request delivered = ReferenceEquals(body, request.Body) ? request : request with { Body = body };
+        return new DeliveredRequest(_requesters.Add(ready.Requester), delivered, ready.IsLookedUp, ready.Stored)
+        {
+            IsOutdated = request.LatestDeletion < activation.Record.PreviousDeletion,
+        };
+    }
+
+    /// <summary>Notes that the step in flight has ended.</summary>
+    /// <param name="handled">The number of its requests that the worker has handled.</param>
+    /// <returns>The other requests; null if there are none.</returns>
+    public List<Requester>? EndStep(int handled)
+    {
+        Invariant.Require(handled <= _delivered.Count, "A step handles only the requests that it was given.");
+        List<Requester>? unhandled = handled < _delivered.Count ? _delivered[handled..] : null;
+        _delivered.Clear();
+        DeliveredResultBytes = 0;
+        return unhandled;
+    }
+
+    /// <summary>
+    /// Returns whether an effect is a reply that would be wrong if this activation had been replaced. Its successor may
+    /// know further calls, and a retry may have reopened one that has failed.
+    /// </summary>
+    public bool NeedsOwnership(ProgramEffect effect) =>
+        effect is ProgramEffect.Respond { Response: Failed failure } respond
+        && failure.Kind is FailureKind.CallNotFound or FailureKind.Raised or FailureKind.Limit
+        && _requesters.IsAboutCall(respond.Requester);
+
+    /// <summary>Passes on a worker's response.</summary>
+    public void Respond(ProgramEffect.Respond respond)
+    {
+        if (_requesters.Resolve(respond) is not { } to)
+            return;
+        ExpectsRepetition = respond.Response is Busy or Resend;
+        IResponse response = respond.Response switch
+        {
+            Done when to.IsUpgrade => new Descriptions([activation.Description]),
+            Outdated => new Outdated(activation.Record.PreviousDeletion),
+            StateInspected state => new Inspected(
+                new ProgramInspection(
+                    activation.Description,
+                    state.Functions,
+                    state.Timers,
+                    state.Variables,
+                    state.Trace,
+                    state.Machine
+                )
+            ),
+            var other => other,
+        };
+        Reply(to.Address, to.Correlation, respond.Attempt, response);
+    }
+
+    public void Respond(Requester to, IResponse response) =>
+        Reply(to.Address, to.Request.Correlation, to.Request.Attempt, response);
+
+    /// <summary>Responds without inviting the sender to address this activation directly.</summary>
+    public void TurnAway(Requester to, IResponse response) =>
+        host.Tell(
+            to.Address,
+            to.Request.ReplyWith(response is Busy busy ? busy with { HasMetProgram = true } : response)
+        );
+
+    /// <summary>Answers everyone who waits for the worker, because the program will never commit again.</summary>
+    public void FailDelivered(Failed failure)
+    {
+        foreach (Requesters.Entry to in _requesters.TakeAll())
+            Reply(to.Address, to.Correlation, to.Attempt, failure);
+    }
+
+    /// <summary>Tells everyone that the activation takes no more requests.</summary>
+    public void Dismiss()
+    {
+        activation.IsEnding = true;
+        foreach (object address in _addresses)
+            host.Tell(address, new Deactivated(activation.Id));
+        _addresses.Clear();
+    }
+
+    private void Reply(object address, long correlation, int attempt, IResponse response) =>
+        host.Tell(
+            address,
+            new Reply(correlation, attempt, response, activation.Record.Sender)
+            {
+                LatestDeletion = host.LatestDeletion,
+                Tenant = activation.Id.Tenant,
+            }
+        );
+}

@@ -1,0 +1,76 @@
+using System.Collections.Immutable;
+using Akka.Actor;
+using Iridium.Actors.Workers;
+
+namespace Iridium.Actors.Activations;
+
+/// <summary>
+/// The place of one activation in its tenant's worker, which it takes with its first step. Whatever the worker or the
+/// pool has to say reaches the activation's actor as a message.
+/// </summary>
+internal sealed class WorkerSeat(Activation activation, WorkerPool pool, IActorRef actor) : IWorkerUser, IDisposable
+{
+    private Worker? _worker;
+    private AnswerHandler? _handler;
+    private volatile bool _isDisposed;
+
+    /// <summary>The room of the large answers that the activation still holds. Any thread can change it.</summary>
+    private ImmutableStack<IDisposable> _answers = [];
+
+    /// <summary>The answer to a step.</summary>
+    public sealed record Answered(WorkerResponse Response);
+
+    public bool IsPinned => activation.Id.Node is not null;
+
+    /// <summary>Whether the tenant's isolation or memory limit has changed since the activation began.</summary>
+    public bool IsInWrongWorker => _worker is not null && _worker.Key != activation.Tenant.ProgramsWorker;
+
+    public void Send(Step step, bool isAlone)
+    {
+        _worker ??= pool.Acquire(activation.Tenant.ProgramsWorker, this);
+        activation.IsInSharedWorker = _worker.Key!.Kind == IsolationKind.Shared;
+        _handler ??= OnAnswer;
+        // Nothing that runs in the node's own process can be blamed for ending a worker.
+        _worker.Send(activation.Id.Tenant, step, _handler, isAlone && _worker.Key.IsProcess);
+    }
+
+    public void Distrust(string reason)
+    {
+        if (_worker!.Key!.IsProcess)
+            pool.Fail(_worker, reason);
+        else
+            throw new InvalidOperationException($"The runtime has a bug: {reason}.");
+    }
+
+    /// <summary>Lets the worker send further large answers, because the store has taken the earlier ones.</summary>
+    public void ReleaseAnswers()
+    {
+        while (ImmutableInterlocked.TryPop(ref _answers, out IDisposable? room))
+            room.Dispose();
+    }
+
+    public void Evict() => actor.Tell(new ActivationCommand.Passivate(Passivation.Ordinary), ActorRefs.NoSender);
+
+    public void OnLost(WorkerLost lost) => actor.Tell(lost, ActorRefs.NoSender);
+
+    public void Dispose()
+    {
+        if (_worker is null)
+            return;
+        _isDisposed = true;
+        // Either this sees an answer that arrives now, or that answer sees the flag.
+        Interlocked.MemoryBarrier();
+        ReleaseAnswers();
+        _worker.Notify(new WorkerNotice.Close(activation.Number));
+        pool.Release(_worker, this);
+    }
+
+    private void OnAnswer(WorkerResponse response, IDisposable? room)
+    {
+        if (room is not null)
+            ImmutableInterlocked.Push(ref _answers, room);
+        if (_isDisposed)
+            ReleaseAnswers();
+        actor.Tell(new Answered(response), ActorRefs.NoSender);
+    }
+}

@@ -1,0 +1,65 @@
+using Akka.Actor;
+using Iridium.Actors.Membership;
+using Iridium.Actors.Store;
+
+namespace Iridium.Actors.Jobs;
+
+/// <summary>
+/// Runs durable jobs. It passes each message to its <see cref="JobMachine"/>, which makes all decisions, and has
+/// <see cref="JobSteps"/> perform the steps.
+/// </summary>
+internal sealed class JobActor : ReceiveActor, IWithTimers, IJobHost
+{
+    private static readonly TimeSpan ReadInterval = TimeSpan.FromMilliseconds(500);
+
+    private readonly JobSteps _steps;
+    private readonly StoreSession _session;
+    private readonly ClusterMembership _membership;
+    private readonly NodeEnvironment _environment;
+    private readonly JobMachine _machine;
+
+    public JobActor(JobSteps steps, StoreSession session, ClusterMembership membership, NodeEnvironment environment)
+    {
+        _steps = steps;
+        _session = session;
+        _membership = membership;
+        _environment = environment;
+        _machine = new JobMachine(this);
+        Receive<ReadJobs>(_ => _machine.Refresh());
+        Receive<JobsRead>(read => _machine.OnJobsRead(read.Jobs));
+        Receive<StartSteps>(_ => _machine.StartDueSteps());
+        Receive<StepEnded>(ended => _machine.OnStepEnded(ended.Job, ended.Programs));
+        Receive<StepFailed>(failed => _machine.OnStepFailed(failed.Job));
+    }
+
+    /// <summary>A job may have been started.</summary>
+    public sealed record ReadJobs;
+
+    private sealed record JobsRead(IReadOnlyList<JobRecord>? Jobs);
+
+    private sealed record StartSteps;
+
+    private sealed record StepEnded(long Job, int? Programs);
+
+    private sealed record StepFailed(long Job);
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    TimeSpan IJobHost.Now => _environment.Elapsed;
+
+    ClusterView IJobHost.View => _membership.View;
+
+    StoreStatus IJobHost.Store => _session.Status;
+
+    protected override void PreStart() => Timers.StartPeriodicTimer(nameof(ReadJobs), new ReadJobs(), ReadInterval);
+
+    void IJobHost.ReadJobs() =>
+        _steps.ListAsync().PipeTo(Self, success: jobs => new JobsRead(jobs), failure: _ => new JobsRead(null));
+
+    void IJobHost.RunStep(JobQueue.Step step) =>
+        _steps
+            .RunAsync(step)
+            .PipeTo(Self, success: count => new StepEnded(step.Job, count), failure: _ => new StepFailed(step.Job));
+
+    void IJobHost.ScheduleSteps(TimeSpan delay) => Timers.StartSingleTimer(nameof(StartSteps), new StartSteps(), delay);
+}

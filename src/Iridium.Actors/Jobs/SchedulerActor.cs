@@ -1,0 +1,189 @@
+using Akka.Actor;
+using Akka.Event;
+using Iridium.Actors.Diagnostics;
+using Iridium.Actors.Events;
+using Iridium.Actors.Membership;
+using Iridium.Actors.Routing;
+using Iridium.Actors.Store;
+using Microsoft.Extensions.Logging;
+
+namespace Iridium.Actors.Jobs;
+
+/// <summary>
+/// Does the cluster's background work. It passes each message to its <see cref="SchedulerMachine"/>, which makes all
+/// decisions, and performs the effects that the machine asks for.
+/// </summary>
+/// <remarks>
+/// It is not a cluster singleton, because the oldest member may have no store, and a node without a cluster needs it
+/// too.
+/// </remarks>
+internal sealed class SchedulerActor : ReceiveActor, IWithTimers, ISchedulerHost
+{
+    private const int ReleasePage = 500;
+
+    private const int StalledPage = 100;
+
+    private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(250);
+
+    private readonly StoreSession _session;
+    private readonly ClusterMembership _membership;
+    private readonly Transmitter _transmitter;
+    private readonly WatchDelivery _watches;
+    private readonly EventDelivery _events;
+    private readonly ClusterClock _clock;
+    private readonly ILogger _logger;
+    private readonly SchedulerMachine _machine;
+
+    public SchedulerActor(
+        StoreSession session,
+        ClusterMembership membership,
+        Transmitter transmitter,
+        WatchDelivery watches,
+        EventDelivery events,
+        ClusterClock clock,
+        ILogger logger
+    )
+    {
+        _session = session;
+        _membership = membership;
+        _transmitter = transmitter;
+        _watches = watches;
+        _events = events;
+        _clock = clock;
+        _logger = logger;
+        _machine = new SchedulerMachine(this);
+        Receive<Tick>(_ => _machine.OnTick());
+        Receive<ClusterView>(_ => _machine.OnTick());
+        Receive<LeaseChanged>(_ => _machine.OnTick());
+        Receive<Surveyed>(surveyed => _machine.OnSurveyed(surveyed.Earliest, surveyed.Tenants));
+        Receive<PageRead>(page => _machine.OnPage(page.Read, page.Programs));
+        Receive<Woken>(woken => _machine.OnWoken(woken.Program, woken.IsActive));
+        Receive<Retried>(retried => _machine.OnRetried(retried.Last, retried.HasResumed));
+        Receive<Released>(released => _machine.OnReleased(released.Programs));
+        Receive<WorkFound>(found => _machine.OnWorkFound(found.Nodes, found.HasDueWork));
+        Receive<Maintained>(_ => _machine.OnMaintained());
+        Receive<Swept>(swept => _machine.OnSwept(swept.HasMore));
+    }
+
+    private sealed record Tick;
+
+    private sealed record Surveyed(IReadOnlyList<DueProgram> Earliest, IReadOnlyList<string> Tenants);
+
+    private sealed record PageRead(DueQueue.Read Read, IReadOnlyList<DueProgram> Programs);
+
+    private sealed record Woken(DueProgram Program, bool IsActive);
+
+    private sealed record Retried(DueProgram? Last, bool HasResumed);
+
+    private sealed record Released(int Programs);
+
+    private sealed record WorkFound(IReadOnlyList<NodeRecord> Nodes, bool HasDueWork);
+
+    private sealed record Maintained;
+
+    private sealed record Swept(bool HasMore);
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    long ISchedulerHost.Milliseconds => _clock.Environment.Milliseconds;
+
+    ClusterView ISchedulerHost.View => _membership.View;
+
+    StoreStatus ISchedulerHost.Store => _session.Status;
+
+    private DateTimeOffset Horizon => _clock.Now + SchedulerMachine.ReadAhead;
+
+    protected override void PreStart()
+    {
+        Context.System.EventStream.Subscribe<ClusterView>(Self);
+        Context.System.EventStream.Subscribe<LeaseChanged>(Self);
+        Timers.StartPeriodicTimer(nameof(Tick), new Tick(), TickInterval);
+    }
+
+    /// <remarks>Normally one page has all due programs. Only a backlog is read tenant by tenant.</remarks>
+    void ISchedulerHost.Survey() => Run(new Surveyed([], []), async store =>
+        {
+            DateTimeOffset until = Horizon;
+            var earliest = await store.Catalog.ListDueProgramsAsync(until, null, DueQueue.Page).ConfigureAwait(false);
+            return earliest.Count < DueQueue.Page
+                ? new Surveyed(earliest, [])
+                : new Surveyed(earliest, await store.Catalog.ListDueTenantsAsync(until).ConfigureAwait(false));
+        });
+
+    void ISchedulerHost.ReadPage(DueQueue.Read read) =>
+        Run(new PageRead(read, []), async store => new PageRead(
+            read,
+            await store
+                .Catalog.ListDueProgramsAsync(Horizon, read.After, DueQueue.Page, read.Tenant)
+                .ConfigureAwait(false)
+        ));
+
+    void ISchedulerHost.Wake(DueProgram program) =>
+        _transmitter.WakeAsync(program.Id).PipeTo(Self, success: response => new Woken(program, response is Done));
+
+    void ISchedulerHost.RetryStalled(DueProgram after) => Run(new Retried(null, false), async store =>
+        {
+            var page = await store
+                .Catalog.ListDueProgramsAsync(DueProgram.Stalled, after, StalledPage)
+                .ConfigureAwait(false);
+            var responses = await Task.WhenAll(page.Select(one => _transmitter.WakeAsync(one.Id)))
+                .ConfigureAwait(false);
+            return new Retried(page.Count < StalledPage ? null : page[^1], responses.OfType<Done>().Any());
+        });
+
+    void ISchedulerHost.Release(NodeRecord node) => Run(new Maintained(), async store =>
+        {
+            int programs = await store.Leases.ReleaseAsync(node.Id, _clock.Now, ReleasePage).ConfigureAwait(false);
+            if (node.HasCrashed && programs > 0)
+                _logger.Recovering(programs, node.Alias is "" ? $"{node.Id:x}" : node.Alias);
+            return new Released(programs);
+        });
+
+    void ISchedulerHost.DeliverWatches() => Run(new Maintained(), async _ =>
+        {
+            await _watches.NudgeAllAsync().ConfigureAwait(false);
+            await _events.NudgeAllAsync().ConfigureAwait(false);
+            return new Maintained();
+        });
+
+    void ISchedulerHost.FindWork() => Run(new Maintained(), async store =>
+        {
+            if (!await _session.PeekAsync().ConfigureAwait(false))
+                return new Maintained();
+            var due = await store.Catalog.ListDueProgramsAsync(Horizon, DueProgram.Start, 1).ConfigureAwait(false);
+            IReadOnlyList<JobRecord> jobs = await store.Jobs.ListRunningAsync().ConfigureAwait(false);
+            IReadOnlyList<string> watches = await store.Watches.ListDueTenantsAsync().ConfigureAwait(false);
+            IReadOnlyList<DueLane> events = await store.Events.ListDueLanesAsync().ConfigureAwait(false);
+            bool hasDueWork = due.Count + watches.Count + events.Count > 0 || jobs.Any(job => !job.IsDeletion);
+            return new WorkFound(_session.Status.Nodes, hasDueWork);
+        });
+
+    void ISchedulerHost.DemandLease() => _session.DemandAsync().PipeTo(Self, success: () => new Maintained());
+
+    void ISchedulerHost.Sweep() =>
+        Run(new Swept(HasMore: false), async store => new Swept(
+            await store.Sweeper.SweepAsync(_clock.Now, _clock.StoreNow).ConfigureAwait(false)
+        ));
+
+    /// <summary>Runs an operation on the store, and sends its result to this actor.</summary>
+    /// <param name="ifFailed">The message to send instead if it fails.</param>
+    private void Run(object ifFailed, Func<ProgramStore, Task<object>> operation)
+    {
+        RunAsync().PipeTo(Self);
+
+        async Task<object> RunAsync()
+        {
+            try
+            {
+                return await operation(await _session.GetAsync().ConfigureAwait(false)).ConfigureAwait(false);
+            }
+            catch (Exception failure)
+            {
+                // The store's session reports outages.
+                if (failure is not (StoreUnavailableException or ObjectDisposedException))
+                    _logger.OperationFailed(failure, "The scheduler's maintenance");
+                return ifFailed;
+            }
+        }
+    }
+}

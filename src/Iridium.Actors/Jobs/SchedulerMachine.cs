@@ -1,0 +1,251 @@
+using Iridium.Actors.Diagnostics;
+using Iridium.Actors.Membership;
+using Iridium.Actors.Store;
+
+namespace Iridium.Actors.Jobs;
+
+/// <summary>
+/// The world of a <see cref="SchedulerMachine"/>. No method blocks or calls the machine back. An operation ends with
+/// the input that it names even if it fails, as if it had found nothing.
+/// </summary>
+internal interface ISchedulerHost
+{
+    /// <summary>A monotonic clock, in milliseconds.</summary>
+    long Milliseconds { get; }
+
+    ClusterView View { get; }
+
+    StoreStatus Store { get; }
+
+    /// <summary>
+    /// Reads the first due programs of all tenants, and calls <see cref="SchedulerMachine.OnSurveyed"/>.
+    /// </summary>
+    void Survey();
+
+    /// <summary>Calls <see cref="SchedulerMachine.OnPage"/>.</summary>
+    void ReadPage(DueQueue.Read read);
+
+    /// <summary>Activates a program, and calls <see cref="SchedulerMachine.OnWoken"/>.</summary>
+    void Wake(DueProgram program);
+
+    /// <summary>Tries a page of stalled programs, and calls <see cref="SchedulerMachine.OnRetried"/>.</summary>
+    void RetryStalled(DueProgram after);
+
+    /// <summary>Releases a page of a node's programs, and calls <see cref="SchedulerMachine.OnReleased"/>.</summary>
+    void Release(NodeRecord node);
+
+    /// <summary>Delivers due watches and events, and calls <see cref="SchedulerMachine.OnMaintained"/>.</summary>
+    void DeliverWatches();
+
+    /// <summary>Calls <see cref="SchedulerMachine.OnWorkFound"/>.</summary>
+    void FindWork();
+
+    /// <summary>Takes the lease, and calls <see cref="SchedulerMachine.OnMaintained"/>.</summary>
+    void DemandLease();
+
+    /// <summary>Applies retention to a page of rows, and calls <see cref="SchedulerMachine.OnSwept"/>.</summary>
+    void Sweep();
+}
+
+/// <summary>
+/// Decides the cluster's background work: it activates passivated programs for their timers, recovers the programs of
+/// nodes that have lost their leases, delivers watches, and applies retention. It has no I/O, clock or
+/// threads.
+/// </summary>
+/// <remarks>
+/// Only the oldest node with a lease does this work. Everything is idempotent, so an overlap does no harm. Timers,
+/// recovery and the sweep never wait for each other.
+/// </remarks>
+internal sealed class SchedulerMachine(ISchedulerHost host)
+{
+    /// <summary>Programs are activated this long before their timers, which then fire on time.</summary>
+    public static readonly TimeSpan ReadAhead = TimeSpan.FromSeconds(3);
+
+    private const long SweepMilliseconds = 2000;
+
+    /// <summary>The longest that a watch waits if the node that has made it due does not deliver it.</summary>
+    private const long WatchMilliseconds = 750;
+
+    private readonly DueQueue _due = new();
+    private long _watchesAt;
+    private long _sweepAt = host.Milliseconds + SweepMilliseconds;
+    private int _maintenanceInFlight;
+    private bool _hasMoreToRelease;
+    private bool _isSurveying;
+    private bool _isSweeping;
+    private bool _isRetrying;
+    private bool _isInFullPass;
+    private DueProgram _retriedUpTo = DueProgram.Start;
+
+    /// <summary>The nodes that every stalled program is tried on, in the latest full pass.</summary>
+    private long[] _triedHosts = [];
+
+    private bool IsResponsible => host.View.Coordinator?.Profile.Id == host.View.Self.Profile.Id;
+
+    /// <summary>Starts whatever is due. Call it regularly, and when the cluster or the lease has changed.</summary>
+    public void OnTick()
+    {
+        StoreStatus store = host.Store;
+        bool isIdleAlone = store is { IsStandalone: true, HasLease: false, IsDemanded: false };
+        if (!store.IsUsable || !(IsResponsible || isIdleAlone))
+            return;
+        bool isSweepDue = host.Milliseconds >= _sweepAt;
+        if (isSweepDue)
+            _sweepAt = host.Milliseconds + SweepMilliseconds;
+        if (IsResponsible)
+        {
+            Coordinate(store, isSweepDue);
+        }
+        else if (isSweepDue && _maintenanceInFlight == 0)
+        {
+            _maintenanceInFlight++;
+            host.FindWork();
+        }
+    }
+
+    /// <param name="earliest">The first due programs of all tenants.</param>
+    /// <param name="tenants">The tenants that have due programs, if there are more than those.</param>
+    public void OnSurveyed(IReadOnlyList<DueProgram> earliest, IReadOnlyList<string> tenants)
+    {
+        _isSurveying = false;
+        _due.Add(earliest, host.Milliseconds);
+        _due.StartPasses(tenants);
+        WakeDue();
+    }
+
+    public void OnPage(DueQueue.Read read, IReadOnlyList<DueProgram> programs)
+    {
+        _due.AddPage(read, programs, host.Milliseconds);
+        WakeDue();
+    }
+
+    public void OnWoken(DueProgram program, bool isActive)
+    {
+        if (!isActive)
+            Coverage.Reach(RareBranch.WakeDeferred);
+        _due.Woken(program, isActive, host.Milliseconds);
+        WakeDue();
+    }
+
+    /// <summary>
+    /// Stalled programs cost one page per sweep, however many there are. The next page follows at once only when there
+    /// is hope: a node has joined, or the last page had a program that can run again.
+    /// </summary>
+    /// <param name="last">Null at the end of the stalled programs.</param>
+    public void OnRetried(DueProgram? last, bool hasResumed)
+    {
+        _retriedUpTo = last ?? DueProgram.Start;
+        _isInFullPass &= last is not null;
+        _isRetrying = last is not null && (hasResumed || _isInFullPass) && IsResponsible;
+        if (_isRetrying)
+            host.RetryStalled(_retriedUpTo);
+    }
+
+    /// <param name="programs">How many were released.</param>
+    public void OnReleased(int programs)
+    {
+        if (programs > 0)
+        {
+            Coverage.Reach(RareBranch.NodeReleased);
+            _hasMoreToRelease = true;
+        }
+        OnMaintained();
+    }
+
+    /// <summary>
+    /// A node without a cluster leaves the store to others, until that holds programs which must run and which no node
+    /// runs.
+    /// </summary>
+    /// <param name="nodes">The registered nodes.</param>
+    /// <param name="hasDueWork">Whether a program or a watch is due, or a job needs programs.</param>
+    public void OnWorkFound(IReadOnlyList<NodeRecord> nodes, bool hasDueWork)
+    {
+        bool isAbandoned = !nodes.Any(node => node.HasLease);
+        if (isAbandoned && (hasDueWork || nodes.Any(node => node.OwnsPrograms)))
+            host.DemandLease();
+        else
+            OnMaintained();
+    }
+
+    public void OnMaintained()
+    {
+        Invariant.Require(_maintenanceInFlight > 0, "Maintenance ends only after it has been started.");
+        _maintenanceInFlight--;
+        ContinueMaintenance();
+    }
+
+    /// <remarks>
+    /// A backlog is swept without a pause. Waiting for the next tick would cap the rate of retention, whereas the rate
+    /// of writes grows with the cluster.
+    /// </remarks>
+    public void OnSwept(bool hasMore)
+    {
+        _isSweeping = hasMore && IsResponsible && host.Store.IsUsable;
+        if (_isSweeping)
+            host.Sweep();
+    }
+
+    private void Coordinate(StoreStatus store, bool isSweepDue)
+    {
+        if (!_isSurveying)
+        {
+            _isSurveying = true;
+            host.Survey();
+        }
+        if (_maintenanceInFlight == 0)
+            ReleaseNodes(store.Nodes);
+        if (isSweepDue && !_isSweeping)
+        {
+            _isSweeping = true;
+            host.Sweep();
+        }
+        if (!_isRetrying)
+            RetryStalled(isSweepDue);
+    }
+
+    private void RetryStalled(bool isSweepDue)
+    {
+        long[] hosts = [.. host.View.Hosts.Select(peer => peer.Profile.Id)];
+        if (hosts.Except(_triedHosts).Any())
+            (_triedHosts, _retriedUpTo, _isInFullPass) = (hosts, DueProgram.Start, true);
+        _isRetrying = isSweepDue || _isInFullPass;
+        if (_isRetrying)
+            host.RetryStalled(_retriedUpTo);
+    }
+
+    private void ReleaseNodes(IReadOnlyList<NodeRecord> nodes)
+    {
+        _hasMoreToRelease = false;
+        foreach (NodeRecord node in nodes.Where(node => node is { HasLease: false, OwnsPrograms: true }))
+        {
+            _maintenanceInFlight++;
+            host.Release(node);
+        }
+        ContinueMaintenance();
+    }
+
+    private void ContinueMaintenance()
+    {
+        if (_maintenanceInFlight > 0)
+            return;
+        if (host.Milliseconds >= _watchesAt)
+        {
+            _watchesAt = host.Milliseconds + WatchMilliseconds;
+            _maintenanceInFlight++;
+            host.DeliverWatches();
+        }
+        else if (_hasMoreToRelease)
+        {
+            _hasMoreToRelease = false;
+            OnTick();
+        }
+    }
+
+    private void WakeDue()
+    {
+        while (_due.TakeProgram() is { } program)
+            host.Wake(program);
+        while (host.Store.IsUsable && _due.TakeRead() is { } read)
+            host.ReadPage(read);
+    }
+}

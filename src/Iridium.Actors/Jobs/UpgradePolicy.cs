@@ -1,0 +1,63 @@
+using Iridium.Actors.Protocol;
+using Iridium.Actors.Store;
+
+namespace Iridium.Actors.Jobs;
+
+/// <summary>What a job that upgrades a deployment counts one instance as.</summary>
+internal enum InstanceOutcome
+{
+    /// <summary>The step has run out of time, and leaves the instance to the next.</summary>
+    Postponed,
+    Upgraded,
+    Rejected,
+    Skipped,
+}
+
+/// <summary>Decides which instances an <see cref="UpgradeStep"/> acts on, and how it counts them.</summary>
+internal static class UpgradePolicy
+{
+    /// <summary>Selects the next instances that are behind.</summary>
+    /// <param name="read">A page of the instances of each earlier version, in the order of their names.</param>
+    /// <returns>Null if there are no more.</returns>
+    public static JobSelection? Select(IEnumerable<ProgramRecord> read, Rollout rollout, int pageSize, int limit)
+    {
+        List<long> selected = [];
+        string? after = null;
+        IEnumerable<ProgramRecord> merged = CatalogQueries.OrderByName(read.DistinctBy(one => one.Instance));
+        foreach (ProgramRecord program in merged.Take(pageSize))
+        {
+            after = program.Id.Name;
+            bool isBehind = program.Origin.Version < rollout.For(program.Id).Version;
+            if (isBehind && !program.State.Status.IsFinal)
+                selected.Add(program.Instance);
+            if (selected.Count == limit)
+                break;
+        }
+        return after is null ? null : new JobSelection(selected, after);
+    }
+
+    /// <returns>Null if the instance must be asked to upgrade.</returns>
+    public static InstanceOutcome? Examine(ProgramRecord program, int target)
+    {
+        if (program.Origin.Version >= target)
+            return InstanceOutcome.Upgraded;
+        bool wasRestored = program.State.HeldVersion >= target && program.State.Rejection is null;
+        bool cannotRun = program.Suspension is not null || program.State.Status == ProgramStatus.Faulted;
+        return wasRestored || cannotRun ? NotUpgraded(program) : null;
+    }
+
+    /// <summary>A stalled instance needs its upgrade in order to run, so leaving it behind is a failure.</summary>
+    public static InstanceOutcome NotUpgraded(ProgramRecord program) =>
+        program.State.Status == ProgramStatus.Stalled ? InstanceOutcome.Rejected : InstanceOutcome.Skipped;
+
+    /// <returns>Null if the failure is the node's and not the instance's, so that the step is repeated.</returns>
+    public static InstanceOutcome? OutcomeOf(IResponse response, ProgramRecord program, int target) =>
+        response switch
+        {
+            Descriptions { Programs: [var after] } when after.Version >= target => InstanceOutcome.Upgraded,
+            Descriptions { Programs: [var after] } when after.Rejection?.Version >= target => InstanceOutcome.Rejected,
+            Failed { Kind: FailureKind.StoreUnavailable or FailureKind.NodeUnavailable } => null,
+            Failed { Kind: FailureKind.Rejected } => InstanceOutcome.Rejected,
+            _ => NotUpgraded(program),
+        };
+}

@@ -1,0 +1,124 @@
+using Iridium.Actors.Routing;
+using Iridium.Actors.Store;
+using Iridium.Actors.Tenants;
+
+namespace Iridium.Actors.Jobs;
+
+/// <summary>
+/// One step of a job that upgrades a deployment's instances: it upgrades those that the previous step selected, and
+/// selects the next ones. An instance that is on its version is left alone, so the step can be repeated.
+/// </summary>
+internal sealed class UpgradeStep(
+    JobRecord job,
+    ProgramStore store,
+    TenantRegistry tenants,
+    Transmitter transmitter,
+    ClusterClock clock,
+    TimeSpan callTimeout
+)
+{
+    private const int MaxConcurrentUpgrades = 32;
+
+    private string Tenant => job.Description.Tenant;
+
+    private string Deployment => job.Description.Deployment!;
+
+    /// <returns>The number of instances that it acted on.</returns>
+    public async Task<int> RunAsync(JobQueue.Step step)
+    {
+        try
+        {
+            return await RunAsync(step.MaxPrograms).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (step.IsLastAttempt && failure is not StoreUnavailableException)
+        {
+            return await EndAsync(JobStatus.Failed, failure.Message).ConfigureAwait(false);
+        }
+    }
+
+    private async Task<int> RunAsync(int maxPrograms)
+    {
+        if (await Rollout.ReadAsync(store, Tenant, Deployment).ConfigureAwait(false) is not { } rollout)
+            return await EndAsync(JobStatus.Cancelled, "The deployment was deleted.").ConfigureAwait(false);
+        if ((await tenants.GetAsync(Tenant).ConfigureAwait(false)).IsSuspended)
+            return await EndAsync(JobStatus.Failed, "The tenant was suspended. Resume it, and upgrade again.")
+                .ConfigureAwait(false);
+        IReadOnlyList<ProgramRecord> selected = await store
+            .Jobs.ReadProgramsAsync(Tenant, [.. job.Selected])
+            .ConfigureAwait(false);
+        var outcomes = new InstanceOutcome[selected.Count];
+        TimeSpan deadline = clock.Environment.Elapsed + callTimeout / 2;
+        await Parallel
+            .ForAsync(
+                0,
+                selected.Count,
+                new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrentUpgrades },
+                async (index, _) =>
+                {
+                    // Instances that do not answer must not keep the step's place for one timeout after another.
+                    bool isLate = clock.Environment.Elapsed > deadline;
+                    if (index < MaxConcurrentUpgrades || !isLate)
+                        outcomes[index] = await UpgradeAsync(selected[index], rollout).ConfigureAwait(false);
+                }
+            )
+            .ConfigureAwait(false);
+        int deleted = job.Selected.Length - selected.Count;
+        var counts = new JobCounts(
+            Succeeded: outcomes.Count(outcome => outcome == InstanceOutcome.Upgraded),
+            Failed: outcomes.Count(outcome => outcome == InstanceOutcome.Rejected),
+            Skipped: outcomes.Count(outcome => outcome == InstanceOutcome.Skipped) + deleted
+        );
+        List<long> postponed =
+        [
+            .. selected
+                .Where((_, index) => outcomes[index] == InstanceOutcome.Postponed)
+                .Select(program => program.Instance),
+        ];
+        JobSelection? next =
+            postponed.Count > 0
+                ? new JobSelection(postponed, job.After!)
+                : await SelectAsync(rollout, maxPrograms).ConfigureAwait(false);
+        await store.Jobs.RecordStepAsync(job, counts, next, clock.Now).ConfigureAwait(false);
+        return selected.Count - postponed.Count;
+    }
+
+    private async Task<int> EndAsync(JobStatus status, string error)
+    {
+        await store.Jobs.EndAsync(job, status, error, clock.Now).ConfigureAwait(false);
+        return 0;
+    }
+
+    /// <summary>Reads on in the catalog, but only among the instances of earlier versions.</summary>
+    /// <returns>Null if there are no more.</returns>
+    private async Task<JobSelection?> SelectAsync(Rollout rollout, int limit)
+    {
+        int pageSize = Math.Max(limit, MaxConcurrentUpgrades);
+        List<ProgramRecord> read = [];
+        IReadOnlyList<int> versions = await store
+            .Deployments.ListUsedVersionsAsync(Tenant, Deployment)
+            .ConfigureAwait(false);
+        foreach (int version in versions.Where(version => version < rollout.Latest.Version))
+        {
+            var query = new ProgramQuery
+            {
+                Deployment = Deployment,
+                Version = version,
+                After = job.After,
+            };
+            read.AddRange(await store.Catalog.ListAsync(Tenant, query, pageSize).ConfigureAwait(false));
+        }
+        return UpgradePolicy.Select(read, rollout, pageSize, limit);
+    }
+
+    private async Task<InstanceOutcome> UpgradeAsync(ProgramRecord program, Rollout rollout)
+    {
+        int target = rollout.For(program.Id).Version;
+        if (UpgradePolicy.Examine(program, target) is { } known)
+            return known;
+        var request = new PendingRequest(program.Id, new Upgrade());
+        if (await transmitter.TrySendAsync(request, callTimeout).ConfigureAwait(false) is not { } response)
+            return UpgradePolicy.NotUpgraded(program);
+        return UpgradePolicy.OutcomeOf(response, program, target)
+            ?? throw new StoreUnavailableException(((Failed)response).Message);
+    }
+}

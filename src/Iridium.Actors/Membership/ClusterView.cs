@@ -1,0 +1,99 @@
+using System.Collections.Immutable;
+using Akka.Actor;
+using Iridium.Actors.Protocol;
+
+namespace Iridium.Actors.Membership;
+
+/// <summary>
+/// An immutable picture of the cluster, as this node sees it. Each new one is also published on the event stream.
+/// </summary>
+/// <remarks>
+/// Reachability is the verdict of this node's own failure detector. Gossip's aggregate would make a healthy third node
+/// take both ends of a broken link for unreachable.
+/// </remarks>
+/// <param name="Self">This node. It is reachable, and its address is local without clustering.</param>
+internal sealed record ClusterView(Peer Self)
+{
+    /// <summary>Whether this node is, or was, a member of a cluster.</summary>
+    public bool IsMember { get; init; }
+
+    /// <summary>Whether this node's status has reached Up.</summary>
+    public bool IsUp { get; init; }
+
+    /// <summary>This node and every member that has said Hello and is not removed, the oldest first.</summary>
+    public ImmutableArray<Peer> Nodes { get; init; } = [Self];
+
+    /// <summary>Whether every member that is Up and has Iridium's role has said Hello.</summary>
+    public bool IsComplete { get; init; } = true;
+
+    /// <summary>All members that are neither downed nor exiting, including those that have not said Hello.</summary>
+    public ImmutableArray<GossipMember> Members { get; init; } = [];
+
+    /// <summary>
+    /// The ids of the nodes that held leases when this node last read the store. Its own is there until it expires.
+    /// </summary>
+    public ImmutableHashSet<long> Leases { get; init; } = [];
+
+    /// <summary>The address of an older member that has this node's alias; otherwise null.</summary>
+    public string? AliasHolder { get; init; }
+
+    /// <summary>This node's unique address, as its row in the store has it.</summary>
+    public MemberId SelfMember => new($"{Self.Address}", IsMember ? Self.Uid : 0);
+
+    /// <summary>
+    /// The node that does the cluster's background work: the oldest that holds a lease and is not drained.
+    /// </summary>
+    public Peer? Coordinator => Nodes.FirstOrDefault(AcceptsPrograms);
+
+    /// <summary>The nodes on which this node can have named programs activated.</summary>
+    public IEnumerable<Peer> Hosts => Nodes.Where(IsHost);
+
+    public bool IsHost(Peer peer) => peer.IsAvailable && AcceptsPrograms(peer);
+
+    public bool HasLease(Peer peer) => Leases.Contains(peer.Profile.Id);
+
+    /// <summary>Returns whether a node has said Hello to this one, and is reachable.</summary>
+    public bool Reaches(NodeRecord node) => Find(node.Id) is { IsReachable: true };
+
+    /// <summary>Returns whether a member is reachable and, if it has written a row, has also said Hello.</summary>
+    /// <remarks>
+    /// Akka.Cluster ignores gossip from unknown members. So a node whose known members were all lost before they told
+    /// it of the new ones keeps replying to heartbeats, but never to Hello. A member without a row need not be a node.
+    /// </remarks>
+    public bool IsInContact(NodeRecord node) =>
+        Find(node.Member) is { IsReachable: true } && (node.RenewedAt == default || Find(node.Id) is not null);
+
+    /// <summary>Finds a node by alias, preferring one that is reachable and not leaving, then the oldest.</summary>
+    public Peer? Find(string alias) =>
+        Nodes.FirstOrDefault(node => node.Profile.Alias == alias && node.IsAvailable)
+        ?? Nodes.FirstOrDefault(node => node.Profile.Alias == alias);
+
+    public Peer? Find(long id) => Nodes.FirstOrDefault(node => node.Profile.Id == id);
+
+    public GossipMember? Find(MemberId id) => Members.FirstOrDefault(member => member.Id == id);
+
+    public bool AcceptsPrograms(Peer peer) => peer.Profile.AcceptsNamedPrograms && HasLease(peer);
+}
+
+/// <summary>A member of Akka.Cluster, which need not be an Iridium node.</summary>
+/// <param name="IsLeaving">Whether its status is Leaving.</param>
+internal sealed record GossipMember(MemberId Id, bool IsReachable, bool IsLeaving = false);
+
+/// <summary>An Iridium node of the cluster.</summary>
+/// <param name="Guardian">Its <c>/user/iridium</c> actor.</param>
+/// <param name="IsLeaving">Whether its status is Leaving, Exiting or Down.</param>
+internal sealed record Peer(
+    NodeProfile Profile,
+    Address Address,
+    IActorRef Guardian,
+    bool IsReachable = true,
+    bool IsLeaving = false
+)
+{
+    /// <summary>The incarnation of its actor system; 0 without clustering.</summary>
+    public long Uid { get; init; }
+
+    public MemberId Member => new($"{Address}", Uid);
+
+    public bool IsAvailable => IsReachable && !IsLeaving;
+}

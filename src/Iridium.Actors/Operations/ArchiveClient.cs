@@ -1,0 +1,96 @@
+using Iridium.Actors.Archives;
+using Iridium.Actors.Node;
+using Iridium.Actors.Protocol;
+using Iridium.Actors.Store;
+using Iridium.Actors.Tenants;
+
+namespace Iridium.Actors.Operations;
+
+/// <summary>Exports, imports and resumes the programs of one tenant, and tells the nodes what has changed.</summary>
+internal sealed class ArchiveClient(string tenant, ClientContext context)
+{
+    private const int Page = 500;
+
+    public async Task<ArchiveSummary> ExportAsync(
+        Stream destination,
+        ExportOptions options,
+        CancellationToken cancellationToken
+    )
+    {
+        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        var exporter = new Exporter(store, tenant, options, destination);
+        return await exporter.RunAsync(node.Clock.Now, AnnounceAsync, cancellationToken).ConfigureAwait(false);
+    }
+
+    public async Task<ImportSummary> ImportAsync(
+        Stream source,
+        IProgress<OperationProgress>? progress,
+        CancellationToken cancellationToken
+    )
+    {
+        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        Tenant target = await node.Tenants.GetAsync(tenant).ConfigureAwait(false);
+        var importer = new Importer(store, tenant, target.Limits, target.ProgramLimits)
+        {
+            LargeRecords = context.LargeRecords,
+            MemoryBytes = node.Memory.BudgetBytes,
+            Retention = context.Options.Store,
+        };
+        return await importer.RunAsync(source, progress, cancellationToken).ConfigureAwait(false);
+    }
+
+    public async Task<long> ResumeAsync(ResumeOptions options, CancellationToken cancellationToken)
+    {
+        long? import = options.Import is { } id ? Suspensions.Parse(id, nameof(options)) : null;
+        if (options.Deployment is not null)
+            Names.ValidateDeployment(options.Deployment, nameof(options));
+        (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        bool hasDeployments = await ResumeDeploymentsAsync(store, options.Deployment, import).ConfigureAwait(false);
+        IAsyncEnumerable<ProgramRecord> programs = store
+            .Catalog.ReadAllAsync(tenant, new ProgramQuery { Status = ProgramStatus.Suspended }, cancellationToken)
+            .Where(program => import is null || program.Suspension == import)
+            .Where(program => options.Deployment is null || program.Origin.Deployment == options.Deployment);
+        long resumed = 0;
+        await foreach (ProgramRecord[] page in programs.Chunk(Page).ConfigureAwait(false))
+            resumed += await store.Suspensions.ResumeAsync(page).ConfigureAwait(false);
+        if (resumed > 0 || hasDeployments)
+            return resumed;
+        // A script that moves a tenant must not go on to delete the source after a misspelled name.
+        bool isFiltered = options != new ResumeOptions();
+        return isFiltered || await store.Tenants.FindAsync(tenant).ConfigureAwait(false) is null
+            ? throw new ProgramNotFoundException(
+                $"The tenant {tenant} has no suspended deployment or program that matches."
+            )
+            : 0;
+    }
+
+    /// <summary>Resumes one program, and lets its deployment create the instances that it may call.</summary>
+    public async Task ResumeAsync(ProgramStore store, ProgramRecord program)
+    {
+        await ResumeDeploymentsAsync(store, program.Origin.Deployment, import: null).ConfigureAwait(false);
+        await store.Suspensions.ResumeAsync([program]).ConfigureAwait(false);
+    }
+
+    /// <returns>Whether any was suspended.</returns>
+    public async Task<bool> ResumeDeploymentsAsync(ProgramStore store, string? deployment, long? import)
+    {
+        long versions = await store
+            .Suspensions.ResumeDeploymentsAsync(tenant, deployment, import)
+            .ConfigureAwait(false);
+        if (versions > 0)
+            await RefreshAsync().ConfigureAwait(false);
+        return versions > 0;
+    }
+
+    /// <remarks>
+    /// A node that misses the message is fenced at its next commit, and reads the change with its lease.
+    /// </remarks>
+    private async Task AnnounceAsync(IReadOnlyList<ProgramRecord> fenced)
+    {
+        if (fenced.Count == 0)
+            await RefreshAsync().ConfigureAwait(false);
+        await Task.WhenAll(fenced.Select(context.ReleaseAsync)).ConfigureAwait(false);
+    }
+
+    private Task RefreshAsync() => context.BroadcastAsync(tenant, new RefreshTenant(), CancellationToken.None);
+}

@@ -1,0 +1,274 @@
+using System.Collections.Immutable;
+using System.Security.Cryptography;
+using System.Text;
+using Akka.Actor;
+using Iridium.Actors.Jobs;
+using Iridium.Actors.Node;
+using Iridium.Actors.Store;
+using Iridium.Actors.Tenants;
+
+namespace Iridium.Actors.Operations;
+
+/// <summary>Validates a batch, and previews it or starts its job.</summary>
+internal sealed class BatchStarter(string tenant, ClientContext context, CancellationToken cancellationToken)
+{
+    private const int MaxArgumentBytes = 64 << 10;
+
+    private const int SampleSize = 10;
+
+    private const int MaxTrials = 1000;
+
+    private const int PageSize = 256;
+
+    public async Task<JobDescription> StartAsync(Batch batch)
+    {
+        BatchDefinition definition = await DefineAsync(batch).ConfigureAwait(false);
+        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        Tenant owner = await node.Tenants.GetAsync(tenant).ConfigureAwait(false);
+        if (batch.Action is JobAction.Call or JobAction.Retry)
+            CallAdmission.Check(owner);
+        string deployment = batch.Query.Deployment!;
+        ListedProgram? newest = await FindNewestAsync(definition).ConfigureAwait(false);
+        long total = await new BatchSelector(tenant, context, definition)
+            .CountCandidatesAsync(cancellationToken)
+            .ConfigureAwait(false);
+        long id = node.Environment.NewAscendingId();
+        JobRecord job = JobRecord.New(id, batch.Action, tenant, deployment, batch.Rate, total, node.Clock.Now);
+        job = job with
+        {
+            Description = job.Description with { Filter = definition.DescribeFilter(), Function = batch.Function },
+        };
+        // The bound comes from the catalog, because the clocks of the nodes that create programs differ from this one.
+        DateTimeOffset bound = newest?.Record.Origin.CreatedAt.AddTicks(1) ?? DateTimeOffset.UnixEpoch;
+        if (!(definition.Query.CreatedBefore < bound))
+            definition = definition with { Query = definition.Query with { CreatedBefore = bound } };
+        if (node.Session is { IsStandalone: true, HasLease: false })
+            await node.Session.DemandAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
+        string? key = batch.IdempotencyKey is { } given ? HashOf(given) : null;
+        string fingerprint = HashOf(definition.Identify(batch.Programs));
+        JobRecord? started = await store
+            .Batches.StartAsync(job, definition.ToStored(), key, fingerprint, owner.Limits.MaxConcurrentJobs)
+            .WaitAsync(cancellationToken)
+            .ConfigureAwait(false);
+        node.Routes.LocalJobs.Tell(new JobActor.ReadJobs(), ActorRefs.NoSender);
+        return started?.Description ?? throw NotFound(deployment);
+    }
+
+    public async Task<BatchPreview> PreviewAsync(Batch batch, bool dryRun)
+    {
+        BatchDefinition definition = await DefineAsync(batch).ConfigureAwait(false);
+        await FindNewestAsync(definition).ConfigureAwait(false);
+        var selector = new BatchSelector(tenant, context, definition);
+        bool hasTrials = dryRun && batch.Action is JobAction.Call or JobAction.Retry;
+        int wanted = hasTrials ? MaxTrials : SampleSize;
+        List<ListedProgram> first = [];
+        long count = 0;
+        string? after = null;
+        while (!selector.IsExhausted)
+        {
+            if (await selector.ReadAsync(after, PageSize, cancellationToken).ConfigureAwait(false) is not { } page)
+                break;
+            after = page.Last;
+            count += page.Selected.Count;
+            first.AddRange(page.Selected.Take(wanted - first.Count));
+            if (first.Count == wanted && definition.TakesAllCandidates)
+            {
+                count = await selector.CountCandidatesAsync(cancellationToken).ConfigureAwait(false);
+                break;
+            }
+        }
+        ImmutableArray<JobOutcome>.Builder trials = ImmutableArray.CreateBuilder<JobOutcome>();
+        foreach (ListedProgram program in hasTrials ? first : [])
+            trials.Add(await TryAsync(definition, program.Record).ConfigureAwait(false));
+        SearchProgress? search = selector.Search;
+        if (search is { Status: SearchStatus.Running })
+            search = search with { Status = SearchStatus.Completed, Candidates = search.Examined };
+        return new BatchPreview(count, [.. first.Take(SampleSize).Select(program => program.Description)])
+        {
+            Search = search,
+            Trials = trials.DrainToImmutable(),
+        };
+    }
+
+    private static string HashOf(string text) =>
+        Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)).AsSpan(0, 16));
+
+    private static ProgramNotFoundException NotFound(string deployment) =>
+        new($"There is no deployment '{deployment}'.");
+
+    private static void Validate(Batch batch)
+    {
+        ArgumentNullException.ThrowIfNull(batch);
+        if (!Batch.Actions.Contains(batch.Action))
+            throw new ArgumentException(
+                "A batch's action is call, retry, dismiss, cancel, resume, terminate or delete.",
+                nameof(batch)
+            );
+        if (batch.Query?.Deployment is null)
+            throw new ArgumentException("A batch acts on the programs of one deployment. Name it.", nameof(batch));
+        if (batch.Where is not null)
+            ProgramSearch.ValidateFilter(batch.Where, nameof(batch));
+        IridiumJobs.ValidateRate(batch.Rate, nameof(batch));
+        if (batch.IdempotencyKey is { } key)
+            Names.ValidateNonEmpty(key, nameof(batch), "idempotency key");
+        if (batch.Programs is { Count: > Batch.MaxPrograms } || batch.Programs?.Contains(null) == true)
+            throw new ArgumentException(
+                $"A batch can name up to {Batch.MaxPrograms:N0} programs. For more, use a filter.",
+                nameof(batch)
+            );
+        if (batch.Skip && batch.Action != JobAction.Resume)
+            throw new ArgumentException("Only a batch that resumes programs can skip their calls.", nameof(batch));
+        if ((batch.Waiting || batch.RepeatStep) && batch.Action != JobAction.Retry)
+            throw new ArgumentException(
+                "Only a batch of retries can move waiting calls or repeat steps.",
+                nameof(batch)
+            );
+        bool describesCall =
+            batch is { Function: not null } or { Arguments.Count: > 0 } or { NamedArguments.Count: > 0 };
+        if (batch.Action != JobAction.Call && describesCall)
+            throw new ArgumentException("Only a batch of calls has a function and arguments.", nameof(batch));
+        if (batch.Action != JobAction.Call)
+            return;
+        Names.ValidateNonEmpty(batch.Function ?? "", nameof(batch), "function's name");
+        if (Names.FindInternalUse(batch.Query.Deployment) is { } reserved)
+            throw new ProgramRejectedException(reserved);
+    }
+
+    private async Task<BatchDefinition> DefineAsync(Batch batch)
+    {
+        Validate(batch);
+        ProgramQuery query = IridiumClient.Validate(batch.Query with { After = null, Order = ProgramOrder.Name });
+        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        DeploymentRecord? deployment = await store
+            .Deployments.FindAsync(tenant, query.Deployment!)
+            .WaitAsync(cancellationToken)
+            .ConfigureAwait(false);
+        if (deployment is null)
+            throw NotFound(query.Deployment!);
+        byte[] arguments = [];
+        if (JsonArguments.Find(batch.Arguments ?? [], batch.NamedArguments) is { } json)
+        {
+            // A mistake in a call is reported once, instead of failing in every program.
+            Blob image = await node.Catalog.GetImageAsync(tenant, deployment.Image.Hex).ConfigureAwait(false);
+            arguments = await context
+                .BindAsync(tenant, image, batch.Function!, json, cancellationToken)
+                .ConfigureAwait(false);
+        }
+        else if (batch.Function is not null)
+        {
+            arguments = context.Serialize(batch.Arguments ?? [], batch.NamedArguments);
+        }
+        if (arguments.Length > MaxArgumentBytes)
+            throw new PayloadTooLargeException(
+                $"The arguments are {arguments.Length:N0} bytes; the limit for a batch is {MaxArgumentBytes:N0}."
+            )
+            {
+                Limit = "MaxBatchArgumentBytes",
+            };
+        List<long> instances = [];
+        foreach (string name in batch.Programs?.Distinct() ?? [])
+        {
+            ProgramRecord? named = await store
+                .FindProgramAsync(ProgramId.Parse(tenant, name))
+                .WaitAsync(cancellationToken)
+                .ConfigureAwait(false);
+            if (named is not null)
+                instances.Add(named.Instance);
+        }
+        return new BatchDefinition(batch.Action, query)
+        {
+            Instances = batch.Programs is null ? null : [.. instances],
+            Where = batch.Where,
+            Function = batch.Function ?? "",
+            Arguments = arguments,
+            Skip = batch.Skip,
+            Waiting = batch.Waiting,
+            RepeatStep = batch.RepeatStep,
+        };
+    }
+
+    /// <summary>Returns the deployment's latest program, and compiles the filter for it.</summary>
+    /// <exception cref="Palladium.InvalidScriptException">The filter has errors.</exception>
+    private async Task<ListedProgram?> FindNewestAsync(BatchDefinition definition)
+    {
+        var query = new ProgramQuery { Deployment = definition.Query.Deployment, Order = ProgramOrder.Newest };
+        ListedProgram? newest = await new ProgramLister(tenant, context)
+            .ListAsync(query, cancellationToken)
+            .FirstOrDefaultAsync(cancellationToken)
+            .ConfigureAwait(false);
+        if (newest is not null)
+            await new BatchSelector(tenant, context, definition)
+                .FilterAsync([newest], cancellationToken)
+                .ConfigureAwait(false);
+        return newest;
+    }
+
+    private async Task<JobOutcome> TryAsync(BatchDefinition definition, ProgramRecord program)
+    {
+        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        if (definition.Action == JobAction.Retry)
+        {
+            RetryOptions options = definition.RetryOptions with { DryRun = true };
+            var retrier = new Retrier(context, node, store, cancellationToken) { IsOfBatch = true };
+            Task<RetryResult?> retry = retrier.RetryAsync(program, options, where: null);
+            (JobOutcomeStatus status, string detail) = await BatchActions.OutcomeOfAsync(retry).ConfigureAwait(false);
+            return Outcome(status, detail);
+        }
+        var copies = new TenantCopies(tenant, context, () =>
+            new NodeUnavailableException("The dry run got no memory for its copies. Try again later.")
+        );
+        try
+        {
+            // The second heap is the one by which a call is undone.
+            CallTried tried = await copies
+                .AskAsync<CallTried>(2 * program.State.MemoryBytes, PrepareAsync, cancellationToken)
+                .ConfigureAwait(false);
+            return Outcome(
+                tried.Result.Error is null ? JobOutcomeStatus.Succeeded : JobOutcomeStatus.Failed,
+                Describe(tried)
+            );
+        }
+        catch (Exception failure)
+            when (failure
+                    is ProgramRejectedException
+                        or InvalidDataException
+                        or StoreDamagedException
+                        or ReplayDivergenceException
+            )
+        {
+            return Outcome(JobOutcomeStatus.Failed, failure.Message);
+        }
+
+        JobOutcome Outcome(JobOutcomeStatus status, string detail) =>
+            new(program.Id.Name, status, BatchActions.Shorten(detail));
+
+        async Task<WorkerRequest> PrepareAsync(Tenant owner)
+        {
+            RecordedHistory history = await HistoryLoader.LoadLatestAsync(node, store, program).ConfigureAwait(false);
+            int version = Math.Max(program.Origin.Version, program.State.HeldVersion);
+            OfferedVersion? offer = await node
+                .Upgrades.FindAsync(program.Id, program.Origin.Deployment, version)
+                .ConfigureAwait(false);
+            return new TryCall(
+                program.Id,
+                history,
+                offer,
+                owner.ProgramLimits,
+                node.RuntimeOptions,
+                definition.Function,
+                definition.Arguments,
+                node.Clock.Now
+            );
+        }
+    }
+
+    private static string Describe(CallTried tried) =>
+        tried switch
+        {
+            { Result.Error: { } error } => error,
+            { Result.Result: { } value } => $"It would return {value}.",
+            { Result.Requests: [var call, ..] } => $"It would call {call}. The trial ends there.",
+            { IsOutOfFuel: true } => "It computes for longer than a trial lasts.",
+            _ => "It would wait.",
+        };
+}

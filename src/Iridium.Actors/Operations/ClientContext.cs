@@ -1,0 +1,297 @@
+using System.Collections.Concurrent;
+using Iridium.Actors.Activations;
+using Iridium.Actors.HostModules;
+using Iridium.Actors.Membership;
+using Iridium.Actors.Node;
+using Iridium.Actors.Protocol;
+using Iridium.Actors.Routing;
+using Iridium.Actors.Store;
+using Iridium.Actors.Tenants;
+using Iridium.Palladium;
+using Iridium.Palladium.Exchange;
+using Iridium.Vm.Values;
+
+namespace Iridium.Actors.Operations;
+
+/// <summary>What all clients and handles of one node share.</summary>
+internal sealed class ClientContext(NodeAccessor accessor, IridiumOptions options, HostFunctions host, ToolModule tools)
+{
+    /// <summary>
+    /// Callers can name any number of tenants, so idle admissions are dropped each time that this many have been added.
+    /// </summary>
+    private const int AdmissionsPerSweep = 10_000;
+
+    private const int MaxStrings = 1000;
+
+    private const int MaxStringCharacters = 128 << 10;
+
+    private readonly ConcurrentDictionary<string, CallAdmission> _admissions = [];
+    private long _admissionsAdded;
+
+    public NodeAccessor Node => accessor;
+
+    public IridiumOptions Options => options;
+
+    public HostFunctions Host => host;
+
+    /// <summary>Times the waits of clients.</summary>
+    public TimeProvider Time => accessor.Environment.Time;
+
+    public ToolModule Tools => tools;
+
+    public NotebookCode NotebookCode { get; } = new(options.Notebooks);
+
+    public Archives.LargeRecordGate LargeRecords { get; } = new();
+
+    public Webhooks Webhooks => LazyInitializer.EnsureInitialized(ref field, () => new Webhooks(this));
+
+    public RequestBudget Requests { get; } = new(accessor.Environment.Time);
+
+    public LiveQueries LiveQueries => LazyInitializer.EnsureInitialized(ref field, () => new LiveQueries(this));
+
+    /// <param name="tenant">Null for an operator's request about the cluster.</param>
+    public RequestAccount RequestsOf(string? tenant)
+    {
+        if (tenant is null)
+            return Requests.Operators;
+        Names.ValidateTenant(tenant, nameof(tenant));
+        // A node that has not started has no tenants yet, and its requests only wait for it.
+        return accessor.Current?.Tenants[tenant].Requests ?? Requests.Operators;
+    }
+
+    public IEnumerable<CallAdmission> Admissions => _admissions.Values;
+
+    public CallAdmission AdmissionOf(string tenant)
+    {
+        if (_admissions.TryGetValue(tenant, out CallAdmission? known))
+            return known;
+        if (Interlocked.Increment(ref _admissionsAdded) % AdmissionsPerSweep == 0)
+        {
+            foreach (KeyValuePair<string, CallAdmission> idle in _admissions.Where(entry => entry.Value.IsIdle))
+                _admissions.TryRemove(idle);
+        }
+        return _admissions.GetOrAdd(tenant, static (name, context) => new CallAdmission(name, context), this);
+    }
+
+    /// <exception cref="StoreUnavailableException">There is no usable store.</exception>
+    public async ValueTask<(NodeServices Node, ProgramStore Store)> GetStoreAsync(CancellationToken cancellationToken)
+    {
+        NodeServices node = await accessor.GetAsync(cancellationToken).ConfigureAwait(false);
+        return (
+            node,
+            node.Session.Store
+                ?? await node.Session.GetAsync().AsTask().WaitAsync(cancellationToken).ConfigureAwait(false)
+        );
+    }
+
+    /// <summary>Sends a request that changes nothing or can be repeated, and throws if it fails.</summary>
+    public async Task<T> RequestAsync<T>(ProgramId program, IRequest request, CancellationToken cancellationToken)
+        where T : IResponse
+    {
+        NodeServices node = await accessor.GetAsync(cancellationToken).ConfigureAwait(false);
+        var pending = new PendingRequest(program, request) { FailsWhenSuspended = true };
+        IResponse response = await node
+            .Transmitter.SendAsync(pending, options.Limits.CallTimeout, cancellationToken)
+            .ConfigureAwait(false);
+        return (T)response.ThrowIfFailed();
+    }
+
+    /// <summary>Sends a request to every node, this one included.</summary>
+    /// <returns>Each node with its response, which is null if it did not reply in time.</returns>
+    public async Task<(Peer Node, IResponse? Response)[]> BroadcastAsync(
+        string tenant,
+        INodeRequest request,
+        CancellationToken cancellationToken,
+        Func<Peer, TimeSpan>? timeout = null
+    )
+    {
+        NodeServices node = await accessor.GetAsync(cancellationToken).ConfigureAwait(false);
+        Peer[] peers = [.. node.Membership.View.Nodes.DistinctBy(peer => peer.Profile.Alias)];
+        var responses = peers.Select(peer => AskAsync(peer, tenant, request, timeout?.Invoke(peer), cancellationToken));
+        return [.. peers.Zip(await Task.WhenAll(responses).ConfigureAwait(false))];
+    }
+
+    /// <summary>Sends a request to every node, and returns the responses of one type that arrive in time.</summary>
+    public async Task<T[]> GatherAsync<T>(
+        string tenant,
+        INodeRequest request,
+        TimeSpan timeout,
+        CancellationToken cancellationToken
+    )
+    {
+        var replies = await BroadcastAsync(tenant, request, cancellationToken, _ => timeout).ConfigureAwait(false);
+        return [.. replies.Select(reply => reply.Response).OfType<T>()];
+    }
+
+    /// <summary>Ends the activation that had a row. One that misses this is fenced at its next commit.</summary>
+    /// <param name="before">The row as it was before it was taken.</param>
+    public Task ReleaseAsync(ProgramRecord before) =>
+        before.State.Owner is { } id && accessor.Current!.Membership.View.Find(id) is { } owner
+            ? AskAsync(owner, before.Id.Tenant, new Release(before.Id.Name))
+            : Task.CompletedTask;
+
+    /// <summary>
+    /// Repeats a request until every member has acknowledged it, or has no lease. A node drops its activations before
+    /// it gets a new lease, so no activation has missed the request afterward.
+    /// </summary>
+    /// <remarks>
+    /// A member without a lease is asked once, because it may have taken one since the table was read.
+    /// </remarks>
+    /// <returns>False if this node has stopped first.</returns>
+    public async Task<bool> AnnounceAsync(string tenant, INodeRequest request, CancellationToken cancellationToken)
+    {
+        NodeServices node = await accessor.GetAsync(cancellationToken).ConfigureAwait(false);
+        // Another cluster holds the store, so this node cannot tell those that run the programs. Within this time, each
+        // of them reads the change with a renewal, or loses its lease.
+        if (node.Session.HasRival)
+            await Task.Delay(options.Membership.LeaseDuration, node.Environment.Time, cancellationToken)
+                .ConfigureAwait(false);
+        bool[] areTold = await Task.WhenAll(node.Membership.View.Nodes.Select(TellAsync)).ConfigureAwait(false);
+        return !areTold.Contains(false);
+
+        async Task<bool> TellAsync(Peer peer)
+        {
+            while (
+                await AskAsync(peer, tenant, request, timeout: null, cancellationToken).ConfigureAwait(false)
+                    is not Done
+                && node.Membership.View.HasLease(peer)
+            )
+            {
+                if (node.HasStopped)
+                    return false;
+                await node.Session.PauseAsync(cancellationToken).ConfigureAwait(false);
+            }
+            return true;
+        }
+    }
+
+    /// <summary>
+    /// Stops the activations of programs that were deleted, which could otherwise still answer queries.
+    /// </summary>
+    public async Task EvictAsync(string tenant, INodeRequest evict, CancellationToken cancellationToken)
+    {
+        await AnnounceAsync(tenant, evict, cancellationToken).ConfigureAwait(false);
+        accessor.Current!.Events.OfferRoom(tenant);
+        await accessor.Current.Watches.DeliverAsync(tenant).WaitAsync(cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <exception cref="PayloadTooLargeException">The arguments exceed the limit.</exception>
+    /// <exception cref="ArgumentException">An argument cannot be converted.</exception>
+    public byte[] Serialize(IReadOnlyList<object?> arguments, IReadOnlyDictionary<string, object?>? named)
+    {
+        try
+        {
+            byte[] bytes = PythonCalls.Arguments(host.Reader, arguments as object?[] ?? [.. arguments], named);
+            CheckSize("The arguments are", bytes.Length);
+            return bytes;
+        }
+        catch (Exception unsendable)
+            when (unsendable
+                    is ProgramError
+                        or NotSupportedException
+                        or InvalidOperationException
+                        or System.Text.Json.JsonException
+            )
+        {
+            string reason = unsendable is ProgramError rejected ? DataWriter.ReasonOf(rejected) : unsendable.Message;
+            throw new ArgumentException($"An argument cannot be sent: {reason}", nameof(arguments), unsendable);
+        }
+    }
+
+    /// <summary>Has a worker convert the arguments of a call that no step takes: that of a batch or a draft.</summary>
+    /// <exception cref="ArgumentMismatchException">The arguments do not match.</exception>
+    public async Task<byte[]> BindAsync(
+        string tenant,
+        Blob image,
+        string function,
+        JsonArguments arguments,
+        CancellationToken cancellationToken
+    )
+    {
+        NodeServices node = await accessor.GetAsync(cancellationToken).ConfigureAwait(false);
+        TenantTools worker = await node.ToolsOfAsync(tenant).ConfigureAwait(false);
+        var request = new BindArguments(image, function, arguments.Utf8, options.Limits.MaxPayloadBytes);
+        ArgumentsBound bound = await worker.AskAsync<ArgumentsBound>(request, cancellationToken).ConfigureAwait(false);
+        node.Tenants[tenant].FuelRate?.Spend(Math.Clamp(bound.Fuel, 0, StepCheck.MaxIncrease));
+        return bound.Failure is { } failure ? throw failure.ToException() : bound.Arguments;
+    }
+
+    /// <summary>Validates a program's arguments or environment variables, and returns them.</summary>
+    public IReadOnlyList<string> CheckStrings(IReadOnlyList<string> strings, string parameter)
+    {
+        if (strings is null || strings.Contains(null))
+            throw new ArgumentException("Arguments and environment variables must not be null.", parameter);
+        CheckSize("The arguments are", strings.Sum(text => (long)text.Length));
+        // Lists and descriptions read a version's template, which holds these strings.
+        if (strings.Count > MaxStrings || strings.Sum(text => (long)text.Length) > MaxStringCharacters)
+            throw new PayloadTooLargeException(
+                $"A program can have {MaxStrings:N0} arguments with {MaxStringCharacters:N0} characters in all, and as "
+                    + "many environment variables. Pass larger data in a call or a file."
+            )
+            {
+                Limit = "MaxProgramArguments",
+            };
+        return strings;
+    }
+
+    public void CheckSize(string subject, long bytes)
+    {
+        if (bytes > options.Limits.MaxPayloadBytes)
+            throw new PayloadTooLargeException(
+                $"{subject} {bytes:N0} bytes; the limit is {options.Limits.MaxPayloadBytes:N0} "
+                    + $"(iridium.limits.max-payload-bytes)."
+            );
+    }
+
+    /// <summary>
+    /// Converts the result of a call or a query. A small request can have a large result, whose conversion takes much
+    /// time and several times its size. A tenant's large results therefore take turns, and count against it meanwhile.
+    /// </summary>
+    /// <exception cref="InvalidResultException">The result does not fit the type.</exception>
+    public ValueTask<T> ReadResultAsync<T>(string tenant, IResponse response, CancellationToken cancellationToken) =>
+        response is Returned { Value.Length: >= ResultSize.Large } large && Node.Current is { } node
+            ? ReadLargeResultAsync<T>(node.Tenants[tenant], large, cancellationToken)
+            : new(Deserialize<T>(response));
+
+    /// <exception cref="InvalidResultException">The result does not fit the type.</exception>
+    public T Deserialize<T>(IResponse response)
+    {
+        try
+        {
+            return host.Writer.Write<T>(
+                DataReader.ToHostValue(((Returned)response.ThrowIfFailed()).Value, isPublic: true)
+            );
+        }
+        catch (InvalidCastException mismatch)
+        {
+            throw new InvalidResultException(mismatch.Message, mismatch);
+        }
+    }
+
+    private async ValueTask<T> ReadLargeResultAsync<T>(
+        Tenant tenant,
+        Returned result,
+        CancellationToken cancellationToken
+    )
+    {
+        using ByteWindow.Claim held = tenant.Requests.Results.Hold(result.Value.Length);
+        using var turn = await SemaphoreTurn.TakeAsync(tenant.ResultTurn, cancellationToken).ConfigureAwait(false);
+        return Deserialize<T>(result);
+    }
+
+    /// <returns>Null if the node has failed, or has not replied in time.</returns>
+    private async Task<IResponse?> AskAsync(
+        Peer peer,
+        string tenant,
+        INodeRequest request,
+        TimeSpan? timeout = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        var pending = new PendingRequest(new ProgramId(tenant, "", peer.Profile.Alias), request);
+        IResponse? response = await accessor
+            .Current!.Transmitter.TrySendAsync(pending, timeout ?? options.Node.ListTimeout, cancellationToken)
+            .ConfigureAwait(false);
+        return response is Failed ? null : response;
+    }
+}

@@ -1,0 +1,181 @@
+using System.Collections.Concurrent;
+using Iridium.Actors.Diagnostics;
+using Iridium.Actors.Node;
+using Iridium.Actors.Store;
+using Iridium.Palladium.Errors;
+using Iridium.Palladium.Exchange;
+using Iridium.Palladium.Upgrades;
+
+namespace Iridium.Actors.Operations;
+
+/// <summary>Compares a contract with every version that is in use. It reads only their templates.</summary>
+internal sealed class ContractCheck(ClientContext context, NodeServices node, HostContract contract)
+{
+    private const int TemplatesPerRead = 100;
+
+    /// <summary>A supplier of one tenant's functions may wait for a server.</summary>
+    private const int MaxConcurrentReads = 4;
+
+    /// <summary>A forged image could otherwise fill the node's memory with findings.</summary>
+    private const int MaxChangesPerVersion = 100;
+
+    /// <summary>A degraded node waits this many times as long as its check took, before it checks again.</summary>
+    private const int PauseFactor = 20;
+
+    private readonly ConcurrentQueue<(Finding Finding, UsedVersion Version)> _findings = [];
+    private readonly HashSet<(string Tool, string Change, ProgramId Notebook)> _approvals = [];
+
+    /// <param name="IsNew">
+    /// Whether this node serves the call. If not, the release is not the cause, and a tenant that keeps a broken
+    /// version must not be able to hold it up.
+    /// </param>
+    private sealed record Finding(string Function, string Change, bool IsOldCode, bool IsNew);
+
+    /// <summary>Checks a starting node's own contract, and again until nothing is broken any more.</summary>
+    public static async Task WatchAsync(ClientContext context)
+    {
+        NodeServices node = await context.Node.Started.ConfigureAwait(false);
+        while (!node.HasStopped)
+        {
+            TimeSpan began = node.Environment.Elapsed;
+            try
+            {
+                HostContractReport report = await new ContractCheck(context, node, HostContract.Of(context))
+                    .RunAsync(CancellationToken.None)
+                    .ConfigureAwait(false);
+                BreakingChange[] changes = [.. report.AlreadyBroken, .. report.Changes];
+                foreach (BreakingChange change in node.Warning is null ? changes : [])
+                    node.Logger.ContractBroken(Log.Escape(change.Message));
+                node.Warning = changes is [var first, ..]
+                    ? $"This node cannot serve all versions that are in use. {Log.Escape(first.Message)}."
+                    : null;
+                if (node.Warning is null)
+                    return;
+            }
+            catch (Exception failure) when (failure is IridiumException || node.HasStopped)
+            {
+                // Readiness reports what is wrong with the node.
+            }
+            catch (Exception failure)
+            {
+                node.Logger.OperationFailed(failure, "Checking the host's contract");
+                return;
+            }
+            TimeSpan pause = StoreSession.RetryInterval + PauseFactor * (node.Environment.Elapsed - began);
+            await Task.Delay(pause, node.Environment.Time).ConfigureAwait(false);
+        }
+    }
+
+    public async Task<HostContractReport> RunAsync(CancellationToken cancellationToken)
+    {
+        ProgramStore store = await node.Session.GetAsync().ConfigureAwait(false);
+        IReadOnlyList<UsedVersion> used = await store.Deployments.ListAllUsedAsync().ConfigureAwait(false);
+        var options = new ParallelOptions
+        {
+            MaxDegreeOfParallelism = MaxConcurrentReads,
+            CancellationToken = cancellationToken,
+        };
+        await Parallel
+            .ForEachAsync(used.Chunk(TemplatesPerRead), options, (page, _) => CheckAsync(store, page))
+            .ConfigureAwait(false);
+        // The program of a notebook has no deployment.
+        foreach (string tenant in used.Where(one => one.Deployment.Length == 0).Select(one => one.Tenant).Distinct())
+            await CheckApprovalsAsync(tenant, cancellationToken).ConfigureAwait(false);
+        ILookup<bool, BreakingChange> byIsNew = _findings
+            .GroupBy(one => one.Finding, one => one.Version)
+            .ToLookup(versions => versions.Key.IsNew, versions => Describe(versions.Key, versions));
+        IEnumerable<BreakingChange> changes = byIsNew[true]
+            .Concat(
+                from tool in _approvals.CountBy(one => (one.Tool, one.Change))
+                let extent = $"the approvals of {Count(tool.Value, "notebook")}"
+                let message = $"{tool.Key.Tool}: {tool.Key.Change} breaks {extent}"
+                select new BreakingChange(tool.Key.Tool, message, [], tool.Value)
+            );
+        return new HostContractReport(
+            used.DistinctBy(one => (one.Tenant, one.Deployment, one.Number)).Count(),
+            [.. changes.OrderBy(change => change.Message, StringComparer.Ordinal)],
+            [.. byIsNew[false].OrderBy(change => change.Message, StringComparer.Ordinal)]
+        );
+    }
+
+    private static string Count(long count, string noun) => $"{count:N0} {noun}{(count == 1 ? "" : "s")}";
+
+    private static BreakingChange Describe(Finding finding, IEnumerable<UsedVersion> versions)
+    {
+        (string function, string change, bool isOldCode, _) = finding;
+        string[] deployments =
+        [
+            .. versions
+                .Where(version => version.Deployment.Length > 0)
+                .Select(version => $"{version.Tenant}/{version.Deployment}")
+                .Distinct()
+                .Order(StringComparer.Ordinal),
+        ];
+        long instances = versions.Sum(version => version.Instances);
+        string extent = $"{Count(deployments.Length, "deployment")}, with {Count(instances, "instance")}";
+        string message = $"{function}: {change} breaks {(isOldCode ? "old code that still waits in " : "")}{extent}";
+        return new BreakingChange(function, message, deployments, instances, isOldCode);
+    }
+
+    /// <summary>
+    /// Each new cell is written for the tools of its day, and one that gets an error is corrected. So what a notebook
+    /// has in use is the calls that wait for a person, whose decision would be lost.
+    /// </summary>
+    private async Task CheckApprovalsAsync(string tenant, CancellationToken cancellationToken)
+    {
+        var calls = new IridiumClient(tenant, context).PendingCalls.ListAsync(null, cancellationToken);
+        await foreach (PendingCall call in calls.Where(one => Names.IsNotebook(one.Program)).ConfigureAwait(false))
+        {
+            if (
+                await context.Tools.FindChangeAsync(call, contract.Tools, cancellationToken).ConfigureAwait(false) is
+                { } change
+            )
+                _approvals.Add((call.Function, change, new ProgramId(tenant, call.Program)));
+        }
+    }
+
+    private async ValueTask CheckAsync(ProgramStore store, UsedVersion[] page)
+    {
+        Dictionary<BlobHash, byte[]> templates = await store
+            .Blobs.FindAllAsync(Array.ConvertAll(page, version => version.Template))
+            .ConfigureAwait(false);
+        // Most versions have the same few signatures, and parsing one costs more than all else in a check.
+        Dictionary<(string Signature, FunctionContract? Today), List<string>> compared = [];
+        // A template that is not there has just been deleted, or is damaged so that no release can run it.
+        foreach (UsedVersion version in page.Where(version => templates.ContainsKey(version.Template)))
+        {
+            Template template = Template.Parser.ParseFrom(templates[version.Template]);
+            IEnumerable<(string Name, string Signature)> calls =
+                version.OldCalls == 0
+                    ? await node.Hosts.ListCallsAsync(version.Tenant, template).ConfigureAwait(false)
+                    : template
+                        .OldHostFunctions.Where((_, index) => (version.OldCalls & OldHostCalls.BitOf(index)) != 0)
+                        .Select(old => (old.Name, old.Signature));
+            List<Finding> findings = [];
+            foreach ((string name, string signature) in calls)
+            {
+                List<string> changes = Compare(signature, await FindAsync(version.Tenant, name).ConfigureAwait(false));
+                if (changes.Count == 0)
+                    continue;
+                var running = await node.Hosts.FindContractAsync(version.Tenant, name).ConfigureAwait(false);
+                bool isNew = Compare(signature, running).Count == 0;
+                foreach (string change in changes)
+                    findings.Add(new Finding(Excerpt.Of(name, 200), change, version.OldCalls != 0, isNew));
+            }
+            foreach (Finding finding in findings.Distinct().OrderBy(one => !one.IsNew).Take(MaxChangesPerVersion))
+                _findings.Enqueue((finding, version));
+        }
+
+        List<string> Compare(string signature, FunctionContract? today) =>
+            compared.GetValueOrDefault((signature, today))
+            ?? (compared[(signature, today)] = new ContractComparison(signature, today).Changes);
+    }
+
+    /// <summary>What is supplied for a tenant is taken to stay as it is, unless the contract states it.</summary>
+    private ValueTask<FunctionContract?> FindAsync(string tenant, string function)
+    {
+        FunctionContract? stated = contract.Find(tenant, function);
+        bool mayBeSupplied = contract.Tenants?.ContainsKey(tenant) != true && node.Host.Function(function) is null;
+        return stated is null && mayBeSupplied ? node.Hosts.FindContractAsync(tenant, function) : new(stated);
+    }
+}

@@ -1,0 +1,492 @@
+using System.Collections.Immutable;
+using System.Diagnostics;
+using Google.Protobuf;
+using Iridium.Actors.Node;
+using Iridium.Actors.Protocol;
+using Iridium.Actors.Store;
+using Iridium.Actors.Tenants;
+using Iridium.Palladium.Code;
+using Iridium.Vm.Image;
+
+namespace Iridium.Actors.Operations;
+
+/// <summary>A version that has been compiled and checked, but not stored.</summary>
+/// <param name="Current">The deployment as it was read; null if it is new.</param>
+/// <param name="Previous">The code of its latest version.</param>
+internal sealed record Candidate(StoredVersion Code, Rollout? Current, StoredVersion? Previous)
+{
+    public Template Template => Code.Template;
+
+    /// <summary>Whether the node can serve its host calls, but not those of the latest version.</summary>
+    public bool IsRepair { get; init; }
+
+    /// <remarks>After going back to an older release, the same source replaces a version that it cannot run.</remarks>
+    public bool IsUnchanged =>
+        Template.RolledBackTo == 0
+        && !IsRepair
+        && Previous?.Template is { OldestLevel: <= Compatibility.Level } previous
+        && previous.IsEquivalentTo(Template);
+
+    public Blob Image => Code.Image!;
+}
+
+/// <summary>
+/// One change of a deployment: it checks a version, runs its plan, stores it, and announces it to all nodes.
+/// </summary>
+internal sealed class Deployer(
+    string tenant,
+    string name,
+    DeployOptions options,
+    ClientContext context,
+    NodeServices node,
+    ProgramStore store,
+    CancellationToken cancellationToken
+)
+{
+    private const string Advice = "Choose another name, or delete it first.";
+
+    private const int MaxReplayCalls = 10_000;
+
+    private const int MaxAuthorLength = 200;
+
+    /// <summary>
+    /// How many active instances a deploy waits for, if they have yet to run a migration that it drops.
+    /// </summary>
+    private const int MaxAwaitedInstances = 200;
+
+    private string TakenByProgram => $"The name '{name}' is taken by a program that another one started. {Advice}";
+
+    public static async Task<Deployer> OpenAsync(
+        string tenant,
+        string name,
+        DeployOptions? options,
+        ClientContext context,
+        CancellationToken cancellationToken
+    )
+    {
+        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        return new Deployer(tenant, name, options ?? new DeployOptions(), context, node, store, cancellationToken);
+    }
+
+    /// <exception cref="ProgramNotFoundException">There is no such deployment.</exception>
+    public async Task<Rollout> ReadAsync() =>
+        await Rollout.ReadAsync(store, tenant, name).WaitAsync(cancellationToken).ConfigureAwait(false)
+        ?? throw new ProgramNotFoundException($"There is no deployment '{name}'.");
+
+    /// <param name="script">
+    /// The settings of a durable script; null for a service, or to keep the deployment's settings.
+    /// </param>
+    public async Task<Candidate> PrepareAsync(ProgramImage image, Template? script = null)
+    {
+        Rollout? current = await Rollout
+            .ReadAsync(store, tenant, name)
+            .WaitAsync(cancellationToken)
+            .ConfigureAwait(false);
+        return await PrepareAsync(image, script, current, rolledBackTo: 0).ConfigureAwait(false);
+    }
+
+    public async Task<Candidate> PrepareRollbackAsync()
+    {
+        Rollout current = await ReadAsync().ConfigureAwait(false);
+        DeploymentRecord earlier = (
+            current.Latest.Canary is null
+                ? await store.Deployments.FindAsync(tenant, name, current.Latest.Version - 1).ConfigureAwait(false)
+                : current.Stable
+        )
+            ?? throw new DeploymentRejectedException(
+                $"'{name}' has only one version, so there is nothing to roll back to."
+            );
+        Template template = await node.Catalog.GetTemplateAsync(tenant, earlier.Template.Hex).ConfigureAwait(false);
+        var image = new ProgramImage(template.File, await store.Blobs.GetAsync(earlier.Image).ConfigureAwait(false));
+        return await PrepareAsync(image, template, current, earlier.Version).ConfigureAwait(false);
+    }
+
+    public async Task<DeploymentPlan> PlanAsync(Candidate candidate)
+    {
+        int from = candidate.Current?.Latest.Version ?? 0;
+        if (candidate.IsUnchanged)
+            return new DeploymentPlan
+            {
+                Deployment = name,
+                FromVersion = from,
+                ToVersion = from,
+            };
+        await CheckMigrationsAsync(candidate).ConfigureAwait(false);
+        var planner = new Planner(tenant, context, node, store, candidate, options, cancellationToken);
+        DeploymentPlan plan = await planner.RunAsync().ConfigureAwait(false);
+        return plan with { UndefinedNames = await FindUndefinedNamesAsync(candidate).ConfigureAwait(false) };
+    }
+
+    public async Task<Deployment> DeployAsync(Candidate candidate)
+    {
+        if (candidate.IsUnchanged)
+            return await SetCanaryAsync(candidate.Current!.Latest, options.CanaryPercent).ConfigureAwait(false);
+        DeploymentPlan? plan = null;
+        if (options.SkipPlan)
+            await CheckMigrationsAsync(candidate).ConfigureAwait(false);
+        else
+            plan = await PlanAsync(candidate).ConfigureAwait(false);
+        PlanGate.Check(plan ?? await PlanWithoutCopiesAsync(candidate).ConfigureAwait(false), options);
+        (Template template, Blob? image) = await AddBaseAsync(candidate.Code).ConfigureAwait(false);
+        var record = new DeploymentRecord(
+            tenant,
+            name,
+            template.Version,
+            await node.Catalog.PutAsync(new BlobOwner(tenant, name), template, image!.Bytes).ConfigureAwait(false),
+            new BlobHash(template.Image),
+            node.Clock.Now
+        )
+        {
+            Handlers = template.StoredHandlers is { } handlers ? Handler.Format(Handler.Parse(handlers)) : null,
+            Canary = options.CanaryPercent is { } percent
+                ? new Canary(percent, candidate.Current!.Stable.Version)
+                : null,
+        };
+        cancellationToken.ThrowIfCancellationRequested();
+        if (!await store.Deployments.AddAsync(record).ConfigureAwait(false))
+            return await OnOvertakenAsync(record, template).ConfigureAwait(false);
+        if (record.Version > 1)
+            await AnnounceAsync().ConfigureAwait(false);
+        return await node.Catalog.DescribeAsync(record).ConfigureAwait(false) with
+        {
+            IsNew = true,
+            Plan = record.Version > 1 ? plan : null,
+        };
+    }
+
+    /// <summary>
+    /// Resizes or promotes a canary. It announces the version even if nothing changes, because an earlier attempt may
+    /// have failed before it did.
+    /// </summary>
+    public async Task<Deployment> SetCanaryAsync(DeploymentRecord latest, int? percent)
+    {
+        if (latest.Canary is null && percent is not null)
+            throw new DeploymentRejectedException(
+                $"Version {latest.Version} of '{name}' has this source, and all keys have it already, so it "
+                    + $"cannot be a canary."
+            );
+        if (
+            latest.Canary?.Percent != percent
+            && !await store.Deployments.SetCanaryAsync(latest, percent).ConfigureAwait(false)
+        )
+            throw Overtaken();
+        if (latest.Version > 1)
+            await AnnounceAsync().ConfigureAwait(false);
+        Canary? canary = percent is { } share ? latest.Canary! with { Percent = share } : null;
+        return await node.Catalog.DescribeAsync(latest with { Canary = canary }).ConfigureAwait(false);
+    }
+
+    /// <summary>Waits until every node that may run programs has offered them the stored versions.</summary>
+    public async Task AnnounceAsync()
+    {
+        if (await context.AnnounceAsync(tenant, new RefreshDeployment(name), cancellationToken).ConfigureAwait(false))
+            return;
+        throw new NodeUnavailableException(
+            $"This node stopped before all members had acknowledged the version of '{name}'. It is deployed."
+        );
+    }
+
+    private static void Validate(DeployOptions options)
+    {
+        options.Grants?.Validate(nameof(options));
+        if (options.CanaryPercent is < 1 or > 99)
+            throw new ArgumentException("A canary must be from 1 to 99 percent.", nameof(options));
+        if (options.Note is { } note && (note.Length > DeployOptions.MaxNoteLength || note.Any(char.IsControl)))
+            throw new ArgumentException(
+                $"A note must be one line of at most {DeployOptions.MaxNoteLength} characters.",
+                nameof(options)
+            );
+        if (options.ExpireAfter is { Ticks: < 0 } or { TotalDays: > 36_500 })
+            throw new ArgumentException(
+                "The time after which instances expire must be from 0 to 36,500 days.",
+                nameof(options)
+            );
+        if (options.PlanInstances < 1)
+            throw new ArgumentException("A plan must try at least one instance.", nameof(options));
+        if (options.ReplayCalls is < 0 or > MaxReplayCalls)
+            throw new ArgumentException(
+                $"A plan replays from 0 to {MaxReplayCalls:N0} calls of each instance.",
+                nameof(options)
+            );
+    }
+
+    private static void Sign(Template template, DeployOptions options)
+    {
+        string author = options.Author ?? "";
+        template.Author = author[..Math.Min(author.Length, MaxAuthorLength)];
+        template.Note = options.Note ?? "";
+    }
+
+    /// <summary>Undefined names are found without trying anything, so they count even if the plan is skipped.</summary>
+    private async Task<DeploymentPlan> PlanWithoutCopiesAsync(Candidate candidate) =>
+        new()
+        {
+            Deployment = name,
+            FromVersion = candidate.Template.Version - 1,
+            ToVersion = candidate.Template.Version,
+            UndefinedNames = await FindUndefinedNamesAsync(candidate).ConfigureAwait(false),
+        };
+
+    /// <inheritdoc cref="DeploymentPlan.UndefinedNames"/>
+    /// <remarks>The first version of a script is run as any script is, and fails when it reaches such a name.</remarks>
+    private async Task<ImmutableArray<string>> FindUndefinedNamesAsync(Candidate candidate)
+    {
+        if (candidate.Previous is null && candidate.Template.ProgramKind != ProgramKind.Service)
+            return [];
+        TenantTools tools = await node.ToolsOfAsync(tenant).ConfigureAwait(false);
+        var request = new FindUndefinedNames(candidate.Image, candidate.Previous?.Image);
+        NamesFound found = await tools.AskAsync<NamesFound>(request, cancellationToken).ConfigureAwait(false);
+        return
+        [
+            .. found.Errors.Select(error =>
+                $"{error.File}:{error.Line}  {error.Kind}: {error.Message}"
+                + (error.Hint is null ? "" : $"; {error.Hint}")
+            ),
+        ];
+    }
+
+    /// <summary>
+    /// Has a worker compute a service's <see cref="VersionBase"/>, and makes that part of the image. It is then stored,
+    /// billed, verified, exported and deleted as code is, and whatever has a snapshot also has its base.
+    /// </summary>
+    private async Task<StoredVersion> AddBaseAsync(StoredVersion code)
+    {
+        if (code.Template.ProgramKind != ProgramKind.Service)
+            return code;
+        var id = new ProgramId(tenant, name);
+        BaseComputed answer = await new TenantCopies(tenant, context, static () => new UnreachableException())
+            .AskAsync<BaseComputed>(
+                bytes: null,
+                owner => Task.FromResult<WorkerRequest>(new ComputeBase(id, code, owner.ProgramLimits)),
+                cancellationToken
+            )
+            .ConfigureAwait(false);
+        if (answer.Base.Length is 0 or > ImageFormat.MaxBaseBytes)
+            return code;
+        Blob image = node.Catalog.Intern(tenant, Blob.Of(ImageFormat.WithBase(code.Image!.Bytes, answer.Base)));
+        return new StoredVersion(new Template(code.Template) { Image = image.Hash }, image);
+    }
+
+    private async Task<ImageSummary> ExamineAsync(Blob image)
+    {
+        TenantTools tools = await node.ToolsOfAsync(tenant).ConfigureAwait(false);
+        return (await tools.AskAsync<Examined>(new Examine(image), cancellationToken).ConfigureAwait(false)).Summary;
+    }
+
+    /// <param name="settings">
+    /// A template whose settings the version takes; null for those of the current version.
+    /// </param>
+    private async Task<Candidate> PrepareAsync(
+        ProgramImage image,
+        Template? settings,
+        Rollout? current,
+        int rolledBackTo
+    )
+    {
+        Validate(options);
+        if (Names.FindInternalUse(name) is { } reserved)
+            throw new DeploymentRejectedException(reserved);
+        CallAdmission.Check(await node.Tenants.GetAsync(tenant).ConfigureAwait(false));
+        int version = current?.Latest.Version ?? 0;
+        if (options.ExpectedVersion is { } expected && expected != version)
+            throw Overtaken();
+        // A rollback's image has a base, which was computed with other settings.
+        image = image with { Bytes = ImageFormat.WithBase(image.Bytes, []) };
+        Blob blob = node.Catalog.Intern(tenant, image.Bytes);
+        ImageSummary summary = await ExamineAsync(blob).ConfigureAwait(false);
+        StoredVersion? previous = current is null
+            ? null
+            : await LoadPreviousAsync(current.Latest, image, summary).ConfigureAwait(false);
+        settings ??= previous?.Template ?? new Template { Kind = (int)ProgramKind.Service };
+        var template = Template.For(summary, blob.Hash, image.File, settings.ProgramKind);
+        template.Restart = settings.Restart;
+        template.IsInputClosed = settings.IsInputClosed;
+        template.Deployment = name;
+        template.Version = version + 1;
+        template.Prunes = options.Prune;
+        template.RolledBackTo = rolledBackTo;
+        template.Arguments.AddRange(
+            options.Arguments is { } arguments ? context.CheckStrings(arguments, nameof(options)) : settings.Arguments
+        );
+        template.Environment.AddRange(settings.Environment);
+        Sign(template, options);
+        // A rollback keeps the current grants, so that it never brings back one that was taken away.
+        template.Grants = options.Grants?.ToStored() ?? previous?.Template.Grants ?? "";
+        template.ExpireAfter = options.ExpireAfter is { } idle
+            ? (long)Math.Ceiling(idle.TotalMilliseconds)
+            : previous?.Template.ExpireAfter ?? 0;
+        if (template.ExpireAfter > 0)
+            template.OldestLevel = Math.Max(template.OldestLevel, Compatibility.Events);
+        var candidate = new Candidate(new StoredVersion(template, blob), current, previous);
+        // The same source can fit a changed host, for example if it never passed a parameter that is gone.
+        if (candidate.IsUnchanged && await HasObstacleAsync(previous!.Template).ConfigureAwait(false))
+            candidate = candidate with { IsRepair = !await HasObstacleAsync(template).ConfigureAwait(false) };
+        if (candidate.IsUnchanged)
+            return candidate;
+        string? obstacle = await FindObstacleAsync(candidate, summary).ConfigureAwait(false);
+        if (obstacle is not null)
+            throw new DeploymentRejectedException(obstacle);
+        return candidate;
+    }
+
+    private async Task<bool> HasObstacleAsync(Template version) =>
+        await node.Hosts.FindObstacleAsync(tenant, version).ConfigureAwait(false) is not null;
+
+    /// <summary>Returns the code of the latest version, after replacing what is damaged with the new source.</summary>
+    /// <remarks>Blobs are stored by their hashes, so only the very bytes that were lost can replace them.</remarks>
+    private async Task<StoredVersion> LoadPreviousAsync(
+        DeploymentRecord latest,
+        ProgramImage image,
+        ImageSummary summary
+    )
+    {
+        var original = Template.For(summary, Template.HashOf(image.Bytes.Span), image.File, ProgramKind.Service);
+        original.Deployment = name;
+        original.Version = latest.Version;
+        original.Prunes = options.Prune;
+        original.Arguments.AddRange(options.Arguments ?? []);
+        Blob? repaired = new(original.Image, image.Bytes);
+        bool isDamaged = await IsDamagedAsync(latest.Template).ConfigureAwait(false);
+        bool needsRepair = isDamaged || await IsDamagedAsync(latest.Image).ConfigureAwait(false);
+        // The same build computes the same base again, within the same limits.
+        if (needsRepair && original.Image != latest.Image.Hex)
+            (original, repaired) = await AddBaseAsync(new StoredVersion(original, repaired)).ConfigureAwait(false);
+        if (await IsDamagedAsync(new BlobHash(original.Image)).ConfigureAwait(false))
+            await store.Blobs.PutAsync(repaired!.Bytes, new BlobOwner(tenant, name)).ConfigureAwait(false);
+        if (isDamaged && original.Image == latest.Image.Hex)
+        {
+            if (BlobHash.Of(original.ToByteArray()) != latest.Template)
+                Sign(original, options);
+            await store.Blobs.PutAsync(original.ToByteArray(), new BlobOwner(tenant, name)).ConfigureAwait(false);
+        }
+        Template template = await node.Catalog.GetTemplateAsync(tenant, latest.Template.Hex).ConfigureAwait(false);
+        try
+        {
+            return await node.Catalog.GetVersionAsync(tenant, latest.Template.Hex).ConfigureAwait(false);
+        }
+        catch (StoreDamagedException damage) when (!options.Force)
+        {
+            throw new DeploymentRejectedException(
+                $"Version {latest.Version} of '{name}' is damaged, so its instances cannot be upgraded, and "
+                    + $"nothing was "
+                    + $"deployed. {damage.Message} If that source is lost, force this deploy: new instances then work."
+            );
+        }
+        catch (StoreDamagedException)
+        {
+            // The previous image is needed only to check that it is Python, so the new one stands in for it.
+            return new StoredVersion(template, node.Catalog.Intern(tenant, image.Bytes));
+        }
+    }
+
+    private async Task<bool> IsDamagedAsync(BlobHash blob) =>
+        await store.Blobs.FindDamageAsync(blob).ConfigureAwait(false) is not null;
+
+    private async Task<string?> FindObstacleAsync(Candidate candidate, ImageSummary summary)
+    {
+        if (candidate.Previous is not (var previous, var image))
+        {
+            return options.CanaryPercent is not null
+                    ? $"'{name}' has no version yet that the other keys could stay on. "
+                        + $"Deploy the first version without a canary."
+                : await store.FindProgramAsync(new ProgramId(tenant, name)).ConfigureAwait(false) is { } namesake
+                && namesake.Origin.Deployment != name
+                    ? TakenByProgram
+                : null;
+        }
+        bool arePython = summary.IsPython && (await ExamineAsync(image!).ConfigureAwait(false)).IsPython;
+        return previous.ProgramKind != candidate.Template.ProgramKind
+                ? $"The name '{name}' is taken by a service, which cannot become a script. {Advice}"
+            : !arePython
+                ? $"The name '{name}' is taken by a program with other source or options, and only Python can be "
+                    + $"upgraded. {Advice}"
+            : null;
+    }
+
+    /// <summary>
+    /// An instance that is behind goes straight to the latest version, so that must still have the migrations which it
+    /// has not run.
+    /// </summary>
+    private async Task CheckMigrationsAsync(Candidate candidate)
+    {
+        if (candidate.Current is null || candidate.Template.RolledBackTo > 0)
+            return;
+        Template stable = await node
+            .Catalog.GetTemplateAsync(tenant, candidate.Current.Stable.Template.Hex)
+            .ConfigureAwait(false);
+        string[] dropped =
+        [
+            .. candidate.Previous!.Template.Migrations.Union(stable.Migrations).Except(candidate.Template.Migrations),
+        ];
+        if (dropped.Length == 0)
+            return;
+        IReadOnlyList<int> versions = await store
+            .Deployments.ListUsedVersionsAsync(tenant, name)
+            .WaitAsync(cancellationToken)
+            .ConfigureAwait(false);
+        foreach (int version in versions)
+        {
+            if (await store.Deployments.FindAsync(tenant, name, version).ConfigureAwait(false) is not { } record)
+                continue;
+            Template used = await node.Catalog.GetTemplateAsync(tenant, record.Template.Hex).ConfigureAwait(false);
+            if (dropped.Except(used.Migrations).FirstOrDefault() is not { } missed)
+                continue;
+            if (await FindStragglerAsync(version).ConfigureAwait(false) is not { } straggler)
+                continue;
+            throw new DeploymentRejectedException(
+                $"The new source drops the migration {missed}(), which {straggler.Id} has not run: it is still "
+                    + $"on version {version}. Nothing was deployed. "
+                    + $"Keep the migration until every instance has run it; `iridium upgrade {name}` upgrades "
+                    + $"the passivated ones."
+            );
+        }
+    }
+
+    /// <summary>
+    /// Returns an instance that is on a version. Active ones are given time to upgrade first, because the previous
+    /// deploy did not wait for them.
+    /// </summary>
+    private async Task<ProgramRecord?> FindStragglerAsync(int version)
+    {
+        var query = new ProgramQuery
+        {
+            Deployment = name,
+            Version = version,
+            IsAlive = true,
+        };
+        IReadOnlyList<ProgramRecord> active = await ListAsync(
+                query with
+                {
+                    Status = ProgramStatus.Running,
+                },
+                MaxAwaitedInstances
+            )
+            .ConfigureAwait(false);
+        TimeSpan timeout = context.Options.Node.ListTimeout;
+        IEnumerable<Task> upgrades = active
+            .Where(program => program.State.HeldVersion == 0)
+            .Select(program => node.Transmitter.SendAsync(program.Id, new Upgrade(), timeout, cancellationToken));
+        await Task.WhenAll(upgrades).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return await ListAsync(query, 1).ConfigureAwait(false) is [var found] ? found : null;
+
+        Task<IReadOnlyList<ProgramRecord>> ListAsync(ProgramQuery wanted, int limit) =>
+            store.Catalog.ListAsync(tenant, wanted, limit).WaitAsync(cancellationToken);
+    }
+
+    /// <summary>Several processes that start together deploy the same source, which is not a conflict.</summary>
+    private async Task<Deployment> OnOvertakenAsync(DeploymentRecord record, Template template)
+    {
+        DeploymentRecord winner = await store.Deployments.FindAsync(tenant, name).ConfigureAwait(false)
+            ?? throw (record.Version == 1 ? new DeploymentRejectedException(TakenByProgram) : Overtaken());
+        Template won = await node.Catalog.GetTemplateAsync(tenant, winner.Template.Hex).ConfigureAwait(false);
+        return winner.Canary == record.Canary && won.IsEquivalentTo(template)
+            ? await SetCanaryAsync(winner, winner.Canary?.Percent).ConfigureAwait(false)
+            : throw Overtaken();
+    }
+
+    private DeploymentRejectedException Overtaken() =>
+        new(
+            $"Another deploy changed '{name}' first, so this one changed nothing. "
+                + $"Look at the current version, and deploy again."
+        );
+}

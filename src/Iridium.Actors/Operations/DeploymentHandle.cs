@@ -1,0 +1,314 @@
+using System.Text.Json;
+using Akka.Actor;
+using Iridium.Actors.Activations;
+using Iridium.Actors.Jobs;
+using Iridium.Actors.Node;
+using Iridium.Actors.Store;
+using Iridium.Actors.Tenants;
+using Iridium.Palladium;
+using Iridium.Vm.Image;
+
+namespace Iridium.Actors.Operations;
+
+/// <inheritdoc cref="IDeploymentHandle"/>
+internal sealed class DeploymentHandle(string tenant, string name, ClientContext context) : IDeploymentHandle
+{
+    private const int MaxRejections = 100;
+
+    public string Name => name;
+
+    public async Task<IReadOnlyList<Deployment>> ListVersionsAsync(CancellationToken cancellationToken = default)
+    {
+        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        IReadOnlyList<DeploymentRecord> records = await store
+            .Deployments.ListVersionsAsync(tenant, name)
+            .WaitAsync(cancellationToken)
+            .ConfigureAwait(false);
+        List<Deployment> versions = [];
+        foreach (DeploymentRecord record in records)
+            versions.Add(await node.Catalog.DescribeAsync(record).ConfigureAwait(false));
+        return versions.Count > 0 ? versions : throw NotFound(null);
+    }
+
+    /// <summary>Describes the functions of a version, which a worker of the tenant reads from its code.</summary>
+    /// <param name="version">The version number; <see langword="null"/> for the latest.</param>
+    public async Task<DeploymentInterface> GetInterfaceAsync(
+        int? version = null,
+        CancellationToken cancellationToken = default
+    ) =>
+        (
+            await AskAsync<InterfaceRead>(version, image => new ReadInterface(image), cancellationToken)
+                .ConfigureAwait(false)
+        ).Interface;
+
+    /// <summary>
+    /// Returns the JSON Schemas of a version's functions, in source order. The list ends early if it would be larger
+    /// than 1 MiB.
+    /// </summary>
+    /// <inheritdoc cref="GetInterfaceAsync"/>
+    public async Task<IReadOnlyList<FunctionSchemas>> GetSchemasAsync(
+        int? version = null,
+        CancellationToken cancellationToken = default
+    ) =>
+        (
+            await AskAsync<SchemasWritten>(version, image => new WriteSchemas(image), cancellationToken)
+                .ConfigureAwait(false)
+        ).Schemas;
+
+    /// <summary>Returns an OpenAPI 3.1 document of a version's functions, in UTF-8.</summary>
+    /// <param name="template">
+    /// A document with <c>info</c>, <c>paths</c> and <c>components/schemas</c>. Each path must have a <c>post</c>
+    /// operation, and is repeated for each function. The function's name replaces <c>$function</c> in the path and
+    /// the operation's id, its arguments become the body, and its result becomes the content of the response 200.
+    /// </param>
+    /// <param name="version">The version number; <see langword="null"/> for the latest.</param>
+    /// <exception cref="ProgramRejectedException">The document would be larger than 4 MiB.</exception>
+    public async Task<byte[]> GetOpenApiAsync(
+        string template,
+        int? version = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        ArgumentNullException.ThrowIfNull(template);
+        OpenApiWritten written = await AskAsync<OpenApiWritten>(
+                version,
+                image => new WriteOpenApi(image, template),
+                cancellationToken
+            )
+            .ConfigureAwait(false);
+        return written.Document;
+    }
+
+    /// <summary>Returns a version's own source files, the main module first. Assembly has none.</summary>
+    /// <inheritdoc cref="GetInterfaceAsync"/>
+    public async Task<IReadOnlyList<PythonModule>> GetModulesAsync(
+        int? version = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        SourceRead read = await AskAsync<SourceRead>(
+                version,
+                image => new ReadSource(image, IncludesFiles: false),
+                cancellationToken
+            )
+            .ConfigureAwait(false);
+        return [.. read.Modules.Select(one => one.Module)];
+    }
+
+    public async Task<ProgramSource?> GetSourceAsync(int? version = null, CancellationToken cancellationToken = default)
+    {
+        SourceRead read = await AskAsync<SourceRead>(version, image => new ReadSource(image), cancellationToken)
+            .ConfigureAwait(false);
+        if (read.Modules is not [(_, var main), ..])
+            return null;
+        return new ProgramSource(main.Text, main.File)
+        {
+            Modules = read.Modules.Skip(1).DistinctBy(module => module.Name).ToDictionary(),
+            Files = new ProgramFiles(read.Bundles.Select(FileBundle.FromBytes)),
+        };
+    }
+
+    /// <summary>
+    /// Counts the instances on each version, and lists those that rejected the latest. It activates nothing, but reads
+    /// an index entry per instance.
+    /// </summary>
+    public async Task<RolloutStatus> GetStatusAsync(CancellationToken cancellationToken = default)
+    {
+        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        DeploymentRecord latest = await RequireAsync(store, null).WaitAsync(cancellationToken).ConfigureAwait(false);
+        IReadOnlyList<VersionUsage> versions = await store
+            .Deployments.CountInstancesAsync(tenant, name, latest.Version)
+            .WaitAsync(cancellationToken)
+            .ConfigureAwait(false);
+        UpgradeRejection[] rejections = await store
+            .Catalog.ReadAllAsync(
+                tenant,
+                new ProgramQuery { Deployment = name, HasRejectedUpgrade = true },
+                cancellationToken
+            )
+            .Where(program => program.State.HeldVersion == latest.Version && !program.State.Status.IsFinal)
+            .Take((int)Math.Min(MaxRejections, versions.Sum(version => version.Rejected)))
+            .Select(program => Activation.RejectionOf(program)!)
+            .ToArrayAsync(cancellationToken)
+            .ConfigureAwait(false);
+        return new RolloutStatus(
+            await node.Catalog.DescribeAsync(latest).ConfigureAwait(false),
+            [.. versions],
+            [.. rejections]
+        );
+    }
+
+    /// <summary>Compiles source as a deploy would, with the deployment's own grants.</summary>
+    /// <inheritdoc cref="IridiumClient.CompileAsync(ProgramSource, CancellationToken)"/>
+    public Task<CompilationResult> CompileAsync(ProgramSource source, CancellationToken cancellationToken = default) =>
+        new IridiumClient(tenant, context).CompileAsync(name, source, null, cancellationToken);
+
+    /// <summary>
+    /// Upgrades a copy of one instance to undeployed source, and calls a function on it. It changes nothing, and calls
+    /// nothing outside: the call runs until it returns, or waits for an answer. The tenant is charged for the fuel.
+    /// </summary>
+    /// <param name="source">The next version.</param>
+    /// <param name="key">The instance to copy. If there is none with this key, the call runs on a new one.</param>
+    /// <param name="function">The function to call.</param>
+    /// <param name="arguments">The arguments, as for <see cref="JsonArguments"/>.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    /// <exception cref="InvalidScriptException">The source has errors.</exception>
+    /// <exception cref="ArgumentMismatchException">The arguments do not match the function's signature.</exception>
+    /// <exception cref="ProgramEndedException">The instance has ended.</exception>
+    /// <exception cref="ProgramRejectedException">The deployment is a script.</exception>
+    /// <exception cref="TenantSuspendedException">The tenant is suspended.</exception>
+    public Task<DraftResult> TryCallAsync(
+        ProgramSource source,
+        string key,
+        string function,
+        JsonElement arguments = default,
+        CancellationToken cancellationToken = default
+    ) => new DraftRunner(tenant, name, source, context, cancellationToken).TryCallAsync(key, function, arguments);
+
+    /// <summary>
+    /// Runs the tests of undeployed source in a worker of the tenant, in virtual time and without host functions. The
+    /// tenant is charged for the fuel, of which all tests together get 1,000,000,000.
+    /// </summary>
+    /// <param name="source">
+    /// The next version. Its tests are the files <c>test_*.py</c> beside the main module or in the folder <c>tests</c>.
+    /// </param>
+    /// <param name="cancellationToken">Cancels the tests.</param>
+    /// <returns>
+    /// An outcome named <c>file::test</c> for each test, and a failed one for each file that could not be run.
+    /// </returns>
+    /// <exception cref="TenantSuspendedException">The tenant is suspended.</exception>
+    public Task<IReadOnlyList<TestOutcome>> RunTestsAsync(
+        ProgramSource source,
+        CancellationToken cancellationToken = default
+    ) => new DraftRunner(tenant, name, source, context, cancellationToken).RunTestsAsync();
+
+    public async Task<DeploymentPlan> PlanAsync(
+        ProgramSource source,
+        DeployOptions? options = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        var client = new IridiumClient(tenant, context);
+        ProgramImage image = (
+            await client.CompileAsync(name, source, options, cancellationToken).ConfigureAwait(false)
+        ).GetImage();
+        Deployer deployer = await OpenAsync(options, cancellationToken).ConfigureAwait(false);
+        Candidate candidate = await deployer.PrepareAsync(image).ConfigureAwait(false);
+        return await deployer.PlanAsync(candidate).ConfigureAwait(false);
+    }
+
+    public async Task<DeploymentPlan> PlanRollbackAsync(
+        DeployOptions? options = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        Deployer deployer = await OpenAsync(options, cancellationToken).ConfigureAwait(false);
+        Candidate candidate = await deployer.PrepareRollbackAsync().ConfigureAwait(false);
+        return await deployer.PlanAsync(candidate).ConfigureAwait(false);
+    }
+
+    public async Task<Deployment> RollbackAsync(
+        DeployOptions? options = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        Deployer deployer = await OpenAsync(options, cancellationToken).ConfigureAwait(false);
+        Candidate candidate = await deployer.PrepareRollbackAsync().ConfigureAwait(false);
+        return await deployer.DeployAsync(candidate).ConfigureAwait(false);
+    }
+
+    public async Task<Deployment> PromoteAsync(CancellationToken cancellationToken = default)
+    {
+        Deployer deployer = await OpenAsync(options: null, cancellationToken).ConfigureAwait(false);
+        Rollout current = await deployer.ReadAsync().ConfigureAwait(false);
+        return await deployer.SetCanaryAsync(current.Latest, percent: null).ConfigureAwait(false);
+    }
+
+    /// <summary>
+    /// Upgrades the instances that are behind, activating the passivated ones. Instances that rejected the version try
+    /// it again. It starts a job, as <see cref="StartUpgradeAsync"/> does, and waits for it.
+    /// </summary>
+    /// <param name="instancesPerSecond">The most instances to activate in a second.</param>
+    /// <param name="cancellationToken">Cancels the wait. The job continues.</param>
+    /// <exception cref="JobException">The job has not reached all instances.</exception>
+    /// <exception cref="TenantSuspendedException">The tenant is suspended.</exception>
+    public async Task<UpgradeSummary> UpgradeAsync(
+        int instancesPerSecond = 100,
+        CancellationToken cancellationToken = default
+    )
+    {
+        JobDescription job = await StartUpgradeAsync(instancesPerSecond, cancellationToken).ConfigureAwait(false);
+        job = await new IridiumJobs(tenant, context)
+            .WaitAsync(job.Id, progress: null, cancellationToken)
+            .ConfigureAwait(false);
+        return UpgradeSummary.Of(job);
+    }
+
+    public async Task<JobDescription> StartUpgradeAsync(
+        int instancesPerSecond = 100,
+        CancellationToken cancellationToken = default
+    )
+    {
+        IridiumJobs.ValidateRate(instancesPerSecond, nameof(instancesPerSecond));
+        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        CallAdmission.Check(await node.Tenants.GetAsync(tenant).ConfigureAwait(false));
+        Deployer deployer = await OpenAsync(options: null, cancellationToken).ConfigureAwait(false);
+        DeploymentRecord latest = (await deployer.ReadAsync().ConfigureAwait(false)).Latest;
+        // Active instances that try again need the watches that they have now.
+        await deployer.AnnounceAsync().ConfigureAwait(false);
+        if (node.Session is { IsStandalone: true, HasLease: false })
+            await node.Session.DemandAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
+        IReadOnlyList<VersionUsage> versions = await store
+            .Deployments.CountInstancesAsync(tenant, name, 0)
+            .ConfigureAwait(false);
+        long behind = versions.Where(used => used.Version < latest.Version).Sum(used => used.Instances);
+        long id = node.Environment.NewAscendingId();
+        JobRecord job = JobRecord.New(id, JobAction.Upgrade, tenant, name, instancesPerSecond, behind, node.Clock.Now);
+        string goal = $"version {latest.Version} for {latest.Canary?.Percent ?? 100} %";
+        int? maxJobs = node.Tenants[tenant].Limits.MaxConcurrentJobs;
+        JobRecord started = await store
+            .Jobs.StartAsync(job, goal, maxJobs)
+            .WaitAsync(cancellationToken)
+            .ConfigureAwait(false);
+        node.Routes.LocalJobs.Tell(new JobActor.ReadJobs(), ActorRefs.NoSender);
+        return started.Description;
+    }
+
+    public override string ToString() => name;
+
+    /// <summary>Has the tenant's worker for tools read something from a version's image.</summary>
+    private async Task<T> AskAsync<T>(
+        int? version,
+        Func<Blob, WorkerRequest> request,
+        CancellationToken cancellationToken
+    )
+        where T : WorkerResponse
+    {
+        NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
+        TenantTools tools = await node.ToolsOfAsync(tenant).ConfigureAwait(false);
+        return await tools.AskAsync<T>(PrepareAsync, cancellationToken).ConfigureAwait(false);
+
+        async Task<WorkerRequest> PrepareAsync() =>
+            request(await node.Session.ReadAsync(ReadImageAsync, cancellationToken).ConfigureAwait(false));
+
+        async Task<Blob> ReadImageAsync(ProgramStore store)
+        {
+            DeploymentRecord record = await RequireAsync(store, version).ConfigureAwait(false);
+            return await node.Catalog.GetImageAsync(tenant, record.Image.Hex).ConfigureAwait(false);
+        }
+    }
+
+    private Task<Deployer> OpenAsync(DeployOptions? options, CancellationToken cancellationToken) =>
+        Deployer.OpenAsync(tenant, name, options, context, cancellationToken);
+
+    /// <param name="version">Null for the latest.</param>
+    private async Task<DeploymentRecord> RequireAsync(ProgramStore store, int? version) =>
+        await store.Deployments.FindAsync(tenant, name, version).ConfigureAwait(false) ?? throw NotFound(version);
+
+    private ProgramNotFoundException NotFound(int? version) =>
+        new(
+            version is null
+                ? $"There is no deployment '{name}'."
+                : $"There is no version {version} of a deployment '{name}'."
+        );
+}

@@ -1,0 +1,76 @@
+using System.Text.Json;
+using Iridium.Actors.HostModules;
+using Iridium.Palladium;
+using Iridium.Palladium.Exchange;
+using Functions = System.Collections.Generic.Dictionary<string, Iridium.Palladium.Exchange.FunctionContract?>;
+
+namespace Iridium.Actors.Operations;
+
+/// <summary>The file in which an application states what it offers its programs.</summary>
+/// <remarks>A reader ignores the sections that it does not know, so adding one needs no new format.</remarks>
+internal sealed class HostContract
+{
+    private const int CurrentFormat = 1;
+
+    private static readonly JsonSerializerOptions Indented = new(FunctionContract.Json)
+    {
+        WriteIndented = true,
+        NewLine = "\n",
+    };
+
+    public required int Format { get; init; }
+
+    public required Functions Functions { get; init; }
+
+    /// <summary>What is supplied for some tenants. The file says nothing about that of the others.</summary>
+    public Dictionary<string, Functions?>? Tenants { get; init; }
+
+    /// <summary>The tools that every notebook has. Those of other providers are taken to stay as they are.</summary>
+    public ToolContract[]? Tools { get; init; }
+
+    /// <param name="tenants">All functions of some tenants, including those that every tenant has.</param>
+    public static HostContract Of(ClientContext application, params List<(string Name, HostFunctions Host)> tenants)
+    {
+        HostFunctions host = application.Host;
+        var supplied =
+            from tenant in tenants
+            let own = tenant.Host.Contracts.Where(function => host.Function(function.Name) is null)
+            select (tenant.Name, FunctionContract.InOrder(own));
+        return new HostContract
+        {
+            Format = CurrentFormat,
+            Functions = FunctionContract.InOrder(host.Contracts)!,
+            Tenants = tenants.Count == 0 ? null : FunctionContract.InOrder(supplied)!,
+            Tools = application.Tools.ListContracts() is [_, ..] tools ? tools : null,
+        };
+    }
+
+    /// <exception cref="ArgumentException">The text is not a contract that this release can read.</exception>
+    public static HostContract Parse(string contract)
+    {
+        string problem = "has a format that this release of Iridium does not know";
+        try
+        {
+            if (JsonSerializer.Deserialize<HostContract>(contract, Indented) is { Format: CurrentFormat } known)
+                return known;
+        }
+        catch (JsonException invalid)
+        {
+            problem = $"is invalid at {Palladium.Errors.Excerpt.Of(invalid.Path ?? "$")}";
+        }
+        throw new ArgumentException(
+            $"The contract {problem}. Use the file that the application writes with WriteHostContractAsync().",
+            nameof(contract)
+        );
+    }
+
+    /// <param name="function">A current or former name.</param>
+    public FunctionContract? Find(string tenant, string function) =>
+        Find(Functions, function) ?? Find(Tenants?.GetValueOrDefault(tenant) ?? [], function);
+
+    public string ToJson() => $"{JsonSerializer.Serialize(this, Indented)}\n";
+
+    private static FunctionContract? Find(Functions functions, string name) =>
+        functions.GetValueOrDefault(name)
+        ?? functions.Values.FirstOrDefault(one => one?.FormerNames?.Contains(name) == true);
+}

@@ -1,0 +1,558 @@
+using System.Runtime.CompilerServices;
+using Akka.Actor;
+using Google.Protobuf;
+using Iridium.Actors.Activations;
+using Iridium.Actors.Membership;
+using Iridium.Actors.Node;
+using Iridium.Actors.Protocol;
+using Iridium.Actors.Routing;
+using Iridium.Actors.Store;
+using Iridium.Actors.Tenants;
+using Iridium.Palladium;
+using Iridium.Palladium.Library.Modules.Programs;
+
+namespace Iridium.Actors.Operations;
+
+/// <inheritdoc cref="IIridiumAdmin"/>
+internal sealed class IridiumClient(string tenant, ClientContext context) : IIridiumAdmin
+{
+    private const int Page = 200;
+
+    public string Tenant => tenant;
+
+    public ClientContext Context => context;
+
+    /// <summary>The host functions of this node, whatever the tenant is granted.</summary>
+    public HostFunctions HostFunctions => context.Host;
+
+    public IridiumJobs Jobs => new(tenant, context);
+
+    IIridiumJobs IIridiumAdmin.Jobs => Jobs;
+
+    public IIridiumSecrets Secrets => new IridiumSecrets(tenant, context);
+
+    /// <summary>The limits of the whole cluster, whatever this client's tenant is.</summary>
+    public IridiumRateLimits RateLimits => new(context);
+
+    public IIridiumFailures Failures => new IridiumFailures(tenant, context);
+
+    public IIridiumPendingCalls PendingCalls => new IridiumPendingCalls(this, context);
+
+    public IIridiumNotebooks Notebooks => new IridiumNotebooks(this, context);
+
+    public RunLister Runs => new(tenant, context);
+
+    public IridiumClient ForTenant(string tenant)
+    {
+        Names.ValidateTenant(tenant, nameof(tenant));
+        return new IridiumClient(tenant, context);
+    }
+
+    public async Task<string> PublishAsync(IridiumEvent published, CancellationToken cancellationToken = default)
+    {
+        try
+        {
+            return await new IridiumEvents(tenant, context)
+                .PublishAsync(published, cancellationToken)
+                .ConfigureAwait(false);
+        }
+        catch (Exception error)
+        {
+            context.CountRejection(tenant, $"Event {published?.Type}", error);
+            throw;
+        }
+    }
+
+    public IAsyncEnumerable<WaitingEvent> ListEventsAsync(
+        EventQuery? query = null,
+        CancellationToken cancellationToken = default
+    ) => new IridiumEvents(tenant, context).ListAsync(query ?? new EventQuery(), cancellationToken);
+
+    public Task<long> DiscardEventsAsync(EventQuery query, CancellationToken cancellationToken = default) =>
+        new IridiumEvents(tenant, context).DiscardAsync(query, cancellationToken);
+
+    public async Task<IReadOnlyList<PythonModule>> GetStubsAsync(CancellationToken cancellationToken = default) =>
+        [.. (await GetGrantedAsync(new Grants(), cancellationToken).ConfigureAwait(false)).GetStubs()];
+
+    /// <summary>
+    /// Compiles Python against the tenant's host functions, in a worker of the tenant. A deploy does
+    /// this too.
+    /// </summary>
+    /// <param name="source">The program.</param>
+    /// <param name="cancellationToken">Cancels the compilation.</param>
+    /// <returns>The image or the errors. Invalid source causes no exception.</returns>
+    public Task<CompilationResult> CompileAsync(ProgramSource source, CancellationToken cancellationToken = default) =>
+        CompileAsync(source, new Grants(), cancellationToken);
+
+    /// <summary>Compiles a version of a deployment, with the grants that it will have.</summary>
+    public async Task<CompilationResult> CompileAsync(
+        string deployment,
+        ProgramSource source,
+        DeployOptions? options,
+        CancellationToken cancellationToken
+    )
+    {
+        options?.Grants?.Validate(nameof(options));
+        Grants? grants = options?.Grants;
+        try
+        {
+            grants ??= (await GetDeploymentAsync(deployment, cancellationToken).ConfigureAwait(false))?.Grants;
+        }
+        catch (StoreDamagedException)
+        {
+            // The deploy can replace what is damaged, and the node enforces the grants either way.
+        }
+        return await CompileAsync(source, grants ?? new Grants(), cancellationToken).ConfigureAwait(false);
+    }
+
+    public async Task<HostFunctions> GetGrantedAsync(Grants grants, CancellationToken cancellationToken)
+    {
+        NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
+        Tenant owner = await node.Tenants.GetAsync(tenant).ConfigureAwait(false);
+        return await node.Hosts.GetGrantedAsync(owner, grants).WaitAsync(cancellationToken).ConfigureAwait(false);
+    }
+
+    private async Task<CompilationResult> CompileAsync(
+        ProgramSource source,
+        Grants grants,
+        CancellationToken cancellationToken
+    )
+    {
+        ProgramSource.Validate(source);
+        NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
+        TenantTools tools = await node.ToolsOfAsync(tenant).ConfigureAwait(false);
+        HostFunctions host = await GetGrantedAsync(grants, cancellationToken).ConfigureAwait(false);
+        return await tools.CompileAsync(source, host, cancellationToken).ConfigureAwait(false);
+    }
+
+    public async Task<Deployment> DeployAsync(
+        string name,
+        ProgramSource source,
+        DeployOptions? options = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        Names.ValidateDeployment(name, nameof(name));
+        CompilationResult compiled = await CompileAsync(name, source, options, cancellationToken).ConfigureAwait(false);
+        Deployment deployed = await DeployAsync(name, compiled.GetImage(), options, null, cancellationToken)
+            .ConfigureAwait(false);
+        return deployed with { Warnings = compiled.Warnings };
+    }
+
+    public async Task<ProgramHandle> SpawnAsync(
+        ProgramSource source,
+        SpawnOptions? options = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        CompilationResult compiled = await CompileAsync(source, cancellationToken).ConfigureAwait(false);
+        return await SpawnAsync(compiled.GetImage(), options, cancellationToken).ConfigureAwait(false);
+    }
+
+    public async Task<Deployment?> GetDeploymentAsync(string name, CancellationToken cancellationToken = default)
+    {
+        Names.ValidateDeployment(name, nameof(name));
+        NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
+        return await node.Session.ReadAsync(ReadAsync, cancellationToken).ConfigureAwait(false);
+
+        async Task<Deployment?> ReadAsync(ProgramStore store) =>
+            await store.Deployments.FindAsync(tenant, name, version: null).ConfigureAwait(false) is { } record
+                ? await node.Catalog.DescribeAsync(record).ConfigureAwait(false)
+                : null;
+    }
+
+    public DeploymentHandle GetDeploymentHandle(string name)
+    {
+        Names.ValidateDeployment(name, nameof(name));
+        return new DeploymentHandle(tenant, name, context);
+    }
+
+    public async IAsyncEnumerable<Deployment> ListDeploymentsAsync(
+        [EnumeratorCancellation] CancellationToken cancellationToken = default
+    )
+    {
+        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        var records = Paging.ReadAllAsync<DeploymentRecord>(
+            Page,
+            last => store.Deployments.ListAsync(tenant, last?.Name, Page),
+            cancellationToken
+        );
+        await foreach (DeploymentRecord record in records.ConfigureAwait(false))
+            yield return await node.Catalog.DescribeAsync(record).ConfigureAwait(false);
+    }
+
+    public async Task<bool> DeleteDeploymentAsync(string name, CancellationToken cancellationToken = default)
+    {
+        JobDescription? job = await StartDeleteDeploymentAsync(name, null, cancellationToken).ConfigureAwait(false);
+        return await new IridiumJobs(tenant, context)
+            .WaitForDeletionAsync(job, cancellationToken)
+            .ConfigureAwait(false);
+    }
+
+    public async Task<JobDescription?> StartDeleteDeploymentAsync(
+        string name,
+        int? programsPerSecond = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        Names.ValidateDeployment(name, nameof(name));
+        IridiumJobs.ValidateRate(programsPerSecond, nameof(programsPerSecond));
+        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        // Once the deployment is gone its activations should stop at once, whether or not the caller still waits.
+        return await DeleteAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
+
+        async Task<JobDescription?> DeleteAsync()
+        {
+            int? maxJobs = (await node.Tenants.GetAsync(tenant).ConfigureAwait(false)).Limits.MaxConcurrentJobs;
+            JobRecord? job = await store
+                .DeletionJobs.DeleteDeploymentAsync(tenant, name, programsPerSecond, node.Clock.Now, maxJobs)
+                .ConfigureAwait(false);
+            if (job is not null)
+                await context.EvictAsync(tenant, new EvictDeleted(), CancellationToken.None).ConfigureAwait(false);
+            return job?.Description;
+        }
+    }
+
+    public ProgramHandle GetProgram(string deployment, string key = "") =>
+        new ProgramHandle(ProgramId.Create(tenant, deployment, key), context);
+
+    public ProgramHandle GetProgram(ProgramId id)
+    {
+        ArgumentNullException.ThrowIfNull(id);
+        return id.Tenant == tenant
+            ? new ProgramHandle(id, context)
+            : throw new ArgumentException(
+                $"The program belongs to tenant {id.Tenant}, and this client to {tenant}. Use ForTenant.",
+                nameof(id)
+            );
+    }
+
+    public T GetProxy<T>(string deployment, string key = "")
+        where T : class => ProgramProxy.Create<T>(GetProgram(deployment, key));
+
+    /// <summary>Starts a script from compiled Python or assembly.</summary>
+    public async Task<ProgramHandle> SpawnAsync(
+        ProgramImage image,
+        SpawnOptions? options = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        ArgumentNullException.ThrowIfNull(image);
+        ArgumentNullException.ThrowIfNull(image.File, nameof(image));
+        options ??= new SpawnOptions();
+        if (options.Node is not null)
+            NodeAlias.Validate(options.Node, nameof(options));
+        if (!Enum.IsDefined(options.Restart))
+            throw new ArgumentOutOfRangeException(nameof(options), "The restart policy is not defined.");
+        var settings = new Template
+        {
+            File = image.File,
+            Kind = (int)ProgramKind.Script,
+            Restart = (int)options.Restart,
+            IsInputClosed = options.IsInputClosed,
+            Arguments = { context.CheckStrings(options.Arguments, nameof(options)) },
+            Environment = { context.CheckStrings(options.Environment, nameof(options)) },
+        };
+        NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
+        if (options.Node is { } alias && node.Membership.View.Find(alias) is null)
+            throw new NodeUnavailableException($"There is no node {alias} in the cluster.");
+        if (options.Name is { } name)
+        {
+            ProgramHandle durable = GetProgram(name);
+            await DeployAsync(name, image, options: null, settings, cancellationToken).ConfigureAwait(false);
+            await durable.StartAsync(options.Node, cancellationToken).ConfigureAwait(false);
+            return durable;
+        }
+        context.CheckSize("The image is", image.Bytes.Length);
+        CallAdmission.Check(await node.Tenants.GetAsync(tenant).ConfigureAwait(false));
+        var host = new ProgramId(tenant, "", options.Node ?? node.Alias);
+        var spawn = new Spawn(settings.ToByteArray(), image.Bytes.ToArray());
+        var spawned = await context.RequestAsync<Spawned>(host, spawn, cancellationToken).ConfigureAwait(false);
+        return new ProgramHandle(spawned.Program, context);
+    }
+
+    /// <summary>Starts the VM behind an interactive prompt, on this node.</summary>
+    public async Task<InteractiveSession> OpenSessionAsync(CancellationToken cancellationToken = default)
+    {
+        NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
+        // The request is not cancelled, because the VM would be left without an owner.
+        var child = await node
+            .Routes.LocalNode.Ask<ActiveProgram>(
+                new NodeActor.OpenSession(tenant),
+                context.Options.Limits.CallTimeout,
+                CancellationToken.None
+            )
+            .ConfigureAwait(false);
+        return new InteractiveSession((IActorRef)child.Address, new ProgramHandle(child.Activation.Id, context));
+    }
+
+    public async Task<T> GetResultAsync<T>(CallId id, CancellationToken cancellationToken = default)
+    {
+        IResponse response = await RequestResultAsync(id, key => new GetResult(key, Waits: true), cancellationToken)
+            .ConfigureAwait(false);
+        return await context.ReadResultAsync<T>(tenant, response, cancellationToken).ConfigureAwait(false);
+    }
+
+    public async Task<bool> IsCompletedAsync(CallId id, CancellationToken cancellationToken = default) =>
+        await FindPendingAsync(id, cancellationToken).ConfigureAwait(false) is null;
+
+    /// <summary>Returns what is known about a call that has no result; null if it has one.</summary>
+    public async Task<Accepted?> FindPendingAsync(CallId id, CancellationToken cancellationToken) =>
+        await RequestResultAsync(id, key => new GetResult(key, Waits: false), cancellationToken)
+            .ConfigureAwait(false) switch
+        {
+            Accepted pending => pending,
+            Failed { Kind: FailureKind.Faulted, Type: "" } => new Accepted(),
+            Failed
+            {
+                Kind: FailureKind.CallNotFound or FailureKind.NodeUnavailable or FailureKind.StoreUnavailable
+            } failure => throw failure.ToException(),
+            _ => null,
+        };
+
+    public async Task<bool> CancelAsync(CallId id, CancellationToken cancellationToken = default) =>
+        await RequestResultAsync(id, key => new CancelCall(key), cancellationToken).ConfigureAwait(false) switch
+        {
+            Accepted or Failed { Type: CallResult.Cancelled } => true,
+            Returned
+            or Failed
+            {
+                Kind: FailureKind.Raised or FailureKind.Limit or FailureKind.MissingFunction or FailureKind.Ended
+            } => false,
+            Failed { Kind: FailureKind.Faulted, Type.Length: > 0 } => false,
+            var failure => throw ((Failed)failure).ToException(),
+        };
+
+    public IAsyncEnumerable<ProgramDescription> ListProgramsAsync(
+        ProgramQuery? query = null,
+        CancellationToken cancellationToken = default
+    ) =>
+        new ProgramLister(tenant, context).ListAsync(Validate(query), cancellationToken).Select(one => one.Description);
+
+    /// <summary>Finds the programs for which a Python expression is true. It needs no index.</summary>
+    /// <remarks>
+    /// The expression sees a program's variables as a query does. It runs on copies in the tenant's worker, so it
+    /// activates and changes nothing. A program for which it raises an exception does not match. The search proceeds
+    /// only as it is enumerated, and its last update says whether it has run out of its budget.
+    /// </remarks>
+    /// <param name="filter">The expression, such as <c>status == "placed" and cents &gt; 10000</c>.</param>
+    /// <param name="query">Selects the programs to examine, by indexes.</param>
+    /// <param name="options">The budget.</param>
+    /// <param name="cancellationToken">Cancels the search.</param>
+    /// <exception cref="Palladium.InvalidScriptException">The filter is not one valid expression.</exception>
+    /// <exception cref="TenantSuspendedException">The tenant is suspended.</exception>
+    public IAsyncEnumerable<SearchUpdate> SearchProgramsAsync(
+        string filter,
+        ProgramQuery? query = null,
+        SearchOptions? options = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        ProgramSearch.ValidateFilter(filter, nameof(filter));
+        options ??= new SearchOptions();
+        if (options.MaxFuel <= 0 || options.MaxBytes <= 0)
+            throw new ArgumentOutOfRangeException(nameof(options), "The fuel and the bytes must be above zero.");
+        if (options.Variables.Count > SearchOptions.MaxVariables || options.Variables.Any(name => name is null))
+            throw new ArgumentException(
+                $"A search can show up to {SearchOptions.MaxVariables} variables.",
+                nameof(options)
+            );
+        return new ProgramSearch(tenant, context, filter, options).RunAsync(Validate(query), cancellationToken);
+    }
+
+    public Task<long> CountProgramsAsync(ProgramQuery? query = null, CancellationToken cancellationToken = default) =>
+        new ProgramLister(tenant, context).CountAsync(Validate(query), cancellationToken);
+
+    /// <summary>Counts programs by their status, and by the line at which they wait. It activates nothing.</summary>
+    /// <param name="query">Filters, without a status.</param>
+    public Task<ProgramSummary> SummarizeProgramsAsync(
+        ProgramQuery? query = null,
+        CancellationToken cancellationToken = default
+    ) =>
+        query?.Status is null
+            ? new ProgramLister(tenant, context).SummarizeAsync(Validate(query), cancellationToken)
+            : throw new ArgumentException("A summary counts every status. Leave out that filter.", nameof(query));
+
+    public static ProgramQuery Validate(ProgramQuery? query)
+    {
+        query ??= new ProgramQuery();
+        if (query is { Version: not null, Deployment: null })
+            throw new ArgumentException("A filter by version needs a deployment.", nameof(query));
+        if (query is { HasRejectedUpgrade: true, Deployment: null })
+            throw new ArgumentException("A filter by rejected upgrades needs a deployment.", nameof(query));
+        if (query.Deployment is not null)
+            Names.ValidateDeployment(query.Deployment, nameof(query));
+        if ($"{query.NamePrefix}{query.After}".Any(char.IsControl))
+            throw new ArgumentException("Names do not contain control characters.", nameof(query));
+        if (!Enum.IsDefined(query.Order))
+            throw new ArgumentOutOfRangeException(nameof(query), "The order is not defined.");
+        if (query is { Order: not ProgramOrder.Name, After: not null } && query.ParseTimePosition() is null)
+            throw new ArgumentException(
+                "In an order by time, a list continues after a position that an earlier page has given, "
+                    + "not after a name.",
+                nameof(query)
+            );
+        if (query.Labels?.Count > ProgramLabels.MaxCount)
+            throw new ArgumentException($"A program has at most {ProgramLabels.MaxCount} labels.", nameof(query));
+        if (query.Labels?.Any(label => !ProgramLabels.IsKey(label.Key) || label.Value is null) == true)
+            throw new ArgumentException(
+                "A label has a value, and a name of 1 to 64 of A-Z a-z 0-9 . _ -",
+                nameof(query)
+            );
+        return query;
+    }
+
+    /// <summary>
+    /// Returns this tenant's calls, latencies and failures of the last few minutes, from each node that replies within
+    /// a second.
+    /// </summary>
+    public async Task<IReadOnlyList<NodeActivity>> GetActivityAsync(CancellationToken cancellationToken = default)
+    {
+        RecentActivity[] replies = await context
+            .GatherAsync<RecentActivity>(tenant, new GetActivity(), TimeSpan.FromSeconds(1), cancellationToken)
+            .ConfigureAwait(false);
+        return [.. replies.Select(recent => recent.Activity)];
+    }
+
+    /// <summary>Lists the unnamed scripts of all nodes, including those that ended recently.</summary>
+    public async Task<ScriptList> ListScriptsAsync(CancellationToken cancellationToken = default)
+    {
+        (Peer Node, IResponse? Response)[] responses = await context
+            .BroadcastAsync(tenant, new ListScripts(), cancellationToken)
+            .ConfigureAwait(false);
+        Array.Sort(responses, (one, other) => string.CompareOrdinal(one.Node.Profile.Alias, other.Node.Profile.Alias));
+        return new ScriptList(
+            [.. responses.SelectMany(one => (one.Response as Descriptions)?.Programs ?? [])],
+            [.. responses.Where(one => one.Response is null).Select(one => one.Node.Profile.Alias)]
+        );
+    }
+
+    public Task<ArchiveSummary> ExportAsync(
+        Stream destination,
+        ExportOptions? options = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        ArgumentNullException.ThrowIfNull(destination);
+        return new ArchiveClient(tenant, context).ExportAsync(destination, options ?? new(), cancellationToken);
+    }
+
+    public Task<ImportSummary> ImportAsync(
+        Stream archive,
+        IProgress<OperationProgress>? progress = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        ArgumentNullException.ThrowIfNull(archive);
+        return new ArchiveClient(tenant, context).ImportAsync(archive, progress, cancellationToken);
+    }
+
+    public Task<long> ResumeImportedAsync(
+        ResumeOptions? options = null,
+        CancellationToken cancellationToken = default
+    ) => new ArchiveClient(tenant, context).ResumeAsync(options ?? new(), cancellationToken);
+
+    IIridiumClient IIridiumClient.ForTenant(string tenant) => ForTenant(tenant);
+
+    IIridiumAdmin IIridiumAdmin.ForTenant(string tenant) => ForTenant(tenant);
+
+    IProgramHandle IIridiumClient.GetProgram(string deployment, string key) => GetProgram(deployment, key);
+
+    IProgramAdmin IIridiumAdmin.GetProgram(string deployment, string key) => GetProgram(deployment, key);
+
+    IProgramAdmin IIridiumAdmin.GetProgram(ProgramId id) => GetProgram(id);
+
+    IDeploymentHandle IIridiumAdmin.GetDeploymentHandle(string name) => GetDeploymentHandle(name);
+
+    async Task<IProgramAdmin> IIridiumAdmin.SpawnAsync(
+        ProgramSource source,
+        SpawnOptions? options,
+        CancellationToken cancellationToken
+    ) => await SpawnAsync(source, options, cancellationToken).ConfigureAwait(false);
+
+    private async Task<IResponse> RequestResultAsync(
+        CallId id,
+        Func<string, IRequest> requestFor,
+        CancellationToken cancellationToken
+    )
+    {
+        ArgumentNullException.ThrowIfNull(id);
+        NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
+        var program = new ProgramId(tenant, id.Program);
+        IRequest request = requestFor(id.Key);
+        // A stored result needs no activation, and is there even if the program cannot run.
+        IResponse? stored = await ReadStoredResultAsync(node, id, cancellationToken).ConfigureAwait(false);
+        long bytes = stored is not null && request is GetResult { Waits: true } ? ResultSize.Of(stored) : 0;
+        if (bytes >= ResultSize.Large)
+        {
+            using ByteWindow.Claim room = node.Tenants[tenant].Requests.Results.Ask(bytes);
+            if (!room.Granted.IsCompleted)
+            {
+                // It waits without the result, and without the turn that the reads of small results need too.
+                stored = null;
+                await room.Granted.WaitAsync(cancellationToken).ConfigureAwait(false);
+                stored = await ReadStoredResultAsync(node, id, cancellationToken).ConfigureAwait(false);
+            }
+        }
+        if (stored is not null)
+            return stored;
+        IResponse response = await node
+            .Transmitter.SendAsync(
+                new PendingRequest(program, request) { Window = node.Tenants[tenant].Requests.Results },
+                request is GetResult { Waits: true } ? Timeout.InfiniteTimeSpan : context.Options.Limits.CallTimeout,
+                cancellationToken
+            )
+            .ConfigureAwait(false);
+        return response is Failed { Kind: FailureKind.NotFound }
+            ? new Failed(FailureKind.CallNotFound, $"There is no such call: the program '{program}' does not exist.")
+            : response;
+    }
+
+    /// <remarks>A result can be large, so a tenant's reads take turns, and leave the store to others.</remarks>
+    private async Task<IResponse?> ReadStoredResultAsync(
+        NodeServices node,
+        CallId id,
+        CancellationToken cancellationToken
+    )
+    {
+        SemaphoreSlim reads = node.Tenants[tenant].ResultRead;
+        using var turn = await SemaphoreTurn.TakeAsync(reads, cancellationToken).ConfigureAwait(false);
+        try
+        {
+            return node.Session.ReachableStore is null
+                ? null
+                : await node.Session.ReadAsync(ReadAsync, cancellationToken).ConfigureAwait(false);
+        }
+        // The program's node has the result too, and may still reach the store.
+        catch (StoreUnavailableException)
+        {
+            return null;
+        }
+
+        async Task<IResponse?> ReadAsync(ProgramStore store)
+        {
+            if (await store.FindProgramAsync(new ProgramId(tenant, id.Program)).ConfigureAwait(false) is not { } record)
+                return null;
+            StoredResult? stored = await store
+                .Results.FindAsync(record.Instance, id.Key, node.Clock.Now)
+                .ConfigureAwait(false);
+            return stored is null ? null : CallResult.Parser.ParseFrom(stored.Data.Span).ToResponse();
+        }
+    }
+
+    /// <param name="script">The settings of a durable script; otherwise null.</param>
+    private async Task<Deployment> DeployAsync(
+        string name,
+        ProgramImage image,
+        DeployOptions? options,
+        Template? script,
+        CancellationToken cancellationToken
+    )
+    {
+        Deployer deployer = await Deployer
+            .OpenAsync(tenant, name, options, context, cancellationToken)
+            .ConfigureAwait(false);
+        Candidate candidate = await deployer.PrepareAsync(image, script).ConfigureAwait(false);
+        return await deployer.DeployAsync(candidate).ConfigureAwait(false);
+    }
+}

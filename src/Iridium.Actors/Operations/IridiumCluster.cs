@@ -1,0 +1,217 @@
+using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
+using Akka.Actor;
+using Iridium.Actors.Membership;
+using Iridium.Actors.Node;
+using Iridium.Actors.Protocol;
+using Iridium.Actors.Store;
+
+namespace Iridium.Actors.Operations;
+
+/// <inheritdoc cref="IIridiumCluster"/>
+internal sealed class IridiumCluster : IIridiumCluster
+{
+    private static readonly TimeSpan ReadinessInterval = TimeSpan.FromMilliseconds(10);
+
+    private readonly ClientContext _context;
+    private readonly Lazy<Task> _warmUp;
+    private readonly SemaphoreSlim _joining = new(1);
+
+    public IridiumCluster(ClientContext context)
+    {
+        _context = context;
+        _warmUp = new Lazy<Task>(() => Task.Run(() => WarmUp.RunAsync(context)));
+    }
+
+    public string Alias => _context.Node.Current?.Alias ?? _context.Options.Node.Alias;
+
+    public NodeStatus Status
+    {
+        get
+        {
+            if (_context.Node.Current is not { } node)
+                return new NodeStatus
+                {
+                    IsReady = false,
+                    Reason = "The node has not started.",
+                    ActivePrograms = 0,
+                    ReservedBytes = 0,
+                    BudgetBytes = 0,
+                };
+            // The warm-up starts with the first readiness check, so that a node which is never checked does not pay for
+            // it.
+            Task warmUp = _warmUp.Value;
+            string? reason = WhyNotReady(node) ?? (warmUp.IsCompleted ? null : "The node is warming up.");
+            return new NodeStatus
+            {
+                IsReady = reason is null,
+                Reason = reason,
+                ActivePrograms = node.Memory.Programs,
+                ReservedBytes = node.Memory.UsedBytes,
+                BudgetBytes = node.Memory.BudgetBytes,
+                Workers = node.Workers.Describe(),
+                Unconfined = node.Workers.LatestReport?.Unconfined,
+                Warning = node.Warning,
+            };
+        }
+    }
+
+    /// <summary>Returns why a node cannot serve calls; null if it can.</summary>
+    public static string? WhyNotReady(NodeServices node)
+    {
+        StoreSession session = node.Session;
+        ClusterView view = node.Membership.View;
+        if (node.HasStopped || view.Self.IsLeaving)
+            return "The node is shutting down.";
+        if (view.AliasHolder is { } holder)
+            return $"The alias {node.Alias} is taken by {holder}.";
+        if (!session.IsStandalone && !view.IsUp && !(view.IsMember && session.HasLease))
+        {
+            string? reason = node.Membership.JoinProblem ?? (session.IsConfigured ? session.Problem : null);
+            return $"The node has not joined its cluster yet. {reason}".TrimEnd();
+        }
+        if (node.Workers.StartProblem is { } failure)
+            return $"The node cannot start workers. The latest one has ended, because {failure.TrimEnd('.')}.";
+        if (!session.IsConfigured)
+            return null;
+        if ((session.Problem ?? session.Status.WriteProblem) is { } problem)
+            return problem;
+        bool awaitsLease = !session.HasLease && (!session.IsStandalone || session.Status.IsDemanded);
+        if (session.Store is null || awaitsLease)
+            return "The node is opening its store.";
+        return session.HasLease && !view.Self.Profile.AcceptsNamedPrograms ? "The node is drained." : null;
+    }
+
+    public async Task WaitUntilReadyAsync(CancellationToken cancellationToken = default)
+    {
+        NodeServices node = await _context.Node.Started.WaitAsync(cancellationToken).ConfigureAwait(false);
+        // Readiness depends on several components, and a short poll is simpler than a notification from each.
+        while (!Status.IsReady)
+        {
+            if (node.HasStopped)
+                throw new NodeUnavailableException("This node has shut down.");
+            await Task.Delay(ReadinessInterval, node.Environment.Time, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    public async Task<ImmutableArray<ClusterMember>> GetMembersAsync(CancellationToken cancellationToken = default) =>
+        await (await _context.Node.GetAsync(cancellationToken).ConfigureAwait(false))
+            .Membership.GetMembersAsync(cancellationToken)
+            .ConfigureAwait(false);
+
+    /// <summary>
+    /// Subscribes to this node's events. The subscription starts when this method returns, before the enumeration does,
+    /// and begins with the conditions that currently hold. A subscriber that falls 1,000 events behind loses the
+    /// oldest.
+    /// </summary>
+    /// <param name="cancellationToken">Ends the subscription.</param>
+    public IAsyncEnumerable<NodeEvent> SubscribeAsync(CancellationToken cancellationToken = default) =>
+        _context.Node.Current?.Membership.SubscribeAsync(cancellationToken)
+        ?? SubscribeWhenStartedAsync(cancellationToken);
+
+    /// <summary>
+    /// Forms a cluster of one. If a running cluster uses this node's store, the node joins that cluster instead.
+    /// Durable programs are passivated first.
+    /// </summary>
+    /// <exception cref="JoinFailedException">
+    /// The node has no cluster endpoint, or cannot join the cluster that uses its store.
+    /// </exception>
+    public Task<JoinResult> StartClusterAsync(CancellationToken cancellationToken = default) =>
+        EnterClusterAsync(
+            node => new ClusterStarter(node, _context.Options.Node.JoinTimeout).StartAsync(cancellationToken),
+            cancellationToken
+        );
+
+    /// <summary>
+    /// Joins another node's cluster, after a Hello/HelloAck handshake. Durable programs are passivated first.
+    /// </summary>
+    /// <param name="host">A host name or address of any member.</param>
+    /// <param name="port">That member's cluster port.</param>
+    /// <exception cref="JoinFailedException">The node did not join. It can try again.</exception>
+    public Task<JoinResult> JoinAsync(string host, int port, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(host);
+        return EnterClusterAsync(node => node.Membership.JoinAsync(host, port, cancellationToken), cancellationToken);
+    }
+
+    public async Task DrainAsync(string node, CancellationToken cancellationToken = default)
+    {
+        NodeAlias.Validate(node, nameof(node));
+        ClusterView view = (await _context.Node.GetAsync(cancellationToken).ConfigureAwait(false)).Membership.View;
+        bool hasSuccessor = view.Hosts.Any(peer => peer.Profile.Alias != node);
+        if (view.Find(node) is not null && !hasSuccessor)
+            throw new NodeUnavailableException($"No other node can take the programs of {node}.");
+        await _context
+            .RequestAsync<IResponse>(new ProgramId(ProgramId.DefaultTenant, "", node), new Drain(), cancellationToken)
+            .ConfigureAwait(false);
+    }
+
+    /// <summary>Checks the store's checksums, gaps, references and usage, while programs keep running.</summary>
+    /// <param name="options">What to check and whether to repair; <see langword="null"/> to check everything.</param>
+    /// <param name="cancellationToken">Cancels the verification. Repairs that have been made remain.</param>
+    /// <exception cref="ProgramNotFoundException">There is no such tenant.</exception>
+    /// <exception cref="StoreUnavailableException">The store cannot be reached.</exception>
+    public async Task<StoreVerification> VerifyStoreAsync(
+        VerifyOptions? options = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        (_, ProgramStore store) = await _context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        return await new StoreVerifier(store.Database, options ?? new VerifyOptions(), cancellationToken)
+            .RunAsync()
+            .ConfigureAwait(false);
+    }
+
+    /// <exception cref="ArgumentException">The text is not a contract.</exception>
+    public async Task<HostContractReport> CheckHostContractAsync(
+        string contract,
+        CancellationToken cancellationToken = default
+    )
+    {
+        var parsed = HostContract.Parse(contract);
+        (NodeServices node, _) = await _context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        return await new ContractCheck(_context, node, parsed).RunAsync(cancellationToken).ConfigureAwait(false);
+    }
+
+    private async IAsyncEnumerable<NodeEvent> SubscribeWhenStartedAsync(
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
+    {
+        NodeServices node = await _context.Node.Started.WaitAsync(cancellationToken).ConfigureAwait(false);
+        await foreach (NodeEvent happened in node.Membership.SubscribeAsync(cancellationToken).ConfigureAwait(false))
+            yield return happened;
+    }
+
+    /// <summary>
+    /// A node that has run on its own first hands its programs and its lease back to the store, which the cluster may
+    /// share.
+    /// </summary>
+    private async Task<JoinResult> EnterClusterAsync(
+        Func<NodeServices, Task<JoinResult>> enter,
+        CancellationToken cancellationToken
+    )
+    {
+        NodeServices node = await _context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
+        if (!await _joining.WaitAsync(0, cancellationToken).ConfigureAwait(false))
+            throw new JoinFailedException(JoinFailure.Busy, node.Alias);
+        bool wasStandalone = node.Membership.HasClustering && node.Session.IsStandalone;
+        try
+        {
+            if (wasStandalone)
+            {
+                var vacate = new NodeActor.Vacate(IsStopping: false);
+                await node
+                    .Routes.LocalNode.Ask<IResponse>(vacate, Timeout.InfiniteTimeSpan, cancellationToken)
+                    .ConfigureAwait(false);
+                await node.Session.SuspendAsync().ConfigureAwait(false);
+            }
+            return await enter(node).ConfigureAwait(false);
+        }
+        finally
+        {
+            if (wasStandalone)
+                await node.Session.ResumeAsync().ConfigureAwait(false);
+            _joining.Release();
+        }
+    }
+}

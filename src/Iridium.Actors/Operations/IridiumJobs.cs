@@ -1,0 +1,158 @@
+using System.Runtime.CompilerServices;
+using Iridium.Actors.Node;
+using Iridium.Actors.Store;
+
+namespace Iridium.Actors.Operations;
+
+/// <inheritdoc cref="IIridiumJobs"/>
+/// <param name="owner">The <see cref="JobRecord.Owner"/> of the jobs that it sees.</param>
+internal sealed class IridiumJobs(string? owner, ClientContext context) : IIridiumJobs
+{
+    private const int OutcomePage = 500;
+
+    private static readonly TimeSpan MinPoll = TimeSpan.FromMilliseconds(5);
+    private static readonly TimeSpan MaxPoll = TimeSpan.FromMilliseconds(200);
+
+    public static void ValidateRate(int? rate, string parameter)
+    {
+        if (rate <= 0)
+            throw new ArgumentOutOfRangeException(parameter, "A job's rate must be at least one program a second.");
+    }
+
+    public Task<JobDescription> StartAsync(Batch batch, CancellationToken cancellationToken = default) =>
+        Starter(cancellationToken).StartAsync(batch);
+
+    /// <summary>
+    /// Counts the programs that a batch would act on, and changes nothing. The fuel that it uses is charged to the
+    /// tenant.
+    /// </summary>
+    /// <param name="batch">The action and the filter.</param>
+    /// <param name="dryRun">Whether to also try a call or a retry on copies of the programs.</param>
+    /// <param name="cancellationToken">Cancels the preview.</param>
+    /// <exception cref="ArgumentException">The batch is incomplete or contradictory.</exception>
+    /// <exception cref="Palladium.InvalidScriptException"><see cref="Batch.Where"/> has errors.</exception>
+    /// <exception cref="ProgramNotFoundException">There is no such deployment.</exception>
+    public Task<BatchPreview> PreviewAsync(
+        Batch batch,
+        bool dryRun = false,
+        CancellationToken cancellationToken = default
+    ) => Starter(cancellationToken).PreviewAsync(batch, dryRun);
+
+    public async IAsyncEnumerable<JobOutcome> ListOutcomesAsync(
+        string id,
+        JobOutcomeStatus? status = null,
+        string? after = null,
+        [EnumeratorCancellation] CancellationToken cancellationToken = default
+    )
+    {
+        if (status is { } wanted && !Enum.IsDefined(wanted))
+            throw new ArgumentOutOfRangeException(nameof(status), "The status is not defined.");
+        if (after?.Any(char.IsControl) == true)
+            throw new ArgumentException("Names do not contain control characters.", nameof(after));
+        JobRecord job = await FindAsync(id, cancellationToken).ConfigureAwait(false) ?? throw NotFound(id);
+        (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        var outcomes = Paging.ReadAllAsync<JobOutcome>(
+            OutcomePage,
+            last => store.Batches.ListOutcomesAsync(job, status, last?.Program ?? after ?? "", OutcomePage),
+            cancellationToken
+        );
+        await foreach (JobOutcome outcome in outcomes.ConfigureAwait(false))
+            yield return outcome;
+    }
+
+    public async Task<IReadOnlyList<JobDescription>> ListAsync(CancellationToken cancellationToken = default)
+    {
+        (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        IReadOnlyList<JobRecord> jobs = await store
+            .Jobs.ListAsync(owner)
+            .WaitAsync(cancellationToken)
+            .ConfigureAwait(false);
+        return [.. jobs.Select(job => job.Description)];
+    }
+
+    public async Task<JobDescription?> GetAsync(string id, CancellationToken cancellationToken = default) =>
+        (await FindAsync(id, cancellationToken).ConfigureAwait(false))?.Description;
+
+    public async Task<JobDescription> WaitAsync(
+        string id,
+        IProgress<JobDescription>? progress = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        JobDescription? reported = null;
+        for (TimeSpan poll = MinPoll; ; poll = poll < MaxPoll ? poll * 1.5 : poll)
+        {
+            JobDescription job = await GetAsync(id, cancellationToken).ConfigureAwait(false) ?? throw NotFound(id);
+            if (job != reported)
+                progress?.Report(job);
+            if (job.Status != JobStatus.Running)
+                return job;
+            reported = job;
+            await Task.Delay(poll, context.Time, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    public async Task<JobDescription> SetRateAsync(
+        string id,
+        int? programsPerSecond,
+        CancellationToken cancellationToken = default
+    )
+    {
+        ValidateRate(programsPerSecond, nameof(programsPerSecond));
+        JobRecord job = await FindAsync(id, cancellationToken).ConfigureAwait(false) ?? throw NotFound(id);
+        (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        await store.Jobs.SetRateAsync(job, programsPerSecond).WaitAsync(cancellationToken).ConfigureAwait(false);
+        return await GetAsync(id, cancellationToken).ConfigureAwait(false) ?? throw NotFound(id);
+    }
+
+    public async Task<bool> CancelAsync(string id, CancellationToken cancellationToken = default)
+    {
+        JobRecord job = await FindAsync(id, cancellationToken).ConfigureAwait(false) ?? throw NotFound(id);
+        if (job is { IsDeletion: true, Description.Status: JobStatus.Running })
+            throw new JobException(
+                $"Job {id} is a deletion, which cannot be cancelled. It took effect when it was started, and only "
+                    + $"removes the data now."
+            );
+        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        await store
+            .Jobs.EndAsync(job, JobStatus.Cancelled, error: null, node.Clock.Now)
+            .WaitAsync(cancellationToken)
+            .ConfigureAwait(false);
+        return await GetAsync(id, cancellationToken).ConfigureAwait(false) is { Status: JobStatus.Cancelled };
+    }
+
+    /// <summary>Waits until a deletion has ended, or the deletion of its tenant has taken it over.</summary>
+    /// <returns>Whether there was a job.</returns>
+    public async Task<bool> WaitForDeletionAsync(JobDescription? job, CancellationToken cancellationToken)
+    {
+        if (job is null)
+            return false;
+        try
+        {
+            await WaitAsync(job.Id, progress: null, cancellationToken).ConfigureAwait(false);
+        }
+        catch (JobNotFoundException)
+        {
+            // The tenant's jobs were deleted with it.
+        }
+        return true;
+    }
+
+    private BatchStarter Starter(CancellationToken cancellationToken) =>
+        owner is null
+            ? throw new InvalidOperationException("A batch belongs to a tenant. Use IridiumClient.Jobs.")
+            : new BatchStarter(owner, context, cancellationToken);
+
+    private static JobNotFoundException NotFound(string id) =>
+        new($"There is no job '{id}'. A job is kept for a limited time after it has ended, and not beyond its tenant.");
+
+    private async Task<JobRecord?> FindAsync(string id, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(id);
+        (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        if (JobRecord.ParseId(id) is not { } number)
+            return null;
+        JobRecord? job = await store.Jobs.FindAsync(number).WaitAsync(cancellationToken).ConfigureAwait(false);
+        return job?.Owner == owner ? job : null;
+    }
+}

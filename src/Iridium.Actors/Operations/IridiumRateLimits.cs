@@ -1,0 +1,94 @@
+using Iridium.Actors.Membership;
+using Iridium.Actors.Node;
+using Iridium.Actors.Protocol;
+using Iridium.Actors.RateLimits;
+using Iridium.Actors.Store;
+
+namespace Iridium.Actors.Operations;
+
+/// <param name="Running">Null if the keeper has not replied.</param>
+/// <param name="Node">The alias of the keeper; null if it has not replied.</param>
+/// <param name="Tenants">The tenants that have values of their own, or calls that wait in the store.</param>
+internal sealed record RateLimitDescription(
+    string Name,
+    double? PerSecond,
+    int? Concurrency,
+    TenantRateLimit? PerTenant,
+    IReadOnlyList<string> Hosts,
+    int? Running,
+    long Waiting,
+    DateTimeOffset? PausedUntil,
+    string? Node,
+    IReadOnlyList<TenantRateLimitDescription> Tenants
+);
+
+/// <param name="Own">What replaces <see cref="RateLimit.PerTenant"/> for the tenant; null if nothing does.</param>
+internal sealed record TenantRateLimitDescription(string Tenant, TenantRateLimit? Own, long Waiting);
+
+/// <summary>What operators do with rate limits.</summary>
+internal sealed class IridiumRateLimits(ClientContext context)
+{
+    /// <summary>Lists the limits, ordered by name.</summary>
+    public async Task<RateLimitDescription[]> ListAsync(CancellationToken cancellationToken = default)
+    {
+        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        (Peer Node, IResponse? Response)[] responses = await RefreshAsync(cancellationToken).ConfigureAwait(false);
+        (Peer? keeper, IResponse? states) = responses.FirstOrDefault(one => one.Response is LimitStates);
+        IReadOnlyList<WaitingCount> counts = await store.RateLimits.CountWaitingAsync().ConfigureAwait(false);
+        RateLimitRules rules = node.Permits.Catalog.Current;
+        return [.. rules.Names.Order(StringComparer.Ordinal).Select(Describe)];
+
+        RateLimitDescription Describe(string name)
+        {
+            RateLimit limit = rules.Find(name)!;
+            LimitState? state = (states as LimitStates)?.Limits.FirstOrDefault(one => one.Name == name);
+            var waiting = counts.Where(one => one.Limit == name).ToDictionary(one => one.Tenant, one => one.Calls);
+            IEnumerable<string?> own = rules.Rows.Where(row => row.Key.Name == name).Select(row => row.Key.Tenant);
+            return new RateLimitDescription(
+                name,
+                limit.PerSecond,
+                limit.Concurrency,
+                limit.PerTenant,
+                limit.Hosts,
+                keeper is null ? null : state?.Running ?? 0,
+                waiting.Values.Sum() + (state?.InLine ?? 0),
+                state?.PausedFor > TimeSpan.Zero ? node.Clock.Now + state.PausedFor : null,
+                keeper?.Profile.Alias,
+                [
+                    .. from tenant in own.OfType<string>().Union(waiting.Keys).Order(StringComparer.Ordinal)
+                    let values = rules.Find(name, tenant)
+                    select new TenantRateLimitDescription(
+                        tenant,
+                        values is null
+                            ? null
+                            : new() { PerSecond = values.PerSecond, Concurrency = values.Concurrency },
+                        waiting.GetValueOrDefault(tenant)
+                    ),
+                ]
+            );
+        }
+    }
+
+    /// <summary>Replaces a limit, or one tenant's values. A silent node learns that with its lease.</summary>
+    /// <param name="limit">Null to delete what an operator has set. The application's values then apply again.</param>
+    /// <returns>Whether an operator had set it before.</returns>
+    public async Task<bool> SetAsync(
+        string name,
+        string? tenant,
+        RateLimit? limit,
+        CancellationToken cancellationToken = default
+    )
+    {
+        (limit ?? new RateLimit()).Validate(name);
+        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        bool isGone = tenant is null && limit is null && node.Permits.Catalog.Declared.Find(name) is null;
+        bool existed = await store
+            .RateLimits.SetAsync(name, tenant, limit, deletesTenants: isGone)
+            .ConfigureAwait(false);
+        await RefreshAsync(cancellationToken).ConfigureAwait(false);
+        return existed;
+    }
+
+    private Task<(Peer Node, IResponse? Response)[]> RefreshAsync(CancellationToken cancellationToken) =>
+        context.BroadcastAsync(ProgramId.DefaultTenant, new RefreshLimits(), cancellationToken);
+}

@@ -1,0 +1,44 @@
+using Iridium.Actors.HostModules;
+using Iridium.Actors.Node;
+using Iridium.Actors.Store;
+using Iridium.Actors.Tenants;
+
+namespace Iridium.Actors.Operations;
+
+/// <inheritdoc cref="IIridiumSecrets"/>
+internal sealed class IridiumSecrets(string tenant, ClientContext context) : IIridiumSecrets
+{
+    public async Task SetAsync(string name, string value, SecretUse use, CancellationToken cancellationToken = default)
+    {
+        Names.ValidateLabel(name, nameof(name), "A secret's name");
+        ArgumentNullException.ThrowIfNull(value);
+        ArgumentNullException.ThrowIfNull(use);
+        SecretRules.Validate(value, use);
+        var keys = SecretKeys.Require(context.Options.Secrets);
+        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        Tenant owner = await node.Tenants.GetAsync(tenant).ConfigureAwait(false);
+        if (owner.SharesWorker)
+            throw SecretTable.SharedWorker(tenant);
+        StoredSecret secret = keys.Encrypt(
+            new StoredSecret(tenant, name, use.Host, use.ToStored(), node.Clock.Now),
+            value
+        );
+        await store
+            .Secrets.SetAsync(secret, owner.Limits.MaxStoredBytes)
+            .WaitAsync(cancellationToken)
+            .ConfigureAwait(false);
+    }
+
+    public async Task<IReadOnlyList<SecretDescription>> ListAsync(CancellationToken cancellationToken = default)
+    {
+        (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        return await store.Secrets.ListAsync(tenant).WaitAsync(cancellationToken).ConfigureAwait(false);
+    }
+
+    public async Task<bool> DeleteAsync(string name, CancellationToken cancellationToken = default)
+    {
+        Names.ValidateLabel(name, nameof(name), "A secret's name");
+        (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        return await store.Secrets.DeleteAsync(tenant, name).WaitAsync(cancellationToken).ConfigureAwait(false);
+    }
+}

@@ -1,0 +1,238 @@
+using System.Runtime.CompilerServices;
+using Iridium.Actors.Node;
+using Iridium.Actors.Protocol;
+using Iridium.Actors.Store;
+using Iridium.Actors.Tenants;
+
+namespace Iridium.Actors.Operations;
+
+/// <inheritdoc cref="IIridiumTenants"/>
+internal sealed class IridiumTenants(ClientContext context) : IIridiumTenants
+{
+    private const int Page = 200;
+
+    /// <summary>A chart should not wait long for a node that has failed.</summary>
+    private static readonly TimeSpan HistoryTimeout = TimeSpan.FromSeconds(1);
+
+    public IIridiumJobs Jobs => new IridiumJobs(owner: null, context);
+
+    public async Task<TenantDescription?> GetAsync(string tenant, CancellationToken cancellationToken = default)
+    {
+        Names.ValidateTenant(tenant, nameof(tenant));
+        (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        return await store.Tenants.FindAsync(tenant).WaitAsync(cancellationToken).ConfigureAwait(false) is { } stored
+            ? await WithLiveUsageAsync(stored, cancellationToken).ConfigureAwait(false)
+            : null;
+    }
+
+    public async Task<UsageHistory> GetUsageHistoryAsync(
+        string? tenant,
+        DateTimeOffset since,
+        TimeSpan interval,
+        CancellationToken cancellationToken = default
+    )
+    {
+        if (tenant is not null)
+            Names.ValidateTenant(tenant, nameof(tenant));
+        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        DateTimeOffset now = node.Clock.Now;
+        if (now - since > UsageHistory.Retention)
+            throw new ArgumentException($"Usage is kept for {UsageHistory.Retention.Days} days.", nameof(since));
+        long unit = now - since > UsageSamples.MinuteRetention ? TimeSpan.TicksPerHour : TimeSpan.TicksPerMinute;
+        if (interval <= TimeSpan.Zero || interval.Ticks % unit != 0)
+            throw new ArgumentException(
+                "The interval must be in whole minutes, and in whole hours if the period is longer than a day.",
+                nameof(interval)
+            );
+        if (tenant is not null)
+            await store.FailureInbox.DrainAsync(tenant).WaitAsync(cancellationToken).ConfigureAwait(false);
+        UsageHistory stored = await store
+            .Usage.ReadAsync(tenant, since < now ? since : now, interval, now)
+            .WaitAsync(cancellationToken)
+            .ConfigureAwait(false);
+        // What running programs have not committed yet belongs to the current interval.
+        Usage[] unrecorded = await Task.WhenAll(
+                stored.Tenants.Select(active => ReadUnrecordedAsync(active.Tenant, HistoryTimeout, cancellationToken))
+            )
+            .ConfigureAwait(false);
+        UsageInterval current = stored.Intervals[^1] with
+        {
+            Calls = stored.Intervals[^1].Calls + unrecorded.Sum(usage => usage.Calls),
+            Fuel = stored.Intervals[^1].Fuel + unrecorded.Sum(usage => usage.Fuel),
+        };
+        IEnumerable<TenantActivity> tenants = stored.Tenants.Zip(unrecorded, (active, usage) =>
+            active with
+            {
+                Calls = active.Calls + usage.Calls,
+                Fuel = active.Fuel + usage.Fuel,
+            }
+        );
+        return new UsageHistory
+        {
+            Intervals = [.. stored.Intervals[..^1], current],
+            Tenants = [.. UsageSamples.Rank(tenants)],
+        };
+    }
+
+    public async IAsyncEnumerable<TenantDescription> ListAsync(
+        [EnumeratorCancellation] CancellationToken cancellationToken = default
+    )
+    {
+        (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        await foreach (
+            var page in store.Tenants.ReadAllAsync(Page, cancellationToken).Chunk(Page).ConfigureAwait(false)
+        )
+        {
+            var described = Task.WhenAll(page.Select(stored => WithLiveUsageAsync(stored, cancellationToken)));
+            foreach (TenantDescription tenant in await described.ConfigureAwait(false))
+                yield return tenant;
+        }
+    }
+
+    public Task SetLimitsAsync(string tenant, TenantLimits limits, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(limits);
+        foreach (System.Reflection.PropertyInfo limit in typeof(TenantLimits).GetProperties())
+        {
+            if (limit.GetValue(limits) is long and <= 0 or int and <= 0)
+                throw new ArgumentException(
+                    $"{limit.Name} must be above zero, or null for its default. To stop a tenant, suspend it.",
+                    nameof(limits)
+                );
+        }
+        if (limits.MaxProgramMemoryBytes < MemoryBudget.BaseBytes || limits.MaxMemoryBytes < MemoryBudget.BaseBytes)
+            throw new ArgumentException(
+                $"A limit on memory must be at least {MemoryBudget.BaseBytes:N0} bytes.",
+                nameof(limits)
+            );
+        return UpdateAsync(tenant, new TenantChange { Limits = limits }, cancellationToken);
+    }
+
+    public Task SetGrantsAsync(string tenant, Grants grants, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(grants);
+        grants.Validate(nameof(grants));
+        return UpdateAsync(tenant, new TenantChange { Grants = grants }, cancellationToken);
+    }
+
+    public Task SetIsolationAsync(
+        string tenant,
+        TenantIsolation? isolation,
+        CancellationToken cancellationToken = default
+    ) => UpdateAsync(tenant, new TenantChange { SetsIsolation = true, Isolation = isolation }, cancellationToken);
+
+    public Task ReloadHostFunctionsAsync(string tenant, CancellationToken cancellationToken = default)
+    {
+        Names.ValidateTenant(tenant, nameof(tenant));
+        return context.AnnounceAsync(tenant, new RefreshTenant(), cancellationToken);
+    }
+
+    public async Task<SecretRotation> RotateSecretsAsync(CancellationToken cancellationToken = default)
+    {
+        SecretKeys.Require(context.Options.Secrets);
+        (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        var keys = new SecretKeys(context.Options.Secrets, await store.GetLinkKeyAsync().ConfigureAwait(false));
+        return await store.Secrets.RotateAsync(keys, cancellationToken).ConfigureAwait(false);
+    }
+
+    public Task RevokeLinksAsync(string tenant, CancellationToken cancellationToken = default) =>
+        UpdateAsync(tenant, new TenantChange { RevokesLinks = true }, cancellationToken);
+
+    public Task SuspendAsync(string tenant, CancellationToken cancellationToken = default) =>
+        UpdateAsync(tenant, new TenantChange { IsSuspended = true }, cancellationToken);
+
+    public Task UnsuspendAsync(string tenant, CancellationToken cancellationToken = default) =>
+        UpdateAsync(tenant, new TenantChange { IsSuspended = false }, cancellationToken);
+
+    public async Task<bool> DeleteAsync(string tenant, CancellationToken cancellationToken = default)
+    {
+        JobDescription? job = await StartDeleteAsync(tenant, null, cancellationToken).ConfigureAwait(false);
+        return await new IridiumJobs(owner: null, context)
+            .WaitForDeletionAsync(job, cancellationToken)
+            .ConfigureAwait(false);
+    }
+
+    public async Task<JobDescription?> StartDeleteAsync(
+        string tenant,
+        int? programsPerSecond = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        Names.ValidateTenant(tenant, nameof(tenant));
+        IridiumJobs.ValidateRate(programsPerSecond, nameof(programsPerSecond));
+        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        // Once the tenant is gone its activations should stop at once, whether or not the caller still waits.
+        return await DeleteAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
+
+        async Task<JobDescription?> DeleteAsync()
+        {
+            // Unnamed scripts are not in the store, so no other node could find them if this one failed afterwards.
+            if (await store.Tenants.FindAsync(tenant).ConfigureAwait(false) is not null)
+                await context.AnnounceAsync(tenant, new EvictScripts(), CancellationToken.None).ConfigureAwait(false);
+            JobRecord? job = await store
+                .DeletionJobs.DeleteTenantAsync(tenant, programsPerSecond, node.Clock.Now)
+                .ConfigureAwait(false);
+            if (job is null)
+                return null;
+            await Task.WhenAll(
+                    context.EvictAsync(tenant, new EvictDeleted(), CancellationToken.None),
+                    context.BroadcastAsync(tenant, new RefreshTenant(), CancellationToken.None)
+                )
+                .ConfigureAwait(false);
+            return job.Description;
+        }
+    }
+
+    private async Task UpdateAsync(string tenant, TenantChange change, CancellationToken cancellationToken)
+    {
+        Names.ValidateTenant(tenant, nameof(tenant));
+        (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        await store.Tenants.UpdateAsync(tenant, change).WaitAsync(cancellationToken).ConfigureAwait(false);
+        // A node that misses this reads the change with its lease.
+        await context
+            .BroadcastAsync(tenant, new RefreshTenant(), cancellationToken, _ => context.Options.Limits.CallTimeout)
+            .ConfigureAwait(false);
+    }
+
+    /// <remarks>
+    /// The store is read first, so work that is committed in between is missed by this reading rather than counted
+    /// twice.
+    /// </remarks>
+    private async Task<TenantDescription> WithLiveUsageAsync(
+        TenantDescription stored,
+        CancellationToken cancellationToken
+    )
+    {
+        Usage unrecorded = await ReadUnrecordedAsync(stored.Name, context.Options.Node.ListTimeout, cancellationToken)
+            .ConfigureAwait(false);
+        return stored with
+        {
+            EffectiveLimits = Tenant.EffectiveLimitsOf(stored.Name, stored.Limits, context.Options),
+            Requests = unrecorded.Requests!,
+            Usage = stored.Usage with
+            {
+                Calls = stored.Usage.Calls + unrecorded.Calls,
+                Fuel = stored.Usage.Fuel + unrecorded.Fuel,
+            },
+        };
+    }
+
+    private async Task<Usage> ReadUnrecordedAsync(string tenant, TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        Usage[] parts = await context
+            .GatherAsync<Usage>(tenant, new GetUsage(), timeout, cancellationToken)
+            .ConfigureAwait(false);
+        RequestUsage[] requests = [.. parts.Select(usage => usage.Requests).OfType<RequestUsage>()];
+        return new Usage(Calls: parts.Sum(usage => usage.Calls), Fuel: parts.Sum(usage => usage.Fuel))
+        {
+            Requests = new RequestUsage
+            {
+                Count = requests.Sum(usage => usage.Count),
+                Rejected = requests.Sum(usage => usage.Rejected),
+                CpuSeconds = requests.Sum(usage => usage.CpuSeconds),
+                StoreSeconds = requests.Sum(usage => usage.StoreSeconds),
+                BufferedBytes = requests.Sum(usage => usage.BufferedBytes),
+            },
+        };
+    }
+}

@@ -1,0 +1,116 @@
+using System.Security.Cryptography;
+using System.Text;
+using Iridium.Actors.Node;
+using Iridium.Actors.Store;
+
+namespace Iridium.Actors.Operations;
+
+/// <summary>
+/// Access tokens in the store. A secret is the prefix, the token's id, an underscore, and 256 random bits.
+/// </summary>
+/// <remarks>
+/// A secret cannot be guessed, so a fast hash without a salt protects it as well as a password hash would.
+/// </remarks>
+/// <param name="store">Null on a node without a store.</param>
+/// <param name="node">Null in a process without a node.</param>
+internal sealed class IridiumTokens(ProgramStore? store, TimeProvider time, NodeAccessor? node = null) : IIridiumTokens
+{
+    private const int IdLength = 16;
+    private const int KeyLength = 64;
+    private const int PageSize = 200;
+    private static readonly IridiumRoles AllRoles = Enum.GetValues<IridiumRoles>().Aggregate((all, one) => all | one);
+
+    public async Task<IssuedToken> CreateAsync(
+        string name,
+        IridiumRoles roles,
+        string? tenant = null,
+        TimeSpan? lifetime = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        Names.ValidateNonEmpty(name, nameof(name), "token's name");
+        if (tenant is not null)
+            Names.ValidateTenant(tenant, nameof(tenant));
+        if (roles == IridiumRoles.None || (roles & ~AllRoles) != 0)
+            throw new ArgumentException(
+                "A token needs at least one of the roles read, call, deploy, approve, operate and admin.",
+                nameof(roles)
+            );
+        if (lifetime <= TimeSpan.Zero)
+            throw new ArgumentException("A token's lifetime must be above zero.", nameof(lifetime));
+        if (store is null)
+            throw new StoreUnavailableException(
+                "Tokens are kept in the store, and this node has none. Call UseSqlite() or UsePostgreSql()."
+            );
+
+        string id = RandomNumberGenerator.GetHexString(IdLength, lowercase: true);
+        string secret =
+            $"{IssuedToken.SecretPrefix}{id}_{RandomNumberGenerator.GetHexString(KeyLength, lowercase: true)}";
+        DateTimeOffset now = time.GetUtcNow();
+        var token = new AccessToken
+        {
+            Id = id,
+            Name = name,
+            Roles = roles,
+            Tenant = tenant,
+            CreatedAt = now,
+            ExpiresAt = now + lifetime,
+            IsRevoked = false,
+        };
+        await store
+            .Tokens.AddAsync(new TokenRecord(token, Hash(secret)))
+            .WaitAsync(cancellationToken)
+            .ConfigureAwait(false);
+        return new IssuedToken(token, secret);
+    }
+
+    public async Task<AccessToken?> ValidateAsync(string secret, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(secret);
+        if (secret.Length != IssuedToken.SecretPrefix.Length + IdLength + 1 + KeyLength)
+            return null;
+        TokenRecord? record = await FindAsync(
+                secret.Substring(IssuedToken.SecretPrefix.Length, IdLength),
+                cancellationToken
+            )
+            .ConfigureAwait(false);
+        return
+            record is { Token: { IsRevoked: false } token }
+            && !(token.ExpiresAt <= time.GetUtcNow())
+            && CryptographicOperations.FixedTimeEquals(record.SecretHash, Hash(secret))
+            ? token
+            : null;
+    }
+
+    public IAsyncEnumerable<AccessToken> ListAsync(CancellationToken cancellationToken = default)
+    {
+        return store is null
+            ? AsyncEnumerable.Empty<AccessToken>()
+            : Paging.ReadAllAsync<TokenRecord>(PageSize, ReadAfter, cancellationToken).Select(record => record.Token);
+
+        Task<IReadOnlyList<TokenRecord>> ReadAfter(TokenRecord? last) =>
+            ReadAsync(one => one.Tokens.ListAsync(last?.Token.Id, PageSize), cancellationToken);
+    }
+
+    public async Task<bool> RevokeAsync(string id, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(id);
+        if (await FindAsync(id, cancellationToken).ConfigureAwait(false) is null)
+            return false;
+        await store!.Tokens.RevokeAsync(id).WaitAsync(cancellationToken).ConfigureAwait(false);
+        return true;
+    }
+
+    private async Task<TokenRecord?> FindAsync(string id, CancellationToken cancellationToken) =>
+        store is not null && id.All(char.IsAsciiHexDigitLower)
+            ? await ReadAsync(one => one.Tokens.FindAsync(id), cancellationToken).ConfigureAwait(false)
+            : null;
+
+    /// <summary>Tokens are also checked before the node has started and opened its store.</summary>
+    private Task<T> ReadAsync<T>(Func<ProgramStore, Task<T>> read, CancellationToken cancellationToken) =>
+        node?.Current is { Session.Store: not null } running
+            ? running.Session.ReadAsync(read, cancellationToken)
+            : read(store!).WaitAsync(cancellationToken);
+
+    private static byte[] Hash(string secret) => SHA256.HashData(Encoding.UTF8.GetBytes(secret));
+}

@@ -1,0 +1,87 @@
+using System.Security.Cryptography;
+using System.Text;
+using System.Text.Json;
+using Iridium.Actors.Node;
+using Iridium.Client.Http;
+
+namespace Iridium.Actors.Operations;
+
+/// <summary>Makes links for clients, and sends the calls of those who use them.</summary>
+internal sealed class LinkCalls(ClientContext context)
+{
+    /// <inheritdoc cref="Activations.LinkIssuer.IssueAsync"/>
+    public async Task<string> CreateAsync(
+        ProgramId id,
+        LinkRequest request,
+        TimeSpan? lifetime,
+        string? apiUrl,
+        CancellationToken cancellationToken
+    )
+    {
+        if (
+            request
+            is not ({ Function: not null, Expression: null } or { Function: null, Once: false, Arguments: null })
+        )
+            throw new ArgumentException("A link has either an expression, or a function with its arguments and once.");
+        if (request.Function is null && string.IsNullOrWhiteSpace(request.Expression))
+            throw new ArgumentException("A link needs an expression or a function.");
+        if (request.Arguments?.GetRawText() is [not ('{' or '['), ..])
+            throw new ArgumentException(
+                "The arguments must be an object of named ones or an array of positional ones."
+            );
+        var link = new LinkContent
+        {
+            Id = (ulong)context.Node.Environment.Random.NextInt64(),
+            Function = request.Function ?? "",
+            Arguments = Google.Protobuf.ByteString.CopyFromUtf8(request.Arguments?.GetRawText() ?? "[]"),
+            IsJson = true,
+            IsOnce = request.Once,
+            Expression = request.Expression ?? "",
+        };
+        NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
+        string url = await node.Links.IssueAsync(id, link, lifetime, apiUrl, cancellationToken).ConfigureAwait(false);
+        await RejectMistypedAsync(link, cancellationToken).ConfigureAwait(false);
+        return url;
+    }
+
+    /// <summary>Sends a link's call. All uses of a link for one use have the same idempotency key.</summary>
+    /// <param name="isForm">Whether the arguments are the fields of a form, which are all text.</param>
+    /// <param name="retryKey">The same in each repetition of one use; null if each request is a new use.</param>
+    /// <exception cref="IdempotencyKeyConflictException">The link has been used.</exception>
+    public Task<CallId> SendAsync(
+        LinkContent link,
+        JsonArguments arguments,
+        bool isForm,
+        string? retryKey,
+        CancellationToken cancellationToken
+    )
+    {
+        // Whoever has a link must not reach the keys of the program's other callers.
+        byte[]? retry = retryKey is null ? null : SHA256.HashData(Encoding.UTF8.GetBytes(retryKey));
+        string? key =
+            link.IsOnce ? $"link-{link.Id:x}"
+            : retry is not null ? $"link-{link.Id:x}-{Convert.ToHexStringLower(retry, 0, 16)}"
+            : null;
+        long nonce = retry is null
+            ? context.Node.Environment.Random.NextInt64()
+            : BitConverter.ToInt64(HMACSHA256.HashData(retry, arguments.Utf8));
+        var program = new ProgramHandle(link.ProgramId, context) { Link = link.ToUse(nonce, isForm) };
+        return program.SendAsync(link.Function, [arguments], new() { IdempotencyKey = key }, cancellationToken);
+    }
+
+    /// <summary>
+    /// Asks the instance, so that a mistake reaches the link's maker and not its user. An expression may raise any
+    /// other exception, because the state that it needs can come later.
+    /// </summary>
+    private async Task RejectMistypedAsync(LinkContent link, CancellationToken cancellationToken)
+    {
+        string probe = link.IsQuery ? link.Expression : $"globals()[{JsonSerializer.Serialize(link.Function)}] is None";
+        IResponse response = await new ProgramHandle(link.ProgramId, context)
+            .EvaluateAsync(new Query(probe), link.Instance, cancellationToken)
+            .ConfigureAwait(false);
+        if (link.IsQuery && response is Failed { Type: "SyntaxError" } invalid)
+            throw new ArgumentException($"The link's expression is invalid. {invalid.Message}");
+        if (!link.IsQuery && response is Failed { Type: "KeyError" })
+            throw new ArgumentException($"'{link.Program}' has no function {link.Function}(). Check its spelling.");
+    }
+}

@@ -1,0 +1,164 @@
+using System.Numerics;
+using Iridium.Actors.Node;
+using Iridium.Actors.Store;
+using Iridium.Actors.Tenants;
+
+namespace Iridium.Actors.Operations;
+
+/// <summary>
+/// Makes the plan of one version: it picks instances, copies them from the store or their nodes, and tries the upgrade
+/// on each.
+/// </summary>
+internal sealed class Planner(
+    string tenant,
+    ClientContext context,
+    NodeServices node,
+    ProgramStore store,
+    Candidate candidate,
+    DeployOptions options,
+    CancellationToken cancellationToken
+)
+{
+    /// <summary>The catalog rows of each version that a sample is drawn from.</summary>
+    private const int MaxCandidates = 5000;
+
+    /// <summary>
+    /// The heaps that a trial holds at once: the copy, the merged one, the upgraded one, and the replay's.
+    /// </summary>
+    private const int CopiesPerTrial = 4;
+
+    /// <summary>
+    /// A plan begins no further instance after this time, so that it replies before its request times out. The work for
+    /// one instance is bounded by its worker, so a busy node tries fewer instances, but never none.
+    /// </summary>
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(20);
+
+    private readonly TenantCopies _copies = new(tenant, context, () =>
+        new DeploymentRejectedException(
+            $"The plan for '{candidate.Template.Deployment}' got no memory for its copies, so nothing was deployed. "
+                + $"Raise the tenant's or the node's limit, or skip the plan."
+        )
+    )
+    {
+        DefersUsage = true,
+    };
+
+    private string Name => candidate.Template.Deployment;
+
+    public async Task<DeploymentPlan> RunAsync()
+    {
+        IReadOnlyList<VersionUsage> versions = await store
+            .Deployments.CountInstancesAsync(tenant, Name, 0)
+            .WaitAsync(cancellationToken)
+            .ConfigureAwait(false);
+        var plan = new PlanBuilder(candidate, versions.Sum(version => version.Instances));
+        long completed = 0;
+        long total = Math.Min(options.PlanInstances, plan.Instances);
+        RecordedLimits limits = (await node.Tenants.GetAsync(tenant).ConfigureAwait(false)).ProgramLimits;
+        DateTimeOffset deadline =
+            options.PlanInstances == int.MaxValue ? DateTimeOffset.MaxValue : node.Clock.Now + TimeLimit;
+        try
+        {
+            await foreach (ProgramRecord program in PickAsync(versions).ConfigureAwait(false))
+            {
+                try
+                {
+                    await TryAsync(program, plan).ConfigureAwait(false);
+                }
+                catch (Exception unreadable)
+                    when (unreadable
+                            is InvalidDataException
+                                or StoreDamagedException
+                                or ReplayDivergenceException
+                                or IridiumTimeoutException
+                    )
+                {
+                    plan.Skip(program.Id, unreadable.Message);
+                }
+                options.Progress?.Report(new OperationProgress(++completed, total));
+                // An endless top level or migration would take a call's fuel from every copy, only to say the same
+                // again.
+                if (plan.FuelOfRejections >= limits.CallFuel)
+                    break;
+                if (node.Clock.Now >= deadline)
+                {
+                    plan.Unreached = total - completed;
+                    break;
+                }
+            }
+            if (plan.Rejected == 0 && candidate.Template.ProgramKind == ProgramKind.Service)
+                plan.Add(await TryNewInstanceAsync(limits).ConfigureAwait(false));
+        }
+        finally
+        {
+            await _copies.RecordUsageAsync().ConfigureAwait(false);
+        }
+        return plan.Build();
+    }
+
+    /// <remarks>It reserves no memory, so that a deploy does not wait for the memory that programs hold.</remarks>
+    private Task<StartTried> TryNewInstanceAsync(RecordedLimits limits)
+    {
+        WorkerRequest request = new TryStart(
+            new(tenant, Name),
+            candidate.Code,
+            limits,
+            node.RuntimeOptions,
+            node.Clock.Now
+        );
+        return _copies.AskAsync<StartTried>(bytes: null, _ => Task.FromResult(request), cancellationToken);
+    }
+
+    /// <summary>A canary is planned for all keys, because its promotion has no plan of its own.</summary>
+    private IAsyncEnumerable<ProgramRecord> PickAsync(IReadOnlyList<VersionUsage> versions)
+    {
+        var query = new ProgramQuery { Deployment = Name };
+        IAsyncEnumerable<ProgramRecord> Read(int? version) =>
+            store
+                .Catalog.ReadAllAsync(tenant, query with { Version = version }, cancellationToken)
+                .Where(program => !program.State.Status.IsFinal);
+
+        if (options.PlanInstances >= versions.Sum(version => version.Instances))
+            return Read(null);
+        // Instances that differ in their code, their status, their timers or their amount of use take turns, so that
+        // rare kinds are tried too.
+        return versions
+            .ToAsyncEnumerable()
+            .SelectMany(version => Read(version.Version).Take(Math.Max(MaxCandidates, options.PlanInstances)))
+            .GroupBy(program =>
+                (
+                    program.Origin.Template,
+                    program.State.Status,
+                    program.State.WakeAt is null,
+                    program.State.HeldVersion,
+                    BitOperations.Log2((ulong)program.State.Fuel)
+                )
+            )
+            .SelectMany(kind => kind.Shuffle().Index())
+            .OrderBy(one => one.Index)
+            .Take(options.PlanInstances)
+            .Select(one => one.Item);
+    }
+
+    private async Task TryAsync(ProgramRecord program, PlanBuilder plan)
+    {
+        bool hasHistory = false;
+        UpgradeTried tried = await _copies
+            .AskAsync<UpgradeTried>(CopiesPerTrial * program.State.MemoryBytes, PrepareAsync, cancellationToken)
+            .ConfigureAwait(false);
+        // A program that has been deleted meanwhile is not worth a warning.
+        if (hasHistory)
+            plan.Add(program.Id, tried);
+
+        async Task<WorkerRequest> PrepareAsync(Tenant _)
+        {
+            RecordedHistory history = await HistoryLoader
+                .LoadAsync(node, store, program)
+                .WaitAsync(cancellationToken)
+                .ConfigureAwait(false);
+            hasHistory = history.Stored.Entries.Count + history.Stored.Snapshots.Count > 0;
+            OfferedVersion offer = await node.Upgrades.OfferAsync(program.Id, candidate.Code).ConfigureAwait(false);
+            return new TryUpgrade(history, offer, options.ReplayCalls, node.Clock.Now);
+        }
+    }
+}

@@ -1,0 +1,46 @@
+using Iridium.Actors.Store;
+
+namespace Iridium.Actors.Operations;
+
+/// <summary>Lists the runs of one tenant. It activates and replays nothing.</summary>
+internal sealed class RunLister(string tenant, ClientContext context)
+{
+    public async Task<ListedRun[]> ListAsync(RunQuery query, CancellationToken cancellationToken)
+    {
+        if (query.Deployment is not null)
+            Names.ValidateDeployment(query.Deployment, nameof(query));
+        query = query with { Program = query.Program is null ? null : ProgramId.Parse(tenant, query.Program).Name };
+        (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        var runs = await store.Runs.ListAsync(tenant, query).WaitAsync(cancellationToken).ConfigureAwait(false);
+
+        // What a run waits for changes with each of its steps, so its program knows that, and its row does not.
+        List<ProgramRecord> waiting = [];
+        foreach (string name in runs.Where(Waits).Select(one => one.Program).Distinct())
+        {
+            if (await store.FindProgramAsync(new ProgramId(tenant, name)).ConfigureAwait(false) is { } program)
+                waiting.Add(program);
+        }
+        if (waiting.Count == 0)
+            return [.. runs];
+        ProgramDescription[] programs = await new ProgramLister(tenant, context)
+            .DescribeAsync(waiting, cancellationToken)
+            .ConfigureAwait(false);
+        return [.. runs.Select(one => WithWait(one, Array.Find(programs, program => program.Id.Name == one.Program)))];
+    }
+
+    private static bool Waits(ListedRun listed) => listed.Run.Status == RunStatus.Waiting;
+
+    private static ListedRun WithWait(ListedRun listed, ProgramDescription? program)
+    {
+        if (program is null || !Waits(listed))
+            return listed;
+        string? call = listed.Run.Cause.Call is [_, ..] key ? new CallId(listed.Program, key).ToString() : null;
+        ProgramTask? task = program.Tasks.FirstOrDefault(one => one.Call == call);
+        // A plain call has no task.
+        string? place = program is { Tasks: [], WaitingAt: { } line } ? $"At {line}" : null;
+        place = task is null ? place : $"For {task.WaitsFor}, at {task.File}:{task.Line}";
+        if (program.Detail?.Split(ProgramLister.AwaitedLimit) is [_, .., var limit])
+            place = $"{place ?? "Waiting"}; its instance waits for the rate limit {limit}";
+        return listed with { WaitsFor = place };
+    }
+}

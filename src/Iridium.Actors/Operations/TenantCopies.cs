@@ -1,0 +1,95 @@
+using Iridium.Actors.Activations;
+using Iridium.Actors.Node;
+using Iridium.Actors.Store;
+using Iridium.Actors.Tenants;
+
+namespace Iridium.Actors.Operations;
+
+/// <summary>
+/// Has a tenant's worker run copies of programs, for a plan, a retry, a search or a trial of a call. They run when the
+/// tenant has the fuel and the memory, as a program would, and the tenant pays for them.
+/// </summary>
+/// <param name="noMemory">The failure of a request that has not got its memory within the timeout of a call.</param>
+internal sealed class TenantCopies(string tenant, ClientContext context, Func<Exception> noMemory)
+{
+    private long _unrecordedFuel;
+
+    /// <summary>Whether the owner calls <see cref="RecordUsageAsync"/> itself, once for many requests.</summary>
+    public bool DefersUsage { get; init; }
+
+    /// <param name="bytes">The memory that the worker's copies need; null to reserve none.</param>
+    /// <param name="prepare">Makes the request, in its turn. It gets the tenant, for its limits.</param>
+    /// <exception cref="TenantSuspendedException">The tenant is suspended.</exception>
+    public async Task<T> AskAsync<T>(
+        long? bytes,
+        Func<Tenant, Task<WorkerRequest>> prepare,
+        CancellationToken cancellationToken
+    )
+        where T : CopyResponse
+    {
+        NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
+        Tenant owner = await node.Tenants.GetAsync(tenant).ConfigureAwait(false);
+        // Copies store nothing, and a tenant that stores too much needs them to find what it can delete.
+        CallAdmission.ThrowIfSuspended(owner);
+        if (owner.FuelDelay is { Ticks: > 0 } delay)
+            await Task.Delay(delay, context.Time, cancellationToken).ConfigureAwait(false);
+        var granted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var memory = new MemoryBudget.Reservation(owner.Memory, isDurable: true, _ => granted.TrySetResult())
+        {
+            IsCopy = true,
+        };
+        try
+        {
+            if (bytes is { } wanted && !node.Memory.TryAdmit(memory, wanted))
+                await WaitForMemoryAsync(granted.Task, cancellationToken).ConfigureAwait(false);
+            CopyResponse answer = await new TenantTools(node.Workers, owner)
+                .AskAsync<CopyResponse>(() => prepare(owner), cancellationToken)
+                .ConfigureAwait(false);
+            // A worker can report any number.
+            answer = answer with { Fuel = Math.Clamp(answer.Fuel, 0, StepCheck.MaxIncrease) };
+            Charge(owner, answer.Fuel);
+            cancellationToken.ThrowIfCancellationRequested();
+            return answer as T ?? throw Impossible($"it answered with {answer.GetType().Name}");
+        }
+        finally
+        {
+            node.Memory.Release(memory);
+            if (!DefersUsage)
+                await RecordUsageAsync().ConfigureAwait(false);
+        }
+    }
+
+    public static ProgramRejectedException Impossible(string violation) =>
+        new($"The worker's answer is impossible, so nothing was changed: {violation}.");
+
+    /// <summary>Charges work against the tenant's rate at once, and later as its usage.</summary>
+    public void Charge(Tenant owner, long fuel)
+    {
+        owner.FuelRate?.Spend(fuel);
+        _unrecordedFuel += fuel;
+    }
+
+    public async Task RecordUsageAsync()
+    {
+        long fuel = _unrecordedFuel;
+        _unrecordedFuel = 0;
+        if (fuel == 0)
+            return;
+        (_, ProgramStore store) = await context.GetStoreAsync(CancellationToken.None).ConfigureAwait(false);
+        await store.Tenants.AddUsageAsync(tenant, 0, fuel).ConfigureAwait(false);
+    }
+
+    private async Task WaitForMemoryAsync(Task granted, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await granted
+                .WaitAsync(context.Options.Limits.CallTimeout, context.Time, cancellationToken)
+                .ConfigureAwait(false);
+        }
+        catch (TimeoutException)
+        {
+            throw noMemory();
+        }
+    }
+}

@@ -1,0 +1,149 @@
+using Iridium.Actors.Membership;
+using Iridium.Actors.Protocol;
+using Iridium.Actors.Routing;
+using Iridium.Actors.Store;
+
+namespace Iridium.Actors.RateLimits;
+
+/// <summary>
+/// Asks the keeper of the rate limits for permits, and knows which of them this node holds. It is thread-safe.
+/// </summary>
+internal sealed class NodePermits(
+    RateLimitCatalog catalog,
+    ClusterMembership membership,
+    StoreSession session,
+    Transmitter transmitter
+)
+{
+    /// <summary>The keeper replies sooner, unless it has failed.</summary>
+    private static readonly TimeSpan Timeout = TimeSpan.FromMilliseconds(RateLimitLine.PatienceMilliseconds + 1000);
+
+    private readonly Lock _lock = new();
+
+    /// <summary>A ticket has no permit while the node asks for one.</summary>
+    private readonly Dictionary<long, HeldPermit?> _tickets = [];
+    private long _latestTicket;
+    private long _term;
+
+    public RateLimitCatalog Catalog => catalog;
+
+    private long Self => membership.View.Self.Profile.Id;
+
+    private Peer? Keeper => KeeperOf(membership.View);
+
+    /// <summary>Returns the oldest node that knows rate limits, and has a lease if any node has one.</summary>
+    public static Peer? KeeperOf(ClusterView view) =>
+        view.Nodes.FirstOrDefault(node => KnowsLimits(node) && (view.HasLease(node) || view.Leases.IsEmpty));
+
+    /// <summary>
+    /// Returns the nodes that can hold permits. A lease holder that has not said Hello is one, because it may be in
+    /// contact with another keeper.
+    /// </summary>
+    public static long[] MembersOf(ClusterView view) =>
+        [
+            .. view.Leases.Where(id => view.Find(id) is null),
+            .. from node in view.Nodes
+            where KnowsLimits(node) && (view.HasLease(node) || view.Leases.IsEmpty || !node.Profile.HasStore)
+            select node.Profile.Id,
+        ];
+
+    /// <returns>The permit's ticket; null if the call must wait, which it also must without a keeper.</returns>
+    public async Task<long?> AskAsync(
+        string limit,
+        string tenant,
+        bool isSummoned,
+        bool isTransient,
+        CancellationToken cancellationToken
+    )
+    {
+        long ticket = Interlocked.Increment(ref _latestTicket);
+        var ask = new AskPermit(limit, Self, ticket)
+        {
+            IsSummoned = isSummoned,
+            IsTransient = isTransient,
+            Declared = catalog.Declared.Find(limit),
+        };
+        lock (_lock)
+            _tickets.Add(ticket, null);
+        var decision = await SendAsync(Keeper, tenant, ask, cancellationToken).ConfigureAwait(false) as PermitDecided;
+        lock (_lock)
+        {
+            // The present keeper has had this node's list, and would not count a permit that its predecessor sent late.
+            if (decision is { IsGranted: true } && decision.Term == _term)
+            {
+                _tickets[ticket] = new HeldPermit(limit, tenant, ticket);
+                return ticket;
+            }
+            _tickets.Remove(ticket);
+        }
+        if (decision is not { IsGranted: false })
+            Return(ticket);
+        cancellationToken.ThrowIfCancellationRequested();
+        return null;
+    }
+
+    public void Return(long ticket)
+    {
+        lock (_lock)
+            _tickets.Remove(ticket);
+        _ = SendAsync(Keeper, ProgramId.DefaultTenant, new ReturnPermit(Self, ticket));
+    }
+
+    public Task PauseAsync(string tenant, PauseLimit pause) => SendAsync(Keeper, tenant, pause);
+
+    public IResponse List(ListPermits request)
+    {
+        lock (_lock)
+        {
+            if (Keeper?.Profile.Id != request.Keeper)
+                return new Busy("it knows another keeper of the rate limits");
+            _term = request.Term;
+            return new PermitList(
+                [.. _tickets.Values.OfType<HeldPermit>()],
+                [.. _tickets.Where(ticket => ticket.Value is null).Select(ticket => ticket.Key)]
+            );
+        }
+    }
+
+    /// <inheritdoc cref="RateLimitTable.FindAsync"/>
+    public Task<QueuePlace?> FindPlaceAsync(long instance, long number) =>
+        session.ReadAsync(store => store.RateLimits.FindAsync(instance, number), CancellationToken.None);
+
+    /// <remarks>If this fails, the row expires.</remarks>
+    public async Task RemoveAsync(WaitingCall call) =>
+        await (session.Store?.RateLimits.RemoveAsync(call) ?? Task.CompletedTask).ConfigureAwait(
+            ConfigureAwaitOptions.SuppressThrowing
+        );
+
+    /// <summary>Has a call wait in the store.</summary>
+    public async Task EnqueueAsync(WaitingCall call)
+    {
+        ProgramStore store = await session.GetAsync().ConfigureAwait(false);
+        if (await store.RateLimits.AddAsync(call).ConfigureAwait(false))
+            _ = SendAsync(Keeper, call.Tenant, new NoteWaiting(call.Limit));
+    }
+
+    /// <returns>Null if there is no such node, it has not replied in time, or the wait was cancelled.</returns>
+    public async Task<IResponse?> SendAsync(
+        Peer? node,
+        string tenant,
+        IRateLimitRequest request,
+        CancellationToken cancellationToken = default
+    )
+    {
+        try
+        {
+            return node is null
+                ? null
+                : await transmitter
+                    .SendToNodeAsync(node.Profile.Alias, tenant, request, Timeout, cancellationToken)
+                    .ConfigureAwait(false);
+        }
+        catch (Exception late) when (late is IridiumTimeoutException or OperationCanceledException)
+        {
+            return null;
+        }
+    }
+
+    private static bool KnowsLimits(Peer node) => node.Profile.Level >= Compatibility.RateLimits;
+}

@@ -1,0 +1,80 @@
+using Iridium.Actors.Store.Sql;
+
+namespace Iridium.Actors.Store;
+
+/// <summary>
+/// Lets the operations of one kind that arrive while every lane is busy share the next transaction, so that a burst
+/// does not cost one each. It is thread-safe.
+/// </summary>
+/// <remarks>An operation never joins a transaction that has begun, so it sees every commit that preceded it.</remarks>
+/// <param name="lanes">How many transactions run at once. With one, operations keep their order.</param>
+/// <param name="run">Runs one transaction, and returns a result for each item.</param>
+internal sealed class Batcher<TItem, TResult>(SqlDatabase database, int lanes, Func<TItem[], Task<TResult[]>> run)
+{
+    private const int MaxBatch = 256;
+
+    private readonly Lock _gate = new();
+    private readonly Queue<Pending> _waiting = [];
+    private int _busyLanes;
+
+    public Task<TResult> RunAsync(TItem item)
+    {
+        var pending = new Pending(item);
+        lock (_gate)
+        {
+            _waiting.Enqueue(pending);
+            if (_busyLanes == lanes)
+                return pending.Task;
+            _busyLanes++;
+        }
+        _ = RunLaneAsync();
+        return pending.Task;
+    }
+
+    private async Task RunLaneAsync()
+    {
+        while (TakeBatchOrFreeLane() is { } batch)
+            await RunBatchAsync(batch).ConfigureAwait(false);
+    }
+
+    private Pending[]? TakeBatchOrFreeLane()
+    {
+        lock (_gate)
+        {
+            if (_waiting.Count > 0)
+                return [.. Enumerable.Range(0, Math.Min(_waiting.Count, MaxBatch)).Select(_ => _waiting.Dequeue())];
+            _busyLanes--;
+            return null;
+        }
+    }
+
+    private async Task RunBatchAsync(Pending[] batch)
+    {
+        try
+        {
+            TResult[] results = await run(Array.ConvertAll(batch, pending => pending.Item)).ConfigureAwait(false);
+            foreach ((Pending pending, TResult result) in batch.Zip(results))
+                pending.SetResult(result);
+        }
+        catch (Exception error) when (batch.Length > 1 && !IsOutage(error))
+        {
+            // One damaged row must not fail the operations of other programs.
+            foreach (Pending pending in batch)
+                await RunBatchAsync([pending]).ConfigureAwait(false);
+        }
+        catch (Exception error)
+        {
+            foreach (Pending pending in batch)
+                pending.SetException(error);
+        }
+    }
+
+    private bool IsOutage(Exception error) =>
+        error is StoreUnavailableException && !database.IsRejection(error.InnerException);
+
+    private sealed class Pending(TItem item)
+        : TaskCompletionSource<TResult>(TaskCreationOptions.RunContinuationsAsynchronously)
+    {
+        public TItem Item => item;
+    }
+}

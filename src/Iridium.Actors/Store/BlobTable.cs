@@ -1,0 +1,302 @@
+using Iridium.Actors.Store.Sql;
+
+namespace Iridium.Actors.Store;
+
+/// <summary>What a blob is stored for.</summary>
+/// <param name="Deployment">For a program that has none, it is empty or starts with a slash.</param>
+internal readonly record struct BlobOwner(string Tenant, string Deployment)
+{
+    /// <summary>
+    /// Whether the tenant must exist. A program of a deleted tenant runs until its node notices the deletion, and must
+    /// not create the tenant again.
+    /// </summary>
+    public bool RequiresTenant { get; init; }
+}
+
+/// <summary>
+/// Images and templates by hash. A blob is deleted when no row refers to it and nothing holds it. Storing a blob holds
+/// it for a day, in which a version or a program can come to refer to it, unless its owner is deleted first. A
+/// tenant pays for a blob for as long as one of its own rows refers to it or holds it.
+/// </summary>
+internal sealed class BlobTable(SqlDatabase database)
+{
+    /// <summary>The owner of the holds of tenants that no longer exist.</summary>
+    public const long NoTenant = 0;
+
+    private const int PageSize = 256;
+
+    private static readonly SqlText Release = $"UPDATE iridium_blob_hold SET held_at = 0, deployment = NULL";
+
+    private static readonly TimeSpan Hold = TimeSpan.FromDays(1);
+
+    /// <summary>Far longer than the two transactions of a deploy may take.</summary>
+    private static readonly TimeSpan LastHold = TimeSpan.FromMinutes(10);
+
+    /// <summary>
+    /// Stores a blob if it is new, and protects it from the sweep for a day or until its owner is deleted.
+    /// </summary>
+    public async Task<BlobHash> PutAsync(ReadOnlyMemory<byte> blob, BlobOwner owner) =>
+        (await PutAllAsync([blob], owner, maxStoredBytes: null).ConfigureAwait(false))[0];
+
+    /// <summary>Stores all blobs as <see cref="PutAsync"/> does, or none.</summary>
+    /// <exception cref="QuotaExceededException">
+    /// One is new to the tenant, which would store more than it may.
+    /// </exception>
+    public async Task<BlobHash[]> PutAllAsync(ReadOnlyMemory<byte>[] blobs, BlobOwner owner, long? maxStoredBytes)
+    {
+        BlobHash[] hashes = await Task.Run(() => Array.ConvertAll(blobs, blob => BlobHash.Of(blob.Span)))
+            .ConfigureAwait(false);
+        return await database
+            .WriteAsync("blob", async transaction =>
+            {
+                if (!owner.RequiresTenant)
+                    TenantTable.Create(transaction, owner.Tenant);
+                SqlText exists = $"SELECT 1 FROM iridium_tenant WHERE name = {owner.Tenant} {Db.Share}";
+                if (!await transaction.FindAsync<bool>(exists))
+                    throw new ProgramNotFoundException($"The tenant {owner.Tenant} has been deleted.");
+                SqlStatement[] uses = [.. hashes.Zip(blobs, (hash, blob) => Put(transaction, hash, blob, owner))];
+                await transaction.FlushAsync();
+                if (uses.Any(use => use.Changes > 0))
+                    await TenantTable.RequireRoomAsync(transaction, owner.Tenant, maxStoredBytes, "The code");
+                return hashes;
+            })
+            .ConfigureAwait(false);
+    }
+
+    /// <summary>Stores a blob for a tenant that exists.</summary>
+    /// <returns>A statement that changes a row if the blob is new to the tenant.</returns>
+    public static SqlStatement Put(
+        SqlTransaction transaction,
+        BlobHash hash,
+        ReadOnlyMemory<byte> blob,
+        BlobOwner owner
+    )
+    {
+        // Otherwise a sweep that cannot see the new hold yet could delete the blob that the insert has just found.
+        transaction.Lock(AdvisoryLock.Blobs);
+        bool isSplit = BlobPieces.AreUsedFor(blob);
+        int size = isSplit ? BlobPieces.Put(transaction, hash, blob, owner.Tenant) : blob.Length;
+        ReadOnlyMemory<byte> data = isSplit ? blob[..0] : blob;
+        // A stored blob that differs from one of the same hash is corrupt, and is replaced.
+        transaction.Add(
+            $"""
+            INSERT INTO iridium_blob (hash, data) VALUES ({hash.Hex}, {data})
+            ON CONFLICT (hash) DO UPDATE SET data = excluded.data WHERE iridium_blob.data <> excluded.data
+            """
+        );
+        transaction.Add(
+            $"""
+            INSERT INTO iridium_blob_hold (hash, held_at, tenant, deployment)
+            SELECT {hash.Hex}, {Db.Now}, id, {owner.Deployment} FROM iridium_tenant WHERE name = {owner.Tenant}
+            """
+        );
+        return AddUse(transaction, owner.Tenant, hash.Hex, size);
+    }
+
+    /// <summary>Makes a tenant pay for a blob or a piece, unless it already does.</summary>
+    public static SqlStatement AddUse(SqlTransaction transaction, string tenant, string hash, int size) =>
+        transaction.Add(
+            $"""
+            INSERT INTO iridium_blob_use (tenant, hash, size) SELECT id, {hash}, {size} FROM iridium_tenant
+            WHERE name = {tenant}
+            ON CONFLICT DO NOTHING
+            """
+        );
+
+    public async Task<byte[]> GetAsync(BlobHash hash)
+    {
+        byte[]? blob = await ReadAsync(hash).ConfigureAwait(false);
+        return blob is not null && BlobHash.Of(blob) == hash
+            ? blob
+            : throw new StoreDamagedException(
+                $"The code {hash.Hex} is {(blob is null ? "missing from" : "corrupt in")} the store. "
+                    + "Deploying the same source again replaces it. "
+                    + "`iridium store verify` says which version it belongs to."
+            );
+    }
+
+    /// <summary>Reads those of some blobs that are stored and intact. The small ones take one round trip.</summary>
+    public async Task<Dictionary<BlobHash, byte[]>> FindAllAsync(BlobHash[] hashes)
+    {
+        SqlText list = SqlText.Join(", ", hashes.Select(SqlText (hash) => $"{hash.Hex}"));
+        IReadOnlyList<(BlobHash, byte[])> rows = await database
+            .QueryAsync($"SELECT hash, data FROM iridium_blob WHERE hash IN ({list})", row =>
+                (new BlobHash(row.Text("hash")), row.Bytes("data"))
+            )
+            .ConfigureAwait(false);
+        Dictionary<BlobHash, byte[]> intact = [];
+        foreach ((BlobHash hash, byte[] data) in rows)
+        {
+            byte[]? blob = data is [] ? await BlobPieces.GetAsync(database, hash).ConfigureAwait(false) : data;
+            if (blob is not null && BlobHash.Of(blob) == hash)
+                intact[hash] = blob;
+        }
+        return intact;
+    }
+
+    /// <returns>"missing" or "corrupt"; null if the blob is intact, or nothing refers to it any more.</returns>
+    public async Task<string?> FindDamageAsync(BlobHash hash)
+    {
+        // A blob is stored before anything refers to it and deleted afterwards, so one that is absent between two
+        // checks of its references is really missing.
+        if (!await IsReferencedAsync(hash).ConfigureAwait(false))
+            return null;
+        byte[]? blob = await ReadAsync(hash).ConfigureAwait(false);
+        if (blob is not null && BlobHash.Of(blob) == hash)
+            return null;
+        if (!await IsReferencedAsync(hash).ConfigureAwait(false))
+            return null;
+        return blob is null ? "missing" : "corrupt";
+    }
+
+    private Task<bool> IsReferencedAsync(BlobHash hash) =>
+        database.FindAsync<bool>(
+            $"""
+            SELECT 1 WHERE EXISTS (SELECT 1 FROM iridium_deployment WHERE template = {hash.Hex} OR image = {hash.Hex})
+                OR EXISTS (SELECT 1 FROM iridium_origin WHERE template = {hash.Hex} OR image = {hash.Hex})
+            """
+        );
+
+    private async Task<byte[]?> ReadAsync(BlobHash hash)
+    {
+        byte[]? data = await database
+            .FindAsync<byte[]>($"SELECT data FROM iridium_blob WHERE hash = {hash.Hex}")
+            .ConfigureAwait(false);
+        return data is [] ? await BlobPieces.GetAsync(database, hash).ConfigureAwait(false) : data;
+    }
+
+    /// <summary>
+    /// Returns whether the store keeps a template and its image because a tenant has deployed or run them.
+    /// </summary>
+    /// <remarks>
+    /// Blobs are shared by all tenants. A hash that a worker has written must pass this check before it is read.
+    /// </remarks>
+    public Task<bool> HasVersionAsync(string tenant, BlobHash template)
+    {
+        SqlText matches = $"template = {template.Hex} AND tenant = {TenantTable.IdOf(tenant)}";
+        return database.FindAsync<bool>(
+            $"""
+            SELECT 1 WHERE EXISTS (SELECT 1 FROM iridium_origin WHERE {matches})
+                OR EXISTS (SELECT 1 FROM iridium_deployment WHERE {matches})
+            """
+        );
+    }
+
+    /// <summary>Deletes rows that refer to a template and an image, and has the sweep check those blobs.</summary>
+    public static SqlStatement DeleteReferences(SqlTransaction transaction, string table, SqlText condition)
+    {
+        SqlText rows = $"FROM {SqlText.Raw(table)} WHERE {condition}";
+        transaction.Add(
+            $"""
+            INSERT INTO iridium_blob_hold (hash, held_at, tenant)
+            SELECT template, 0, tenant {rows} UNION SELECT image, 0, tenant {rows}
+            """
+        );
+        return transaction.Add($"DELETE {rows}");
+    }
+
+    /// <summary>Ends the protection of the blobs that were stored for an owner.</summary>
+    public Task ReleaseAsync(BlobOwner owner) =>
+        database.ExecuteAsync(
+            "blob",
+            $"{Release} WHERE tenant = {TenantTable.IdOf(owner.Tenant)} AND deployment = {owner.Deployment}"
+        );
+
+    public static void ReleaseTenant(SqlTransaction transaction, long tenant) =>
+        transaction.Add($"{Release} WHERE tenant = {tenant}");
+
+    /// <summary>
+    /// Detaches the holds of a tenant whose row has been deleted, because a later tenant can get the same id.
+    /// </summary>
+    public static void ForgetTenant(SqlTransaction transaction, long tenant)
+    {
+        SqlText isGone = $"tenant = {tenant} AND NOT EXISTS (SELECT 1 FROM iridium_tenant WHERE id = {tenant})";
+        transaction.Add($"DELETE FROM iridium_blob_use WHERE {isGone}");
+        transaction.Add($"{Release}, tenant = {NoTenant:literal} WHERE {isGone}");
+    }
+
+    public static void ReleaseDeployment(SqlTransaction transaction, long tenant, string deployment) =>
+        transaction.Add($"{Release} WHERE tenant = {tenant} AND deployment = {deployment}");
+
+    /// <summary>
+    /// Has the holds on the blobs of a version that is being pruned end soon. They cannot end at once, because a deploy
+    /// of the same source may have stored its image, and not yet its version.
+    /// </summary>
+    public static void ShortenHolds(
+        SqlTransaction transaction,
+        long tenant,
+        string deployment,
+        long version,
+        DateTimeOffset now
+    )
+    {
+        DateTimeOffset heldAt = now - Hold + LastHold;
+        SqlText ofVersion = $"tenant = {tenant} AND version = {version}";
+        transaction.Add(
+            $"""
+            UPDATE iridium_blob_hold SET held_at = {heldAt}
+            WHERE +tenant = {tenant} AND deployment = {deployment} AND held_at > {heldAt} AND hash IN (
+                SELECT template FROM iridium_origin WHERE {ofVersion} AND deployment = {deployment}
+                UNION SELECT template FROM iridium_deployment WHERE {ofVersion} AND name = {deployment}
+                UNION SELECT image FROM iridium_deployment WHERE {ofVersion} AND name = {deployment})
+            """
+        );
+    }
+
+    /// <summary>Removes one page of expired or released holds, and their blobs unless those are still needed.</summary>
+    /// <returns>Whether the page was full.</returns>
+    public Task<bool> SweepAsync(DateTimeOffset now) =>
+        SweepAsync(HistoryRetention.Cutoff(now, Hold), $"ORDER BY held_at");
+
+    /// <summary>Removes one page of a tenant's released holds, and their blobs unless those are still needed.</summary>
+    /// <returns>Whether the page was full.</returns>
+    public Task<bool> SweepReleasedAsync(long tenant) =>
+        SweepAsync(DateTimeOffset.UnixEpoch, $"AND tenant = {tenant} AND deployment IS NULL");
+
+    /// <summary>Removes all of a tenant's released holds, and their blobs unless those are still needed.</summary>
+    public async Task SweepAllReleasedAsync(long tenant)
+    {
+        while (await SweepReleasedAsync(tenant).ConfigureAwait(false))
+            continue;
+    }
+
+    private async Task<bool> SweepAsync(DateTimeOffset cutoff, SqlText selection)
+    {
+        IReadOnlyList<(string Hash, long Tenant)> holds = await database
+            .QueryAsync(
+                $"SELECT hash, tenant FROM iridium_blob_hold WHERE held_at <= {cutoff} {selection} LIMIT {PageSize}",
+                row => (row.Text("hash"), row.Long("tenant"))
+            )
+            .ConfigureAwait(false);
+        return holds.Count > 0 && await database.DeleteAsync(Remove).ConfigureAwait(false);
+
+        ValueTask<bool> Remove(SqlTransaction transaction)
+        {
+            transaction.Lock(AdvisoryLock.Blobs);
+            foreach ((string hash, long tenant) in holds.Distinct())
+            {
+                SqlText ofTenant = $"AND tenant = {tenant}";
+                transaction.Add(
+                    $"DELETE FROM iridium_blob_hold WHERE hash = {hash} {ofTenant} AND held_at <= {cutoff}"
+                );
+                transaction.Add(
+                    $"DELETE FROM iridium_blob_use WHERE hash = {hash} {ofTenant} AND {IsUnused(hash, ofTenant)}"
+                );
+                transaction.Add($"DELETE FROM iridium_blob WHERE hash = {hash} AND {IsUnused(hash, SqlText.Empty)}");
+                BlobPieces.Sweep(transaction, hash, tenant);
+            }
+            return ValueTask.FromResult(holds.Count == PageSize);
+        }
+    }
+
+    /// <summary>Returns a condition: no row holds a blob or refers to it.</summary>
+    /// <param name="filter">A further condition on those rows, with its AND.</param>
+    private static SqlText IsUnused(string hash, SqlText filter) =>
+        $"""
+            NOT EXISTS (SELECT 1 FROM iridium_blob_hold WHERE hash = {hash} {filter})
+            AND NOT EXISTS (SELECT 1 FROM iridium_deployment WHERE template = {hash} {filter})
+            AND NOT EXISTS (SELECT 1 FROM iridium_deployment WHERE image = {hash} {filter})
+            AND NOT EXISTS (SELECT 1 FROM iridium_origin WHERE template = {hash} {filter})
+            AND NOT EXISTS (SELECT 1 FROM iridium_origin WHERE image = {hash} {filter})
+            """;
+}

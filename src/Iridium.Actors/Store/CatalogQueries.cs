@@ -1,0 +1,315 @@
+using System.Text;
+using Iridium.Actors.Store.Sql;
+
+namespace Iridium.Actors.Store;
+
+/// <summary>
+/// Reads pages of the catalog. In the order of names, each filter is a range of an index that is already in that order.
+/// </summary>
+internal sealed class CatalogQueries(SqlDatabase database)
+{
+    private const int PageSize = 500;
+
+    private static readonly Comparer<byte[]> ByteOrder = Comparer<byte[]>.Create(
+        (left, right) => left.AsSpan().SequenceCompareTo(right)
+    );
+
+    /// <summary>Reads one page of the rows that either of two queries with the same order finds.</summary>
+    /// <remarks>Both read one snapshot, so a program that is activated or passivated meanwhile is not missed.</remarks>
+    public Task<IReadOnlyList<ProgramRecord>> ListUnionAsync(
+        string tenant,
+        ProgramQuery first,
+        ProgramQuery second,
+        int limit
+    )
+    {
+        return database.ReadAsync(ReadAsync, subject: first);
+
+        async ValueTask<IReadOnlyList<ProgramRecord>> ReadAsync(SqlTransaction transaction)
+        {
+            ProgramRecord[] all =
+            [
+                .. await ListAsync(transaction, tenant, first, limit),
+                .. await ListAsync(transaction, tenant, second, limit),
+            ];
+            return [.. all.DistinctBy(row => row.Id).Order(ComparerOf(first.Order)).Take(limit)];
+        }
+    }
+
+    /// <summary>
+    /// Reads one page of the catalog, in the query's order. Names are compared by their UTF-8 bytes. The status filter
+    /// applies to the stored status.
+    /// </summary>
+    public Task<IReadOnlyList<ProgramRecord>> ListAsync(string tenant, ProgramQuery query, int limit) =>
+        database.ReadAsync(transaction => ListAsync(transaction, tenant, query, limit), subject: query);
+
+    /// <summary>Reads all rows that match a query, page by page.</summary>
+    public IAsyncEnumerable<ProgramRecord> ReadAllAsync(
+        string tenant,
+        ProgramQuery query,
+        CancellationToken cancellationToken
+    ) =>
+        Paging.ReadAllAsync<ProgramRecord>(
+            PageSize,
+            last => ListAsync(tenant, query with { After = last?.Id.Name ?? query.After }, PageSize),
+            cancellationToken
+        );
+
+    /// <remarks>
+    /// The status <see cref="ProgramStatus.Running"/> finds every active program, and no other status does.
+    /// </remarks>
+    private static async ValueTask<IReadOnlyList<ProgramRecord>> ListAsync(
+        SqlTransaction transaction,
+        string tenant,
+        ProgramQuery query,
+        int limit
+    )
+    {
+        if (!CatalogFilter.IsPossible(query))
+            return [];
+        long[] codes = StoredStatus.CodesOf(query);
+        bool hasStatus = query.IsAlive || query.Status is not (null or ProgramStatus.Suspended);
+        List<long>? origins = query.Deployment is null
+            ? null
+            : await OriginTable.ListAsync(transaction, tenant, query.Deployment, query.Version);
+
+        // An index is in the order of names only within one origin or one status, so the first pages of those ranges
+        // are merged.
+        List<SqlQuery<ProgramRecord>> pages = [];
+        string? narrow = new CatalogFilter(query).NarrowIndex;
+        // In the order of time, the rows of a rare condition are sorted, and all others come from an index in that
+        // order.
+        if (query is { Order: not ProgramOrder.Name, Status: null or StoredStatus.Passivated })
+            narrow ??= "created";
+        if (narrow is not null)
+        {
+            IEnumerable<CatalogFilter> ranges =
+                narrow == "rejection" ? origins!.Select(OfOrigin)
+                : origins is null ? [OfTenant()]
+                : [OfTenant().Where($"+p.origin IN {origins.ToArray()}")];
+            foreach (CatalogFilter range in ranges)
+                AddPage(hasStatus ? range.Where($"+p.status IN {codes}") : range, narrow);
+        }
+        else if (origins is not null)
+        {
+            foreach (long origin in origins)
+            {
+                foreach (long code in codes)
+                    AddPage(OfOrigin(origin).Where($"p.status = {code}"), "origin");
+            }
+        }
+        else if (hasStatus)
+        {
+            // Idle programs are most of the catalog, so the index of statuses omits them: they are found by their
+            // names.
+            const long Idle = (long)StoredStatus.Passivated;
+            foreach (long code in codes)
+            {
+                CatalogFilter range = OfTenant().Where($"p.status = {code}");
+                AddPage(
+                    code == Idle ? range : range.Where($"p.status <> {Idle:literal}"),
+                    code == Idle ? "name" : "status"
+                );
+            }
+        }
+        else
+            AddPage(OfTenant(), "name");
+        await transaction.FlushAsync();
+        if (pages is [var only])
+            return only.Rows;
+        IEnumerable<ProgramRecord> all = pages.SelectMany(page => page.Rows);
+        return
+        [
+            .. (query.Order == ProgramOrder.Name ? OrderByName(all) : all.Order(ComparerOf(query.Order))).Take(limit),
+        ];
+
+        CatalogFilter OfTenant() => new CatalogFilter(query).OfTenant(tenant).Where(CatalogTable.IsVisible);
+
+        CatalogFilter OfOrigin(long origin) => new CatalogFilter(query).Where($"p.origin = {origin}");
+
+        void AddPage(CatalogFilter filter, string index)
+        {
+            SqlText rows = filter.Where(ImportTable.IsPublished("p")).Rows(index);
+            SqlText sql = $"""
+                SELECT {CatalogTable.Columns}
+                FROM (SELECT p.* {rows} {filter.OrderOf(index)} LIMIT {limit}) p
+                JOIN iridium_origin o ON o.id = p.origin {filter.OrderOf(null)}
+                """;
+            pages.Add(transaction.Add(sql, row => CatalogTable.Read(row, tenant)));
+        }
+    }
+
+    /// <summary>Counts the rows that a list finds, without those that show another status.</summary>
+    /// <remarks>The usual filters read nothing but an index, so the few suspended rows are subtracted.</remarks>
+    public Task<long> CountAsync(string tenant, ProgramQuery query) =>
+        database.ReadAsync(transaction => CountAsync(transaction, tenant, query));
+
+    private static async ValueTask<long> CountAsync(SqlTransaction transaction, string tenant, ProgramQuery query)
+    {
+        if (!CatalogFilter.IsPossible(query))
+            return 0;
+        SqlText wrong = $"NOT {ImportTable.IsPublished("p")}";
+        if (query.Status == ProgramStatus.Suspended)
+            wrong = $"{wrong} OR p.status >= {StoredStatus.FirstStopped:literal}";
+        else if (query.Status is not null)
+            wrong = $"{wrong} OR p.status < {StoredStatus.FirstStopped:literal}";
+        SqlQuery<long> all = Count(new CatalogFilter(query), new CatalogFilter(query).NarrowIndex ?? "origin");
+        SqlQuery<long> hidden = Count(
+            new CatalogFilter(query).Where($"p.suspension IS NOT NULL AND ({wrong})"),
+            "suspended"
+        );
+        await transaction.FlushAsync();
+        return Math.Max(0, all.Rows[0] - hidden.Rows[0]);
+
+        SqlQuery<long> Count(CatalogFilter filter, string index)
+        {
+            bool isByOrigin = IsByOrigin(index);
+            RestrictToOrigins(filter, tenant, query, index);
+            if (query.Status is not null || query.IsAlive || index == "origin")
+                filter.Where($"{SqlText.If(!isByOrigin, $"+")}p.status IN {StoredStatus.CodesOf(query)}");
+            return transaction.Add<long>($"SELECT COUNT(*) {filter.Rows(index)}");
+        }
+    }
+
+    /// <summary>Limits a filter to the tenant's visible programs of the query's deployment and version.</summary>
+    public static CatalogFilter RestrictToOrigins(CatalogFilter filter, string tenant, ProgramQuery query, string index)
+    {
+        SqlText origins = $"""
+            SELECT o.id FROM iridium_origin o JOIN iridium_tenant t ON t.id = o.tenant
+            WHERE t.name = {tenant} AND o.deleted_by IS NULL
+            """;
+        if (query.Deployment is not null)
+            origins = $"{origins} AND o.deployment = {query.Deployment}";
+        if (query.Version is { } version)
+            origins = $"{origins} AND o.version = {version}";
+        return IsByOrigin(index)
+            ? filter.Where($"p.origin IN ({origins})")
+            : filter.Where($"+p.origin IN ({origins})").OfTenant(tenant);
+    }
+
+    private static bool IsByOrigin(string index) => index is "origin" or "rejection";
+
+    /// <summary>Compares names as the catalog does.</summary>
+    public static int CompareNames(string left, string right) =>
+        ByteOrder.Compare(Encoding.UTF8.GetBytes(left), Encoding.UTF8.GetBytes(right));
+
+    /// <summary>Compares programs as the catalog does for an order.</summary>
+    private static Comparer<ProgramRecord> ComparerOf(ProgramOrder order) =>
+        Comparer<ProgramRecord>.Create(
+            (left, right) =>
+            {
+                int byTime = order == ProgramOrder.Name ? 0 : left.Origin.CreatedAt.CompareTo(right.Origin.CreatedAt);
+                int ascending = byTime != 0 ? byTime : CompareNames(left.Id.Name, right.Id.Name);
+                return order == ProgramOrder.Newest ? -ascending : ascending;
+            }
+        );
+
+    /// <summary>Orders programs as the catalog does.</summary>
+    public static IEnumerable<ProgramRecord> OrderByName(IEnumerable<ProgramRecord> programs) =>
+        programs.OrderBy(program => Encoding.UTF8.GetBytes(program.Id.Name), ByteOrder);
+
+    /// <summary>Returns the tenants that have due programs, without reading more than one program of each.</summary>
+    /// <remarks>It steps from one tenant to the next in the index.</remarks>
+    public Task<IReadOnlyList<string>> ListDueTenantsAsync(DateTimeOffset until)
+    {
+        SqlText waiting = $"""
+            FROM iridium_program p {Db.Index("iridium_program_tenant_wake")}
+            WHERE p.wake_at IS NOT NULL AND p.suspension IS NULL
+            """;
+        return database.QueryAsync<string>(
+            $"""
+            WITH RECURSIVE waiting (id) AS (
+                SELECT (SELECT MIN(p.tenant) {waiting})
+                UNION ALL SELECT (SELECT MIN(p.tenant) {waiting} AND p.tenant > waiting.id) FROM waiting
+                    WHERE waiting.id IS NOT NULL)
+            SELECT t.name FROM waiting JOIN iridium_tenant t ON t.id = waiting.id
+            WHERE t.is_suspended = 0 AND (SELECT MIN(p.wake_at) {waiting} AND p.tenant = t.id) <= {until}
+            """
+        );
+    }
+
+    /// <summary>
+    /// Reads programs whose <see cref="CatalogState.WakeAt"/> is at or before a time, ordered by that time and
+    /// instance, except those of suspended tenants.
+    /// </summary>
+    /// <param name="tenant">Null for all.</param>
+    public Task<IReadOnlyList<DueProgram>> ListDueProgramsAsync(
+        DateTimeOffset until,
+        DueProgram? after,
+        int limit,
+        string? tenant = null
+    )
+    {
+        SqlText rows = SqlText.If(
+            tenant is null,
+            $"{Db.Index("iridium_program_wake")} WHERE",
+            $"{Db.Index("iridium_program_tenant_wake")} WHERE p.tenant = {TenantTable.IdOf(tenant)} AND"
+        );
+        SqlText due = $"""
+            SELECT (SELECT t.name FROM iridium_tenant t WHERE t.id = p.tenant) AS tenant, p.name, p.instance, p.wake_at
+            FROM iridium_program p {rows} (SELECT t.is_suspended FROM iridium_tenant t WHERE t.id = p.tenant) = 0
+                AND p.wake_at <= {until} AND p.suspension IS NULL AND {CatalogTable.IsVisible}
+            """;
+        SqlText page = $"ORDER BY p.wake_at, p.instance LIMIT {limit}";
+        DateTimeOffset time = after?.WakeAt ?? DueProgram.Stalled;
+        long instance = after?.Instance ?? long.MaxValue;
+        // Two ranges, because SQLite would seek only by the time of a row value, and many programs can be due at the
+        // same time.
+        return database.QueryAsync(
+            $"""
+            SELECT * FROM ({due} AND p.wake_at = {time} AND p.instance > {instance} {page}) tied
+            UNION ALL SELECT * FROM ({due} AND p.wake_at > {time} {page}) later
+            ORDER BY wake_at, instance LIMIT {limit}
+            """,
+            row => new DueProgram(
+                new ProgramId(row.Text("tenant"), row.Text("name")),
+                row.Long("instance"),
+                row.Time("wake_at")
+            )
+        );
+    }
+
+    /// <summary>Returns those of the instances that have not been deleted.</summary>
+    public Task<IReadOnlyList<long>> FindInstancesAsync(long[] instances) =>
+        database.QueryAsync<long>(
+            $"SELECT instance FROM iridium_program WHERE instance IN {instances} AND {CatalogTable.IsVisible}"
+        );
+
+    /// <summary>Returns the number of the latest journal entry of each instance that has not been deleted.</summary>
+    public async Task<Dictionary<long, long>> FindJournalEndsAsync(long[] instances) =>
+        (
+            await database
+                .QueryAsync(
+                    // A snapshot has the number of an entry, and is only needed if all entries have been pruned.
+                    $"""
+                    SELECT p.instance, COALESCE(
+                        (SELECT MAX(j.sequence) FROM iridium_journal j WHERE j.instance = p.instance),
+                        (SELECT MAX(s.sequence) FROM iridium_snapshot s WHERE s.instance = p.instance), 0) AS sequence
+                    FROM iridium_program p WHERE p.instance IN {instances} AND {CatalogTable.IsVisible}
+                    """,
+                    row => (row.Long("instance"), row.Long("sequence"))
+                )
+                .ConfigureAwait(false)
+        ).ToDictionary();
+
+    /// <summary>Returns those of a tenant's programs that may have a message to another program outstanding.</summary>
+    /// <param name="senders">The ids under which the programs send.</param>
+    public Task<IReadOnlyList<long>> FindSendingAsync(string tenant, long[] senders)
+    {
+        // A program that is passivated with a message outstanding gets a wake-up time. One that was ended in the
+        // catalog has a detail instead, and would send its messages after a restore.
+        SqlText isAtRest = $"""
+            owner IS NULL AND wake_at IS NULL AND (status IN {StoredStatus.PassivatedCodes}
+                OR (status >= {StoredStatus.FirstFinal:literal} AND detail IS NULL))
+            """;
+        return database.QueryAsync<long>(
+            $"""
+            SELECT instance FROM iridium_program
+            WHERE instance IN {senders} AND +tenant = {TenantTable.IdOf(tenant)} AND NOT ({isAtRest})
+            UNION ALL SELECT sender FROM iridium_program
+            WHERE tenant = {TenantTable.IdOf(tenant)} AND sender IN {senders} AND sender IS NOT NULL
+                AND NOT ({isAtRest})
+            """
+        );
+    }
+}

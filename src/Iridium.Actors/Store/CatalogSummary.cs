@@ -1,0 +1,88 @@
+using Iridium.Actors.Store.Sql;
+
+namespace Iridium.Actors.Store;
+
+/// <summary>Counts the programs that are not in memory by their status, and by the line at which they wait.</summary>
+internal static class CatalogSummary
+{
+    private const long Active = (long)ProgramStatus.Running;
+
+    /// <param name="query">Its status must not be set.</param>
+    /// <returns>Counts that are to be added up. A status or a line can occur several times, and be negative.</returns>
+    public static async ValueTask<(List<StatusCount> Statuses, List<LineCount> Lines)> ReadAsync(
+        SqlTransaction transaction,
+        string tenant,
+        ProgramQuery query
+    )
+    {
+        if (!CatalogFilter.IsPossible(query))
+            return ([], []);
+        string? narrow = new CatalogFilter(query).NarrowIndex;
+        SqlQuery<Group> placed = GroupRows(new CatalogFilter(query), narrow ?? "waiting");
+        // Counting a range of an index is several times faster than grouping its rows.
+        (long Code, SqlQuery<long> Rows)[] ranges = narrow is null
+            ? [.. StoredStatus.CodesOf(query).Where(code => code != Active).Select(code => (code, Count(code)))]
+            : [];
+        SqlQuery<Group> unpublished = Suspended($"NOT {ImportTable.IsPublished("p")}");
+        SqlQuery<Group> suspended = Suspended(
+            $"{ImportTable.IsPublished("p")} AND p.status < {StoredStatus.FirstStopped:literal}"
+        );
+        await transaction.FlushAsync();
+        IEnumerable<Group> all = narrow is null
+            ? ranges.Select(range => new Group(null, range.Code, range.Rows.Rows[0]))
+            : placed.Rows;
+        IEnumerable<Group> hidden = unpublished.Rows.Select(Negate);
+        return (
+            [
+                .. all.Concat(hidden)
+                    .Concat(suspended.Rows.Select(Negate))
+                    .Select(group => new StatusCount(StatusOf(group.Code), group.Count)),
+                .. suspended.Rows.Select(group => new StatusCount(ProgramStatus.Suspended, group.Count)),
+            ],
+            [
+                .. placed
+                    .Rows.Concat(hidden)
+                    .Where(group => group.Place is { Line: > 0 })
+                    .Select(group => new LineCount(group.Place!, group.Count)),
+            ]
+        );
+
+        SqlQuery<long> Count(long code)
+        {
+            CatalogFilter filter = Restrict(new CatalogFilter(query), "origin").Where($"p.status = {code}");
+            return transaction.Add<long>($"SELECT COUNT(*) {filter.Rows("origin")}");
+        }
+
+        SqlQuery<Group> Suspended(SqlText condition) =>
+            GroupRows(new CatalogFilter(query).Where($"p.suspension IS NOT NULL AND {condition}"), "suspended");
+
+        SqlQuery<Group> GroupRows(CatalogFilter filter, string index)
+        {
+            if (index == "waiting")
+                filter.Where($"p.waits_at IS NOT NULL");
+            // Without a narrow index the ranges have the statuses, and the rows of one line are adjacent.
+            bool isByLine = narrow is null && index == "waiting";
+            SqlText status = SqlText.Raw(isByLine ? "MIN(p.status)" : "p.status");
+            SqlText groups = SqlText.Raw(isByLine ? "1" : "1, 2");
+            SqlText rows = Restrict(filter, index).Where($"+p.status <> {Active:literal}").Rows(index);
+            return transaction.Add(
+                $"SELECT p.waits_at, {status} AS status, COUNT(*) AS programs {rows} GROUP BY {groups}",
+                row => new Group(
+                    StoredStatus.ReadPlace(row.BytesOrNull("waits_at")),
+                    row.Long("status"),
+                    row.Long("programs")
+                )
+            );
+        }
+
+        CatalogFilter Restrict(CatalogFilter filter, string index) =>
+            CatalogQueries.RestrictToOrigins(filter, tenant, query, index);
+    }
+
+    private static Group Negate(Group group) => group with { Count = -group.Count };
+
+    private static ProgramStatus StatusOf(long code) =>
+        code == StoredStatus.FailedService ? ProgramStatus.Failed : (ProgramStatus)code;
+
+    private sealed record Group(SourceLocation? Place, long Code, long Count);
+}

@@ -1,0 +1,251 @@
+using Iridium.Actors.Store.Sql;
+
+namespace Iridium.Actors.Store;
+
+/// <summary>A catalog row that this transaction has locked.</summary>
+internal sealed record LockedProgram(long Instance, long Tenant, long Origin, long BilledBytes, ProgramRecord Record);
+
+/// <summary>Reads and writes single rows of the catalog.</summary>
+internal static class CatalogTable
+{
+    /// <summary>What <see cref="Read"/> needs from a program <c>p</c> and its origin <c>o</c>.</summary>
+    public static readonly SqlText Columns = $"""
+        p.instance, p.name, o.deployment, o.version, o.template, o.image, o.kind, p.created_at, p.epoch, p.status,
+        p.owner, p.wake_at, p.ended_at, p.exit_code, p.restarts, p.calls, p.fuel, p.memory_bytes, p.failures, p.crashes,
+        p.detail, p.last_failure, p.held_version, p.rejection, p.reserved_until, p.unobserved_failures, p.waits_at,
+        p.labels, p.preferred_node, p.dismissed_failures, p.sender, p.previous_deletion, p.started_by, p.parent,
+        p.parent_sender, p.suspension, p.old_calls,
+        CASE WHEN p.suspension IS NOT NULL THEN (SELECT i.id FROM iridium_import i WHERE i.id = p.suspension) END
+            AS staged_by
+        """;
+
+    /// <summary>
+    /// A condition on a row of <c>iridium_program</c>: neither its deployment nor its tenant has been deleted. Every
+    /// read by name and every commit requires it; see <see cref="DeletionJobs"/>.
+    /// </summary>
+    public static readonly SqlText IsVisible =
+        $"((SELECT own.deleted_by FROM iridium_origin own WHERE own.id = origin) IS NULL)";
+
+    /// <summary>Returns a query for the row that has a name, even if its import has not been published.</summary>
+    public static SqlText ByName(ProgramId id) =>
+        $"""
+            SELECT {Columns} FROM iridium_program p {Db.Index("iridium_program_name")}
+            JOIN iridium_origin o ON o.id = p.origin
+            WHERE p.tenant = {TenantTable.IdOf(id.Tenant)} AND p.name = {id.Name} AND o.deleted_by IS NULL
+            """;
+
+    public static SqlQuery<ProgramRecord> Find(SqlTransaction transaction, ProgramId id) =>
+        transaction.Add(ByName(id), row => Read(row, id.Tenant));
+
+    /// <summary>Inserts the row unless its name or instance is taken. The first entry is billed at once.</summary>
+    /// <remarks>
+    /// Since the placement, a namesake may have been created, have run the same request, and have been deleted. If that
+    /// deletion is still in flight, the statement cannot see it, and the unique index would only wait for it. So the
+    /// statement also looks for the namesake itself.
+    /// </remarks>
+    public static SqlStatement Insert(SqlTransaction transaction, OriginKey origin, ProgramCommit commit)
+    {
+        ProgramRecord program = commit.Program;
+        (string, SqlValue)[] columns =
+        [
+            .. ColumnsOfNew(program, commit.State!),
+            ("preferred_node", program.PreferredNode),
+            ("billed_bytes", StoredBytes.Of(commit.Entry?.Data.Length)),
+            ("billed_sequence", commit.Entry?.SequenceNr ?? 0),
+            ("previous_deletion", program.PreviousDeletion),
+        ];
+        string name = program.Id.Name;
+        SqlText hasNoNamesake =
+            $"AND NOT EXISTS (SELECT 1 FROM iridium_program WHERE tenant = o.tenant AND name = {name})";
+        SqlText isNotDeployed = commit.IsStarted
+            ? (SqlText)$"AND NOT {DeploymentNames.IsDeployed($"o.tenant", name)}"
+            : SqlText.Empty;
+        return transaction.Add(
+            $"""
+            INSERT INTO iridium_program (tenant, origin, {columns:names})
+            SELECT o.tenant, o.id, {columns:values} {OriginTable.ByKey(origin)}
+                AND NOT EXISTS (SELECT 1 FROM iridium_tombstone WHERE instance = {program.Instance})
+                AND NOT EXISTS (SELECT 1 FROM iridium_deletion WHERE tenant = {origin.Tenant}
+                    AND subject = {DeletionLog.SubjectOf(name)} AND number > {program.PreviousDeletion})
+                {Db.IfConcurrent(hasNoNamesake)} {isNotDeployed}
+            ON CONFLICT DO NOTHING
+            """
+        );
+    }
+
+    /// <summary>
+    /// Writes the commit's epoch and state. The program's unbilled bytes must have been added to its tenant. Only the
+    /// row knows of the latest dismissal, so the statement decides whether the program is failed.
+    /// </summary>
+    public static void Checkpoint(SqlTransaction transaction, ProgramCommit commit)
+    {
+        CatalogState state = commit.State!;
+        long status = StoredStatus.CodeOf(state, dismissed: long.MaxValue);
+        transaction.Add(
+            $"""
+            UPDATE iridium_program SET epoch = {commit.Program.Epoch}, {ColumnsOf(state):assignments},
+                reserved_until = {state.ReservedUntil},
+                status = CASE WHEN {status} IN {StoredStatus.PassivatedCodes}
+                    AND {state.UnobservedFailures} > dismissed_failures THEN {StoredStatus.FailedService:literal}
+                    ELSE {status} END,
+                {StoredBytes.MarkBilled}
+            WHERE instance = {commit.Program.Instance}
+            """
+        );
+    }
+
+    /// <summary>Records who has started a program that the transaction has inserted.</summary>
+    public static void SetParent(SqlTransaction transaction, long instance, Parentage parent) =>
+        transaction.Add(
+            $"""
+            UPDATE iridium_program SET parent = {parent.NameHash}, parent_sender = {parent.Sender}
+            WHERE instance = {instance}
+            """
+        );
+
+    /// <summary>Writes the labels of a commit that has no checkpoint.</summary>
+    public static void SetLabels(SqlTransaction transaction, long instance, LabelChange labels) =>
+        transaction.Add(
+            $"""
+            UPDATE iridium_program SET labels = {labels.After:encoded}, calls = {labels.Calls}, fuel = {labels.Fuel}
+            WHERE instance = {instance}
+            """
+        );
+
+    /// <summary>Closes one open failure, if there is any. A <see cref="Checkpoint"/> must follow.</summary>
+    public static void CloseFailure(SqlTransaction transaction, long instance) =>
+        transaction.Add(
+            $"""
+            UPDATE iridium_program SET dismissed_failures = dismissed_failures + 1
+            WHERE instance = {instance} AND dismissed_failures < unobserved_failures
+            """
+        );
+
+    /// <inheritdoc cref="ProgramStore.DismissAsync"/>
+    public static void Dismiss(SqlTransaction transaction, ProgramRecord program)
+    {
+        long failures = program.State.UnobservedFailures;
+        EventTable.AnnounceClosedFailures(transaction, program, failures);
+        transaction.Add(
+            $"""
+            UPDATE iridium_program SET dismissed_failures = {failures}, status = CASE
+                WHEN status <> {StoredStatus.FailedService:literal} OR unobserved_failures > {failures} THEN status
+                WHEN waits_at IS NULL THEN {(int)ProgramStatus.Idle:literal}
+                ELSE {(int)ProgramStatus.Waiting:literal} END
+            WHERE instance = {program.Instance} AND dismissed_failures < {failures}
+                AND unobserved_failures >= {failures}
+            """
+        );
+        RunTable.Dismiss(transaction, program.Instance);
+    }
+
+    /// <summary>
+    /// Locks programs, in the order that all transactions use, and returns those that still exist.
+    /// </summary>
+    public static async ValueTask<List<LockedProgram>> LockAsync(SqlTransaction transaction, IEnumerable<long> programs)
+    {
+        long[] instances = [.. programs];
+        transaction.Add<long>(
+            $"SELECT instance FROM iridium_program WHERE instance IN {instances} ORDER BY instance {Db.Lock}"
+        );
+        return await transaction.QueryAsync(
+            $"""
+            SELECT p.tenant, p.origin, p.billed_bytes, t.name AS tenant_name, {Columns}
+            FROM iridium_program p JOIN iridium_origin o ON o.id = p.origin JOIN iridium_tenant t ON t.id = p.tenant
+                WHERE p.instance IN {instances}
+            """,
+            row => new LockedProgram(
+                row.Long("instance"),
+                row.Long("tenant"),
+                row.Long("origin"),
+                row.Long("billed_bytes"),
+                Read(row, row.Text("tenant_name"))
+            )
+        );
+    }
+
+    public static ProgramRecord Read(SqlRow row, string tenant) =>
+        new(
+            row.Long("instance"),
+            new ProgramId(tenant, row.Text("name")),
+            new ProgramOrigin(
+                row.Text("deployment"),
+                row.Int("version"),
+                new BlobHash(row.Text("template")),
+                new BlobHash(row.Text("image")),
+                (ProgramKind)row.Int("kind"),
+                row.Time("created_at")
+            ),
+            row.Long("epoch"),
+            new CatalogState
+            {
+                Status = StoredStatus.FromCode(row.Long("status")),
+                Owner = row.LongOrNull("owner"),
+                WakeAt = row.TimeOrNull("wake_at"),
+                EndedAt = row.TimeOrNull("ended_at"),
+                ExitCode = row.Int("exit_code"),
+                Restarts = row.Int("restarts"),
+                Calls = row.Long("calls"),
+                Fuel = row.Long("fuel"),
+                MemoryBytes = row.Long("memory_bytes"),
+                Failures = row.Long("failures"),
+                Crashes = ColumnCodec.DecodeCrashes(row.BytesOrNull("crashes")),
+                Detail = ColumnCodec.DecodeDetail(row.BytesOrNull("detail"), out var tasks),
+                Tasks = tasks,
+                LastFailure = ColumnCodec.DecodeFailure(row.BytesOrNull("last_failure")),
+                HeldVersion = row.Int("held_version"),
+                Rejection = row.DecodedOrNull("rejection"),
+                ReservedUntil = row.TimeOrNull("reserved_until"),
+                UnobservedFailures = row.Long("unobserved_failures"),
+                WaitsAt = StoredStatus.ReadPlace(row.BytesOrNull("waits_at")),
+                OldCalls = row.Long("old_calls"),
+                Labels = row.DecodedOrNull("labels") ?? "",
+            },
+            row.TextOrNull("preferred_node")
+        )
+        {
+            DismissedFailures = row.Long("dismissed_failures"),
+            ImportedSender = row.LongOrNull("sender"),
+            PreviousDeletion = row.Long("previous_deletion"),
+            StartedBy = row.Long("started_by"),
+            Parent = (row.LongOrNull("parent"), row.LongOrNull("parent_sender")) is (long name, var sender)
+                ? new Parentage(name, sender)
+                : null,
+            Suspension = row.LongOrNull("suspension"),
+            IsStaged = row.LongOrNull("staged_by") is not null,
+        };
+
+    /// <summary>Returns what both a creation and an import write to a new row.</summary>
+    public static (string, SqlValue)[] ColumnsOfNew(ProgramRecord program, CatalogState state) =>
+        [
+            ("instance", program.Instance),
+            ("name", program.Id.Name),
+            ("created_at", program.Origin.CreatedAt),
+            ("epoch", program.Epoch),
+            ("started_by", program.StartedBy),
+            ("status", StoredStatus.CodeOf(state, dismissed: 0)),
+            .. ColumnsOf(state),
+        ];
+
+    private static (string, SqlValue)[] ColumnsOf(CatalogState state) =>
+        [
+            ("owner", state.Owner),
+            ("wake_at", state.WakeAt),
+            ("ended_at", state.EndedAt),
+            ("exit_code", state.ExitCode),
+            ("restarts", state.Restarts),
+            ("calls", state.Calls),
+            ("fuel", state.Fuel),
+            ("memory_bytes", state.MemoryBytes),
+            ("failures", state.Failures),
+            ("crashes", ColumnCodec.Encode(state.Crashes)),
+            ("detail", ColumnCodec.EncodeDetail(state.Detail, state.Tasks)),
+            ("last_failure", ColumnCodec.Encode(state.LastFailure)),
+            ("held_version", state.HeldVersion),
+            ("rejection", state.Rejection is null ? null : ColumnCodec.Encode(state.Rejection)),
+            ("unobserved_failures", state.UnobservedFailures),
+            ("waits_at", StoredStatus.PlaceOf(state)),
+            ("old_calls", state.OldCalls),
+            ("labels", ColumnCodec.Encode(state.Labels)),
+        ];
+}

@@ -1,0 +1,299 @@
+using Iridium.Actors.Store.Sql;
+
+namespace Iridium.Actors.Store;
+
+/// <summary>Writes the commits of different programs in one transaction.</summary>
+/// <remarks>
+/// <para>
+/// Each commit begins with one guard statement, which locks the program's row, checks its epoch and the end of its
+/// journal, and writes either one row or none. The rest of the commit is written only if it wrote one. Under read
+/// committed, a guard that had to wait for the lock checks the row again, so it sees a concurrent activation or
+/// deletion.
+/// </para>
+/// <para>
+/// Commits of different programs never wait for each other, with one exception. The creations of a tenant that has a
+/// limit of programs take turns at the very end of their transactions, so that the limit is exact.
+/// </para>
+/// <para>
+/// The <see cref="SqlTransaction.Subject"/> of each statement is the list of the commits that it is written for.
+/// </para>
+/// </remarks>
+internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions options)
+{
+    public async ValueTask<bool> WriteAsync(List<PendingCommit> commits, CommitMode mode)
+    {
+        if (mode != CommitMode.Waiting)
+            transaction.AvoidWaiting();
+
+        // All transactions lock programs in this order, which avoids deadlocks.
+        commits = [.. commits.OrderBy(commit => commit.Instance)];
+        foreach (PendingCommit commit in commits)
+            commit.Reset();
+        if (mode == CommitMode.Optimistic)
+            await WriteOptimisticallyAsync(commits);
+        else
+            await WriteCheckedAsync(commits);
+        return true;
+    }
+
+    private static IEnumerable<PendingCommit[]> ByOrigin(IEnumerable<PendingCommit> commits) =>
+        commits
+            .Where(commit => commit.Origin is not null)
+            .GroupBy(commit => commit.Origin)
+            .Select(same => same.ToArray());
+
+    private static IEnumerable<PendingCommit[]> ByTenant(IEnumerable<PendingCommit> commits) =>
+        commits
+            .GroupBy(commit => commit.Tenant)
+            .OrderBy(same => same.Key, StringComparer.Ordinal)
+            .Select(same => same.ToArray());
+
+    /// <summary>Sends everything at once, and has the database roll back if a guard fails.</summary>
+    private async ValueTask WriteOptimisticallyAsync(List<PendingCommit> commits)
+    {
+        foreach (PendingCommit[] same in ByOrigin(commits))
+            transaction.Require(await HoldOriginAsync(same));
+        foreach (PendingCommit commit in commits)
+        {
+            Guard(commit);
+            if (!commit.IsOnlyGuard)
+                transaction.Require(commit.Guard!);
+        }
+        await WriteRestAsync(commits);
+        foreach (PendingCommit[] creations in ByTenant(commits.Where(commit => commit.IsLimited)))
+        {
+            transaction.Subject = creations;
+            long limit = creations.Min(one => one.Commit.MaxPrograms);
+            TenantTable.RequireAtMost(
+                transaction,
+                creations[0].Tenant,
+                limit,
+                spare: creations.Any(one => one.HasEnded) ? 1 : 0
+            );
+        }
+    }
+
+    /// <summary>
+    /// Waits for the guards, and writes the rest of those commits that have passed. All have one tenant.
+    /// </summary>
+    private async ValueTask WriteCheckedAsync(List<PendingCommit> commits)
+    {
+        Dictionary<OriginKey, SqlQuery<long>> origins = [];
+        foreach (PendingCommit[] same in ByOrigin(commits))
+            origins[same[0].Origin!] = await HoldOriginAsync(same);
+        if (origins.Count > 0)
+            await transaction.FlushAsync();
+        List<PendingCommit> possible = commits.FindAll(commit =>
+            commit.Origin is null || origins[commit.Origin].Count > 0
+        );
+        foreach (PendingCommit commit in possible.Where(commit => !commit.IsLimited))
+            Guard(commit);
+        await GuardLimitedAsync([.. possible.Where(commit => commit.IsLimited)]);
+        await transaction.FlushAsync();
+
+        List<PendingCommit> accepted = commits.FindAll(commit => commit.Outcome == CommitOutcome.Committed);
+        await WriteRestAsync(accepted);
+        foreach (PendingCommit[] rejected in ByOrigin(commits.Except(accepted)))
+        {
+            transaction.Subject = rejected;
+            if (!accepted.Exists(commit => commit.Origin == rejected[0].Origin))
+                OriginTable.DeleteUnused(transaction, [.. origins[rejected[0].Origin!].Rows]);
+        }
+    }
+
+    /// <summary>Guards as many creations as their tenant has room for.</summary>
+    private async ValueTask GuardLimitedAsync(PendingCommit[] creations)
+    {
+        if (creations.Length == 0)
+            return;
+        transaction.Subject = creations;
+        long limit = creations.Min(creation => creation.Commit.MaxPrograms);
+        long programs = await TenantTable.LockQuotaAsync(transaction, creations[0].Tenant, limit);
+        long room = limit - programs;
+        while (room > 0 && creations.Length > 0)
+        {
+            // A creation whose name is taken leaves its room to the next.
+            PendingCommit[] tried = creations[..(int)Math.Min(room, creations.Length)];
+            creations = creations[tried.Length..];
+            foreach (PendingCommit creation in tried)
+                Guard(creation);
+            await transaction.FlushAsync();
+            room -= tried.Count(creation => creation is { Outcome: CommitOutcome.Committed, HasEnded: false });
+        }
+        foreach (PendingCommit creation in creations)
+            creation.Namesake = CatalogTable.Find(transaction, creation.Commit.Program.Id);
+    }
+
+    /// <summary>Interns the origin of some commits, and keeps it from being deleted.</summary>
+    /// <returns>A query for its id, which finds none if its version has been deleted.</returns>
+    private async ValueTask<SqlQuery<long>> HoldOriginAsync(PendingCommit[] commits)
+    {
+        transaction.Subject = commits;
+        OriginKey origin = commits[0].Origin!;
+        SqlStatement insert = OriginTable.Intern(transaction, origin);
+        if (commits.Select(commit => commit.Commit.OriginBlobs).FirstOrDefault(blobs => blobs is [_, ..]) is { } blobs)
+        {
+            // The blobs can be large, so they are sent only for a new origin.
+            await transaction.FlushAsync();
+            foreach (ReadOnlyMemory<byte> blob in insert.Changes > 0 ? blobs : [])
+                BlobTable.Put(
+                    transaction,
+                    BlobHash.Of(blob.Span),
+                    blob,
+                    new BlobOwner(origin.Tenant, origin.Deployment)
+                );
+        }
+        return OriginTable.Hold(transaction, origin);
+    }
+
+    private void Guard(PendingCommit pending)
+    {
+        transaction.Subject = pending.Alone;
+        ProgramCommit commit = pending.Commit;
+        long epoch = commit.Kind == CommitKind.Activate ? commit.PreviousEpoch : commit.Program.Epoch;
+        pending.Guard = (commit.Kind, pending.Entry) switch
+        {
+            (CommitKind.Create, _) => CatalogTable.Insert(transaction, pending.Origin!, commit),
+            (CommitKind.Append, { } entry) => HistoryTables.Append(transaction, pending.Instance, epoch, entry),
+            (_, { } entry) => HistoryTables.AppendAfterRecovery(
+                transaction,
+                pending.Instance,
+                epoch,
+                commit.PreviousFuel,
+                entry
+            ),
+            _ => HistoryTables.CheckEnd(transaction, pending.Instance, epoch, commit.PreviousFuel, commit.JournalEnd),
+        };
+    }
+
+    private async ValueTask WriteRestAsync(List<PendingCommit> accepted)
+    {
+        List<Action> prunings = [];
+        foreach (PendingCommit commit in accepted)
+        {
+            transaction.Subject = commit.Alone;
+            WriteData(commit);
+            if (commit.Snapshot is { } snapshot)
+                prunings.Add(WriteSnapshot(commit, snapshot));
+        }
+        if (prunings.Count > 0)
+            await transaction.FlushAsync();
+        foreach (Action prune in prunings)
+            prune();
+        foreach (PendingCommit[] commits in ByTenant(accepted.Where(commit => commit.ChangesTenant)))
+            WriteCatalog(commits);
+    }
+
+    private void WriteData(PendingCommit pending)
+    {
+        ProgramCommit commit = pending.Commit;
+        if (commit.Kind == CommitKind.Create && pending.Entry is { } entry)
+            HistoryTables.Insert(transaction, pending.Instance, entry);
+        if (commit is { Kind: CommitKind.Create, Program.Parent: { } parent })
+        {
+            CatalogTable.SetParent(transaction, pending.Instance, parent);
+            Deletions.RenewIfDeleted(transaction, pending.Instance, parent);
+        }
+        if (commit.Output.Count > 0)
+            OutputTable.Append(transaction, pending.Instance, commit.Output, options.MaxOutputCharacters);
+        if (commit.ReopenedCall is { } reopened)
+            ResultTable.Delete(transaction, pending.Instance, reopened);
+        foreach (StoredResult result in commit.Results)
+            ResultTable.Put(transaction, pending.Instance, result);
+        if (commit.Labels is { } labels)
+            LabelTable.Replace(transaction, pending.Instance, labels.Before, labels.After);
+        if (commit is { Labels: not null, State: null })
+            CatalogTable.SetLabels(transaction, pending.Instance, commit.Labels);
+        foreach (FailureOccurrence failure in commit.Failures)
+            FailureInbox.Append(transaction, pending.Instance, failure);
+        RunTable.Write(transaction, pending, options.HistoryRetention);
+        if (commit.ClosesFailure)
+            CatalogTable.CloseFailure(transaction, pending.Instance);
+        if (commit.SettledHostCalls.Count > 0)
+        {
+            PendingCallTable.Settle(transaction, commit, options);
+            RateLimitTable.Settle(transaction, pending.Instance, [.. commit.SettledHostCalls]);
+        }
+        if (commit.DeletesPendingCalls)
+        {
+            PendingCallTable.DeleteAll(transaction, pending.Instance);
+            RateLimitTable.DeleteAll(transaction, pending.Instance);
+        }
+        if (commit.AcceptedEvents.Count > 0)
+            EventTable.Accept(transaction, commit.Program.Id, commit.AcceptedEvents);
+        if (commit.WakesEvents)
+            EventTable.Wake(transaction, commit.Program.Id);
+        if (commit.WakesCallers)
+            EventTable.AnnounceClosedFailures(transaction, commit.Program, commit.Program.Epoch);
+        foreach (CallWatch watch in commit.CallWatches)
+            WatchTable.Put(transaction, WatchRecord.OfCall(commit.Program.Id, watch), watch.IsDue);
+    }
+
+    /// <returns>Pins and prunes the history, once the transaction has been flushed.</returns>
+    private Action WriteSnapshot(PendingCommit commit, PackedEntry snapshot)
+    {
+        long instance = commit.Instance;
+        long maxPinned = options.MaxPinnedHistoryBytes;
+        HistoryTables.PutSnapshot(transaction, instance, snapshot);
+        DateTimeOffset cutoff = HistoryRetention.Cutoff(snapshot.Timestamp, options.HistoryRetention);
+        SqlQuery<HistoryBounds> bounds = HistoryRetention.FindBounds(
+            transaction,
+            instance,
+            options.MaxHistoryBytes,
+            cutoff
+        );
+        SqlQuery<HistoryBounds>? waiting = FindSince(commit.Commit.WaitingSince);
+        SqlQuery<HistoryBounds>? failed = FindSince(commit.Commit.FailedSince);
+        return () =>
+        {
+            transaction.Subject = commit.Alone;
+            if (commit.Commit.PinsHistory || failed is not null)
+            {
+                long after = failed?.Rows[0].WholeStart ?? bounds.Rows[0].Previous;
+                HistoryRetention.Pin(transaction, instance, after, snapshot.SequenceNr, maxPinned, cutoff);
+            }
+            HistoryRetention.Prune(transaction, instance, bounds.Rows, waiting?.Rows[0]);
+        };
+
+        SqlQuery<HistoryBounds>? FindSince(DateTimeOffset? start) =>
+            start is { } since ? HistoryRetention.FindBounds(transaction, instance, maxPinned, since) : null;
+    }
+
+    /// <summary>Writes the usage and the catalog rows of one tenant's commits.</summary>
+    private void WriteCatalog(PendingCommit[] commits)
+    {
+        string tenant = commits[0].Tenant;
+        PendingCommit[] creations = [.. commits.Where(commit => commit.Commit.Kind == CommitKind.Create)];
+        var usage = new TenantUsage
+        {
+            Programs = creations.Length,
+            Calls = commits.Sum(commit => commit.Commit.UsedCalls),
+            Fuel = commits.Sum(commit => commit.Commit.UsedFuel),
+            StoredBytes =
+                creations.Sum(creation => (long)StoredBytes.Of(creation.Entry?.Data.Length))
+                + commits.Sum(commit => commit.RunBytes),
+        };
+        long[] checkpoints = [.. commits.Where(commit => commit.IsCheckpoint).Select(commit => commit.Instance)];
+        long[] large = [.. commits.Where(commit => commit.IsLargeAppend).Select(commit => commit.Instance)];
+        long[] created = [.. creations.Select(creation => creation.Instance)];
+        transaction.Subject = commits;
+        TenantTable.AddUsage(transaction, tenant, usage, [.. checkpoints, .. large], created);
+        if (large.Length > 0)
+            StoredBytes.MarkAsBilled(transaction, large);
+        foreach (PendingCommit pending in commits)
+        {
+            transaction.Subject = pending.Alone;
+            ProgramCommit commit = pending.Commit;
+            if (pending.IsCheckpoint)
+                CatalogTable.Checkpoint(transaction, commit);
+            if (commit.OriginBlobs is not null)
+                OriginTable.Assign(transaction, pending.Origin!, pending.Instance);
+            if (commit.State is { Status.IsFinal: true })
+                WatchTable.MakeDue(transaction, TenantTable.IdOf(tenant), commit.Program.Id.Name);
+            else if (commit.WakesCallers || commit.State?.Status == ProgramStatus.Faulted)
+                WatchTable.WakeCallers(transaction, commit.Program.Id);
+            if (commit.DropsWatches)
+                WatchTable.DeleteByTarget(transaction, TenantTable.IdOf(tenant), commit.Program.Id.Name);
+        }
+    }
+}

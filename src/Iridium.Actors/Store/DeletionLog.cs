@@ -1,0 +1,238 @@
+using System.Buffers.Binary;
+using System.Security.Cryptography;
+using System.Text;
+using Iridium.Actors.Store.Sql;
+
+namespace Iridium.Actors.Store;
+
+/// <summary>The deletions that a new program of some name comes after. Each is 0 if there has been none.</summary>
+/// <param name="Latest">The number of the latest one.</param>
+/// <param name="LatestExceptReplacement">The same, unless that one only made room for <c>start()</c>.</param>
+internal readonly record struct NameDeletions(long Latest, long LatestExceptReplacement);
+
+/// <summary>A row of the <see cref="DeletionLog"/>, without its tenant.</summary>
+internal readonly record struct Deletion(long Subject, long Number, bool IsReplacement);
+
+/// <summary>
+/// Numbers deletions in the store's order, and remembers the latest for each name. What a program knows of the requests
+/// that it has run is deleted with it. So each request has the number of the latest deletion that preceded it, and no
+/// program runs one that is older than the deletion of its own predecessor.
+/// </summary>
+/// <remarks>
+/// <para>
+/// A deletion takes its number after it has locked its program, and exceeds every committed one. It therefore exceeds
+/// the number in each request that the program has accepted, although deletions do not wait for each other. Numbers
+/// also keep up with the database's clock, only so that they do not repeat after a rewind or an import, and can expire.
+/// </para>
+/// <para>
+/// The deletion of a deployment or a tenant locks no program, so those accept requests until it is committed. No other
+/// deletion may take a number in between, which such a request could have; see <see cref="Hold"/>.
+/// </para>
+/// <para>
+/// The subject of a row is the hash of a program's name, the id of the job that deletes a deployment, or
+/// <see cref="WholeTenant"/>. An expired row leaves its number in its tenant's row, where it counts for every name. A
+/// request that is older than the retention can then be rejected needlessly, but it never runs twice.
+/// </para>
+/// </remarks>
+internal static class DeletionLog
+{
+    public const long WholeTenant = 0;
+
+    /// <summary>With a shorter retention, a request that has only waited for a failover could be rejected.</summary>
+    public static readonly TimeSpan MinRetention = TimeSpan.FromMinutes(10);
+
+    /// <summary>The deletions in one archive, and the rows up to which imports add them, unbilled.</summary>
+    public const int MaxExported = 50_000;
+
+    private const int PageSize = 1024;
+
+    private static readonly SqlText Latest = $"(SELECT COALESCE(MAX(number), 0) FROM iridium_deletion)";
+
+    private static readonly SqlText Next =
+        $"(SELECT MAX(n) FROM (SELECT {Latest} + 1 AS n UNION ALL SELECT {Db.Now}) later)";
+
+    private static readonly SqlText Insert = $"INSERT INTO iridium_deletion (tenant, subject, is_replacement, number)";
+
+    private static readonly SqlText KeepLater = $"""
+        ON CONFLICT (tenant, subject) DO UPDATE SET number = excluded.number, is_replacement = excluded.is_replacement
+            WHERE excluded.number > iridium_deletion.number
+        """;
+
+    /// <summary>Returns the subject for a program's name. The name itself can be personal data.</summary>
+    public static long SubjectOf(string name) =>
+        BinaryPrimitives.ReadInt64LittleEndian(SHA256.HashData(Encoding.UTF8.GetBytes(name)));
+
+    /// <summary>Has a write transaction update <see cref="SqlDatabase.LatestDeletion"/> once it is committed.</summary>
+    public static void ReadLatest(SqlTransaction transaction) =>
+        transaction.LatestDeletion = transaction.Add<long>($"SELECT {Latest}");
+
+    /// <summary>Updates <see cref="SqlDatabase.LatestDeletion"/>.</summary>
+    public static async Task ReadLatestAsync(SqlDatabase database) =>
+        database.LatestDeletion.Raise(await database.FindAsync<long>($"SELECT {Latest}").ConfigureAwait(false));
+
+    /// <summary>
+    /// Reads the deletions of a name. The program of a deleted deployment counts although it still has its row.
+    /// </summary>
+    /// <returns>They, and the store's latest deletion.</returns>
+    public static SqlQuery<(NameDeletions OfName, long Latest)> Find(SqlTransaction transaction, ProgramId id) =>
+        transaction.Add(
+            $"""
+            SELECT MAX(number) AS of_name, MAX(number * (1 - is_replacement)) AS except_replacement,
+                {Latest} AS latest FROM (
+                SELECT number, is_replacement FROM iridium_deletion
+                WHERE tenant = {id.Tenant} AND subject IN ({SubjectOf(id.Name)}, {WholeTenant}, (
+                    SELECT o.deleted_by FROM iridium_program p {Db.Index("iridium_program_name")}
+                        JOIN iridium_origin o ON o.id = p.origin
+                    WHERE p.tenant = {TenantTable.IdOf(id.Tenant)} AND p.name = {id.Name}))
+                UNION ALL SELECT expired_deletion, 0 FROM iridium_tenant WHERE name = {id.Tenant}) found
+            """,
+            row =>
+                (
+                    new NameDeletions(row.LongOrNull("of_name") ?? 0, row.LongOrNull("except_replacement") ?? 0),
+                    row.Long("latest")
+                )
+        );
+
+    /// <summary>
+    /// Lets a transaction take numbers. Call it before locking rows, which the deletion that it waits for may need. The
+    /// deletions of all tenants would wait behind that deadlock.
+    /// </summary>
+    /// <param name="isAlone">Whether it deletes a deployment or a tenant.</param>
+    public static void Hold(SqlTransaction transaction, bool isAlone = false)
+    {
+        transaction.MayNumberDeletions = true;
+        if (isAlone)
+            transaction.Lock(AdvisoryLock.Deletions);
+        else
+            transaction.Share(AdvisoryLock.Deletions);
+    }
+
+    /// <summary>Records that programs lose their names. Their origins must still exist.</summary>
+    /// <param name="isReplacement">Whether they have ended, and a request needs their names.</param>
+    public static void Add(SqlTransaction transaction, IEnumerable<LockedProgram> programs, bool isReplacement = false)
+    {
+        Invariant.Require(transaction.MayNumberDeletions, "A deletion begins with Hold, before it locks any row.");
+        foreach (LockedProgram program in programs.Where(one => MayHaveRunRequests(one.Record)))
+        {
+            ProgramId id = program.Record.Id;
+            // The program of a deleted deployment was deleted with that. A new number would reject the requests that
+            // were made for its successor since.
+            transaction.Add(
+                $"""
+                {Insert} SELECT {id.Tenant}, {SubjectOf(id.Name)}, {isReplacement}, number FROM (
+                    SELECT CASE WHEN o.deleted_by IS NULL THEN {Next}
+                        ELSE (SELECT number FROM iridium_deletion WHERE tenant = {id.Tenant} AND subject = o.deleted_by)
+                        END AS number
+                    FROM iridium_origin o WHERE o.id = {program.Origin}) found
+                WHERE number IS NOT NULL {KeepLater}
+                """
+            );
+        }
+        ReadLatest(transaction);
+    }
+
+    /// <summary>Records the deletion of a deployment or a tenant.</summary>
+    public static void Add(SqlTransaction transaction, string tenant, long subject)
+    {
+        transaction.Add($"{Insert} VALUES ({tenant}, {subject}, 0, {Next}) {KeepLater}");
+        ReadLatest(transaction);
+    }
+
+    /// <summary>
+    /// Reads a tenant's latest deletions for an archive. The first counts for every name, and stands for all that are
+    /// not listed: older ones, and those of deployments whose programs still have rows.
+    /// </summary>
+    public static async Task<List<Deletion>> ExportAsync(SqlDatabase database, string tenant)
+    {
+        IReadOnlyList<Deletion> latest = await database
+            .QueryAsync(
+                $"""
+                SELECT CASE WHEN EXISTS (SELECT 1 FROM iridium_origin WHERE deleted_by = subject) THEN {WholeTenant}
+                    ELSE subject END AS subject, number, is_replacement FROM iridium_deletion WHERE tenant = {tenant}
+                UNION ALL SELECT {WholeTenant}, expired_deletion, 0 FROM iridium_tenant WHERE name = {tenant}
+                ORDER BY number DESC LIMIT {MaxExported}
+                """,
+                row => new Deletion(row.Long("subject"), row.Long("number"), row.Bool("is_replacement"))
+            )
+            .ConfigureAwait(false);
+        List<Deletion> named = [.. latest.Take(MaxExported - 1).Where(one => one.Subject != WholeTenant)];
+        long rest = latest.Except(named).Select(one => one.Number).DefaultIfEmpty().Max();
+        return rest == 0 ? named : [new Deletion(WholeTenant, rest, IsReplacement: false), .. named];
+    }
+
+    /// <summary>Records an archive's deletions. Those for which the tenant has no room count for every name.</summary>
+    public static async ValueTask ImportAsync(SqlTransaction transaction, string tenant, List<Deletion> deletions)
+    {
+        long rows = await transaction.FindAsync<long>(
+            $"""
+            SELECT COUNT(*) FROM (SELECT 1 FROM iridium_deletion WHERE tenant = {tenant} LIMIT {MaxExported}) kept
+            """
+        );
+        foreach ((int index, Deletion deletion) in deletions.Index())
+        {
+            (long subject, bool isReplacement) =
+                rows + index < MaxExported ? (deletion.Subject, deletion.IsReplacement) : (WholeTenant, false);
+            transaction.Add(
+                $"{Insert} VALUES ({tenant}, {subject}, {isReplacement}, {Imported(deletion.Number)}) {KeepLater}"
+            );
+        }
+    }
+
+    /// <summary>
+    /// Returns an expression for a number from an archive. Nodes pass it on to the requests of all tenants, so it must
+    /// be below that of any deletion that has yet to be committed.
+    /// </summary>
+    public static SqlText Imported(long number) =>
+        $"(SELECT MIN(n) FROM (SELECT CAST({number} AS BIGINT) AS n UNION ALL SELECT {Db.Now} - 1) earlier)";
+
+    /// <summary>Removes a page of the rows before a time. The latest stays, so that numbers never go back.</summary>
+    /// <returns>Whether there may be more.</returns>
+    public static async Task<bool> SweepAsync(SqlDatabase database, DateTimeOffset cutoff)
+    {
+        IReadOnlyList<(string Tenant, long Subject, long Number)> page = await database
+            .QueryAsync(
+                $"""
+                SELECT tenant, subject, number FROM iridium_deletion WHERE number < {cutoff} AND number < {Latest}
+                ORDER BY number LIMIT {PageSize}
+                """,
+                row => (row.Text("tenant"), row.Long("subject"), row.Long("number"))
+            )
+            .ConfigureAwait(false);
+        // One transaction for each tenant, and no waiting for a row, because deletions lock both in other orders.
+        foreach (var expired in page.GroupBy(row => row.Tenant))
+        {
+            long number = expired.Max(row => row.Number);
+            long[] subjects = [.. expired.Select(row => row.Subject)];
+            await database
+                .WriteAsync("sweep", transaction =>
+                    ValueTask.FromResult(Expire(transaction, expired.Key, number, subjects))
+                )
+                .ConfigureAwait(false);
+        }
+        return page.Count == PageSize;
+    }
+
+    private static SqlStatement Expire(SqlTransaction transaction, string tenant, long number, long[] subjects)
+    {
+        transaction.Add(
+            $"""
+            UPDATE iridium_tenant SET expired_deletion = {number} WHERE name = {tenant} AND expired_deletion < {number}
+            """
+        );
+        return transaction.Add(
+            $"""
+            DELETE FROM iridium_deletion WHERE tenant = {tenant} AND subject IN (
+                SELECT subject FROM iridium_deletion
+                WHERE tenant = {tenant} AND subject IN {subjects} AND number <= {number} {Db.SkipLocked})
+            """
+        );
+    }
+
+    /// <summary>
+    /// An import that was not published and a service that never started have run none. A row that has given up its
+    /// name was recorded then.
+    /// </summary>
+    private static bool MayHaveRunRequests(ProgramRecord program) =>
+        program is not ({ IsStaged: true } or { Origin.Kind: ProgramKind.Service, State.Status: ProgramStatus.Failed })
+        && !program.Id.Name.StartsWith('/');
+}

@@ -1,0 +1,43 @@
+using Iridium.Actors.Store.Sql;
+
+namespace Iridium.Actors.Store;
+
+/// <summary>
+/// Keeps a name from belonging to both a deployment and a started program, which would receive the deployment's calls.
+/// </summary>
+/// <remarks>
+/// Three transactions give out names: a creation, a first deploy and an import. Each looks for the other kind
+/// after it has locked the tenant's row. Creations share their lock (<see cref="OriginTable.Hold"/>), and the other two
+/// exclude it, so of two that race, the later one sees the earlier.
+/// </remarks>
+internal static class DeploymentNames
+{
+    /// <summary>Returns a condition that a tenant has a deployment of a name.</summary>
+    public static SqlText IsDeployed(SqlText tenant, string name) =>
+        $"EXISTS (SELECT 1 FROM iridium_deployment d WHERE d.tenant = {tenant} AND d.name = {name} "
+        + $"AND {ImportTable.IsPublished("d")})";
+
+    /// <summary>Returns whether a program has the name that a new deployment is about to get.</summary>
+    public static ValueTask<bool> IsTakenAsync(SqlTransaction transaction, long tenant, string name)
+    {
+        TenantTable.ExcludeCreations(transaction, tenant);
+        return transaction.FindAsync<bool>(
+            $"SELECT 1 FROM iridium_program WHERE tenant = {tenant} AND name = {name} AND {CatalogTable.IsVisible}"
+        );
+    }
+
+    /// <summary>Returns a name that both kinds would have after an import; null if there is none.</summary>
+    public static ValueTask<string?> FindConflictAsync(SqlTransaction transaction, long tenant, long import)
+    {
+        TenantTable.ExcludeCreations(transaction, tenant);
+        return transaction.FindAsync<string>(
+            $"""
+            SELECT d.name FROM iridium_deployment d CROSS JOIN iridium_program p CROSS JOIN iridium_origin o
+            WHERE d.tenant = {tenant} AND p.tenant = {tenant} AND p.name = d.name AND o.id = p.origin
+                AND o.deleted_by IS NULL AND (d.suspension = {import} OR p.suspension = {import})
+                AND (o.deployment <> d.name OR p.started_by <> 0)
+            LIMIT 1
+            """
+        );
+    }
+}

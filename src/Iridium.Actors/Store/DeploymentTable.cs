@@ -1,0 +1,220 @@
+using Iridium.Actors.Store.Sql;
+
+namespace Iridium.Actors.Store;
+
+/// <summary>A template that programs are on, or that new instances get.</summary>
+/// <param name="Deployment">Empty for programs that no deployment has started.</param>
+/// <param name="Instances">Those that have not ended.</param>
+/// <param name="OldCalls">If not 0, only the instances with these <see cref="CatalogState.OldCalls"/>.</param>
+internal sealed record UsedVersion(
+    string Tenant,
+    string Deployment,
+    int Number,
+    BlobHash Template,
+    long Instances,
+    long OldCalls
+);
+
+/// <summary>The versions of deployments, and which of them instances use.</summary>
+internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options)
+{
+    private static SqlText Select(string tenant) =>
+        $"""
+            SELECT name, version, template, image, deployed_at, canary_percent, stable_version, suspension
+            FROM iridium_deployment d WHERE tenant = {TenantTable.IdOf(tenant)} AND {ImportTable.IsPublished("d")}
+            """;
+
+    private static SqlText SelectVersions(string tenant, string name) =>
+        $"{Select(tenant)} AND name = {name} ORDER BY version";
+
+    private static SqlText Origins(string tenant, string name) =>
+        $"FROM iridium_origin o WHERE o.tenant = {TenantTable.IdOf(tenant)} AND o.deployment = {name}";
+
+    private static readonly SqlText NotEnded = $"""
+        FROM iridium_program p {Db.Index("iridium_program_origin")}
+        WHERE p.origin = o.id AND p.status < {StoredStatus.FirstFinal}
+        """;
+
+    /// <summary>Adds a version if it directly follows the latest one, and creates the tenant if necessary.</summary>
+    /// <returns>Whether it was added.</returns>
+    public Task<bool> AddAsync(DeploymentRecord deployment) => database.WriteAsync("deploy", async transaction =>
+        {
+            (_, string name, int version, _, _, _) = deployment;
+            long tenant = await TenantTable.CreateAndLockAsync(transaction, deployment.Tenant);
+            if (version == 1 && await DeploymentNames.IsTakenAsync(transaction, tenant, name))
+                return false;
+            SqlText versions = $"FROM iridium_deployment WHERE tenant = {tenant} AND name = {name}";
+            SqlText suspension = $"""
+                COALESCE((SELECT suspension {versions} AND version = {version - 1}),
+                    (SELECT moved_by FROM iridium_tenant WHERE id = {tenant}))
+                """;
+            SqlText followsLatest = $"{version - 1} = COALESCE((SELECT MAX(version) {versions}), 0)";
+            SqlText insert = $"{Insert(tenant, deployment, suspension)} WHERE {followsLatest}";
+            if (await transaction.ExecuteAsync(insert) == 0)
+                return false;
+            VersionPruning.Schedule(transaction, tenant, deployment, options.KeptVersions);
+            Revisions.Advance(transaction, deployment.Tenant);
+            return true;
+        });
+
+    /// <summary>Returns the statement that adds a version. A condition can follow it.</summary>
+    public static SqlText Insert(long tenant, DeploymentRecord version, SqlText suspension)
+    {
+        (string, SqlValue)[] columns =
+        [
+            ("tenant", tenant),
+            ("name", version.Name),
+            ("version", version.Version),
+            ("template", version.Template.Hex),
+            ("image", version.Image.Hex),
+            ("deployed_at", version.DeployedAt),
+            ("handlers", version.Handlers),
+            ("canary_percent", version.Canary?.Percent ?? 0),
+            ("stable_version", version.Canary?.StableVersion ?? 0),
+        ];
+        return $"INSERT INTO iridium_deployment ({columns:names}, suspension) SELECT {columns:values}, {suspension}";
+    }
+
+    /// <summary>Changes the size of a canary, or with null gives its version to all keys.</summary>
+    /// <returns>False if the version is no longer the latest, or cannot be limited because all keys have it.</returns>
+    public Task<bool> SetCanaryAsync(DeploymentRecord deployment, int? percent) =>
+        database.WriteAsync("deploy", async transaction =>
+        {
+            if (await TenantTable.LockAsync(transaction, deployment.Tenant) is not { } tenant)
+                return false;
+            SqlText isDeployment = $"tenant = {tenant} AND name = {deployment.Name}";
+            SqlText update = $"""
+                UPDATE iridium_deployment SET canary_percent = {percent ?? 0}
+                WHERE {isDeployment} AND version = {deployment.Version} AND (canary_percent > 0 OR {percent ?? 0} = 0)
+                    AND NOT EXISTS (SELECT 1 FROM iridium_deployment
+                        WHERE {isDeployment} AND version > {deployment.Version})
+                """;
+            if (await transaction.ExecuteAsync(update) == 0)
+                return false;
+            Revisions.Advance(transaction, deployment.Tenant);
+            return true;
+        });
+
+    /// <param name="version">Null for the latest.</param>
+    public Task<DeploymentRecord?> FindAsync(string tenant, string name, int? version = null) =>
+        database.FindAsync(
+            $"""
+            {Select(tenant)} AND name = {name} AND version BETWEEN {version ?? 0} AND {version ?? int.MaxValue}
+            ORDER BY version DESC LIMIT 1
+            """,
+            row => Read(row, tenant)
+        );
+
+    /// <summary>Reads one page of latest versions, ordered by name.</summary>
+    public Task<IReadOnlyList<DeploymentRecord>> ListAsync(string tenant, string? after, int limit) =>
+        database.QueryAsync(
+            $"""
+            {Select(tenant)} AND name > {after ?? ""} AND version = (SELECT MAX(v.version) FROM iridium_deployment v
+                WHERE v.tenant = d.tenant AND v.name = d.name)
+            ORDER BY name LIMIT {limit}
+            """,
+            row => Read(row, tenant)
+        );
+
+    /// <summary>Reads all versions, the oldest first.</summary>
+    public Task<IReadOnlyList<DeploymentRecord>> ListVersionsAsync(string tenant, string name) =>
+        database.QueryAsync(SelectVersions(tenant, name), row => Read(row, tenant));
+
+    public static ValueTask<List<DeploymentRecord>> ListVersionsAsync(
+        SqlTransaction transaction,
+        string tenant,
+        string name
+    ) => transaction.QueryAsync(SelectVersions(tenant, name), row => Read(row, tenant));
+
+    /// <summary>
+    /// Returns the versions that programs which have not ended are on, in ascending order, without counting the
+    /// programs.
+    /// </summary>
+    public Task<IReadOnlyList<int>> ListUsedVersionsAsync(string tenant, string name) =>
+        database.QueryAsync<int>(
+            $"SELECT DISTINCT o.version {Origins(tenant, name)} AND EXISTS (SELECT 1 {NotEnded}) ORDER BY o.version"
+        );
+
+    /// <summary>Reads those of all tenants that are not being deleted, and an index entry for each instance.</summary>
+    public Task<IReadOnlyList<UsedVersion>> ListAllUsedAsync() =>
+        database.QueryAsync(
+            $"""
+            SELECT t.name, u.deployment, u.version, u.template, u.old_calls,
+                CAST(SUM(u.instances) AS BIGINT) AS instances
+            FROM (
+                SELECT o.tenant, o.deployment, o.version, o.template, COUNT(*) AS instances, 0 AS old_calls
+                FROM iridium_origin o CROSS JOIN iridium_program p {Db.Index("iridium_program_origin")}
+                WHERE p.origin = o.id AND p.status < {(long)ProgramStatus.Completed} AND o.deleted_by IS NULL
+                GROUP BY o.id
+                UNION ALL
+                SELECT o.tenant, o.deployment, o.version, o.template, p.instances, p.old_calls
+                FROM (SELECT origin, old_calls, COUNT(*) AS instances
+                    FROM iridium_program {Db.Index("iridium_program_old_calls")}
+                    WHERE old_calls <> 0 AND status < {(long)ProgramStatus.Completed} GROUP BY origin, old_calls) p
+                JOIN iridium_origin o ON o.id = p.origin WHERE o.deleted_by IS NULL
+                UNION ALL
+                SELECT d.tenant, d.name, d.version, d.template, 0, 0
+                FROM iridium_deployment latest JOIN iridium_deployment d ON d.tenant = latest.tenant
+                    AND d.name = latest.name AND d.version IN (latest.version,
+                        CASE WHEN latest.canary_percent > 0 THEN latest.stable_version END)
+                WHERE NOT EXISTS (SELECT 1 FROM iridium_deployment later
+                    WHERE later.tenant = latest.tenant AND later.name = latest.name AND later.version > latest.version)
+            ) u JOIN iridium_tenant t ON t.id = u.tenant
+            WHERE t.name NOT LIKE '#%' GROUP BY t.name, u.deployment, u.version, u.template, u.old_calls
+            """,
+            row => new UsedVersion(
+                row.Text("name"),
+                row.Text("deployment"),
+                row.Int("version"),
+                new BlobHash(row.Text("template")),
+                row.Long("instances"),
+                row.Long("old_calls")
+            )
+        );
+
+    /// <summary>Counts the programs that have not ended, by version. It reads an index entry for each.</summary>
+    /// <param name="rejectedVersion">The version whose rejections are counted.</param>
+    public Task<IReadOnlyList<VersionUsage>> CountInstancesAsync(string tenant, string name, int rejectedVersion) =>
+        database.QueryAsync(
+            $"""
+            SELECT version, CAST(SUM(instances) AS BIGINT) AS instances, CAST(SUM(rejected) AS BIGINT) AS rejected
+            FROM (
+                SELECT o.version, (SELECT COUNT(*) {NotEnded}) AS instances,
+                    (SELECT COUNT(*) FROM iridium_program p {Db.Index("iridium_program_rejection")}
+                        WHERE p.origin = o.id AND p.rejection IS NOT NULL AND p.held_version = {rejectedVersion}
+                        AND p.status < {StoredStatus.FirstFinal}) AS rejected
+                {Origins(tenant, name)} AND EXISTS (SELECT 1 {NotEnded})) origins
+            GROUP BY version ORDER BY version
+            """,
+            row => new VersionUsage(row.Int("version"), row.Long("instances"), row.Long("rejected"))
+        );
+
+    /// <summary>Deletes all versions. The caller holds the tenant's lock, and advances the revision.</summary>
+    public static SqlStatement Delete(SqlTransaction transaction, long tenant, string name)
+    {
+        SqlStatement deletion = BlobTable.DeleteReferences(
+            transaction,
+            "iridium_deployment",
+            $"tenant = {tenant} AND name = {name}"
+        );
+        OriginTable.DeleteUnused(transaction, tenant, name);
+        BlobTable.ReleaseDeployment(transaction, tenant, name);
+        return deletion;
+    }
+
+    private static DeploymentRecord Read(SqlRow row, string tenant) =>
+        new(
+            tenant,
+            row.Text("name"),
+            row.Int("version"),
+            new BlobHash(row.Text("template")),
+            new BlobHash(row.Text("image")),
+            row.Time("deployed_at")
+        )
+        {
+            Canary = new Canary(row.Int("canary_percent"), row.Int("stable_version")) is { Percent: > 0 } canary
+                ? canary
+                : null,
+            IsSuspended = row.LongOrNull("suspension") is not null,
+        };
+}

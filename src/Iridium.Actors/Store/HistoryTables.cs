@@ -1,0 +1,128 @@
+using Iridium.Actors.Store.Sql;
+
+namespace Iridium.Actors.Store;
+
+/// <summary>Writes and reads the journal and the snapshots.</summary>
+internal static class HistoryTables
+{
+    /// <summary>
+    /// An expression over a row of <c>iridium_program</c>: a sequence number that its journal is known to have reached.
+    /// </summary>
+    public static readonly SqlText ProvenSequence =
+        $"CASE WHEN proven_sequence > billed_sequence THEN proven_sequence ELSE billed_sequence END";
+
+    /// <summary>The sequence number of the latest entry of a program.</summary>
+    public static SqlText LatestSequence(long instance) =>
+        $"COALESCE((SELECT MAX(sequence) FROM iridium_journal WHERE instance = {instance}), 0)";
+
+    public static readonly SqlText InsertEntry =
+        $"INSERT INTO iridium_journal (instance, sequence, written_at, checksum, data)";
+
+    // A store that has gone back in time lacks the predecessor, and must not get a journal with a hole.
+    private static SqlText InsertIfEpoch(long instance, long epoch, PackedEntry entry) =>
+        $"""
+            {InsertEntry} SELECT instance, {entry.SequenceNr}, {entry.Timestamp}, {entry.Checksum}, {entry.Data}
+            FROM iridium_program WHERE instance = {instance} AND epoch = {epoch} AND ({entry.SequenceNr} = 1
+                OR EXISTS (SELECT 1 FROM iridium_journal WHERE instance = {instance}
+                    AND sequence = {entry.SequenceNr - 1})
+                OR EXISTS (SELECT 1 FROM iridium_snapshot WHERE instance = {instance}
+                    AND sequence = {entry.SequenceNr - 1}))
+                AND {CatalogTable.IsVisible}
+            """;
+
+    /// <summary>Selects rows of the journal for <see cref="Read"/>.</summary>
+    public static readonly SqlText SelectEntries =
+        $"SELECT instance, sequence, written_at, checksum, length(data) AS size, data FROM iridium_journal";
+
+    /// <summary>Selects snapshots for <see cref="Read"/>.</summary>
+    public static readonly SqlText SelectSnapshots =
+        $"SELECT instance, sequence, written_at, checksum, size, pinned_after, data FROM iridium_snapshot";
+
+    public static void Insert(SqlTransaction transaction, long instance, PackedEntry entry) =>
+        transaction.Add(
+            $"""
+            {InsertEntry} VALUES ({instance}, {entry.SequenceNr}, {entry.Timestamp}, {entry.Checksum}, {entry.Data})
+            """
+        );
+
+    /// <summary>Inserts an entry if the program has the epoch, and the entry directly follows the last one.</summary>
+    public static SqlStatement Append(SqlTransaction transaction, long instance, long epoch, PackedEntry entry) =>
+        transaction.Add($"{InsertIfEpoch(instance, epoch, entry)} {Db.Lock} ON CONFLICT DO NOTHING");
+
+    /// <summary>
+    /// Like <see cref="Append"/>, for an activation's first entry. Since recovery read the journal, the previous
+    /// activation may have written this sequence number and pruned it again. The snapshot that allowed the pruning
+    /// reveals that.
+    /// </summary>
+    public static SqlStatement AppendAfterRecovery(
+        SqlTransaction transaction,
+        long instance,
+        long epoch,
+        long fuel,
+        PackedEntry entry
+    ) =>
+        transaction.Add(
+            $"""
+            {InsertIfEpoch(instance, epoch, entry)} AND {fuel} IN (-1, fuel)
+                AND NOT EXISTS (SELECT 1 FROM iridium_snapshot WHERE instance = {instance}
+                    AND sequence >= {entry.SequenceNr})
+            {Db.Lock} ON CONFLICT DO NOTHING
+            """
+        );
+
+    /// <summary>
+    /// Locks a program's row, and counts it as changed, if it has the epoch and its history ends at a sequence number.
+    /// </summary>
+    /// <param name="end">0 for any.</param>
+    public static SqlStatement CheckEnd(SqlTransaction transaction, long instance, long epoch, long fuel, long end) =>
+        transaction.Add(
+            $"""
+            UPDATE iridium_program SET epoch = epoch WHERE instance = {instance} AND epoch = {epoch}
+                AND ({end} = 0 OR {end} = (
+                SELECT MAX(sequence) FROM (
+                    SELECT MAX(sequence) AS sequence FROM iridium_journal WHERE instance = {instance}
+                    UNION ALL SELECT MAX(sequence) FROM iridium_snapshot WHERE instance = {instance}) latest))
+                AND {fuel} IN (-1, fuel) AND {CatalogTable.IsVisible}
+            """
+        );
+
+    public static void PutSnapshot(SqlTransaction transaction, long instance, PackedEntry snapshot)
+    {
+        long sequence = snapshot.SequenceNr;
+        SqlText snapshots = $"FROM iridium_snapshot WHERE instance = {instance}";
+        SqlText previous = $"{snapshots} AND sequence < {sequence} ORDER BY sequence DESC LIMIT 1";
+        transaction.Add(
+            $"""
+            UPDATE iridium_program SET unbilled_bytes = unbilled_bytes + {StoredBytes.Of(snapshot.Data.Length)}
+                - COALESCE((SELECT {StoredBytes.OfRow} {snapshots} AND sequence = {sequence}), 0)
+            WHERE instance = {instance}
+            """
+        );
+        transaction.Add($"DELETE {snapshots} AND sequence = {sequence}");
+        SqlText bytesBefore = $"""
+            COALESCE((SELECT bytes_before + length(data) {previous}), 0)
+            + (SELECT COALESCE(SUM(length(data)), 0) FROM iridium_journal WHERE instance = {instance}
+                AND sequence > COALESCE((SELECT sequence {previous}), 0) AND sequence <= {sequence})
+            """;
+        InsertSnapshot(transaction, instance, snapshot, bytesBefore);
+    }
+
+    /// <param name="bytesBefore">The size of the history that precedes the snapshot.</param>
+    public static void InsertSnapshot(
+        SqlTransaction transaction,
+        long instance,
+        PackedEntry snapshot,
+        SqlText bytesBefore
+    ) =>
+        transaction.Add(
+            $"""
+            INSERT INTO iridium_snapshot (instance, sequence, written_at, checksum, size, pinned_after, data,
+                bytes_before)
+            VALUES ({instance}, {snapshot.SequenceNr}, {snapshot.Timestamp}, {snapshot.Checksum}, {snapshot.Size},
+                {snapshot.PinnedAfter}, {snapshot.Data}, {bytesBefore})
+            """
+        );
+
+    public static PackedEntry Read(SqlRow row) =>
+        new(row.Long("sequence"), row.Time("written_at"), row.Long("checksum"), row.Long("size"), row.Bytes("data"));
+}

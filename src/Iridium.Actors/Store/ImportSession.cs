@@ -1,0 +1,312 @@
+using Iridium.Actors.Store.Sql;
+
+namespace Iridium.Actors.Store;
+
+/// <summary>Writes one import to the store in short transactions, so that it appears entirely or not at all.</summary>
+/// <remarks>
+/// Programs, versions and watches are written to their ordinary tables, suspended under the import's id. While
+/// <see cref="ImportTable"/> has a row with that id they are staged: they hold their names and count as usage, but no
+/// reader sees them. Deleting that one row publishes them all. Disposing the session before that removes them.
+/// </remarks>
+internal sealed class ImportSession(SqlDatabase database, string tenant, TenantLimits quotas) : IAsyncDisposable
+{
+    private const string Unchanged = "Nothing was imported.";
+
+    private readonly CancellationTokenSource _disposed = new();
+    private Task? _renewing;
+    private long _tenantId;
+    private long _stagedVersions;
+    private long _stagedBatches;
+    private DeploymentRecord? _joined;
+
+    public long Id { get; } = Suspensions.NewId();
+
+    /// <summary>
+    /// Whether the programs may join a deployment that exists, provided that it has the same code in each version.
+    /// </summary>
+    public bool JoinsDeployment { get; set; }
+
+    /// <summary>Binds the import to the tenant as it is now, so that its deletion ends the import.</summary>
+    /// <exception cref="ProgramRejectedException">Another import into the tenant is running.</exception>
+    public async Task BeginAsync(CancellationToken cancellationToken)
+    {
+        _tenantId = await ImportTable.BeginAsync(database, Id, tenant, cancellationToken).ConfigureAwait(false);
+        _renewing = ImportTable.KeepRenewingAsync(database, Id, _disposed.Token);
+    }
+
+    /// <exception cref="ProgramRejectedException">A name is taken, or the import was abandoned.</exception>
+    /// <exception cref="QuotaExceededException">The tenant has no room.</exception>
+    public async Task StageAsync(ImportBatch batch, CancellationToken cancellationToken)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        (int versions, DeploymentRecord? joined) = await database
+            .WriteAsync("import", transaction => WriteAsync(transaction, batch))
+            .ConfigureAwait(false);
+        _stagedVersions += versions;
+        _stagedBatches++;
+        _joined ??= joined;
+    }
+
+    public async Task PublishAsync()
+    {
+        try
+        {
+            await database.WriteAsync("import", PublishAsync).ConfigureAwait(false);
+        }
+        catch (StoreUnavailableException outage)
+        {
+            throw new StoreUnavailableException(
+                $"{outage.Message} The import {Suspensions.Format(Id)} has happened either entirely or not at all. "
+                    + "`iridium ps --status suspended` shows which.",
+                outage
+            );
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _disposed.CancelAsync().ConfigureAwait(false);
+        _disposed.Dispose();
+        if (_renewing is null)
+            return;
+        await _renewing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        try
+        {
+            await ImportTable.AbandonAsync(database, Id, _tenantId).ConfigureAwait(false);
+        }
+        catch (StoreUnavailableException)
+        {
+            // The import is no longer renewed, so the sweep removes its rows.
+        }
+    }
+
+    private async ValueTask<bool> PublishAsync(SqlTransaction transaction)
+    {
+        await LockAsync(transaction);
+        long staged = await transaction.FindAsync<long>(
+            $"SELECT COUNT(*) FROM iridium_deployment WHERE suspension = {Id}"
+        );
+        bool hasLostVersions = staged != _stagedVersions;
+        if (_joined is not null)
+        {
+            List<DeploymentRecord> versions = await ReadVersionsAsync(transaction, _joined.Name);
+            hasLostVersions |= !versions.Exists(version => version.DeployedAt == _joined.DeployedAt);
+        }
+        if (hasLostVersions)
+            throw DeploymentDeleted();
+        if (await DeploymentNames.FindConflictAsync(transaction, _tenantId, Id) is { } name)
+            throw new ProgramRejectedException(
+                $"The name '{name}' would belong to both a deployment and a program that another one started. "
+                    + $"{Unchanged} Delete one of them, or import under another tenant."
+            );
+        ImportTable.Delete(transaction, Id, _tenantId);
+        Revisions.Advance(transaction, tenant);
+        return true;
+    }
+
+    private async ValueTask LockAsync(SqlTransaction transaction)
+    {
+        long? tenantId = await TenantTable.LockAsync(transaction, tenant);
+        if (tenantId != _tenantId)
+            throw new ProgramRejectedException($"The tenant {tenant} was deleted during the import. {Unchanged}");
+        if (!await ImportTable.TryRenewAsync(transaction, Id))
+            throw new ProgramRejectedException(
+                $"The import was abandoned, because this node did not reach the store for too long. {Unchanged} "
+                    + "Import again."
+            );
+        if (!await ImportTable.TryStepAsync(transaction, Id, _stagedBatches))
+            throw new ProgramRejectedException(
+                $"The store has gone back in time, and has lost a part of the import. {Unchanged} Import again."
+            );
+    }
+
+    /// <returns>The number of versions that were inserted, and the latest version of a joined deployment.</returns>
+    private async ValueTask<(int, DeploymentRecord?)> WriteAsync(SqlTransaction transaction, ImportBatch batch)
+    {
+        DeletionLog.Hold(transaction);
+        await LockAsync(transaction);
+        (int, DeploymentRecord? Joined) versions = await WriteVersionsAsync(transaction, batch);
+        await CheckOriginsAsync(transaction, batch, _joined ?? versions.Joined);
+        Dictionary<OriginKey, long> origins = await WriteOriginsAsync(transaction, batch);
+        List<SqlStatement> rows = batch.Parts.ConvertAll(part =>
+            part.IsFirst
+                ? Insert(transaction, part, origins[OriginKey.Of(part.Program.Record)])
+                : Extend(transaction, part)
+        );
+        await transaction.FlushAsync();
+        if (rows.FindIndex(row => row.Changes == 0) is >= 0 and var conflict)
+            throw await ExplainAsync(transaction, batch.Parts[conflict]);
+        foreach (Action<SqlTransaction> insert in batch.Parts.SelectMany(part => part.Inserts))
+            insert(transaction);
+        foreach (Action<SqlTransaction, long, long> insert in batch.Rows)
+            insert(transaction, _tenantId, Id);
+        // These stay if the import fails. Until they expire, they can only fail a request that is older.
+        if (batch.Deletions.Count > 0)
+            await DeletionLog.ImportAsync(transaction, tenant, batch.Deletions);
+        foreach ((BlobHash hash, ReadOnlyMemory<byte> data) in batch.Blobs)
+            BlobTable.Put(transaction, hash, data, ImportTable.OwnerOf(tenant, Id));
+        await AddUsageAsync(transaction, batch);
+        return versions;
+    }
+
+    private async ValueTask<(int, DeploymentRecord?)> WriteVersionsAsync(SqlTransaction transaction, ImportBatch batch)
+    {
+        int inserted = 0;
+        DeploymentRecord? joined = null;
+        foreach (IGrouping<string, DeploymentRecord> deployment in batch.Versions.GroupBy(version => version.Name))
+        {
+            List<DeploymentRecord> existing = await ReadVersionsAsync(transaction, deployment.Key);
+            joined = existing.LastOrDefault();
+            if (joined is not null && !JoinsDeployment)
+                throw DeploymentExists(deployment.Key);
+            foreach (DeploymentRecord version in deployment)
+            {
+                DeploymentRecord? same = existing.Find(other => other.Version == version.Version);
+                if (version.Version > joined?.Version || (same is not null && same.Template != version.Template))
+                    throw new ProgramRejectedException(
+                        $"The deployment '{version.Name}' of the tenant {tenant} has other code than the "
+                            + $"archive, or none, in version "
+                            + $"{version.Version}. {Unchanged} Import under another tenant, or delete the deployment."
+                    );
+                if (same is not null)
+                    continue;
+                transaction.Add(DeploymentTable.Insert(_tenantId, version, $"{Id}"));
+                inserted++;
+            }
+        }
+        return (inserted, joined);
+    }
+
+    /// <summary>A started program brings no version, and must not enter an existing deployment that way.</summary>
+    private async ValueTask CheckOriginsAsync(SqlTransaction transaction, ImportBatch batch, DeploymentRecord? joined)
+    {
+        foreach (IGrouping<string, OriginKey> deployment in batch.Origins.GroupBy(origin => origin.Deployment))
+        {
+            if (deployment.Key == joined?.Name && deployment.All(origin => origin.Version <= joined.Version))
+                continue;
+            List<DeploymentRecord> existing = await ReadVersionsAsync(transaction, deployment.Key);
+            if (existing.Count > 0)
+                throw DeploymentExists(deployment.Key);
+        }
+    }
+
+    private ProgramRejectedException DeploymentExists(string name) =>
+        new(
+            $"The deployment '{name}' exists already in the tenant {tenant}. {Unchanged} "
+                + "Delete it first, import under another tenant, or export single programs."
+        );
+
+    private static async ValueTask<Dictionary<OriginKey, long>> WriteOriginsAsync(
+        SqlTransaction transaction,
+        ImportBatch batch
+    )
+    {
+        Dictionary<OriginKey, SqlQuery<long>> held = [];
+        foreach (OriginKey key in batch.Origins)
+            held[key] = OriginTable.AddAndHold(transaction, key);
+        await transaction.FlushAsync();
+        return held.ToDictionary(one => one.Key, one => one.Value.Rows is [long id] ? id : throw DeploymentDeleted());
+    }
+
+    private static ProgramRejectedException DeploymentDeleted() =>
+        new($"A deployment was deleted during the import. {Unchanged} Import again.");
+
+    private ValueTask<List<DeploymentRecord>> ReadVersionsAsync(SqlTransaction transaction, string deployment) =>
+        DeploymentTable.ListVersionsAsync(transaction, tenant, deployment);
+
+    private SqlStatement Insert(SqlTransaction transaction, ImportBatch.Part part, long origin)
+    {
+        ProgramRecord program = part.Program.Record;
+        (string, SqlValue)[] columns =
+        [
+            .. CatalogTable.ColumnsOfNew(program, program.State),
+            ("tenant", _tenantId),
+            ("origin", origin),
+            ("sender", program.Sender),
+            ("suspension", Id),
+            ("billed_bytes", part.StoredBytes),
+            ("billed_sequence", part.Program.LastSequence),
+            ("output_end", part.Program.OutputEnd),
+            ("oldest_at", OldestOf(part)),
+            ("parent", program.Parent?.NameHash),
+            ("parent_sender", program.Parent?.Sender),
+        ];
+        SqlStatement insert = transaction.Add(
+            $"""
+            INSERT INTO iridium_program ({columns:names}, previous_deletion)
+            SELECT {columns:values}, {DeletionLog.Imported(program.PreviousDeletion)}
+            WHERE NOT EXISTS (SELECT 1 FROM iridium_program WHERE instance = {program.Sender} AND tenant = {_tenantId})
+            ON CONFLICT DO NOTHING
+            """
+        );
+        LabelTable.Replace(transaction, program.Instance, "", program.State.Labels);
+        return insert;
+    }
+
+    private static SqlStatement Extend(SqlTransaction transaction, ImportBatch.Part part) =>
+        transaction.Add(
+            $"""
+            UPDATE iridium_program SET billed_bytes = billed_bytes + {part.StoredBytes},
+                oldest_at = COALESCE(oldest_at, {OldestOf(part)})
+            WHERE instance = {part.Program.Record.Instance}
+            """
+        );
+
+    /// <summary>Nothing is older than the program. The sweep finds the exact time when this one has passed.</summary>
+    private static DateTimeOffset? OldestOf(ImportBatch.Part part) =>
+        part.CanExpire ? part.Program.Record.Origin.CreatedAt : null;
+
+    private async ValueTask<Exception> ExplainAsync(SqlTransaction transaction, ImportBatch.Part part)
+    {
+        ProgramRecord program = part.Program.Record;
+        SqlText select =
+            $"SELECT name, suspension FROM iridium_program WHERE {CatalogTable.IsVisible} AND tenant = {_tenantId}";
+        List<(string Name, long? Suspension)> rivals = await transaction.QueryAsync(
+            $"""
+            {select} AND name = {program.Id.Name} UNION ALL {select} AND sender = {program.Sender}
+            UNION ALL {select} AND instance = {program.Sender}
+            """,
+            row => (row.Text("name"), row.LongOrNull("suspension"))
+        );
+        if (!part.IsFirst || rivals is not [var rival, ..])
+            return new ProgramRejectedException(
+                $"'{program.Id}' is being deleted. "
+                    + $"{Unchanged} Import again when `iridium jobs` shows that the deletion has ended."
+            );
+        string problem =
+            rival.Name == program.Id.Name
+                ? $"The program '{program.Id}' exists already"
+                : $"The program '{program.Id}' has the id of '{rival.Name}', which exists already";
+        return rival.Suspension == Id
+            ? new InvalidArchiveException($"{problem} earlier in the archive. {Unchanged} Export it again.")
+            : new ProgramRejectedException(
+                $"{problem} in the tenant {tenant}. {Unchanged} Delete it first, or import under another tenant."
+            );
+    }
+
+    private async ValueTask AddUsageAsync(SqlTransaction transaction, ImportBatch batch)
+    {
+        var added = new TenantUsage
+        {
+            Programs = batch.Parts.Count(part => part.IsFirst),
+            StoredBytes = batch.Parts.Sum(part => part.StoredBytes),
+        };
+        long[] created = [.. batch.Parts.Where(part => part.IsFirst).Select(part => part.Program.Record.Instance)];
+        TenantTable.AddUsage(transaction, _tenantId, added, billed: [], created);
+        if (quotas.MaxPrograms is { } limit)
+        {
+            long programs = await TenantTable.LockQuotaAsync(transaction, tenant, limit);
+            if (programs > limit)
+                throw Exceeded($"{limit:N0} programs (max-programs)");
+        }
+        TenantUsage usage = await TenantTable.ReadUsageAsync(transaction, _tenantId);
+        if (usage.StoredBytes > quotas.MaxStoredBytes)
+            throw Exceeded($"{quotas.MaxStoredBytes:N0} stored bytes (max-stored-bytes)");
+    }
+
+    private QuotaExceededException Exceeded(string limit) =>
+        new(
+            $"With the archive, the tenant {tenant} would exceed its limit of {limit}. {Unchanged} "
+                + "Raise the limit with `iridium tenants limits`, and import again."
+        );
+}

@@ -1,0 +1,207 @@
+using Iridium.Actors.Store.Sql;
+
+namespace Iridium.Actors.Store;
+
+/// <summary>
+/// The imports that have not been published, at most one for each tenant. An import that is no longer renewed has lost
+/// its node, and is abandoned: it can never be published, and its rows are removed.
+/// </summary>
+internal static class ImportTable
+{
+    private const int PageSize = 500;
+
+    private static readonly TimeSpan RenewInterval = TimeSpan.FromSeconds(3);
+
+    private static readonly TimeSpan Expiry = TimeSpan.FromSeconds(15);
+
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
+
+    /// <summary>Returns a condition that is false for the staged rows of a table that has suspensions.</summary>
+    public static SqlText IsPublished(string table)
+    {
+        SqlText suspension = $"{SqlText.Raw(table)}.suspension";
+        return $"({suspension} IS NULL OR NOT EXISTS (SELECT 1 FROM iridium_import i WHERE i.id = {suspension}))";
+    }
+
+    /// <summary>Registers an import. It waits for an earlier one of the tenant until that would have expired.</summary>
+    /// <returns>The tenant's id.</returns>
+    /// <exception cref="ProgramRejectedException">Another import into the tenant is still running.</exception>
+    public static async Task<long> BeginAsync(
+        SqlDatabase database,
+        long id,
+        string tenant,
+        CancellationToken cancellationToken
+    )
+    {
+        for (TimeSpan waited = TimeSpan.Zero; waited < Expiry + RenewInterval; waited += PollInterval)
+        {
+            while (await SweepAsync(database).ConfigureAwait(false))
+                cancellationToken.ThrowIfCancellationRequested();
+            if (
+                await database
+                    .WriteAsync("import", transaction => TryInsertAsync(transaction, id, tenant))
+                    .ConfigureAwait(false) is
+                { } tenantId
+            )
+                return tenantId;
+            await Task.Delay(PollInterval, cancellationToken).ConfigureAwait(false);
+        }
+        throw new ProgramRejectedException(
+            $"Another import into the tenant {tenant} is running. Nothing was imported. Import again when it has ended."
+        );
+    }
+
+    /// <summary>An import holds its blobs under a name that no deployment has, until its rows refer to them.</summary>
+    public static BlobOwner OwnerOf(string tenant, long id) => new(tenant, HoldName(id));
+
+    /// <summary>Deletes an import's row, which publishes the rows that it still has.</summary>
+    public static void Delete(SqlTransaction transaction, long id, long tenant)
+    {
+        transaction.Add($"DELETE FROM iridium_import WHERE id = {id}");
+        transaction.Add($"UPDATE iridium_tenant SET is_provisional = 0 WHERE id = {tenant}");
+        BlobTable.ReleaseDeployment(transaction, tenant, HoldName(id));
+    }
+
+    /// <summary>Locks the import's row, unless it has been abandoned.</summary>
+    public static async ValueTask<bool> TryRenewAsync(SqlTransaction transaction, long id) =>
+        await transaction.ExecuteAsync(
+            $"UPDATE iridium_import SET renewed_at = {Db.Now} WHERE id = {id} AND renewed_at > 0"
+        ) > 0;
+
+    /// <summary>Counts a transaction of the import, unless the store has lost an earlier one.</summary>
+    public static async ValueTask<bool> TryStepAsync(SqlTransaction transaction, long id, long earlierSteps) =>
+        await transaction.ExecuteAsync(
+            $"UPDATE iridium_import SET steps = steps + 1 WHERE id = {id} AND steps = {earlierSteps}"
+        ) > 0;
+
+    /// <summary>Keeps an import alive while its archive arrives slowly.</summary>
+    public static async Task KeepRenewingAsync(SqlDatabase database, long id, CancellationToken cancellationToken)
+    {
+        using var timer = new PeriodicTimer(RenewInterval);
+        while (await timer.WaitForNextTickAsync(cancellationToken).ConfigureAwait(false))
+        {
+            Task renewal = database.WriteAsync("import", transaction => TryRenewAsync(transaction, id));
+            await renewal.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    /// <summary>Removes the rows of an import, unless it has been published.</summary>
+    public static async Task AbandonAsync(SqlDatabase database, long id, long tenant)
+    {
+        while (await RemovePageAsync(database, id, TimeSpan.MinValue).ConfigureAwait(false))
+            continue;
+        // Until they are swept, the archive's blobs would count against the tenant's next attempt.
+        foreach (long owner in (long[])[tenant, BlobTable.NoTenant])
+            await new BlobTable(database).SweepAllReleasedAsync(owner).ConfigureAwait(false);
+    }
+
+    /// <summary>Removes a page of the rows of an import that has expired.</summary>
+    /// <returns>Whether more work may be waiting.</returns>
+    public static async Task<bool> SweepAsync(SqlDatabase database)
+    {
+        IReadOnlyList<long> expired = await database
+            .QueryAsync<long>($"SELECT id FROM iridium_import WHERE {Db.Now} - renewed_at > {Expiry.Ticks} LIMIT 1")
+            .ConfigureAwait(false);
+        foreach (long id in expired)
+            await RemovePageAsync(database, id, Expiry).ConfigureAwait(false);
+        return expired.Count > 0;
+    }
+
+    private static string HoldName(long id) => $"/{id:x}";
+
+    /// <summary>Adds an import's row. If its tenant has none, it adds a provisional one.</summary>
+    /// <returns>The tenant's id; null if the tenant has another import.</returns>
+    private static async ValueTask<long?> TryInsertAsync(SqlTransaction transaction, long id, string tenant)
+    {
+        SqlText upsert = $"""
+            INSERT INTO iridium_tenant (name, is_provisional) VALUES ({tenant}, 1)
+            ON CONFLICT (name) DO UPDATE SET is_provisional = iridium_tenant.is_provisional RETURNING id
+            """;
+        long locked = await transaction.FindAsync<long>(upsert);
+        SqlText insert = $"""
+            INSERT INTO iridium_import (id, tenant, renewed_at) VALUES ({id}, {locked}, {Db.Now}) ON CONFLICT DO NOTHING
+            """;
+        return await transaction.ExecuteAsync(insert) > 0 ? locked : null;
+    }
+
+    /// <summary>Removes the tenant that a failed import has added, unless a script has used it meanwhile.</summary>
+    private static void RemoveTenantIfUnused(SqlTransaction transaction, long tenant)
+    {
+        // The lock waits for creations in flight, so the next statement sees their origins.
+        TenantTable.ExcludeCreations(transaction, tenant);
+        transaction.Add(
+            $"""
+            DELETE FROM iridium_tenant WHERE id = {tenant} AND name NOT LIKE '#%'
+                AND NOT EXISTS (SELECT 1 FROM iridium_origin WHERE tenant = {tenant})
+                AND NOT EXISTS (SELECT 1 FROM iridium_watch WHERE tenant = {tenant})
+                AND NOT EXISTS (SELECT 1 FROM iridium_usage WHERE tenant = {tenant} AND fuel > 0)
+            """
+        );
+        transaction.Add(
+            $"""
+            DELETE FROM iridium_usage WHERE tenant = {tenant}
+                AND NOT EXISTS (SELECT 1 FROM iridium_tenant WHERE id = {tenant})
+            """
+        );
+        BlobTable.ForgetTenant(transaction, tenant);
+    }
+
+    /// <param name="silence">How long the import must have gone without a renewal.</param>
+    /// <returns>Whether the import has more rows.</returns>
+    private static Task<bool> RemovePageAsync(SqlDatabase database, long id, TimeSpan silence) =>
+        database.DeleteAsync(async transaction =>
+        {
+            // The locks are in the same order as in a transaction of the import itself.
+            DeletionLog.Hold(transaction);
+            transaction.Add<long>(
+                $"""
+                SELECT id FROM iridium_tenant WHERE id = (SELECT tenant FROM iridium_import WHERE id = {id}) {Db.Lock}
+                """
+            );
+            List<long> tenants = await transaction.QueryAsync<long>(
+                $"""
+                UPDATE iridium_import SET renewed_at = 0 WHERE id = {id} AND {Db.Now} - renewed_at > {silence.Ticks}
+                RETURNING tenant
+                """
+            );
+            if (tenants is not [long tenant])
+                return false;
+            if (await RemoveRowsAsync(transaction, id, tenant))
+                return true;
+            bool isProvisional = await transaction.FindAsync<bool>(
+                $"SELECT is_provisional FROM iridium_tenant WHERE id = {tenant}"
+            );
+            Delete(transaction, id, tenant);
+            if (isProvisional)
+                RemoveTenantIfUnused(transaction, tenant);
+            return false;
+        });
+
+    /// <returns>Whether there were any.</returns>
+    private static async ValueTask<bool> RemoveRowsAsync(SqlTransaction transaction, long id, long tenant)
+    {
+        string[] tables = ["iridium_watch", "iridium_event", "iridium_delivery"];
+        SqlStatement[] pages =
+        [
+            .. tables.Select(table => transaction.Add(Db.DeletePage(table, $"suspension = {id}", PageSize))),
+        ];
+        List<long> programs = await transaction.QueryAsync<long>(
+            $"SELECT instance FROM iridium_program WHERE suspension = {id} LIMIT {PageSize}"
+        );
+        if (programs.Count > 0)
+        {
+            Deletions.Delete(transaction, await CatalogTable.LockAsync(transaction, programs));
+            return true;
+        }
+        List<string> deployments = await transaction.QueryAsync<string>(
+            $"SELECT name FROM iridium_deployment WHERE suspension = {id} LIMIT {PageSize}"
+        );
+        foreach (string name in deployments.Distinct())
+        {
+            SqlText isStaged = $"tenant = {tenant} AND name = {name} AND suspension = {id}";
+            BlobTable.DeleteReferences(transaction, "iridium_deployment", isStaged);
+            OriginTable.DeleteUnused(transaction, tenant, name);
+        }
+        return pages.Sum(page => page.Changes) + deployments.Count > 0;
+    }
+}

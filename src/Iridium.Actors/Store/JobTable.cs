@@ -1,0 +1,250 @@
+using Iridium.Actors.Store.Sql;
+
+namespace Iridium.Actors.Store;
+
+/// <summary>Durable jobs and their progress. <see cref="Deletions"/> starts and advances those that delete.</summary>
+internal sealed class JobTable(SqlDatabase database)
+{
+    /// <summary>The ended jobs that are kept for each owner.</summary>
+    public const int MaxEnded = 100;
+
+    /// <summary>The condition of the index <c>iridium_job_running</c>.</summary>
+    private static readonly SqlText IsRunning = $"status = 0";
+
+    /// <summary>The condition that the kind is <see cref="JobAction.Call"/> or a later one.</summary>
+    public static readonly SqlText IsBatch = $"kind >= 3";
+
+    /// <summary>
+    /// A batch that is dropped can have more outcomes than one transaction may delete. It is hidden by an end at the
+    /// time 0, so the sweep removes it next.
+    /// </summary>
+    public static readonly SqlText IsKept = $"COALESCE(ended_at, 1) <> 0";
+
+    /// <summary>What <see cref="Read"/> needs.</summary>
+    public static readonly SqlText Columns = $"""
+        id, kind, tenant, deployment, status, total, succeeded, failed, skipped, rate, created_at, ended_at, error,
+        filter_text, function, tenant_id, step, after_name, selected
+        """;
+
+    private static readonly SqlText Select = $"SELECT {Columns} FROM iridium_job";
+
+    public Task<JobRecord?> FindAsync(long id) => database.FindAsync($"{Select} WHERE id = {id} AND {IsKept}", Read);
+
+    /// <summary>Reads the jobs of one <see cref="JobRecord.Owner"/>, the newest first.</summary>
+    public Task<IReadOnlyList<JobRecord>> ListAsync(string? owner) =>
+        database.QueryAsync($"{Select} WHERE owner = {owner ?? ""} AND {IsKept} ORDER BY id DESC", Read);
+
+    public Task<IReadOnlyList<JobRecord>> ListRunningAsync() =>
+        database.QueryAsync($"{Select} {Db.Index("iridium_job_running")} WHERE {IsRunning} ORDER BY id", Read);
+
+    /// <summary>Adds a job, unless one with the same goal is running.</summary>
+    /// <param name="goal">What distinguishes the job from others of its action and deployment.</param>
+    /// <returns>The job that is running.</returns>
+    /// <exception cref="QuotaExceededException">The tenant has <paramref name="maxRunning"/> jobs.</exception>
+    public Task<JobRecord> StartAsync(JobRecord job, string goal, int? maxRunning = null) =>
+        database.WriteAsync("job", async transaction =>
+        {
+            await TenantTable.LockAsync(transaction, job.Description.Tenant);
+            if (await JoinAsync(transaction, job, goal) is { } running)
+                return running;
+            await RequireRoomAsync(transaction, job, maxRunning);
+            Insert(transaction, job, goal);
+            return job;
+        });
+
+    /// <summary>Reads the programs that a job has selected, except those that have been deleted since.</summary>
+    public Task<IReadOnlyList<ProgramRecord>> ReadProgramsAsync(string tenant, long[] instances) =>
+        database.QueryAsync(
+            $"""
+            SELECT {CatalogTable.Columns} FROM iridium_program p JOIN iridium_origin o ON o.id = p.origin
+            WHERE p.instance IN {instances} AND o.deleted_by IS NULL
+            """,
+            row => CatalogTable.Read(row, tenant)
+        );
+
+    /// <summary>
+    /// Counts the outcomes of the selected programs and selects the next ones, unless another node has recorded this
+    /// step.
+    /// </summary>
+    /// <param name="next">Null completes the job.</param>
+    public Task RecordStepAsync(JobRecord job, JobCounts outcomes, JobSelection? next, DateTimeOffset now) =>
+        database.WriteAsync("job", async transaction =>
+        {
+            if (!await TryTakeStepAsync(transaction, job))
+                return false;
+            Count(transaction, job, outcomes);
+            if (next is null)
+            {
+                End(transaction, job, JobStatus.Completed, error: null, now);
+                return true;
+            }
+            string selected = string.Join(' ', next.Instances.Select(JobRecord.FormatId));
+            transaction.Add(
+                $"""
+                UPDATE iridium_job SET after_name = {next.After}, selected = {selected}
+                WHERE id = {job.Id} AND {IsRunning}
+                """
+            );
+            return true;
+        });
+
+    /// <summary>Locks a job to record its next step. A job that was cancelled still counts what the step did.</summary>
+    /// <returns>False if another node has recorded that step.</returns>
+    public static async ValueTask<bool> TryTakeStepAsync(SqlTransaction transaction, JobRecord job) =>
+        await transaction.ExecuteAsync(
+            $"UPDATE iridium_job SET step = step + 1 WHERE id = {job.Id} AND step = {job.Step}"
+        ) == 1;
+
+    public Task SetRateAsync(JobRecord job, int? rate) =>
+        database.ExecuteAsync(
+            "job",
+            $"UPDATE iridium_job SET rate = {(long?)rate} WHERE id = {job.Id} AND {IsRunning}"
+        );
+
+    /// <summary>Ends a job early, if it is still running.</summary>
+    public Task EndAsync(JobRecord job, JobStatus status, string? error, DateTimeOffset now) =>
+        database.WriteAsync("job", transaction => ValueTask.FromResult(End(transaction, job, status, error, now)));
+
+    /// <summary>Deletes one page of the jobs that ended before a time.</summary>
+    /// <returns>Whether there may be more.</returns>
+    public Task<bool> SweepAsync(DateTimeOffset cutoff, int limit)
+    {
+        cutoff = cutoff < DateTimeOffset.UnixEpoch ? DateTimeOffset.UnixEpoch : cutoff;
+        SqlText ended = $"SELECT id FROM iridium_job WHERE ended_at <= {cutoff} LIMIT {limit}";
+        return database.WriteIfAnyAsync("sweep", ended, async (transaction, page) =>
+        {
+            if (await BatchTable.DeleteOutcomesAsync(transaction, page))
+                return true;
+            transaction.Add($"DELETE FROM iridium_job WHERE id IN {page}");
+            return page.Length == limit;
+        });
+    }
+
+    /// <summary>Fails the transaction unless the job's owner, which it has locked, may start another job.</summary>
+    /// <exception cref="QuotaExceededException">The owner has <paramref name="maxRunning"/> jobs.</exception>
+    public static async ValueTask RequireRoomAsync(SqlTransaction transaction, JobRecord job, int? maxRunning)
+    {
+        if (maxRunning is null)
+            return;
+        long count = await transaction.FindAsync<long>(
+            $"SELECT COUNT(*) FROM iridium_job WHERE owner = {job.Owner} AND {IsRunning}"
+        );
+        if (count >= maxRunning)
+            throw new QuotaExceededException(
+                $"Tenant {job.Owner} has {count:N0} running jobs; its limit is {maxRunning:N0} (MaxConcurrentJobs). "
+                    + "Wait for one, or cancel it."
+            )
+            {
+                Limit = nameof(TenantLimits.MaxConcurrentJobs),
+            };
+    }
+
+    public static void Insert(SqlTransaction transaction, JobRecord job, string goal = "")
+    {
+        JobDescription added = job.Description;
+        transaction.Add(
+            $"""
+            INSERT INTO iridium_job (id, owner, kind, tenant, tenant_id, deployment, goal, total, rate, created_at)
+            VALUES ({job.Id}, {job.Owner ?? ""}, {(long)added.Action}, {added.Tenant}, {job.TenantId},
+                {added.Deployment ?? ""}, {goal}, {added.Total}, {(long?)added.Rate}, {added.CreatedAt})
+            """
+        );
+    }
+
+    /// <summary>Finds the latest running job that does the same as a new one.</summary>
+    public static async ValueTask<JobRecord?> JoinAsync(SqlTransaction transaction, JobRecord job, string goal = "")
+    {
+        JobDescription wanted = job.Description;
+        List<JobRecord> found = await transaction.QueryAsync(
+            $"""
+            {Select} WHERE owner = {job.Owner ?? ""} AND {IsRunning} AND kind = {(long)wanted.Action}
+                AND tenant = {wanted.Tenant} AND deployment = {wanted.Deployment ?? ""}
+                AND goal = {goal} ORDER BY id DESC LIMIT 1
+            """,
+            Read
+        );
+        return found.SingleOrDefault();
+    }
+
+    public static void Count(SqlTransaction transaction, JobRecord job, JobCounts outcomes) =>
+        transaction.Add(
+            $"""
+            UPDATE iridium_job SET succeeded = succeeded + {outcomes.Succeeded}, failed = failed + {outcomes.Failed},
+                skipped = skipped + {outcomes.Skipped} WHERE id = {job.Id}
+            """
+        );
+
+    /// <summary>Ends a job if it is running, and drops its owner's oldest jobs beyond <see cref="MaxEnded"/>.</summary>
+    public static SqlStatement End(
+        SqlTransaction transaction,
+        JobRecord job,
+        JobStatus status,
+        string? error,
+        DateTimeOffset now
+    )
+    {
+        // The name of a program must not outlive the program in a job that has ended.
+        SqlStatement update = transaction.Add(
+            $"""
+            UPDATE iridium_job SET status = {(long)status}, error = {error}, ended_at = {now}, after_name = NULL,
+                selected = '', definition = NULL,
+                total = CASE WHEN {(long)status} = {(int)JobStatus.Completed:literal} THEN succeeded + failed + skipped
+                ELSE total END
+            WHERE id = {job.Id} AND {IsRunning}
+            """
+        );
+        SqlText isSurplus = $"""
+            owner = {job.Owner ?? ""} AND ended_at > 0 AND id NOT IN (
+                SELECT id FROM iridium_job WHERE owner = {job.Owner ?? ""} AND ended_at IS NOT NULL
+                ORDER BY ended_at DESC, id DESC LIMIT {MaxEnded})
+            """;
+        transaction.Add($"UPDATE iridium_job SET ended_at = 0 WHERE {IsBatch} AND {isSurplus}");
+        transaction.Add($"DELETE FROM iridium_job WHERE {isSurplus}");
+        return update;
+    }
+
+    /// <summary>Cancels the jobs of a deployment that is being deleted, so that they never reach a successor.</summary>
+    public static async ValueTask CancelForDeletionAsync(SqlTransaction transaction, JobRecord deletion)
+    {
+        JobDescription deleted = deletion.Description;
+        List<JobRecord> running = await transaction.QueryAsync(
+            $"{Select} WHERE owner = {deleted.Tenant} AND deployment = {deleted.Deployment} AND {IsRunning}",
+            Read
+        );
+        foreach (JobRecord job in running.Where(job => !job.IsDeletion))
+            End(transaction, job, JobStatus.Cancelled, "The deployment was deleted.", deleted.CreatedAt);
+    }
+
+    public static void DeleteOwned(SqlTransaction transaction, string tenant) =>
+        transaction.Add($"DELETE FROM iridium_job WHERE owner = {tenant}");
+
+    public static JobRecord Read(SqlRow row)
+    {
+        long id = row.Long("id");
+        var description = new JobDescription
+        {
+            Id = JobRecord.FormatId(id),
+            Action = (JobAction)row.Int("kind"),
+            Tenant = row.Text("tenant"),
+            Deployment = row.Text("deployment") is { Length: > 0 } deployment ? deployment : null,
+            Status = (JobStatus)row.Int("status"),
+            Total = row.Long("total"),
+            Succeeded = row.Long("succeeded"),
+            Failed = row.Long("failed"),
+            Skipped = row.Long("skipped"),
+            Rate = (int?)row.LongOrNull("rate"),
+            CreatedAt = row.Time("created_at"),
+            EndedAt = row.TimeOrNull("ended_at"),
+            Error = row.TextOrNull("error"),
+            Filter = row.DecodedOrNull("filter_text"),
+            Function = row.DecodedOrNull("function"),
+        };
+        return new JobRecord(id, JobRecord.Judge(description))
+        {
+            TenantId = row.Long("tenant_id"),
+            Step = row.Long("step"),
+            After = row.TextOrNull("after_name"),
+            Selected = [.. row.Text("selected").Split(' ').Select(JobRecord.ParseId).OfType<long>()],
+        };
+    }
+}

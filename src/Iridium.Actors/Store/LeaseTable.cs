@@ -1,0 +1,326 @@
+using System.Globalization;
+using System.Reflection;
+using System.Security.Cryptography;
+using Iridium.Actors.Membership;
+using Iridium.Actors.Store.Sql;
+
+namespace Iridium.Actors.Store;
+
+/// <summary>One reading of the table of nodes.</summary>
+/// <param name="Now">The database's clock.</param>
+internal sealed record NodeReading(IReadOnlyList<NodeRecord> Nodes, DateTimeOffset Now, Revisions Revisions);
+
+/// <summary>
+/// The table of nodes, which alone decides who holds a lease and who is a member. A renewal locks only its node's row,
+/// so it never waits for another node. An advisory lock serializes everything that grants or ends a lease.
+/// </summary>
+internal sealed class LeaseTable(SqlDatabase database)
+{
+    private const string Operation = "lease";
+
+    /// <summary>Large enough to need new pages, which a full disk cannot provide.</summary>
+    private const int ProbeBytes = 64 << 10;
+
+    /// <summary>The version of the package, such as <c>1.0.0-rc.1</c>.</summary>
+    private static readonly string Release = typeof(LeaseTable)
+        .Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!
+        .InformationalVersion;
+
+    /// <summary>Those of some earlier reading, so that the next reads only the changes since.</summary>
+    private volatile Revisions _revisions = Revisions.None;
+
+    /// <summary>Lists the nodes that host programs, and those that are still joining.</summary>
+    public static ValueTask<List<RegisteredNode>> DescribeAsync(SqlTransaction transaction) =>
+        transaction.QueryAsync(
+            $"""
+            SELECT alias, address, ABS({Db.Now} - renewed_at) AS silence,
+                CASE WHEN uid = 0 AND is_revoked = 1 AND has_crashed = 0 THEN 1 ELSE 0 END AS is_joining,
+                problem, iridium_version, host_functions
+            FROM iridium_node WHERE is_removed = 0 AND (is_stopping = 0 OR is_revoked = 0) ORDER BY alias
+            """,
+            row => new RegisteredNode(
+                row.Text("alias"),
+                row.Text("address"),
+                TimeSpan.FromTicks(row.Long("silence")),
+                row.Bool("is_joining"),
+                row.TextOrNull("problem"),
+                row.Text("iridium_version"),
+                [.. row.Text("host_functions").Split(' ', StringSplitOptions.RemoveEmptyEntries)]
+            )
+        );
+
+    public async Task<NodeReading> ReadAsync() =>
+        Remember(
+            await database
+                .ReadAsync(transaction => ValueTask.FromResult(new Reading(transaction, _revisions)))
+                .ConfigureAwait(false)
+        );
+
+    /// <summary>Writes a node's heartbeat in one round trip. That extends a lease, and never grants one.</summary>
+    /// <param name="registers">Whether a node that has no row gets one, without a lease.</param>
+    public Task<NodeReading> RenewAsync(NodeRecord node, bool registers) =>
+        WriteAsync(transaction =>
+        {
+            if (registers)
+                Register(transaction, node);
+            Renew(transaction, node);
+            return ValueTask.FromResult(new Reading(transaction, _revisions));
+        });
+
+    /// <summary>Grants a node a lease, if a decision from the whole table allows it.</summary>
+    public Task<NodeReading> AcquireAsync(NodeRecord node, Func<IReadOnlyList<NodeRecord>, bool> isAllowed) =>
+        WriteAsync(async transaction =>
+        {
+            Reading before = await LockAsync(transaction);
+            if (!isAllowed(before.Result.Nodes))
+                return before;
+            Register(transaction, node);
+            transaction.Add(
+                $"UPDATE iridium_node SET is_revoked = 0, has_crashed = 0, is_removed = 0 WHERE id = {node.Id}"
+            );
+            Renew(transaction, node);
+            return new Reading(transaction, _revisions);
+        });
+
+    /// <summary>
+    /// Ends a node's own lease. Unless it was removed, the programs that it has failed to hand over count as crashed.
+    /// </summary>
+    public Task ReturnAsync(long node) =>
+        database.ExecuteAsync(
+            Operation,
+            $"""
+            UPDATE iridium_node SET has_crashed = 1 - is_removed, is_revoked = 1, is_stopping = 1 WHERE id = {node}
+            """
+        );
+
+    /// <summary>Makes a decision from the whole table, and writes it in the same transaction.</summary>
+    /// <returns>The verdicts that took effect.</returns>
+    public async Task<IReadOnlyList<Verdict>> ApplyAsync(Func<IReadOnlyList<NodeRecord>, IReadOnlyList<Verdict>> decide)
+    {
+        (Verdict Verdict, SqlStatement Statement)[] written = await database
+            .WriteAsync(Operation, async transaction =>
+            {
+                Reading table = await LockAsync(transaction);
+                return decide(table.Result.Nodes).Select(verdict => (verdict, Write(transaction, verdict))).ToArray();
+            })
+            .ConfigureAwait(false);
+        return [.. written.Where(one => one.Statement.Changes == 1).Select(one => one.Verdict)];
+    }
+
+    /// <summary>Returns whether a node that owns programs holds a lease, and if not, whether it has crashed.</summary>
+    public async Task<OwnerStatus> FindOwnerAsync(long node) =>
+        await database
+            .QueryAsync($"SELECT is_revoked, has_crashed FROM iridium_node WHERE id = {node}", ToOwnerStatus)
+            .ConfigureAwait(false)
+            is [var status]
+            ? status
+            : OwnerStatus.Crashed;
+
+    /// <summary>Writes to the journal as a commit does, and removes what it wrote in the same transaction.</summary>
+    /// <remarks>
+    /// No program has a negative instance id, and each node uses its own, so that a probe waits for nobody.
+    /// </remarks>
+    public Task ProbeAsync(long node)
+    {
+        var entry = new StoredEntry(1, DateTimeOffset.UnixEpoch, RandomNumberGenerator.GetBytes(ProbeBytes));
+        return database.WriteAsync("probe", transaction =>
+        {
+            HistoryTables.Insert(transaction, -node, PackedEntry.Pack(-node, entry, compress: false));
+            return ValueTask.FromResult(transaction.Add($"DELETE FROM iridium_journal WHERE instance = {-node}"));
+        });
+    }
+
+    /// <summary>Reads all programs whose rows name a node as their owner.</summary>
+    public Task<IReadOnlyList<(long Instance, ProgramId Id)>> ListOwnedAsync(long node) =>
+        database.QueryAsync(
+            $"""
+            SELECT p.instance, t.name AS tenant, p.name FROM iridium_program p {Db.Index("iridium_program_owner")}
+                JOIN iridium_tenant t ON t.id = p.tenant
+            WHERE p.owner = {node} AND {CatalogTable.IsVisible}
+            """,
+            row => (row.Long("instance"), new ProgramId(row.Text("tenant"), row.Text("name")))
+        );
+
+    /// <summary>
+    /// Releases one page of the programs of a node that has no lease, and fences their activations. They become due at
+    /// <paramref name="now"/>. Unless the node has crashed they are passivated, so that none is suspected of a crash.
+    /// </summary>
+    /// <returns>The number of programs released.</returns>
+    public Task<int> ReleaseAsync(long node, DateTimeOffset now, int limit) =>
+        database.WriteAsync("release", async transaction =>
+        {
+            List<long> page = await transaction.QueryAsync<long>(
+                $"SELECT instance FROM iridium_program WHERE owner = {node} LIMIT {limit}"
+            );
+            if (page.Count == 0)
+                return 0;
+            // The lock keeps the node from taking a new lease meanwhile, under which it would activate programs again.
+            List<OwnerStatus> owner = await transaction.QueryAsync(
+                $"SELECT is_revoked, has_crashed FROM iridium_node WHERE id = {node} {Db.Lock}",
+                ToOwnerStatus
+            );
+            if (owner is [OwnerStatus.HasLease])
+                return 0;
+            List<LockedProgram> owned = await CatalogTable.LockAsync(transaction, page);
+            owned.RemoveAll(program => program.Record.State.Owner != node);
+            foreach (LockedProgram program in owned)
+            {
+                CatalogState state = program.Record.State;
+                if (owner is [OwnerStatus.Revoked] && state.Status == ProgramStatus.Running)
+                    state = state with { Status = StoredStatus.Passivated };
+                long status = StoredStatus.CodeOf(state, program.Record.DismissedFailures);
+                transaction.Add(
+                    $"""
+                    UPDATE iridium_program SET epoch = epoch + 1, owner = NULL, status = {status}, wake_at = {now}
+                    WHERE instance = {program.Instance}
+                    """
+                );
+            }
+            return owned.Count;
+        });
+
+    private static OwnerStatus ToOwnerStatus(SqlRow row) =>
+        (IsRevoked: row.Bool("is_revoked"), HasCrashed: row.Bool("has_crashed")) switch
+        {
+            { IsRevoked: false } => OwnerStatus.HasLease,
+            { HasCrashed: false } => OwnerStatus.Revoked,
+            _ => OwnerStatus.Crashed,
+        };
+
+    private async ValueTask<Reading> LockAsync(SqlTransaction transaction)
+    {
+        transaction.Lock(AdvisoryLock.Members);
+        var table = new Reading(transaction, _revisions);
+        await transaction.FlushAsync();
+        return table;
+    }
+
+    private static void Register(SqlTransaction transaction, NodeRecord node) =>
+        transaction.Add(
+            $"""
+            INSERT INTO iridium_node
+                (id, alias, address, uid, iridium_version, host_functions, registered_at, renewed_at, is_revoked)
+            VALUES ({node.Id}, {node.Alias}, {node.Member.Address}, {node.Member.Uid}, {Release},
+                {string.Join(' ', node.HostFunctions)}, {Db.Now}, {Db.Now}, 1) ON CONFLICT (id) DO NOTHING
+            """
+        );
+
+    private static void Renew(SqlTransaction transaction, NodeRecord node)
+    {
+        DeletionLog.ReadLatest(transaction);
+        transaction.Add(
+            $"""
+            UPDATE iridium_node SET renewed_at = {Db.Now}, uid = {node.Member.Uid}, is_stopping = {node.IsStopping},
+                unreachable = {string.Join(' ', node.Unreachable)}, problem = {node.Problem}
+            WHERE id = {node.Id} AND is_removed = 0
+            """
+        );
+    }
+
+    private static SqlStatement Write(SqlTransaction transaction, Verdict verdict)
+    {
+        NodeRecord node = verdict.Node;
+        if (verdict is Verdict.Revoke revocation)
+        {
+            return transaction.Add(
+                $"""
+                UPDATE iridium_node SET is_revoked = 1, has_crashed = {revocation.HasCrashed}
+                WHERE id = {node.Id} AND renewed_at = {node.RenewedAt}
+                """
+            );
+        }
+        if (verdict is Verdict.Forget)
+            return transaction.Add($"DELETE FROM iridium_node WHERE id = {node.Id} AND renewed_at = {node.RenewedAt}");
+        Register(transaction, node);
+        return transaction.Add($"UPDATE iridium_node SET is_removed = 1, renewed_at = {Db.Now} WHERE id = {node.Id}");
+    }
+
+    private async Task<NodeReading> WriteAsync(Func<SqlTransaction, ValueTask<Reading>> body) =>
+        Remember(await database.WriteAsync(Operation, body).ConfigureAwait(false));
+
+    private NodeReading Remember(Reading reading)
+    {
+        NodeReading result = reading.Result;
+        _revisions = result.Revisions;
+        return result;
+    }
+
+    /// <summary>Adds the queries of a <see cref="NodeReading"/> to a transaction.</summary>
+    private sealed class Reading(SqlTransaction transaction, Revisions known)
+    {
+        /// <summary>
+        /// The claim of a dying node can commit after its row has been deleted. An owner without a row therefore counts
+        /// as a node that has crashed. The recursion reads one entry of the index for each owner.
+        /// </summary>
+        private static readonly SqlText NodesQuery = $"""
+            WITH RECURSIVE owners (id) AS (
+                SELECT MIN(owner) FROM iridium_program {Db.Index("iridium_program_owner")} WHERE owner IS NOT NULL
+                UNION ALL
+                SELECT (SELECT MIN(owner) FROM iridium_program {Db.Index("iridium_program_owner")}
+                    WHERE owner > owners.id)
+                FROM owners WHERE id IS NOT NULL
+            )
+            SELECT n.id AS id, alias, address, uid, is_revoked, has_crashed, is_stopping, is_removed,
+                CASE WHEN o.id IS NULL THEN 0 ELSE 1 END AS owns_programs, registered_at, renewed_at, unreachable
+            FROM iridium_node n LEFT JOIN owners o ON o.id = n.id
+            UNION ALL
+            SELECT id, '', '', 0, 1, 1, 0, 0, 1, 0, 0, ''
+            FROM owners WHERE id IS NOT NULL AND id NOT IN (SELECT id FROM iridium_node)
+            ORDER BY 1
+            """;
+
+        private readonly SqlQuery<NodeRecord> _nodes = transaction.Add(NodesQuery, ToNode);
+
+        private readonly SqlQuery<(long Revision, DateTimeOffset Now)> _store = transaction.Add(
+            $"SELECT revision, {Db.Now} AS now FROM iridium_store",
+            row => (row.Long("revision"), row.Time("now"))
+        );
+
+        private readonly SqlQuery<(long Revision, string Tenant)> _changes = known.ReadLog(transaction);
+
+        public NodeReading Result
+        {
+            get
+            {
+                (long revision, DateTimeOffset now) = _store.Rows[0];
+                // A row from the future was written before the clock was set back, and is as old as one from the past.
+                List<NodeRecord> nodes = _nodes.Rows.ConvertAll(node =>
+                    node with
+                    {
+                        Age = (now - node.RenewedAt).Duration(),
+                    }
+                );
+                return new NodeReading(nodes, now, known.With(revision, _changes.Rows));
+            }
+        }
+
+        private static NodeRecord ToNode(SqlRow row) =>
+            new(row.Long("id"), row.Text("alias"), new MemberId(row.Text("address"), row.Long("uid")))
+            {
+                HasLease = !row.Bool("is_revoked"),
+                HasCrashed = row.Bool("has_crashed"),
+                IsStopping = row.Bool("is_stopping"),
+                IsRemoved = row.Bool("is_removed"),
+                OwnsPrograms = row.Bool("owns_programs"),
+                RegisteredAt = row.Time("registered_at"),
+                RenewedAt = row.Time("renewed_at"),
+                Unreachable =
+                [
+                    .. row.Text("unreachable")
+                        .Split(' ', StringSplitOptions.RemoveEmptyEntries)
+                        .Select(id => long.Parse(id, CultureInfo.InvariantCulture)),
+                ],
+            };
+    }
+}
+
+/// <summary>What has become of the node that a program's row names as its owner.</summary>
+internal enum OwnerStatus
+{
+    HasLease,
+
+    /// <summary>It has lost its lease while it was running, so its programs are not to blame.</summary>
+    Revoked,
+
+    Crashed,
+}

@@ -1,0 +1,44 @@
+using Iridium.Actors.Store.Sql;
+
+namespace Iridium.Actors.Store;
+
+/// <summary>What the store has under a program's name.</summary>
+/// <param name="Program">Null if the name is free.</param>
+internal readonly record struct NameLookup(ProgramRecord? Program, NameDeletions Deletions);
+
+/// <summary>
+/// Looks up the names of programs that are about to be activated. A burst of creations shares transactions (benchmark
+/// `instances`). It is thread-safe.
+/// </summary>
+internal sealed class NameLookups(SqlDatabase database)
+{
+    private readonly Batcher<ProgramId, NameLookup> _reads = new(database, database.Lanes, ids =>
+        ReadAsync(database, ids)
+    );
+
+    /// <summary>
+    /// Reads from one snapshot which program has a name, even if its import has not been published, and which deletions
+    /// a new one would come after.
+    /// </summary>
+    public Task<NameLookup> FindAsync(ProgramId id) => _reads.RunAsync(id);
+
+    private static async Task<NameLookup[]> ReadAsync(SqlDatabase database, ProgramId[] ids)
+    {
+        var queries = await database
+            .ReadAsync(
+                transaction =>
+                    ValueTask.FromResult(
+                        Array.ConvertAll(ids, id =>
+                            (Programs: CatalogTable.Find(transaction, id), Deletions: DeletionLog.Find(transaction, id))
+                        )
+                    ),
+                subject: ids
+            )
+            .ConfigureAwait(false);
+        database.LatestDeletion.Raise(queries.Max(one => one.Deletions.Rows[0].Latest));
+        return Array.ConvertAll(queries, one => new NameLookup(
+            one.Programs.Rows.FirstOrDefault(),
+            one.Deletions.Rows[0].OfName
+        ));
+    }
+}

@@ -1,0 +1,36 @@
+using Iridium.Actors.Store.Sql;
+
+namespace Iridium.Actors.Store;
+
+/// <summary>A chunk of output as it is stored. Its checksum covers its program and its place.</summary>
+internal sealed record OutputRow(
+    long Start,
+    long End,
+    DateTimeOffset Timestamp,
+    bool IsError,
+    long Checksum,
+    byte[] Text
+)
+{
+    public static readonly SqlText Columns = $"start_offset, end_offset, written_at, is_error, checksum, data";
+
+    public static OutputRow Of(long instance, OutputChunk chunk)
+    {
+        byte[] text = ColumnCodec.Encode(chunk.Text);
+        int checksum = PackedEntry.ComputeChecksum(instance, chunk.Offset, chunk.Timestamp, chunk.End, text);
+        return new OutputRow(chunk.Offset, chunk.End, chunk.Timestamp, chunk.IsError, checksum, text);
+    }
+
+    public static OutputRow Read(SqlRow row) =>
+        new(
+            row.Long("start_offset"),
+            row.Long("end_offset"),
+            row.Time("written_at"),
+            row.Bool("is_error"),
+            row.Long("checksum"),
+            row.Bytes("data")
+        );
+
+    public bool IsIntact(long instance) =>
+        Checksum == PackedEntry.ComputeChecksum(instance, Start, Timestamp, End, Text);
+}

@@ -1,0 +1,307 @@
+using System.Text;
+using System.Text.Json;
+using Iridium.Actors.Store.Sql;
+using Iridium.Palladium.Host;
+
+namespace Iridium.Actors.Store;
+
+/// <summary>Identifies a row of a program's host call. One call can have an approval, a start and a callback.</summary>
+internal readonly record struct HostCallRow(long Instance, long Number, string Id);
+
+/// <param name="IsSettled">Whether the program has stopped waiting for the call. An approval is then used up.</param>
+/// <param name="IsSuspended">Whether the program has been moved, and so would never get a decision.</param>
+internal sealed record StoredPendingCall(HostCallRow Row, bool IsSettled, bool IsSuspended, PendingCall Call);
+
+/// <param name="Result">For a callback that is completed, its result in JSON.</param>
+internal sealed record PendingCallDecision(PendingCallStatus Status, string DecidedBy, string? Message, byte[]? Result);
+
+/// <summary>Pending calls, and the marks of host calls that run at most once.</summary>
+/// <remarks>
+/// A row leaves the status <see cref="PendingCallStatus.Pending"/> once, in a conditional update. So of a decision, the
+/// expiry and a cancellation, exactly one wins. The commit in which the program stops waiting settles the row.
+/// </remarks>
+internal sealed class PendingCallTable(SqlDatabase database)
+{
+    /// <summary>The kind and the status of a row that marks a start. Such a row is never shown.</summary>
+    public const int Started = 2;
+
+    /// <summary>A result up to this size is stored even if the tenant is over its limit.</summary>
+    private const int SmallResultBytes = 4 << 10;
+
+    private static SqlText OfRow(HostCallRow row) =>
+        $"instance = {row.Instance} AND number = {row.Number} AND id = {row.Id}";
+
+    private static readonly SqlText Select = $"""
+        SELECT c.instance, c.number, c.id, c.is_settled, c.kind, c.status, c.function, c.arguments, c.description,
+            c.created_at, c.expires_at, c.call_key, c.decided_by, c.decided_at, c.message,
+            t.name AS tenant, p.name AS program, p.status AS program_status, p.suspension
+        FROM iridium_pending c CROSS JOIN iridium_program p CROSS JOIN iridium_origin o CROSS JOIN iridium_tenant t
+        WHERE p.instance = c.instance AND o.id = p.origin AND o.deleted_by IS NULL AND t.id = c.tenant
+        """;
+
+    /// <summary>Closes the rows of host calls that a program no longer waits for, within its commit.</summary>
+    /// <remarks>
+    /// The mark of a start stays unless the journal has the call's outcome. A retry makes a call again that its program
+    /// has given up on, and only the mark then keeps the function from starting a second time.
+    /// </remarks>
+    public static void Settle(SqlTransaction transaction, ProgramCommit commit, StoreOptions options)
+    {
+        long instance = commit.Program.Instance;
+        long[] numbers = [.. commit.SettledHostCalls];
+        long[] answered = [.. commit.AnsweredHostCalls];
+        transaction.Add(
+            $"""
+            DELETE FROM iridium_pending WHERE instance = {instance} AND number IN {answered}
+                AND kind = {Started:literal}
+            """
+        );
+        transaction.Add(
+            $"""
+            UPDATE iridium_pending SET is_settled = 1, purge_at = {PurgeTime(commit.SettledAt, options)}, result = NULL,
+                status = CASE WHEN status <> 0 THEN status
+                    WHEN expires_at <= {commit.SettledAt} THEN {(int)PendingCallStatus.Expired:literal}
+                    ELSE {(int)PendingCallStatus.Cancelled:literal} END
+            WHERE instance = {instance} AND number IN {numbers} AND is_settled = 0 AND kind <> {Started:literal}
+            """
+        );
+    }
+
+    public static void DeleteAll(SqlTransaction transaction, long instance) =>
+        transaction.Add($"DELETE FROM iridium_pending WHERE instance = {instance}");
+
+    /// <summary>Adds the mark that a host call has started, unless it exists under any number.</summary>
+    public static SqlStatement InsertStart(SqlTransaction transaction, HostCallRow row) =>
+        transaction.Add(
+            $"""
+            INSERT INTO iridium_pending (instance, number, id, tenant, kind, status)
+            SELECT p.instance, {row.Number}, {row.Id}, p.tenant, {Started:literal}, {Started:literal}
+            FROM iridium_program p
+            WHERE p.instance = {row.Instance} AND NOT EXISTS (
+                SELECT 1 FROM iridium_pending c {Db.Index("iridium_pending_id")}
+                WHERE c.tenant = p.tenant AND c.id = {row.Id} AND c.instance = {row.Instance})
+            ON CONFLICT DO NOTHING
+            """
+        );
+
+    /// <summary>Returns when a row that is no longer needed at a time can be deleted.</summary>
+    public static DateTimeOffset PurgeTime(DateTimeOffset time, StoreOptions options) =>
+        options.EndedRetention < DateTimeOffset.MaxValue - time
+            ? time + options.EndedRetention
+            : DateTimeOffset.MaxValue;
+
+    /// <summary>Commits that a host call starts.</summary>
+    /// <returns>False if it has started before.</returns>
+    /// <exception cref="StoreUnavailableException">The node does not own the program, or the store fails.</exception>
+    public Task<bool> MarkStartedAsync(HostCallRow row, long owner) =>
+        database.WriteAsync("pending", async transaction =>
+        {
+            SqlStatement owned = LockIfOwned(transaction, row, owner);
+            SqlStatement insert = InsertStart(transaction, row);
+            await transaction.FlushAsync();
+            return owned.Count > 0 ? insert.Changes > 0 : throw NotOwned();
+        });
+
+    /// <summary>Returns whether <see cref="MarkStartedAsync"/> has marked a call that is not settled yet.</summary>
+    public Task<bool> HasStartedAsync(HostCallRow row) =>
+        database.FindAsync<bool>($"SELECT 1 FROM iridium_pending WHERE {OfRow(row)}");
+
+    /// <summary>Returns the numbers of all such calls of a program.</summary>
+    public Task<IReadOnlyList<long>> ListStartedAsync(long instance) =>
+        database.QueryAsync<long>(
+            $"SELECT number FROM iridium_pending WHERE instance = {instance} AND kind = {Started:literal}"
+        );
+
+    /// <summary>Returns whether a program has an approved call that has neither ended nor a callback.</summary>
+    public Task<bool> HasApprovedCallAsync(long instance) =>
+        database.FindAsync<bool>(
+            $"""
+            SELECT 1 FROM iridium_pending a WHERE a.instance = {instance} AND a.is_settled = 0
+                AND a.kind = {(int)PendingCallKind.Approval:literal}
+                AND a.status = {(int)PendingCallStatus.Completed:literal}
+                AND NOT EXISTS (SELECT 1 FROM iridium_pending c
+                    WHERE c.instance = {instance} AND c.number = a.number
+                    AND c.kind = {(int)PendingCallKind.Callback:literal})
+            LIMIT 1
+            """
+        );
+
+    /// <summary>Adds a pending call unless its row exists.</summary>
+    /// <returns>The row, which may have been decided already.</returns>
+    /// <exception cref="QuotaExceededException">The tenant would store more than it may.</exception>
+    /// <exception cref="StoreUnavailableException">The node does not own the program, or the store fails.</exception>
+    public Task<StoredPendingCall> OpenAsync(NewPendingCall call, long owner, long? maxStoredBytes) =>
+        database.WriteAsync("pending", async transaction =>
+        {
+            byte[] arguments = Encoding.UTF8.GetBytes(call.Draft.Arguments.GetRawText());
+            SqlStatement owned = LockIfOwned(transaction, call.Row, owner);
+            SqlStatement insert = transaction.Add(
+                $"""
+                INSERT INTO iridium_pending (instance, number, id, tenant, kind, status, created_at, expires_at,
+                    purge_at, call_key, function, description, arguments)
+                SELECT instance, {call.Row.Number}, {call.Row.Id}, tenant, {(long)call.Kind}, 0, {call.CreatedAt},
+                    {call.ExpiresAt}, {call.PurgeAt}, {call.CallKey:encoded}, {call.Draft.Function:encoded},
+                    {call.Draft.Description:encoded}, {arguments}
+                FROM iridium_program WHERE instance = {call.Row.Instance} ON CONFLICT DO NOTHING
+                """
+            );
+            SqlQuery<StoredPendingCall> stored = Find(transaction, call.Row, call.CreatedAt);
+            await transaction.FlushAsync();
+            if (owned.Count == 0 || stored.Rows is not [var found])
+                throw NotOwned();
+            if (insert.Changes > 0)
+                await TenantTable.RequireRoomAsync(transaction, found.Call.Tenant, maxStoredBytes, "The pending call");
+            return found;
+        });
+
+    /// <summary>Returns the pending calls of one host call.</summary>
+    public Task<IReadOnlyList<StoredPendingCall>> FindAsync(long instance, long number, DateTimeOffset now) =>
+        database.QueryAsync(
+            $"{Select} AND c.instance = {instance} AND c.number = {number} AND c.kind <> {Started:literal}",
+            row => Read(row, now)
+        );
+
+    public Task<StoredPendingCall?> FindAsync(string tenant, string id, DateTimeOffset now) =>
+        database.FindAsync(
+            $"{Select} AND c.tenant = {TenantTable.IdOf(tenant)} AND c.id = {id} AND c.kind <> {Started:literal}",
+            row => Read(row, now)
+        );
+
+    /// <returns>The result of a callback in JSON; null if the row has none.</returns>
+    public Task<byte[]?> ReadResultAsync(HostCallRow row) =>
+        database.FindAsync<byte[]>($"SELECT result FROM iridium_pending WHERE {OfRow(row)} AND result IS NOT NULL");
+
+    /// <summary>Reads one page of the calls that can be decided, the oldest first.</summary>
+    public Task<IReadOnlyList<StoredPendingCall>> ListAsync(
+        string tenant,
+        PendingCallQuery query,
+        DateTimeOffset now,
+        int limit
+    )
+    {
+        // The unary plus keeps SQLite from reading all of the tenant's calls in order to find those of one program.
+        SqlText ofTenant = $"tenant = {TenantTable.IdOf(tenant)}";
+        SqlText program = $"(SELECT instance FROM iridium_program WHERE {ofTenant} AND name = {query.Program})";
+        SqlText scope = SqlText.If(
+            query.Program is null,
+            $"c.status = 0 AND c.{ofTenant}",
+            $"+c.status = 0 AND c.instance = {program}"
+        );
+        SqlText follows = $"""
+            AND (c.created_at, c.id) > ((SELECT MIN(created_at) FROM iridium_pending
+                WHERE {ofTenant} AND id = {query.After} AND kind <> {Started:literal}), {query.After})
+            """;
+        return database.QueryAsync(
+            $"""
+            {Select} AND {scope} {SqlText.If(query.After is not null, follows)} AND c.expires_at > {now}
+                AND p.suspension IS NULL AND p.status < {StoredStatus.FirstFinal:literal}
+            ORDER BY c.created_at, c.id LIMIT {limit}
+            """,
+            row => Read(row, now)
+        );
+    }
+
+    /// <summary>Ends a call whose time has passed, unless a decision has come first.</summary>
+    /// <returns>The row afterward; null if it no longer exists.</returns>
+    public Task<StoredPendingCall?> ExpireAsync(HostCallRow row, DateTimeOffset now) =>
+        database.WriteAsync("pending", async transaction =>
+        {
+            transaction.Add(
+                $"""
+                UPDATE iridium_pending SET status = {(int)PendingCallStatus.Expired:literal}
+                WHERE {OfRow(row)} AND status = 0
+                """
+            );
+            SqlQuery<StoredPendingCall> stored = Find(transaction, row, now);
+            await transaction.FlushAsync();
+            return stored.Rows.SingleOrDefault();
+        });
+
+    /// <summary>Stores a decision, together with the due watch that tells the program about it.</summary>
+    /// <returns>False if the call no longer waits for one.</returns>
+    /// <exception cref="QuotaExceededException">The tenant has no room for a large result.</exception>
+    public Task<bool> DecideAsync(
+        StoredPendingCall pending,
+        PendingCallDecision decision,
+        DateTimeOffset now,
+        long? maxStoredBytes
+    ) => database.WriteAsync("pending", async transaction =>
+        {
+            // A decision is kept until the program has received it, however long that takes.
+            SqlText update = $"""
+                UPDATE iridium_pending SET status = {(long)decision.Status}, decided_at = {now}, purge_at = NULL,
+                    decided_by = {decision.DecidedBy:encoded}, message = {decision.Message:encoded},
+                    result = {decision.Result}
+                WHERE {OfRow(pending.Row)} AND status = 0 AND expires_at > {now}
+                """;
+            if (await transaction.ExecuteAsync(update) == 0)
+                return false;
+            var program = new ProgramId(pending.Call.Tenant, pending.Call.Program);
+            WatchTable.Put(transaction, WatchRecord.OfDecision(program, pending.Row), isDue: true);
+            if (decision.Result?.Length > SmallResultBytes)
+                await TenantTable.RequireRoomAsync(transaction, program.Tenant, maxStoredBytes, "The result");
+            return true;
+        });
+
+    /// <summary>Only the program's owner adds rows. A node that has lost the program may not know it yet.</summary>
+    private static SqlQuery<long> LockIfOwned(SqlTransaction transaction, HostCallRow row, long owner) =>
+        transaction.Add<long>(
+            $"SELECT instance FROM iridium_program WHERE instance = {row.Instance} AND owner = {owner} {Db.Lock}"
+        );
+
+    private static StoreUnavailableException NotOwned() =>
+        new("The program has been deleted, or another node has taken it over.");
+
+    private static SqlQuery<StoredPendingCall> Find(SqlTransaction transaction, HostCallRow row, DateTimeOffset now) =>
+        transaction.Add(
+            $"{Select} AND c.instance = {row.Instance} AND c.number = {row.Number} AND c.id = {row.Id}",
+            found => Read(found, now)
+        );
+
+    private static StoredPendingCall Read(SqlRow row, DateTimeOffset now)
+    {
+        var key = new HostCallRow(row.Long("instance"), row.Long("number"), row.Text("id"));
+        bool isSettled = row.Bool("is_settled");
+        bool isSuspended = row.LongOrNull("suspension") is not null;
+        bool hasProgramEnded = ((ProgramStatus)row.Int("program_status")).IsFinal;
+        string tenant = row.Text("tenant");
+        string program = row.Text("program");
+        var kind = (PendingCallKind)row.Int("kind");
+        var status = (PendingCallStatus)row.Int("status");
+        var call = new PendingCall
+        {
+            Id = key.Id,
+            Tenant = tenant,
+            Program = program,
+            Kind = kind,
+            Function = row.Decoded("function"),
+            Arguments = JsonElement.Parse(row.Bytes("arguments")),
+            Description = row.Decoded("description"),
+            CreatedAt = row.Time("created_at"),
+            ExpiresAt = row.Time("expires_at"),
+            CallId = row.DecodedOrNull("call_key") is { } callKey ? new CallId(program, callKey).ToString() : null,
+            DecidedBy = row.DecodedOrNull("decided_by"),
+            DecidedAt = row.TimeOrNull("decided_at"),
+            Message = row.DecodedOrNull("message"),
+        };
+        // A program that is lost or cannot run does not update its rows.
+        if (status == PendingCallStatus.Pending && hasProgramEnded)
+            status = PendingCallStatus.Cancelled;
+        else if (status == PendingCallStatus.Pending && call.ExpiresAt <= now)
+            status = PendingCallStatus.Expired;
+        return new StoredPendingCall(key, isSettled, isSuspended, call with { Status = status });
+    }
+}
+
+/// <param name="CallKey">The call to the program that has made the host call; null if there is none.</param>
+/// <param name="PurgeAt">When the row is deleted if the program never settles it.</param>
+internal sealed record NewPendingCall(
+    HostCallRow Row,
+    PendingCallKind Kind,
+    PendingCallDraft Draft,
+    string? CallKey,
+    DateTimeOffset CreatedAt,
+    DateTimeOffset PurgeAt
+)
+{
+    public DateTimeOffset ExpiresAt => CreatedAt + Draft.Timeout;
+}

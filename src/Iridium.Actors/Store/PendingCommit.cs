@@ -1,0 +1,121 @@
+using Iridium.Actors.Store.Sql;
+
+namespace Iridium.Actors.Store;
+
+/// <summary>A commit that is ready to be written, and the task that its program awaits.</summary>
+internal sealed class PendingCommit : TaskCompletionSource<CommitOutcome>
+{
+    /// <summary>
+    /// Writing a row takes as long as writing about this many bytes, so many empty rows also fill a batch.
+    /// </summary>
+    private const long RowBytes = 200;
+
+    public PendingCommit(ProgramCommit commit)
+        : base(TaskCreationOptions.RunContinuationsAsynchronously)
+    {
+        Commit = commit;
+        if (commit.Kind == CommitKind.Create || commit.OriginBlobs is not null)
+            Origin = OriginKey.Of(commit.Program) with
+            {
+                IsFromDeployment = commit.IsFromDeployment,
+                IsForCreation = commit.Kind == CommitKind.Create,
+            };
+        if (commit.Entry is { } entry)
+            Entry = PackedEntry.Pack(Instance, entry, compress: false);
+        if (commit.Snapshot is { } snapshot)
+            Snapshot = PackedEntry.Pack(Instance, snapshot, compress: true);
+        Bytes = (long)(Entry?.Data.Length ?? 0) + (Snapshot?.Data.Length ?? 0);
+        if (commit.Output.Count > 0)
+            Bytes += commit.Output.Sum(chunk => RowBytes + chunk.Text.Length);
+        if (commit.Results.Count > 0)
+            Bytes += commit.Results.Sum(result => RowBytes + result.Key.Length + result.Data.Length);
+        Bytes += RowBytes * (commit.SettledHostCalls.Count + commit.AnsweredHostCalls.Count);
+        Bytes += 2 * RowBytes * (commit.Failures.Count + commit.CallWatches.Count + commit.AcceptedEvents.Count);
+        Bytes += 3 * RowBytes * commit.Runs.Count;
+        RunBytes = commit.Runs.Count == 0 ? 0 : RunTable.BytesOf(commit);
+        if (commit.OriginBlobs is { } blobs)
+            Bytes += blobs.Sum(blob => (long)blob.Length);
+    }
+
+    public ProgramCommit Commit { get; }
+
+    /// <summary>The origin that it gives to the program; null if the program keeps its origin.</summary>
+    public OriginKey? Origin { get; }
+
+    public PackedEntry? Entry { get; }
+
+    public PackedEntry? Snapshot { get; }
+
+    /// <summary>About how much it writes.</summary>
+    public long Bytes { get; }
+
+    /// <inheritdoc cref="RunTable.BytesOf"/>
+    public long RunBytes { get; }
+
+    /// <summary>When it was queued, on the node's monotonic clock.</summary>
+    public TimeSpan QueuedAt { get; init; }
+
+    public long Instance => Commit.Program.Instance;
+
+    public string Tenant => Commit.Program.Id.Tenant;
+
+    public bool HasAttachments =>
+        Snapshot is not null
+        || Commit.Output.Count > 0
+        || Commit.Results.Count > 0
+        || Commit.Failures.Count > 0
+        || Commit.SettledHostCalls.Count > 0
+        || Commit.CallWatches.Count > 0
+        || Commit.AcceptedEvents.Count > 0
+        || Commit.WakesEvents
+        || Commit.DeletesPendingCalls;
+
+    /// <summary>
+    /// Whether it is billed without waiting for the next checkpoint, by which time such commits could have written far
+    /// more than their tenant may store.
+    /// </summary>
+    public bool IsLargeAppend => Commit.State is null && Bytes >= 64 << 10;
+
+    public bool ChangesTenant =>
+        Commit.State is not null || IsLargeAppend || Commit.UsedCalls != 0 || Commit.UsedFuel != 0 || RunBytes != 0;
+
+    /// <summary>Whether its guard is all that it writes, so that nothing depends on the guard's success.</summary>
+    public bool IsOnlyGuard => !HasAttachments && !ChangesTenant && Commit is { Labels: null, Runs.Count: 0 };
+
+    /// <summary>Whether it creates or restarts a program of a tenant that has a limit of programs.</summary>
+    public bool IsLimited =>
+        Commit is { MaxPrograms: < long.MaxValue } and ({ Kind: CommitKind.Create } or { StartsAgain: true });
+
+    /// <summary>Whether its program has ended. One that ends as it is created needs room, but keeps none.</summary>
+    public bool HasEnded => Commit.State is { Status.IsFinal: true };
+
+    /// <summary>
+    /// Whether it updates the catalog row. A new row already has its state and its first entry's size.
+    /// </summary>
+    public bool IsCheckpoint => Commit.State is not null && (Commit.Kind != CommitKind.Create || HasAttachments);
+
+    /// <summary>A list of only this commit.</summary>
+    public PendingCommit[] Alone => field ??= [this];
+
+    /// <summary>
+    /// The statement that changes one row if the commit is accepted; null if it was rejected without one.
+    /// </summary>
+    public SqlStatement? Guard { get; set; }
+
+    /// <summary>
+    /// For a creation beyond its tenant's limit: the query for an existing program with the same name.
+    /// </summary>
+    public SqlQuery<ProgramRecord>? Namesake { get; set; }
+
+    public CommitOutcome Outcome =>
+        Guard?.Changes == 1 ? CommitOutcome.Committed
+        : Namesake is { } found && (found.Count == 0 || Commit.StartsAgain) ? CommitOutcome.TooManyPrograms
+        : CommitOutcome.Fenced;
+
+    /// <summary>Forgets the statements of a transaction that was rolled back.</summary>
+    public void Reset()
+    {
+        Guard = null;
+        Namesake = null;
+    }
+}

@@ -1,0 +1,187 @@
+using System.IO.Hashing;
+using System.Security.Cryptography;
+using Iridium.Actors.Store.Sql;
+
+namespace Iridium.Actors.Store;
+
+/// <summary>The retained results of calls.</summary>
+internal sealed class ResultTable(SqlDatabase database)
+{
+    public const int MaxKeyBytes = 256;
+
+    /// <summary>The results that one read returns have at most this size, unless there is only one.</summary>
+    public const int MaxReadBytes = 4 << 20;
+
+    /// <summary>
+    /// On SQLite, the sweep and the commits take turns, so a page must have more results than a batch of commits.
+    /// </summary>
+    private const int SweepPage = 4096;
+
+    // No encoded string starts with this byte.
+    private const byte HashMarker = 0xFE;
+
+    public static void Put(SqlTransaction transaction, long instance, StoredResult result)
+    {
+        var row = ResultRow.Of(instance, EncodeKey(result.Key), result.ExpiresAt, result.Data);
+        SqlText sequence = HistoryTables.LatestSequence(instance);
+        transaction.Add(
+            $"""
+            UPDATE iridium_program SET proven_sequence = {sequence},
+                unbilled_bytes = unbilled_bytes + {StoredBytes.Of(row.Data.Length, row.Key)}
+                    - {SizeOf(instance, row.Key)}
+            WHERE instance = {instance}
+            """
+        );
+        transaction.Add(
+            $"""
+            {Insert(instance, row, sequence)}
+            ON CONFLICT (instance, key) DO UPDATE SET expires_at = excluded.expires_at, checksum = excluded.checksum,
+                data = excluded.data, sequence = excluded.sequence
+            """
+        );
+    }
+
+    /// <param name="sequence">That of the program's latest entry.</param>
+    public static SqlText Insert(long instance, ResultRow row, SqlText sequence) =>
+        $"""
+            INSERT INTO iridium_call (instance, key, expires_at, checksum, data, sequence)
+            VALUES ({instance}, {row.Key}, {row.ExpiresAt}, {row.Checksum}, {row.Data}, {sequence})
+            """;
+
+    public static void Delete(SqlTransaction transaction, long instance, string key)
+    {
+        byte[] encoded = EncodeKey(key);
+        transaction.Add(
+            $"""
+            UPDATE iridium_program SET unbilled_bytes = unbilled_bytes - {SizeOf(instance, encoded)}
+            WHERE instance = {instance}
+            """
+        );
+        transaction.Add($"DELETE FROM iridium_call WHERE instance = {instance} AND key = {encoded}");
+    }
+
+    /// <summary>
+    /// Reads the retained result of each key. It is null if there is none, or if it had expired at
+    /// <paramref name="now"/>.
+    /// </summary>
+    /// <returns>
+    /// The results of the first keys, as far as they fit into <see cref="ResultTable.MaxReadBytes"/>.
+    /// </returns>
+    public async Task<StoredResult?[]> FindAllAsync(long instance, IReadOnlyList<string> keys, DateTimeOffset now)
+    {
+        SqlQuery<StoredResult>?[] queries = await database.ReadAsync(QueryAsync, subject: keys).ConfigureAwait(false);
+        return [.. queries.Select(query => query?.Rows.SingleOrDefault())];
+
+        async ValueTask<SqlQuery<StoredResult>?[]> QueryAsync(SqlTransaction transaction)
+        {
+            if (keys is [var only])
+                return [Find(transaction, only)];
+            SqlQuery<long>[] sizes =
+            [
+                .. keys.Select(key => transaction.Add<long>($"SELECT length(data) {Retained(key)}")),
+            ];
+            await transaction.FlushAsync();
+            List<SqlQuery<StoredResult>?> fitting = [];
+            long bytes = 0;
+            foreach ((string key, SqlQuery<long> size) in keys.Zip(sizes))
+            {
+                bytes += size.Rows.Sum();
+                if (bytes > MaxReadBytes && fitting.Count > 0)
+                    break;
+                fitting.Add(size.Count == 0 ? null : Find(transaction, key));
+            }
+            return [.. fitting];
+        }
+
+        SqlText Retained(string key) =>
+            $"FROM iridium_call WHERE instance = {instance} AND key = {EncodeKey(key)} AND expires_at > {now}";
+
+        SqlQuery<StoredResult> Find(SqlTransaction transaction, string key) =>
+            transaction.Add($"SELECT {ResultRow.Columns} {Retained(key)}", row =>
+                ResultRow.Read(row).ToResult(instance, key)
+            );
+    }
+
+    /// <summary>Returns a retained result unless it had expired at <paramref name="now"/>.</summary>
+    public async Task<StoredResult?> FindAsync(long instance, string key, DateTimeOffset now) =>
+        (await FindAllAsync(instance, [key], now).ConfigureAwait(false))[0];
+
+    public static ulong HashOf(string key) => XxHash3.HashToUInt64(EncodeKey(key));
+
+    /// <summary>Returns the <see cref="ResultTable.HashOf"/> of the keys of a program's retained results.</summary>
+    public Task<IReadOnlyList<ulong>> HashKeysAsync(long instance, int limit) =>
+        database.QueryAsync($"SELECT key FROM iridium_call WHERE instance = {instance} LIMIT {limit}", row =>
+            XxHash3.HashToUInt64(row.Bytes("key"))
+        );
+
+    /// <summary>Deletes one page of expired results in each of the database's lanes.</summary>
+    /// <returns>Whether there may be more.</returns>
+    public async Task<bool> SweepAsync(DateTimeOffset now)
+    {
+        int limit = SweepPage * database.Lanes;
+        IReadOnlyList<(long Instance, DateTimeOffset ExpiresAt)> expired = await database
+            .QueryAsync(
+                $"""
+                SELECT instance, expires_at FROM iridium_call WHERE expires_at <= {now}
+                ORDER BY expires_at LIMIT {limit}
+                """,
+                row => (row.Long("instance"), row.Time("expires_at"))
+            )
+            .ConfigureAwait(false);
+        if (expired.Count == 0)
+            return false;
+        // Each program is in one lane, so that the lanes do not wait for each other's locks.
+        long[] programs = [.. expired.Select(result => result.Instance).Distinct()];
+        int lanes = (expired.Count + SweepPage - 1) / SweepPage;
+        bool[] areFull = await Task.WhenAll(
+                programs
+                    .Chunk((programs.Length + lanes - 1) / lanes)
+                    .Select(lane =>
+                        database.WriteAsync("sweep", transaction =>
+                            DeleteExpiredAsync(transaction, lane, expired[^1].ExpiresAt)
+                        )
+                    )
+            )
+            .ConfigureAwait(false);
+        return expired.Count == limit || areFull.Contains(true);
+    }
+
+    /// <returns>Whether it has deleted a full page.</returns>
+    private static async ValueTask<bool> DeleteExpiredAsync(
+        SqlTransaction transaction,
+        long[] instances,
+        DateTimeOffset until
+    )
+    {
+        List<LockedProgram> programs = await CatalogTable.LockAsync(transaction, instances);
+        // The unary plus keeps the search off the primary key, where it would read all results of each program.
+        SqlText page = Db.DeletePage(
+            "iridium_call",
+            $"expires_at <= {until} AND +instance IN {instances} ORDER BY expires_at",
+            SweepPage
+        );
+        List<(long Instance, long Bytes)> deleted = await transaction.QueryAsync(
+            $"{page} RETURNING instance, CAST({StoredBytes.OfResult} AS BIGINT) AS bytes",
+            row => (row.Long("instance"), row.Long("bytes"))
+        );
+        foreach (var ofProgram in deleted.GroupBy(result => result.Instance))
+        {
+            long bytes = ofProgram.Sum(result => result.Bytes);
+            transaction.Add(
+                $"UPDATE iridium_program SET unbilled_bytes = unbilled_bytes - {bytes} WHERE instance = {ofProgram.Key}"
+            );
+        }
+        StoredBytes.Bill(transaction, programs);
+        return deleted.Count == SweepPage;
+    }
+
+    /// <summary>Returns an expression for the size of a stored result; 0 if there is none.</summary>
+    private static SqlText SizeOf(long instance, byte[] key) =>
+        $"COALESCE((SELECT {StoredBytes.OfResult} FROM iridium_call WHERE instance = {instance} AND key = {key}), 0)";
+
+    // PostgreSQL limits the size of an index entry.
+    private static byte[] EncodeKey(string key) =>
+        ColumnCodec.Encode(key) is var bytes && bytes.Length <= MaxKeyBytes
+            ? bytes
+            : [HashMarker, .. SHA256.HashData(bytes)];
+}

@@ -1,0 +1,109 @@
+using System.Buffers.Binary;
+using System.Security.Cryptography;
+using System.Text;
+
+namespace Iridium.Actors.Store;
+
+/// <summary>A secret as the store keeps it.</summary>
+/// <param name="Use">What <see cref="SecretUse.FromStored"/> reads. Its column is named <c>header</c>.</param>
+internal sealed record StoredSecret(string Tenant, string Name, string Host, string Use, DateTimeOffset UpdatedAt)
+{
+    /// <summary>Identifies the key that has encrypted it.</summary>
+    public long KeyId { get; init; }
+
+    /// <summary>The nonce, the tag and the encrypted value.</summary>
+    public byte[] Ciphertext { get; init; } = [];
+
+    public SecretDescription Describe() =>
+        new()
+        {
+            Name = Name,
+            Use = SecretUse.FromStored(Host, Use),
+            UpdatedAt = UpdatedAt,
+        };
+}
+
+/// <summary>Encrypts and decrypts secrets with AES-256-GCM and the keys of the node's configuration.</summary>
+/// <remarks>
+/// The tenant, name, host and use are authenticated with the value. So someone who can write to the database cannot
+/// move a secret to another tenant, or have it sent elsewhere.
+/// </remarks>
+/// <param name="storeKey">
+/// The key of links, from which the last key is derived. Only webhooks may rely on it: whoever can read it can already
+/// call every program, but must not learn a secret.
+/// </param>
+internal sealed class SecretKeys(SecretOptions options, byte[]? storeKey = null)
+{
+    private const int NonceBytes = 12;
+
+    private const int TagBytes = 16;
+
+    private readonly byte[][] _keys =
+    [
+        .. options.Keys.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(Convert.FromBase64String),
+        .. storeKey is null ? [] : new[] { HMACSHA256.HashData(storeKey, "webhooks"u8) },
+    ];
+
+    /// <summary>The id of the key that encrypts.</summary>
+    public long CurrentId => IdOf(_keys[0]);
+
+    /// <summary>Returns keys that can encrypt.</summary>
+    /// <exception cref="SecretRejectedException">There are none.</exception>
+    public static SecretKeys Require(SecretOptions options) =>
+        new SecretKeys(options) is { _keys.Length: > 0 } keys
+            ? keys
+            : throw new SecretRejectedException(
+                "This node has no key to encrypt secrets with. "
+                    + "An operator can make one with `openssl rand -base64 32`, "
+                    + "and give it to all nodes as iridium.secrets.keys (IRIDIUM_SECRET_KEYS)."
+            );
+
+    public StoredSecret Encrypt(StoredSecret secret, string value)
+    {
+        byte[] plain = Encoding.UTF8.GetBytes(value);
+        byte[] stored = new byte[NonceBytes + TagBytes + plain.Length];
+        Span<byte> nonce = stored.AsSpan(0, NonceBytes);
+        RandomNumberGenerator.Fill(nonce);
+        using var cipher = new AesGcm(_keys[0], TagBytes);
+        cipher.Encrypt(
+            nonce,
+            plain,
+            stored.AsSpan(NonceBytes + TagBytes),
+            stored.AsSpan(NonceBytes, TagBytes),
+            BindingOf(secret)
+        );
+        return secret with { KeyId = CurrentId, Ciphertext = stored };
+    }
+
+    /// <returns>Null if the node lacks the secret's key, or its row has been changed.</returns>
+    public string? Decrypt(StoredSecret secret)
+    {
+        ReadOnlySpan<byte> stored = secret.Ciphertext;
+        byte[]? key = Array.Find(_keys, one => IdOf(one) == secret.KeyId);
+        if (key is null || stored.Length < NonceBytes + TagBytes)
+            return null;
+        byte[] plain = new byte[stored.Length - NonceBytes - TagBytes];
+        using var cipher = new AesGcm(key, TagBytes);
+        try
+        {
+            cipher.Decrypt(
+                stored[..NonceBytes],
+                stored[(NonceBytes + TagBytes)..],
+                stored.Slice(NonceBytes, TagBytes),
+                plain,
+                BindingOf(secret)
+            );
+            return Encoding.UTF8.GetString(plain);
+        }
+        catch (AuthenticationTagMismatchException)
+        {
+            return null;
+        }
+    }
+
+    private static long IdOf(byte[] key) => BinaryPrimitives.ReadInt64LittleEndian(HMACSHA256.HashData(key, "id"u8));
+
+    /// <remarks>Only the last part can contain a space.</remarks>
+    private static byte[] BindingOf(StoredSecret secret) =>
+        Encoding.UTF8.GetBytes($"{secret.Tenant} {secret.Name} {secret.Host} {secret.Use}");
+}

@@ -1,0 +1,191 @@
+using Iridium.Actors.Store.Sql;
+
+namespace Iridium.Actors.Store;
+
+/// <summary>Tenants' encrypted secrets.</summary>
+/// <remarks>
+/// Setting a secret and changing the isolation both lock the tenant's row, so a tenant that is set to a shared worker
+/// never has a secret. It can have rows of the <see cref="WebhookTable"/>, which no worker can have the node use.
+/// </remarks>
+internal sealed class SecretTable(SqlDatabase database)
+{
+    private const int MaxSecrets = 1000;
+
+    /// <summary>Each response of a host is searched for all of its secrets.</summary>
+    private const int MaxSecretsOfHost = 100;
+
+    private const int PageSize = 200;
+
+    /// <summary>Matches a host, whose name is in lower case, on any port.</summary>
+    private static SqlText IsOfHost(string host) =>
+        $"substr(lower(s.host) || ':', 1, length({host}) + 1) = {host + ":"}";
+
+    public static readonly SqlText Select = $"""
+        SELECT t.name AS tenant, s.name, s.host, s.header, s.updated_at, s.key_id, s.ciphertext, s.activity
+        FROM iridium_secret s JOIN iridium_tenant t ON t.id = s.tenant
+        """;
+
+    /// <summary>Returns the error for a tenant whose worker is shared.</summary>
+    public static SecretRejectedException SharedWorker(string tenant) =>
+        new(
+            $"Tenant {tenant} runs in a shared worker, where another tenant could make requests in its name, so it "
+                + $"cannot have secrets. An operator can run `iridium tenants set {tenant} --isolation dedicated`."
+        );
+
+    /// <summary>Fails a transaction that has locked a tenant in order to share its worker, if it has secrets.</summary>
+    public static async ValueTask RequireNoneAsync(SqlTransaction transaction, long tenant)
+    {
+        long count = await CountAsync(transaction, tenant);
+        if (count > 0)
+            throw new SecretRejectedException(
+                $"The tenant has {count:N0} secret(s), and a tenant in a shared worker cannot have any. Its isolation "
+                    + "is unchanged. Delete them first with `iridium secrets delete`."
+            );
+    }
+
+    public static void DeleteAll(SqlTransaction transaction, long tenant) =>
+        transaction.Add($"DELETE FROM iridium_secret WHERE tenant = {tenant}");
+
+    public static void Put(SqlTransaction transaction, long tenant, StoredSecret secret) =>
+        transaction.Add(
+            $"""
+            INSERT INTO iridium_secret (tenant, name, host, header, updated_at, key_id, ciphertext)
+            VALUES ({tenant}, {secret.Name}, {secret.Host}, {secret.Use}, {secret.UpdatedAt}, {secret.KeyId},
+                {secret.Ciphertext})
+            ON CONFLICT (tenant, name) DO UPDATE SET host = excluded.host, header = excluded.header,
+                updated_at = excluded.updated_at, key_id = excluded.key_id, ciphertext = excluded.ciphertext
+            """
+        );
+
+    public Task SetAsync(StoredSecret secret, long? maxStoredBytes) =>
+        database.WriteAsync("secret", async transaction =>
+        {
+            long tenant = await TenantTable.CreateAndLockAsync(transaction, secret.Tenant);
+            SqlStatement shared = transaction.Add<long>(
+                $"SELECT id FROM iridium_tenant WHERE id = {tenant} AND isolation LIKE 'shared:%'"
+            );
+            SqlStatement replaced = transaction.Add<long>(
+                $"SELECT 1 FROM iridium_secret WHERE tenant = {tenant} AND name = {secret.Name}"
+            );
+            Put(transaction, tenant, secret);
+            string host = secret.Host.Split(':')[0].ToLowerInvariant();
+            SqlStatement ofHost = transaction.Add<long>(
+                $"""
+                SELECT 1 FROM iridium_secret s WHERE s.tenant = {tenant} AND {IsOfHost(host)}
+                    AND s.name <> {secret.Name}
+                """
+            );
+            long count = await CountAsync(transaction, tenant);
+            if (shared.Count > 0)
+                throw SharedWorker(secret.Tenant);
+            if (count > MaxSecrets)
+                throw new QuotaExceededException(
+                    $"Tenant {secret.Tenant} has {MaxSecrets:N0} secrets, which is the limit. Delete one first."
+                )
+                {
+                    Limit = nameof(MaxSecrets),
+                };
+            if (ofHost.Count >= MaxSecretsOfHost)
+                throw new QuotaExceededException(
+                    $"Tenant {secret.Tenant} has {MaxSecretsOfHost} other secrets for that host, which is the limit. "
+                        + "Delete one first."
+                )
+                {
+                    Limit = nameof(MaxSecretsOfHost),
+                };
+            // A credential that has leaked must be replaceable even when the tenant is over its limit.
+            if (replaced.Count == 0)
+                await TenantTable.RequireRoomAsync(transaction, secret.Tenant, maxStoredBytes, "The secret");
+            return true;
+        });
+
+    public Task<StoredSecret?> FindAsync(string tenant, string name) =>
+        database.FindAsync($"{Select} WHERE t.name = {tenant} AND s.name = {name}", Read);
+
+    /// <param name="host">A name in lower case, without a port.</param>
+    public Task<IReadOnlyList<StoredSecret>> ListOfHostAsync(string tenant, string host) =>
+        database.QueryAsync($"{Select} WHERE t.name = {tenant} AND {IsOfHost(host)}", Read);
+
+    public Task<IReadOnlyList<SecretDescription>> ListAsync(string tenant) =>
+        database.QueryAsync(
+            $"""
+            SELECT name, host, header, updated_at FROM iridium_secret WHERE tenant = {TenantTable.IdOf(tenant)}
+                AND NOT {WebhookTable.IsWebhook} ORDER BY name
+            """,
+            row =>
+                new StoredSecret(
+                    tenant,
+                    row.Text("name"),
+                    row.Text("host"),
+                    row.Text("header"),
+                    row.Time("updated_at")
+                ).Describe()
+        );
+
+    public async Task<bool> DeleteAsync(string tenant, string name)
+    {
+        SqlText delete = $"DELETE FROM iridium_secret WHERE tenant = {TenantTable.IdOf(tenant)} AND name = {name}";
+        SqlStatement deletion = await database
+            .DeleteAsync(transaction => ValueTask.FromResult(transaction.Add(delete)))
+            .ConfigureAwait(false);
+        return deletion.Changes > 0;
+    }
+
+    /// <summary>Encrypts the secrets that have another key with the current one, a page at a time.</summary>
+    public async Task<SecretRotation> RotateAsync(SecretKeys keys, CancellationToken cancellationToken)
+    {
+        long rotated = 0;
+        long unreadable = 0;
+        (string Tenant, string Name) after = ("", "");
+        while (true)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            IReadOnlyList<StoredSecret> page = await database
+                .QueryAsync(
+                    $"""
+                    {Select} WHERE s.key_id <> {keys.CurrentId} AND (t.name, s.name) > ({after.Tenant}, {after.Name})
+                        AND length(s.ciphertext) > 0 ORDER BY t.name, s.name LIMIT {PageSize}
+                    """,
+                    Read
+                )
+                .ConfigureAwait(false);
+            if (page.Count == 0)
+                return new SecretRotation { Rotated = rotated, Unreadable = unreadable };
+            List<(StoredSecret Old, StoredSecret New)> changes = [];
+            foreach (StoredSecret old in page)
+            {
+                if (keys.Decrypt(old) is { } value)
+                    changes.Add((old, keys.Encrypt(old, value)));
+            }
+            List<SqlStatement> updates = await database
+                .WriteAsync("secret", transaction =>
+                    ValueTask.FromResult(changes.ConvertAll(change => Replace(transaction, change.Old, change.New)))
+                )
+                .ConfigureAwait(false);
+            rotated += updates.Sum(update => update.Changes);
+            unreadable += page.Count - changes.Count;
+            after = (page[^1].Tenant, page[^1].Name);
+        }
+    }
+
+    /// <remarks>A secret that has been set again since it was read keeps its new value.</remarks>
+    private static SqlStatement Replace(SqlTransaction transaction, StoredSecret old, StoredSecret rotated) =>
+        transaction.Add(
+            $"""
+            UPDATE iridium_secret SET key_id = {rotated.KeyId}, ciphertext = {rotated.Ciphertext}
+            WHERE tenant = {TenantTable.IdOf(old.Tenant)} AND name = {old.Name} AND ciphertext = {old.Ciphertext}
+            """
+        );
+
+    private static ValueTask<long> CountAsync(SqlTransaction transaction, long tenant) =>
+        transaction.FindAsync<long>(
+            $"SELECT COUNT(*) FROM iridium_secret WHERE tenant = {tenant} AND NOT {WebhookTable.IsWebhook}"
+        );
+
+    public static StoredSecret Read(SqlRow row) =>
+        new(row.Text("tenant"), row.Text("name"), row.Text("host"), row.Text("header"), row.Time("updated_at"))
+        {
+            KeyId = row.Long("key_id"),
+            Ciphertext = row.Bytes("ciphertext"),
+        };
+}

@@ -1,0 +1,223 @@
+using Microsoft.Extensions.Logging;
+using Npgsql;
+
+namespace Iridium.Actors.Store.Sql;
+
+/// <summary>
+/// A PostgreSQL database. It keeps no state in a session, so it works through PgBouncer in transaction mode.
+/// </summary>
+internal sealed class PostgreSqlDatabase : SqlDatabase
+{
+    private const int MaxAttempts = 3;
+
+    /// <summary>How long a transaction may wait for its node while another transaction waits for a lock.</summary>
+    private static readonly TimeSpan MaxSilence = TimeSpan.FromSeconds(2);
+
+    private readonly NpgsqlConnectionStringBuilder _settings;
+    private readonly string? _searchPath;
+    private readonly SemaphoreSlim _readers;
+    private readonly PostgreSqlMonitor _monitor;
+    private volatile NpgsqlDataSource _source;
+    private volatile bool _isDisposed;
+    private long _vacuumedAt = NodeEnvironment.Default.Milliseconds;
+
+    public PostgreSqlDatabase(StoreLocation location, ILogger logger)
+        : base(location, logger)
+    {
+        _settings = new NpgsqlConnectionStringBuilder(location.Target);
+
+        // PgBouncer rejects it as a startup parameter.
+        _searchPath = _settings.SearchPath;
+        _settings.SearchPath = null;
+        var unpooled = new NpgsqlConnectionStringBuilder(_settings.ConnectionString)
+        {
+            Pooling = false,
+            CommandTimeout = 4,
+        };
+        _monitor = new PostgreSqlMonitor(CreateSource(unpooled), location, logger);
+
+        // A transaction has its own deadline.
+        _settings.CommandTimeout = 0;
+        _settings.IncludeFailedBatchedCommand = true;
+
+        _readers = new SemaphoreSlim(Readers);
+        _source = CreateSource(_settings);
+    }
+
+    public override int Lanes => Math.Max(1, _settings.MaxPoolSize / 4);
+
+    // A burst of reads must leave connections for commits and leases.
+    protected override int Readers => Math.Max(1, _settings.MaxPoolSize / 2);
+
+    // Data exception, integrity violation, insufficient resources, limit exceeded, corruption.
+    public override bool IsRejection(Exception? cause) =>
+        cause is PostgresException { InvariantSeverity: "ERROR" } error
+        && error.SqlState[..2] is "22" or "23" or "53" or "54" or "XX";
+
+    public override async ValueTask DisposeAsync()
+    {
+        _isDisposed = true;
+        await _monitor.DisposeAsync().ConfigureAwait(false);
+        await _source.DisposeAsync().ConfigureAwait(false);
+    }
+
+    protected internal override async Task<T> RunAsync<T>(Func<SqlTransaction, ValueTask<T>> body, bool isWrite)
+    {
+        // The body does not configure its awaits, so it must leave the context of a user interface or an actor.
+        if (SynchronizationContext.Current is not null || TaskScheduler.Current != TaskScheduler.Default)
+            await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        using var timeout = new CancellationTokenSource(Timeout);
+        if (!isWrite)
+            await _readers.WaitAsync(timeout.Token).ConfigureAwait(false);
+        try
+        {
+            return await RunUntilCommittedAsync(body, isWrite, timeout).ConfigureAwait(false);
+        }
+        finally
+        {
+            if (!isWrite)
+                _readers.Release();
+        }
+    }
+
+    /// <summary>
+    /// Turns on prepared statements, unless a pooler is in between: it reports a process id of its own.
+    /// </summary>
+    protected internal override async Task ConfigureAsync()
+    {
+        if (_settings.ShouldSerialize("Max Auto Prepare"))
+            return;
+        using var timeout = new CancellationTokenSource(Timeout);
+        using (NpgsqlConnection connection = await _source.OpenConnectionAsync(timeout.Token).ConfigureAwait(false))
+        using (var command = new NpgsqlCommand("SELECT pg_backend_pid()", connection))
+        {
+            if (!connection.ProcessID.Equals(await command.ExecuteScalarAsync(timeout.Token).ConfigureAwait(false)))
+                return;
+        }
+        _settings.MaxAutoPrepare = 128;
+        _settings.AutoPrepareMinUsages = 2;
+        ReplacePool(_source);
+    }
+
+    /// <summary>
+    /// Autovacuum does the work, but an open transaction holds it back. So this ends those that their nodes have given
+    /// up, even if they block nobody.
+    /// </summary>
+    protected internal override async Task<bool> VacuumAsync()
+    {
+        long now = Environment.Milliseconds;
+        if (now - _vacuumedAt < Timeout.TotalMilliseconds)
+            return false;
+        _vacuumedAt = now;
+        await _monitor.EndStalledAsync(Timeout).ConfigureAwait(false);
+        return false;
+    }
+
+    protected internal override string? Advise(Exception error) =>
+        error switch
+        {
+            PostgresException
+            {
+                SqlState: PostgresErrorCodes.InsufficientPrivilege or PostgresErrorCodes.InvalidSchemaName
+            } => "Run 'iridium store migrate' as a role that can create tables in the schema, and grant this "
+                + "role SELECT, INSERT, UPDATE and DELETE on them.",
+            PostgresException
+            {
+                SqlState: PostgresErrorCodes.InvalidPassword or PostgresErrorCodes.InvalidAuthorizationSpecification
+            } => "Check the user name and the password.",
+            PostgresException { SqlState: PostgresErrorCodes.InvalidCatalogName } =>
+                "Create the database, or correct its name.",
+            PostgresException { SqlState: PostgresErrorCodes.DiskFull } => "Free some space on the server's disk.",
+            PostgresException { SqlState: PostgresErrorCodes.ReadOnlySqlTransaction } =>
+                "Connect to the primary server.",
+            PostgresException { SqlState: PostgresErrorCodes.UndefinedTable or PostgresErrorCodes.UndefinedColumn } =>
+                SchemaAdvice,
+            NpgsqlException and not PostgresException => "Check that the server is running and can be reached.",
+            _ => null,
+        };
+
+    /// <summary>Repeats a transaction as long as it has certainly been rolled back for a passing reason.</summary>
+    private async Task<T> RunUntilCommittedAsync<T>(
+        Func<SqlTransaction, ValueTask<T>> body,
+        bool isWrite,
+        CancellationTokenSource deadline
+    )
+    {
+        CancellationToken timeout = deadline.Token;
+        int lostConnections = 0;
+        while (true)
+        {
+            ObjectDisposedException.ThrowIf(_isDisposed, this);
+            NpgsqlDataSource pool = _source;
+            NpgsqlConnection connection;
+            try
+            {
+                connection = await pool.OpenConnectionAsync(timeout).ConfigureAwait(false);
+            }
+            catch (Exception error) when (pool != _source && error is NpgsqlException or ObjectDisposedException)
+            {
+                continue;
+            }
+            var transaction = new PostgreSqlTransaction(connection, _monitor, isWrite, _searchPath, timeout)
+            {
+                RenewDeadline = () => deadline.CancelAfter(Timeout),
+            };
+            try
+            {
+                T result = await body(transaction).ConfigureAwait(false);
+                await transaction.CommitAsync().ConfigureAwait(false);
+                return result;
+            }
+            catch (PostgresException error) when (PostgreSqlTransaction.IsBlocked(error))
+            {
+                Logger.LogDebug(
+                    "Repeating a transaction on {Store} that waited for a lock: {Reason}",
+                    Location,
+                    error.Message
+                );
+            }
+            catch (NpgsqlException error) when (transaction.HasLostServer(error))
+            {
+                // After a restart, a failover or a silent connection, the other pooled connections are useless too.
+                ReplacePool(pool);
+                if (transaction.MayHaveCommitted(error))
+                    throw;
+                lostConnections++;
+                if (lostConnections == MaxAttempts)
+                    throw;
+                Logger.LogDebug(
+                    "Repeating a transaction on {Store} that lost its connection: {Reason}",
+                    Location,
+                    error.Message
+                );
+                continue;
+            }
+            finally
+            {
+                transaction.Close();
+            }
+            await _monitor.EndStalledAsync(MaxSilence).WaitAsync(timeout).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>
+    /// Starts an empty pool, unless another transaction has just done so. Clearing the old one would not be enough,
+    /// because a silent connection keeps its place in it.
+    /// </summary>
+    private void ReplacePool(NpgsqlDataSource old)
+    {
+        if (_isDisposed || old != _source)
+            return;
+        NpgsqlDataSource created = CreateSource(_settings);
+        NpgsqlDataSource unused = Interlocked.CompareExchange(ref _source, created, old) == old ? old : created;
+        _ = Task.Run(unused.Dispose);
+    }
+
+    private NpgsqlDataSource CreateSource(NpgsqlConnectionStringBuilder settings) =>
+        new NpgsqlSlimDataSourceBuilder(settings.ConnectionString) { Name = Location.ToString() }
+            .EnableArrays()
+            .EnableTransportSecurity()
+            .EnableIntegratedSecurity()
+            .ConfigureTypeLoading(types => types.EnableTypeLoading(false))
+            .Build();
+}

@@ -1,0 +1,98 @@
+using Microsoft.Extensions.Logging;
+using Npgsql;
+
+namespace Iridium.Actors.Store.Sql;
+
+/// <summary>
+/// Looks at the server's view of Iridium's transactions, to tell a slow server from a connection that has gone silent.
+/// It uses new connections, because the pooled ones may be the silent ones. It is thread-safe.
+/// </summary>
+/// <remarks>
+/// Each transaction holds a shared advisory lock with a random key, its marker, by which it can be found even behind
+/// PgBouncer. A role can see and end its own backends, so this needs no privileges.
+/// </remarks>
+internal sealed class PostgreSqlMonitor(NpgsqlDataSource unpooled, StoreLocation location, ILogger logger)
+    : IAsyncDisposable
+{
+    private static readonly string Transactions = $"""
+        FROM pg_locks l JOIN pg_stat_activity a ON a.pid = l.pid
+        WHERE l.locktype = 'advisory' AND l.classid = {PostgreSqlTransaction.MarkerSpace}
+            AND a.datname = current_database() AND a.usename = current_user
+        """;
+
+    private static readonly string SelectWorking =
+        $"SELECT CAST(l.objid AS BIGINT) {Transactions} AND a.wait_event_type IS DISTINCT FROM 'Client'";
+
+    private static readonly string EndStalled = $"""
+        SELECT CAST(a.pid AS BIGINT), pg_terminate_backend(a.pid) {Transactions}
+            AND a.wait_event_type = 'Client' AND a.state_change < clock_timestamp() - $1 * INTERVAL '1 millisecond'
+        """;
+
+    private readonly Lock _gate = new();
+    private Task<HashSet<long>?> _working = Task.FromResult<HashSet<long>?>(null);
+
+    /// <summary>
+    /// Returns whether the server can be reached and does nothing for a transaction: it does not know the transaction,
+    /// or waits for its client. Concurrent callers share one query.
+    /// </summary>
+    public async Task<bool> IsUnattendedAsync(int marker)
+    {
+        Task<HashSet<long>?> working;
+        lock (_gate)
+        {
+            if (_working.IsCompleted)
+                _working = Task.Run(() => TryQueryAsync(SelectWorking));
+            working = _working;
+        }
+        return await working.ConfigureAwait(false) is { } markers && !markers.Contains(marker);
+    }
+
+    /// <summary>
+    /// Rolls back the transactions of all nodes that have waited this long for their clients. The server's own timeouts
+    /// do not end one whose connection went silent between two statements of a pipeline.
+    /// </summary>
+    public async Task EndStalledAsync(TimeSpan silence)
+    {
+        HashSet<long>? ended = await TryQueryAsync(EndStalled, (long)silence.TotalMilliseconds).ConfigureAwait(false);
+        foreach (long backend in ended ?? [])
+        {
+            logger.LogWarning(
+                "Ended backend {Backend} of the store {Store}, whose node had gone silent within a transaction.",
+                backend,
+                location
+            );
+        }
+    }
+
+    public ValueTask DisposeAsync() => unpooled.DisposeAsync();
+
+    /// <returns>The first column; null if the server cannot be asked.</returns>
+    private async Task<HashSet<long>?> TryQueryAsync(string sql, long? argument = null)
+    {
+        try
+        {
+            using NpgsqlCommand command = unpooled.CreateCommand(sql);
+            if (argument is { } value)
+                command.Parameters.Add(new NpgsqlParameter<long> { TypedValue = value });
+            NpgsqlDataReader reader = await command.ExecuteReaderAsync().ConfigureAwait(false);
+            await using (reader.ConfigureAwait(false))
+            {
+                HashSet<long> values = [];
+                while (await reader.ReadAsync().ConfigureAwait(false))
+                    values.Add(reader.GetInt64(0));
+                return values;
+            }
+        }
+        catch (Exception error)
+            when (error
+                    is NpgsqlException
+                        or TimeoutException
+                        or ObjectDisposedException
+                        or System.Net.Sockets.SocketException
+            )
+        {
+            logger.LogDebug("The transactions of {Store} cannot be listed: {Reason}", location, error.Message);
+            return null;
+        }
+    }
+}

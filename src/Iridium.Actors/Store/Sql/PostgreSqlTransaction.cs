@@ -1,0 +1,302 @@
+using System.IO.Hashing;
+using System.Text;
+using Npgsql;
+using NpgsqlTypes;
+
+namespace Iridium.Actors.Store.Sql;
+
+/// <summary>Collects statements and sends them as one batch, including <c>BEGIN</c> and <c>COMMIT</c>.</summary>
+internal sealed class PostgreSqlTransaction : SqlTransaction
+{
+    /// <summary>The first half of the key of each transaction's marker; see <see cref="PostgreSqlMonitor"/>.</summary>
+    public const int MarkerSpace = LockSpace - 1;
+
+    // "Irid" in ASCII: the first half of the key of an advisory lock.
+    private const int LockSpace = 0x49726964;
+
+    /// <summary>The index of the statement that follows <c>BEGIN</c>.</summary>
+    private const int SettingsStatement = 1;
+
+    /// <summary>The slowest transfer of arguments that is not mistaken for silence.</summary>
+    private const int MinBytesPerMillisecond = 500;
+
+    // SQL has no statement that raises an error, but this cast fails with a text that explains it in the server's log.
+    private const string RequireOneRow =
+        "SELECT CAST(CASE COUNT(*) WHEN 1 THEN '1' ELSE 'Iridium has fenced a write' END AS INTEGER) FROM required";
+
+    /// <summary>How often a round trip without a reply asks whether the server works on it.</summary>
+    private static readonly TimeSpan ProbeInterval = TimeSpan.FromSeconds(1.25);
+
+    private readonly NpgsqlConnection _connection;
+    private readonly PostgreSqlMonitor _monitor;
+    private readonly bool _isWrite;
+    private readonly CancellationToken _timeout;
+    private readonly CancellationTokenSource _abandoned = new();
+    private readonly int _marker = Random.Shared.Next();
+    private readonly string? _searchPath;
+    private readonly List<SqlStatement> _pending = [];
+    private readonly HashSet<SqlStatement> _required = [];
+    private Task _roundTrip = Task.CompletedTask;
+    private int _rowsRead;
+    private long _sentBytes;
+    private bool _hasReply;
+    private bool _isCommitting;
+    private bool _isSilent;
+    private bool _avoidsWaiting;
+
+    /// <param name="connection">An open connection, which <see cref="Close"/> closes.</param>
+    /// <param name="timeout">Ends the wait for a reply.</param>
+    public PostgreSqlTransaction(
+        NpgsqlConnection connection,
+        PostgreSqlMonitor monitor,
+        bool isWrite,
+        string? searchPath,
+        CancellationToken timeout
+    )
+    {
+        _connection = connection;
+        _monitor = monitor;
+        _isWrite = isWrite;
+        _searchPath = searchPath;
+        _timeout = timeout;
+        Add(
+            SqlText.Raw(
+                isWrite ? "BEGIN ISOLATION LEVEL READ COMMITTED" : "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY"
+            )
+        );
+        Enqueue(LocalSettings(lockTimeout: "1s"));
+    }
+
+    /// <summary>Returns whether a transaction was rolled back because of another one's locks.</summary>
+    public static bool IsBlocked(PostgresException error) =>
+        error.SqlState is PostgresErrorCodes.LockNotAvailable or PostgresErrorCodes.DeadlockDetected;
+
+    /// <summary>Returns whether an error means that the connection no longer leads to the primary server.</summary>
+    public bool HasLostServer(NpgsqlException error) =>
+        _isSilent
+        || _connection.FullState != System.Data.ConnectionState.Open
+        || error.SqlState == PostgresErrorCodes.ReadOnlySqlTransaction;
+
+    /// <summary>Returns whether the transaction may have changed the store, although it has lost the server.</summary>
+    public bool MayHaveCommitted(NpgsqlException error)
+    {
+        // A server that shuts down leaves its notice on each idle connection. If that is the first reply, no statement
+        // was run.
+        bool wasNeverRun = !_hasReply && error.SqlState == PostgresErrorCodes.AdminShutdown;
+        return _isWrite && _isCommitting && !wasNeverRun;
+    }
+
+    public override void Lock(AdvisoryLock name) => Lock(LockSpace, (int)name);
+
+    public override void Share(AdvisoryLock name) =>
+        Add($"SELECT pg_advisory_xact_lock_shared(CAST({LockSpace} AS INTEGER), CAST({(int)name} AS INTEGER))", _ =>
+            true
+        );
+
+    /// <remarks>Names with the same hash share a lock, which costs only time.</remarks>
+    public override void Lock(AdvisoryLock kind, string name) =>
+        Lock(LockSpace + (int)kind, (int)XxHash32.HashToUInt32(Encoding.UTF8.GetBytes(name)));
+
+    public override void Require(SqlStatement statement) => _required.Add(statement);
+
+    public override void AvoidWaiting()
+    {
+        _avoidsWaiting = true;
+        if (!_hasReply)
+            _pending[SettingsStatement] = LocalSettings(lockTimeout: "100ms");
+    }
+
+    public ValueTask CommitAsync()
+    {
+        Add($"COMMIT");
+        _isCommitting = true;
+        return FlushAsync();
+    }
+
+    public override async ValueTask FlushAsync()
+    {
+        if (_pending.Count == 0)
+            return;
+        _roundTrip = ExecuteAsync();
+        await WaitForReplyAsync(TimeSpan.FromMilliseconds(_sentBytes / MinBytesPerMillisecond)).ConfigureAwait(false);
+        await _roundTrip.ConfigureAwait(false);
+        _pending.Clear();
+    }
+
+    /// <summary>Gives up the connection. It never waits for the server, which may not reply.</summary>
+    public void Close()
+    {
+        if (_isCommitting && _roundTrip.IsCompletedSuccessfully)
+            _connection.Dispose();
+        else
+            _ = RollBackAsync();
+    }
+
+    protected override void Enqueue(SqlStatement statement) => _pending.Add(statement);
+
+    private static string Translate(SqlTemplate template, bool isRequired)
+    {
+        string sql = template.PostgreSql ??= SqlDialect.PostgreSql.Translate(template.ToString());
+        if (!isRequired)
+            return sql;
+        string returning = sql.StartsWith("SELECT", StringComparison.Ordinal) ? "" : " RETURNING 1";
+        return template.RequiredPostgreSql ??= $"WITH required AS ({sql}{returning}) {RequireOneRow}";
+    }
+
+    // A node that freezes within a transaction must not keep its locks. Every query has an index, and a plan that was
+    // cached while a table was small must not scan it later.
+    private SqlQuery<bool> LocalSettings(string lockTimeout) =>
+        new(
+            $"""
+            SELECT set_config('search_path', COALESCE({_searchPath}, current_setting('search_path')), true),
+                set_config('lock_timeout', {lockTimeout}, true),
+                set_config('idle_in_transaction_session_timeout', '5000', true),
+                set_config('enable_seqscan', 'off', true), set_config('jit', 'off', true),
+                pg_advisory_xact_lock_shared({MarkerSpace:literal}, CAST({_marker} AS INTEGER))
+            """,
+            _ => true
+        );
+
+    private void Lock(int space, int key) =>
+        Add($"SELECT pg_advisory_xact_lock(CAST({space} AS INTEGER), CAST({key} AS INTEGER))", _ => true);
+
+    /// <summary>
+    /// Waits as long as the server works on the round trip, or cannot be reached by a new connection either. A reply
+    /// can be on its way during one probe, so it takes two in a row to show that the connection is silent.
+    /// </summary>
+    /// <param name="transfer">How long the arguments may take to reach the server.</param>
+    private async ValueTask WaitForReplyAsync(TimeSpan transfer)
+    {
+        bool wasUnattended = false;
+        for (TimeSpan wait = ProbeInterval + transfer; ; wait = ProbeInterval)
+        {
+            int rowsRead = Volatile.Read(ref _rowsRead);
+            await _roundTrip.WaitAsync(wait, _timeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (_roundTrip.IsCompleted)
+                return;
+            _timeout.ThrowIfCancellationRequested();
+            Task<bool> probe = _monitor.IsUnattendedAsync(_marker);
+            await Task.WhenAny(_roundTrip, probe).WaitAsync(_timeout).ConfigureAwait(false);
+            if (_roundTrip.IsCompleted)
+                return;
+            bool isUnattended = await probe.ConfigureAwait(false) && Volatile.Read(ref _rowsRead) == rowsRead;
+            _isSilent = isUnattended && wasUnattended;
+            if (_isSilent)
+                throw new NpgsqlException("A connection has gone silent");
+            wasUnattended = isUnattended;
+        }
+    }
+
+    private async Task ExecuteAsync()
+    {
+        using NpgsqlBatch batch = _connection.CreateBatch();
+        List<SqlValue> arguments = [];
+        _sentBytes = 0;
+        foreach (SqlStatement statement in _pending)
+        {
+            var command = new NpgsqlBatchCommand(Translate(statement.Sql.Template, _required.Contains(statement)));
+            arguments.Clear();
+            foreach (SqlValue argument in statement.Sql.CopyArgumentsTo(arguments))
+            {
+                command.Parameters.Add(ToParameter(argument));
+                _sentBytes += argument.Bytes.Length;
+            }
+            batch.BatchCommands.Add(command);
+        }
+        try
+        {
+            await ReadResultsAsync(batch).ConfigureAwait(false);
+        }
+        catch (PostgresException error) when (ConflictOf(error, batch) is { } conflict)
+        {
+            throw conflict;
+        }
+        for (int i = 0; i < _pending.Count; i++)
+            _pending[i].Changes = _required.Contains(_pending[i]) ? 1 : batch.BatchCommands[i].RecordsAffected;
+    }
+
+    private async Task ReadResultsAsync(NpgsqlBatch batch)
+    {
+        NpgsqlDataReader reader = await batch.ExecuteReaderAsync(_abandoned.Token).ConfigureAwait(false);
+        await using (reader.ConfigureAwait(false))
+        {
+            _hasReply = true;
+            var row = new Row(reader);
+            foreach (SqlStatement statement in _pending)
+            {
+                bool isRequired = _required.Contains(statement);
+                if (!statement.ReturnsRows && !isRequired)
+                    continue;
+                while (!isRequired && await reader.ReadAsync(_abandoned.Token).ConfigureAwait(false))
+                {
+                    statement.Read(row);
+                    _rowsRead++;
+                }
+                await reader.NextResultAsync(_abandoned.Token).ConfigureAwait(false);
+            }
+        }
+    }
+
+    private SqlConflictException? ConflictOf(PostgresException error, NpgsqlBatch batch)
+    {
+        SqlStatement? failed = error.BatchCommand is { } command
+            ? _pending.ElementAtOrDefault(batch.BatchCommands.IndexOf(command))
+            : null;
+        if (_avoidsWaiting && IsBlocked(error))
+            return new SqlConflictException(failed, isBlocked: true);
+        bool isUnmet =
+            error.SqlState == PostgresErrorCodes.InvalidTextRepresentation
+            && failed is not null
+            && _required.Contains(failed);
+        return isUnmet ? new SqlConflictException(failed, isBlocked: false) : null;
+    }
+
+    private async Task RollBackAsync()
+    {
+        // Npgsql cancels by blocking its caller on a new connection, for as long as the server is paused.
+        if (!_roundTrip.IsCompleted)
+            _ = Task.Factory.StartNew(
+                _abandoned.Cancel,
+                default,
+                TaskCreationOptions.LongRunning,
+                TaskScheduler.Default
+            );
+        await _roundTrip.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _connection.DisposeAsync().AsTask().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private static NpgsqlParameter ToParameter(SqlValue value) =>
+        value switch
+        {
+            { Type: SqlType.Integer, IsNull: true } => new NpgsqlParameter
+            {
+                NpgsqlDbType = NpgsqlDbType.Bigint,
+                Value = DBNull.Value,
+            },
+            { Type: SqlType.Integer } => new NpgsqlParameter<long> { TypedValue = value.Integer },
+            { Type: SqlType.Text } => new NpgsqlParameter
+            {
+                NpgsqlDbType = NpgsqlDbType.Text,
+                Value = (object?)value.Text ?? DBNull.Value,
+            },
+            { Type: SqlType.Integers } => new NpgsqlParameter<long[]> { TypedValue = value.Integers },
+            { IsNull: true } => new NpgsqlParameter { NpgsqlDbType = NpgsqlDbType.Bytea, Value = DBNull.Value },
+            _ => new NpgsqlParameter<ReadOnlyMemory<byte>> { TypedValue = value.Bytes },
+        };
+
+    private sealed class Row(NpgsqlDataReader reader) : SqlRow
+    {
+        protected override int ColumnCount => reader.FieldCount;
+
+        protected override string GetName(int column) => reader.GetName(column);
+
+        protected override bool IsNull(int column) => reader.IsDBNull(column);
+
+        protected override long GetLong(int column) =>
+            reader.GetFieldType(column) == typeof(int) ? reader.GetInt32(column) : reader.GetInt64(column);
+
+        protected override string GetText(int column) => reader.GetString(column);
+
+        protected override byte[] GetBytes(int column) => reader.GetFieldValue<byte[]>(column);
+    }
+}

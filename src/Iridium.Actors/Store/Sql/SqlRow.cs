@@ -1,0 +1,67 @@
+namespace Iridium.Actors.Store.Sql;
+
+/// <summary>The current row of a query. Its columns are read by name, so an expression needs an alias.</summary>
+internal abstract class SqlRow
+{
+    private const int Ambiguous = -1;
+
+    /// <summary>The query, which remembers the positions of its columns.</summary>
+    public SqlTemplate Query { get; set; } = SqlTemplate.Empty;
+
+    protected abstract int ColumnCount { get; }
+
+    /// <summary>Reads a row that has one column: a number, a string or bytes.</summary>
+    public static T Scalar<T>(SqlRow row) =>
+        row.IsNull(0) ? default!
+        : typeof(T) == typeof(string) ? (T)(object)row.GetText(0)
+        : typeof(T) == typeof(byte[]) ? (T)(object)row.GetBytes(0)
+        : typeof(T) == typeof(bool) ? (T)(object)(row.GetLong(0) != 0)
+        : typeof(T) == typeof(int) ? (T)(object)checked((int)row.GetLong(0))
+        : (T)(object)row.GetLong(0);
+
+    public long Long(string column) => GetLong(Find(column));
+
+    public int Int(string column) => checked((int)Long(column));
+
+    public bool Bool(string column) => Long(column) != 0;
+
+    public DateTimeOffset Time(string column) => DateTimeOffset.UnixEpoch.AddTicks(Long(column));
+
+    public string Text(string column) => GetText(Find(column));
+
+    public byte[] Bytes(string column) => GetBytes(Find(column));
+
+    /// <summary>Reads a string that was written as <c>{text:encoded}</c>.</summary>
+    public string Decoded(string column) => ColumnCodec.DecodeText(Bytes(column));
+
+    public long? LongOrNull(string column) => IsNull(Find(column)) ? null : Long(column);
+
+    public DateTimeOffset? TimeOrNull(string column) => IsNull(Find(column)) ? null : Time(column);
+
+    public string? TextOrNull(string column) => IsNull(Find(column)) ? null : Text(column);
+
+    public byte[]? BytesOrNull(string column) => IsNull(Find(column)) ? null : Bytes(column);
+
+    public string? DecodedOrNull(string column) => IsNull(Find(column)) ? null : Decoded(column);
+
+    protected abstract string GetName(int column);
+
+    protected abstract bool IsNull(int column);
+
+    protected abstract long GetLong(int column);
+
+    protected abstract string GetText(int column);
+
+    protected abstract byte[] GetBytes(int column);
+
+    private int Find(string column) =>
+        (Query.Columns ??= ReadColumns()).TryGetValue(column, out int position) && position != Ambiguous
+            ? position
+            : throw new InvalidOperationException($"This query must have exactly one column '{column}': {Query}");
+
+    private Dictionary<string, int> ReadColumns() =>
+        Enumerable
+            .Range(0, ColumnCount)
+            .GroupBy(GetName)
+            .ToDictionary(same => same.Key, same => same.Count() == 1 ? same.First() : Ambiguous);
+}

@@ -1,0 +1,138 @@
+namespace Iridium.Actors.Store.Sql;
+
+/// <summary>
+/// A pipeline of statements in one transaction. Statements run in order. Their results are available after
+/// <see cref="FlushAsync"/> or the commit, each of which is one round trip.
+/// </summary>
+internal abstract class SqlTransaction
+{
+    /// <summary>What the statements that are added from now on are written for.</summary>
+    public object? Subject { get; set; }
+
+    /// <summary>Starts the timeout again, for a long read that has made progress. The database sets it.</summary>
+    public Action RenewDeadline { get; set; } = () => { };
+
+    /// <summary>A query whose result raises <see cref="SqlDatabase.LatestDeletion"/> if the write commits.</summary>
+    public SqlQuery<long>? LatestDeletion { get; set; }
+
+    /// <summary>Whether it has asked for <see cref="AdvisoryLock.Deletions"/>.</summary>
+    public bool MayNumberDeletions { get; set; }
+
+    /// <summary>Adds a statement that returns no rows.</summary>
+    public SqlStatement Add(SqlText sql) => Submit(new SqlStatement(sql));
+
+    /// <summary>Adds a query.</summary>
+    public SqlQuery<T> Add<T>(SqlText sql, Func<SqlRow, T> map) => Submit(new SqlQuery<T>(sql, map));
+
+    /// <summary>Adds a query that has one column.</summary>
+    public SqlQuery<T> Add<T>(SqlText sql) => Add(sql, SqlRow.Scalar<T>);
+
+    /// <summary>Runs a statement now.</summary>
+    /// <returns>The number of rows that it has changed.</returns>
+    public async ValueTask<int> ExecuteAsync(SqlText sql)
+    {
+        SqlStatement statement = Add(sql);
+        await FlushAsync().ConfigureAwait(false);
+        return statement.Changes;
+    }
+
+    /// <summary>Runs a query now.</summary>
+    public async ValueTask<List<T>> QueryAsync<T>(SqlText sql, Func<SqlRow, T> map)
+    {
+        SqlQuery<T> query = Add(sql, map);
+        await FlushAsync().ConfigureAwait(false);
+        return query.Rows;
+    }
+
+    public ValueTask<List<T>> QueryAsync<T>(SqlText sql) => QueryAsync(sql, SqlRow.Scalar<T>);
+
+    /// <summary>Returns the first value that a query with one column finds; the default if there is none.</summary>
+    public async ValueTask<T?> FindAsync<T>(SqlText sql) =>
+        (await QueryAsync<T>(sql).ConfigureAwait(false)).FirstOrDefault();
+
+    /// <summary>
+    /// Waits for a lock that is held until the transaction ends. SQLite's write lock already includes it.
+    /// </summary>
+    public virtual void Lock(AdvisoryLock name) { }
+
+    /// <summary>Like <see cref="Lock(AdvisoryLock)"/>, but others that share the lock do not wait.</summary>
+    public virtual void Share(AdvisoryLock name) { }
+
+    /// <summary>Like <see cref="Lock(AdvisoryLock)"/>, for one of many locks of a kind.</summary>
+    public virtual void Lock(AdvisoryLock kind, string name) { }
+
+    /// <summary>
+    /// Makes the transaction fail with a <see cref="SqlConflictException"/> unless the statement that was just added
+    /// changes or returns exactly one row. Later statements can rely on it without a round trip.
+    /// </summary>
+    public abstract void Require(SqlStatement statement);
+
+    /// <summary>
+    /// Makes the transaction fail with a <see cref="SqlConflictException"/> instead of waiting long for a lock. It
+    /// must be called before the first round trip.
+    /// </summary>
+    public virtual void AvoidWaiting() { }
+
+    /// <summary>Lets a transaction that deletes data use the space that is reserved for it on a full disk.</summary>
+    public virtual void AllowReserve() { }
+
+    public abstract ValueTask FlushAsync();
+
+    protected abstract void Enqueue(SqlStatement statement);
+
+    private T Submit<T>(T statement)
+        where T : SqlStatement
+    {
+        statement.Subject = Subject;
+        Enqueue(statement);
+        return statement;
+    }
+}
+
+internal enum AdvisoryLock
+{
+    Schema = 1,
+    Blobs = 2,
+    Members = 3,
+
+    /// <summary>A tenant's limit of programs.</summary>
+    Quota = 4,
+
+    /// <summary>The numbers of deletions.</summary>
+    Deletions = 5,
+}
+
+/// <summary>A statement and, once it has run, its result.</summary>
+internal class SqlStatement(SqlText sql)
+{
+    public SqlText Sql => sql;
+
+    /// <summary>The number of rows that it inserted, updated or deleted.</summary>
+    public int Changes { get; set; }
+
+    /// <inheritdoc cref="SqlTransaction.Subject"/>
+    public object? Subject { get; set; }
+
+    /// <summary>The number of rows that it returned or changed.</summary>
+    public virtual int Count => Changes;
+
+    public virtual bool ReturnsRows => false;
+
+    public virtual void Read(SqlRow row) { }
+}
+
+/// <summary>A statement that returns rows.</summary>
+internal sealed class SqlQuery<T>(SqlText sql, Func<SqlRow, T> map) : SqlStatement(sql)
+{
+    public List<T> Rows { get; } = [];
+
+    public override int Count => Rows.Count;
+
+    public override bool ReturnsRows => true;
+
+    public override void Read(SqlRow row)
+    {
+        row.Query = Sql.Template;
+        Rows.Add(map(row));
+    }
+}

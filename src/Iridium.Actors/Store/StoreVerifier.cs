@@ -1,0 +1,298 @@
+using System.Text.Json;
+using Iridium.Actors.Store.Sql;
+
+namespace Iridium.Actors.Store;
+
+/// <summary>Checks a store's checksums, gaps, references and usage, a page at a time, while nodes run.</summary>
+/// <remarks>
+/// Each finding comes from rows that one transaction has read together. Every commit leaves the store consistent, so
+/// the work of running nodes cannot look like damage.
+/// </remarks>
+internal sealed class StoreVerifier(SqlDatabase database, VerifyOptions options, CancellationToken cancellationToken)
+{
+    private const int Page = 500;
+
+    private const int MaxListedFindings = 10_000;
+
+    private readonly ProgramScanner _scanner = new(database);
+    private readonly TenantTable _tenants = new(database);
+    private readonly BlobTable _blobs = new(database);
+    private readonly List<StoreFinding> _findings = [];
+    private long _programs;
+    private long _total;
+    private long _unrepaired;
+    private long _repaired;
+
+    /// <param name="Problem">What it refers to that does not exist; null if nothing.</param>
+    private sealed record CatalogEntry(long Instance, string Name, bool IsVisible, string? Problem);
+
+    public async Task<StoreVerification> RunAsync()
+    {
+        if (options.Tenant is { } only)
+        {
+            Names.ValidateTenant(only, nameof(options));
+            TenantDescription tenant = await _tenants.FindAsync(only).ConfigureAwait(false)
+                ?? throw new ProgramNotFoundException($"There is no tenant '{only}'.");
+            _total = tenant.Usage.Programs;
+            await VerifyTenantAsync(only).ConfigureAwait(false);
+        }
+        else
+        {
+            await foreach (
+                TenantDescription tenant in _tenants.ReadAllAsync(Page, cancellationToken).ConfigureAwait(false)
+            )
+                _total += tenant.Usage.Programs;
+            await foreach (
+                TenantDescription tenant in _tenants.ReadAllAsync(Page, cancellationToken).ConfigureAwait(false)
+            )
+                await VerifyTenantAsync(tenant.Name).ConfigureAwait(false);
+            await VerifyTenantReferencesAsync().ConfigureAwait(false);
+            foreach (StoreTable table in StoreTable.All.Except(StoreTable.Billed))
+                await VerifyOwnersAsync(table.Name).ConfigureAwait(false);
+        }
+        return new StoreVerification(_programs, _unrepaired, _repaired, [.. _findings]);
+    }
+
+    private async Task VerifyTenantAsync(string tenant)
+    {
+        await VerifyCodeAsync(tenant).ConfigureAwait(false);
+        string after = "";
+        while (await ListProgramsAsync(tenant, after).ConfigureAwait(false) is [.., var last] page)
+        {
+            CatalogEntry[] visible = [.. page.Where(entry => entry.IsVisible)];
+            foreach (CatalogEntry entry in visible.Where(entry => entry.Problem is not null))
+                Add(LostCatalogRow(tenant, entry.Name, entry.Problem!));
+            await VerifyProgramsAsync(tenant, visible).ConfigureAwait(false);
+            _programs += visible.Length;
+            ReportProgress();
+            after = last.Name;
+        }
+        await VerifyUsageAsync(tenant).ConfigureAwait(false);
+    }
+
+    private Task<IReadOnlyList<CatalogEntry>> ListProgramsAsync(string tenant, string after) =>
+        database.QueryAsync(
+            $"""
+            SELECT p.instance, p.name,
+                CASE WHEN o.deleted_by IS NULL AND {ImportTable.IsPublished("p")} THEN 1 ELSE 0 END AS is_visible,
+                    CASE WHEN o.id IS NULL THEN 'The row that names its code is missing.'
+                    WHEN SUBSTR(p.name || '/', 1, LENGTH(o.deployment) + 1) = o.deployment || '/'
+                        AND NOT EXISTS (SELECT 1 FROM iridium_deployment d
+                            WHERE d.tenant = o.tenant AND d.name = o.deployment AND d.version = o.version)
+                    THEN 'The row of its version ' || CAST(o.version AS TEXT) || ' is missing from iridium_deployment.'
+                    END AS problem
+            FROM iridium_program p {Db.Index("iridium_program_name")} LEFT JOIN iridium_origin o ON o.id = p.origin
+            WHERE p.tenant = {TenantTable.IdOf(tenant)} AND p.name > {after} ORDER BY p.name LIMIT {Page}
+            """,
+            row => new CatalogEntry(
+                row.Long("instance"),
+                row.Text("name"),
+                row.Bool("is_visible"),
+                row.TextOrNull("problem")
+            )
+        );
+
+    private async Task VerifyProgramsAsync(string tenant, CatalogEntry[] entries)
+    {
+        int done = 0;
+        try
+        {
+            long[] instances = [.. entries.Select(entry => entry.Instance)];
+            await foreach (ProgramRows rows in _scanner.ReadAsync(instances, cancellationToken).ConfigureAwait(false))
+            {
+                await VerifyProgramAsync(rows).ConfigureAwait(false);
+                done = Array.IndexOf(instances, rows.Program.Instance, done) + 1;
+            }
+        }
+        catch (Exception undecodable)
+            when (undecodable is InvalidDataException or JsonException or OverflowException or ArgumentException)
+        {
+            // One such row fails its whole batch, so the remaining programs are read one by one.
+            if (entries is [var entry])
+                Add(LostCatalogRow(tenant, entry.Name, "One of its rows has a value that cannot be decoded."));
+            else
+            {
+                foreach (CatalogEntry remaining in entries[done..])
+                    await VerifyProgramsAsync(tenant, [remaining]).ConfigureAwait(false);
+            }
+        }
+    }
+
+    private async Task VerifyProgramAsync(ProgramRows rows)
+    {
+        List<ResultRow> corruptResults = await _scanner
+            .ReadResultsAsync(rows, cancellationToken)
+            .Where(result => !result.IsIntact(rows.Program.Instance))
+            .ToListAsync(cancellationToken)
+            .ConfigureAwait(false);
+        var damage = new ProgramDamage(rows, corruptResults);
+        List<StoreFinding> findings = [.. damage.Findings()];
+        if (options.Repair && findings.Exists(finding => finding.IsRepairable))
+            await database.WriteAsync("repair", damage.RepairAsync).ConfigureAwait(false);
+        findings.ForEach(Add);
+    }
+
+    /// <summary>Checks the blobs of the tenant's versions, and of the programs that have no deployment.</summary>
+    private async Task VerifyCodeAsync(string tenant)
+    {
+        SqlText versions = $"""
+            (SELECT name, version, template, image FROM iridium_deployment WHERE tenant = {TenantTable.IdOf(tenant)}
+            UNION SELECT deployment, version, template, image FROM iridium_origin
+            WHERE tenant = {TenantTable.IdOf(tenant)}) code
+            """;
+        HashSet<string> intact = [];
+        (string Name, long Version, string Template, string Image) after = ("", -1, "", "");
+        while (true)
+        {
+            var page = await database
+                .QueryAsync(
+                    $"""
+                    SELECT name, version, template, image FROM {versions}
+                    WHERE (name, version, template) > ({after.Name}, {after.Version}, {after.Template})
+                    ORDER BY name, version, template LIMIT {Page}
+                    """,
+                    row =>
+                        (
+                            Name: row.Text("name"),
+                            Version: row.Long("version"),
+                            Template: row.Text("template"),
+                            Image: row.Text("image")
+                        )
+                )
+                .ConfigureAwait(false);
+            foreach (var code in page)
+            {
+                foreach ((string part, string hash) in new[] { ("template", code.Template), ("image", code.Image) })
+                {
+                    ReportProgress();
+                    if (intact.Contains(hash))
+                        continue;
+                    if (await _blobs.FindDamageAsync(new BlobHash(hash)).ConfigureAwait(false) is { } state)
+                        Add(DamagedCode(tenant, code.Name, code.Version, $"{part} {hash} is {state}"));
+                    else
+                        intact.Add(hash);
+                }
+            }
+            if (page.Count < Page)
+                return;
+            after = page[^1];
+        }
+    }
+
+    private async Task VerifyUsageAsync(string tenant)
+    {
+        UsageRecount? recount = await UsageRecount
+            .ReadAsync(database, tenant, Page, cancellationToken)
+            .ConfigureAwait(false);
+        cancellationToken.ThrowIfCancellationRequested();
+        if (recount is not { IsCorrect: false, Counted: var counted, Actual: var actual })
+            return;
+        if (options.Repair)
+            await recount.RepairAsync(database).ConfigureAwait(false);
+        string problem =
+            $"The tenant is counted with {counted.Programs:N0} programs and {counted.StoredBytes:N0} stored bytes, and "
+            + $"has {actual.Programs:N0} and {actual.StoredBytes:N0}.";
+        Add(new(StoreFindingKind.Usage, tenant, "", problem, "A repair corrects the counts.") { IsRepairable = true });
+    }
+
+    /// <summary>Finds the programs and deployments that the passes by tenant cannot reach.</summary>
+    private async Task VerifyTenantReferencesAsync()
+    {
+        IReadOnlyList<long> missing = await database
+            .QueryAsync<long>(
+                $"""
+                SELECT tenant FROM (SELECT tenant FROM iridium_origin UNION SELECT tenant FROM iridium_deployment) used
+                WHERE NOT EXISTS (SELECT 1 FROM iridium_tenant t WHERE t.id = used.tenant) LIMIT {MaxListedFindings}
+                """
+            )
+            .ConfigureAwait(false);
+        foreach (long tenant in missing)
+        {
+            Add(
+                new(
+                    StoreFindingKind.Reference,
+                    Tenant: null,
+                    "",
+                    $"The tenant with the id {tenant} has deployments or programs, but no row in iridium_tenant.",
+                    "Copy that row from a backup."
+                )
+            );
+        }
+    }
+
+    /// <summary>Finds rows that belong neither to a program nor to a deleted one that is still being purged.</summary>
+    private async Task VerifyOwnersAsync(string table)
+    {
+        long after = long.MinValue;
+        while (true)
+        {
+            IReadOnlyList<(long Instance, bool HasOwner)> page = await database
+                .QueryAsync(
+                    $"""
+                    SELECT instance, CASE WHEN EXISTS (SELECT 1 FROM iridium_program p WHERE p.instance = page.instance)
+                        OR EXISTS (SELECT 1 FROM iridium_tombstone t WHERE t.instance = page.instance)
+                        THEN 1 ELSE 0 END AS has_owner
+                    FROM (SELECT DISTINCT instance FROM (SELECT instance FROM {SqlText.Raw(table)}
+                        WHERE instance > {after} ORDER BY instance LIMIT {10 * Page}) following) page
+                    ORDER BY instance
+                    """,
+                    row => (row.Long("instance"), row.Bool("has_owner"))
+                )
+                .ConfigureAwait(false);
+            if (page is not [.., var last])
+                return;
+            foreach ((long instance, _) in page.Where(one => !one.HasOwner))
+            {
+                if (options.Repair)
+                {
+                    SqlText bury =
+                        $"INSERT INTO iridium_tombstone (instance) VALUES ({instance}) ON CONFLICT DO NOTHING";
+                    await database.ExecuteAsync("repair", bury).ConfigureAwait(false);
+                }
+                string problem = $"{table} has rows of the program instance {instance}, which is not in the catalog.";
+                string advice =
+                    $"A repair deletes these rows. To keep the program, first copy the row of iridium_program "
+                    + $"with instance = {instance} from a backup; it has the tenant and the name.";
+                Add(new(StoreFindingKind.Reference, Tenant: null, "", problem, advice) { IsRepairable = true });
+            }
+            ReportProgress();
+            after = last.Instance;
+        }
+    }
+
+    private static StoreFinding LostCatalogRow(string tenant, string name, string problem) =>
+        new(
+            StoreFindingKind.Reference,
+            tenant,
+            name,
+            problem,
+            "Copy the row from a backup, or import the program from a backup under another tenant."
+        );
+
+    private static StoreFinding DamagedCode(string tenant, string deployment, long version, string problem) =>
+        new(
+            StoreFindingKind.Code,
+            tenant,
+            deployment,
+            deployment.Length > 0 ? $"In version {version}, the {problem}." : $"Outside any deployment, the {problem}.",
+            "Deploy the same source again with the same release, or import an archive that has this code under any "
+                + "tenant. Either replaces it."
+        );
+
+    private void ReportProgress()
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        options.Progress?.Report(new OperationProgress(_programs, Math.Max(_programs, _total)));
+    }
+
+    private void Add(StoreFinding finding)
+    {
+        bool isRepaired = options.Repair && finding.IsRepairable;
+        if (isRepaired)
+            _repaired++;
+        else
+            _unrepaired++;
+        if (_findings.Count < MaxListedFindings)
+            _findings.Add(finding with { IsRepaired = isRepaired });
+    }
+}

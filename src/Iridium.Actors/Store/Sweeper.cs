@@ -1,0 +1,167 @@
+using System.Runtime.ExceptionServices;
+using Iridium.Actors.Store.Sql;
+
+namespace Iridium.Actors.Store;
+
+/// <summary>
+/// Housekeeping in short transactions. Each step finds its work through an index, and writes only if there is any.
+/// </summary>
+internal sealed class Sweeper(ProgramStore store, StoreOptions options)
+{
+    private const int PageSize = 256;
+
+    /// <summary>A step that is behind repeats this often, and then lets the others have their turn.</summary>
+    private const int MaxPagesPerTurn = 16;
+
+    /// <summary>
+    /// How long history that calls may need is left alone at least. If a pass over the waiting programs took longer,
+    /// the first would be due again, and the sweep would never pause.
+    /// </summary>
+    private static readonly TimeSpan MinPostponement = TimeSpan.FromMinutes(1);
+
+    /// <summary>
+    /// Does a bounded amount of housekeeping: purges deleted programs' data and expired results; deletes programs that
+    /// ended <see cref="StoreOptions.EndedRetention"/> ago and have neither owner nor timers; applies the age limit to
+    /// history and output; removes unused versions, old jobs and unreferenced blobs; and returns free space to the file
+    /// system.
+    /// </summary>
+    /// <returns>Whether more work is waiting.</returns>
+    /// <param name="storeNow">
+    /// The database's time, if the programs have another. It dates the holds on blobs, so after a jump of a test's
+    /// clock a deploy would otherwise lose the image that it has just stored.
+    /// </param>
+    public async Task<bool> SweepAsync(DateTimeOffset now, DateTimeOffset? storeNow = null)
+    {
+        // A program's idempotency keys are deleted with it, and a client's retry would then run in a new instance.
+        TimeSpan endedRetention =
+            options.EndedRetention > options.ResultRetention ? options.EndedRetention : options.ResultRetention;
+        TimeSpan nameRetention = endedRetention > DeletionLog.MinRetention ? endedRetention : DeletionLog.MinRetention;
+        bool hasMore = false;
+        Func<Task<bool>>[] steps =
+        [
+            () => DeleteEndedAsync(HistoryRetention.Cutoff(now, endedRetention)),
+            () => ImportTable.SweepAsync(store.Database),
+            () => store.Deletions.PurgeAnyPageAsync(),
+            () => DeletionLog.SweepAsync(store.Database, HistoryRetention.Cutoff(now, nameRetention)),
+            () => store.Results.SweepAsync(now),
+            .. StoreTable
+                .All.Where(table => table.ExpiresAt is not null)
+                .Select(Func<Task<bool>> (table) => () => DeleteExpiredAsync(table, now)),
+            () => PruneByAgeAsync(now),
+            () => VersionPruning.SweepAsync(store.Database, now, options.HistoryRetention),
+            () => store.Jobs.SweepAsync(HistoryRetention.Cutoff(now, options.EndedRetention), PageSize),
+            () => store.FailureInbox.SweepAsync(),
+            () => store.Failures.SweepAsync(now),
+            () => store.Usage.SweepAsync(now),
+            () => store.Blobs.SweepAsync(storeNow ?? now),
+            // Moving pages takes longer than deleting their rows, so it waits until the backlog is gone.
+            async () => !hasMore && await store.Database.ReclaimSpaceAsync().ConfigureAwait(false),
+        ];
+        ExceptionDispatchInfo? failure = null;
+        foreach (Func<Task<bool>> step in steps)
+        {
+            try
+            {
+                hasMore |= await TakeTurnAsync(step).ConfigureAwait(false);
+            }
+            catch (Exception error)
+            {
+                // One damaged row can fail its step every time, and the other steps must still get their turn.
+                failure ??= ExceptionDispatchInfo.Capture(error);
+            }
+        }
+        failure?.Throw();
+        return hasMore;
+    }
+
+    private static async Task<bool> TakeTurnAsync(Func<Task<bool>> step)
+    {
+        for (int page = 0; page < MaxPagesPerTurn; page++)
+        {
+            if (!await step().ConfigureAwait(false))
+                return false;
+        }
+        return true;
+    }
+
+    private Task<bool> DeleteExpiredAsync(StoreTable table, DateTimeOffset now)
+    {
+        SqlText isDue = $"{SqlText.Raw(table.ExpiresAt!)} <= {now}";
+        // The condition is repeated, because a row can get a later time while the deletion waits for its lock.
+        SqlText deletion = $"{Db.DeletePage(table.Name, isDue, PageSize)} AND {isDue}";
+        SqlText any = $"SELECT 1 FROM {SqlText.Raw(table.Name)} WHERE {isDue} LIMIT 1";
+        return store.Database.WriteIfAnyAsync("delete", any, async (transaction, _) =>
+        {
+            transaction.AllowReserve();
+            return await transaction.ExecuteAsync(deletion) == PageSize;
+        });
+    }
+
+    private Task<bool> DeleteEndedAsync(DateTimeOffset cutoff)
+    {
+        SqlText ended = $"""
+            SELECT instance FROM iridium_program {Db.Index("iridium_program_ended")}
+            WHERE ended_at <= {cutoff} AND owner IS NULL AND wake_at IS NULL AND suspension IS NULL
+            ORDER BY ended_at LIMIT {PageSize}
+            """;
+        return store.Database.WriteIfAnyAsync("sweep", ended, async (transaction, page) =>
+        {
+            List<LockedProgram> programs = await Deletions.LockAsync(transaction, page);
+            Deletions.Delete(
+                transaction,
+                programs.FindAll(program =>
+                    program.Record.State is { Owner: null, WakeAt: null } state && state.EndedAt <= cutoff
+                )
+            );
+            return page.Length == PageSize;
+        });
+    }
+
+    /// <summary>
+    /// Returns whether a retry may need history that no snapshot has pinned yet. The row of a program that is active,
+    /// or is about to be, does not show whether a call waits.
+    /// </summary>
+    private static bool MayBeRetried(ProgramRecord program, DateTimeOffset now, DateTimeOffset cutoff) =>
+        program is { Origin.Kind: ProgramKind.Service, State: { Status.IsFinal: false } state }
+        && (
+            state.WaitsAt is not null
+            || state.Owner is not null
+            || state.WakeAt <= now
+            || state.LastFailure?.Time > cutoff
+        );
+
+    private Task<bool> PruneByAgeAsync(DateTimeOffset now)
+    {
+        const int Programs = PageSize / 8;
+        DateTimeOffset cutoff = HistoryRetention.Cutoff(now, options.HistoryRetention);
+        DateTimeOffset postponed = options.HistoryRetention < MinPostponement ? cutoff + MinPostponement : now;
+        SqlText aged =
+            $"SELECT instance FROM iridium_program WHERE oldest_at < {cutoff} ORDER BY oldest_at LIMIT {Programs}";
+        return store.Database.WriteIfAnyAsync("sweep", aged, async (transaction, page) =>
+        {
+            List<LockedProgram> programs = await CatalogTable.LockAsync(transaction, page);
+            var histories = programs.ConvertAll(program =>
+                HistoryRetention.FindBounds(transaction, program.Instance, options.MaxHistoryBytes, cutoff)
+            );
+            var outputs = programs.ConvertAll(program =>
+                OutputTable.FindFirstSince(transaction, program.Instance, cutoff)
+            );
+            await transaction.FlushAsync();
+            foreach ((LockedProgram program, var history, var output) in programs.Zip(histories, outputs))
+            {
+                long instance = program.Instance;
+                (long Offset, DateTimeOffset Timestamp)? kept = output.Rows is [var first] ? first : null;
+                OutputTable.DeleteUpTo(transaction, instance, kept?.Offset ?? long.MaxValue);
+                // Only a program's own snapshots know how much history its waiting calls need. The sweep looks again
+                // after another period, because a call can end without a snapshot.
+                bool mayWait = MayBeRetried(program.Record, now, cutoff);
+                DateTimeOffset? oldestAt = kept?.Timestamp ?? (mayWait ? postponed : null);
+                transaction.Add($"UPDATE iridium_program SET oldest_at = {oldestAt} WHERE instance = {instance}");
+                if (!mayWait)
+                    HistoryRetention.Prune(transaction, instance, history.Rows);
+            }
+            StoredBytes.Bill(transaction, programs);
+            return page.Length == Programs;
+        });
+    }
+}

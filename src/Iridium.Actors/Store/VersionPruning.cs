@@ -1,0 +1,138 @@
+using Iridium.Actors.Store.Sql;
+
+namespace Iridium.Actors.Store;
+
+/// <summary>Deletes the old versions of deployments that nothing needs.</summary>
+/// <remarks>
+/// The latest <see cref="StoreOptions.KeptVersions"/> always stay, for a rollback. An older one stays while it is a
+/// canary's stable version or a program is on it, and for <see cref="StoreOptions.HistoryRetention"/> after that,
+/// because the debugger and a restore need it for the history of the programs that have left it. It also stays
+/// while a program waits that may have run on it, and as long after that, because a retry of that program's call
+/// replays its history.
+/// </remarks>
+internal static class VersionPruning
+{
+    private const int PageSize = 32;
+
+    private static readonly SqlText Origins =
+        $"FROM iridium_origin o WHERE o.tenant = d.tenant AND o.deployment = d.name AND o.version = d.version";
+
+    private static readonly TimeSpan MinCheckInterval = TimeSpan.FromMinutes(1);
+
+    private static readonly TimeSpan MaxCheckInterval = TimeSpan.FromHours(1);
+
+    private sealed record Candidate(long Tenant, string Name, long Version);
+
+    /// <summary>Has the sweep check the versions that a new one has pushed out of those that are always kept.</summary>
+    public static void Schedule(SqlTransaction transaction, long tenant, DeploymentRecord added, int keptVersions) =>
+        transaction.Add(
+            $"""
+            UPDATE iridium_deployment SET check_at = 0 WHERE tenant = {tenant} AND name = {added.Name}
+                AND version <= {added.Version - keptVersions} AND check_at IS NULL
+            """
+        );
+
+    /// <returns>Whether more work is waiting.</returns>
+    public static async Task<bool> SweepAsync(SqlDatabase database, DateTimeOffset now, TimeSpan historyRetention)
+    {
+        IReadOnlyList<Candidate> page = await database
+            .QueryAsync(
+                $"""
+                SELECT tenant, name, version FROM iridium_deployment WHERE check_at <= {now}
+                ORDER BY check_at LIMIT {PageSize}
+                """,
+                row => new Candidate(row.Long("tenant"), row.Text("name"), row.Long("version"))
+            )
+            .ConfigureAwait(false);
+        foreach (Candidate version in page)
+            await database
+                .WriteAsync("sweep", transaction => CheckAsync(transaction, version, now, historyRetention))
+                .ConfigureAwait(false);
+        return page.Count == PageSize;
+    }
+
+    /// <remarks>The row of a program that is stalled, faulted or suspended may not say that it waits.</remarks>
+    private static ValueTask<bool> HasWaitingProgramAsync(
+        SqlTransaction transaction,
+        Candidate version,
+        DateTimeOffset createdBy
+    )
+    {
+        SqlText mayHaveRun = $"""
+            p.created_at <= {createdBy} AND p.origin IN (
+                SELECT o.id FROM iridium_origin o WHERE o.tenant = {version.Tenant} AND o.deployment = {version.Name})
+            """;
+        return transaction.FindAsync<bool>(
+            $"""
+            SELECT 1 WHERE EXISTS (SELECT 1 FROM iridium_program p {Db.Index("iridium_program_waiting")}
+                    WHERE p.tenant = {version.Tenant} AND p.waits_at IS NOT NULL AND {mayHaveRun})
+                OR EXISTS (SELECT 1 FROM iridium_program p {Db.Index("iridium_program_origin")}
+                    WHERE p.status IN ({(long)ProgramStatus.Stalled}, {(long)ProgramStatus.Faulted}) AND {mayHaveRun})
+                OR EXISTS (SELECT 1 FROM iridium_program p {Db.Index("iridium_program_suspended")}
+                    WHERE p.tenant = {version.Tenant} AND p.suspension IS NOT NULL AND {mayHaveRun})
+            """
+        );
+    }
+
+    /// <returns>Whether the version was deleted.</returns>
+    private static async ValueTask<bool> CheckAsync(
+        SqlTransaction transaction,
+        Candidate version,
+        DateTimeOffset now,
+        TimeSpan retention
+    )
+    {
+        SqlText isVersion = $"tenant = {version.Tenant} AND name = {version.Name} AND version = {version.Version}";
+
+        // The lock waits for the creations and restores in flight, so the next statement sees their programs.
+        transaction.Add<long>($"SELECT 1 FROM iridium_deployment WHERE {isVersion} {Db.Exclusive}");
+        var found = await transaction.QueryAsync(
+            $"""
+            SELECT unused_since, awaited_at,
+                CASE WHEN EXISTS (SELECT 1 {Origins}) THEN 1 ELSE 0 END AS was_used,
+                CASE WHEN suspension IS NOT NULL OR EXISTS (SELECT 1 {Origins}
+                        AND EXISTS (SELECT 1 FROM iridium_program p WHERE p.origin = o.id))
+                    OR version = (SELECT CASE WHEN latest.canary_percent > 0 THEN latest.stable_version END
+                        FROM iridium_deployment latest WHERE latest.tenant = {version.Tenant}
+                        AND latest.name = {version.Name}
+                        ORDER BY latest.version DESC LIMIT 1)
+                        THEN 1 ELSE 0 END AS is_in_use
+            FROM iridium_deployment d WHERE {isVersion} AND check_at IS NOT NULL
+            """,
+            row =>
+                (
+                    UnusedSince: row.TimeOrNull("unused_since"),
+                    AwaitedAt: row.TimeOrNull("awaited_at"),
+                    WasUsed: row.Bool("was_used"),
+                    IsInUse: row.Bool("is_in_use")
+                )
+        );
+        if (found is not [var state])
+            return false;
+        bool isAwaited =
+            state is { IsInUse: false, WasUsed: true }
+            && await HasWaitingProgramAsync(transaction, version, state.UnusedSince ?? now);
+        DateTimeOffset? awaitedAt =
+            state.IsInUse ? null
+            : isAwaited ? now
+            : state.AwaitedAt;
+        bool hasExpired = !isAwaited && (awaitedAt ?? state.UnusedSince) <= HistoryRetention.Cutoff(now, retention);
+        bool mayBeInHistory = state.WasUsed && !hasExpired;
+        if (state.IsInUse || mayBeInHistory)
+        {
+            DateTimeOffset? unusedSince = state.IsInUse ? null : state.UnusedSince ?? now;
+            long interval = Math.Clamp(retention.Ticks, MinCheckInterval.Ticks, MaxCheckInterval.Ticks);
+            transaction.Add(
+                $"""
+                UPDATE iridium_deployment SET check_at = {now.AddTicks(interval)}, unused_since = {unusedSince},
+                    awaited_at = {awaitedAt} WHERE {isVersion}
+                """
+            );
+            return false;
+        }
+        BlobTable.ShortenHolds(transaction, version.Tenant, version.Name, version.Version, now);
+        BlobTable.DeleteReferences(transaction, "iridium_deployment", isVersion);
+        OriginTable.DeleteUnused(transaction, version.Tenant, version.Name);
+        return true;
+    }
+}

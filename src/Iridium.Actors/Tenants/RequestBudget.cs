@@ -1,0 +1,109 @@
+using Iridium.Actors.Diagnostics;
+
+namespace Iridium.Actors.Tenants;
+
+/// <summary>
+/// Divides what a node has for requests among the tenants' accounts: places, memory and time. It is thread-safe.
+/// </summary>
+/// <remarks>
+/// The last quarter of the places and of the memory is only for tenants that use little, so that even several greedy
+/// tenants leave room for the others.
+/// </remarks>
+internal sealed class RequestBudget(TimeProvider time)
+{
+    /// <summary>A tenant uses little while it has no more than one in this many of the places or bytes.</summary>
+    private const int SmallFraction = 64;
+
+    private readonly Lock _lock = new();
+    private int _inFlight;
+    private int _followers;
+    private long _bytes;
+
+    /// <summary>The account of operators, who must be able to suspend a tenant whose own account is full.</summary>
+    public RequestAccount Operators { get; } = new("");
+
+    /// <summary>The account of all who have no identity, or whose tenant is not known yet.</summary>
+    public RequestAccount Anonymous { get; } = new("");
+
+    /// <remarks>They share real CPU time, so they follow the real clock even where programs do not.</remarks>
+    public RequestTurns Turns { get; } = new(TimeProvider.System, Environment.ProcessorCount);
+
+    public TimeProvider Time => time;
+
+    /// <summary>Takes a place for a request.</summary>
+    public bool TryEnter(RequestAccount account, int maxOwn, int maxTotal)
+    {
+        if (account != Operators && account != Anonymous)
+            Turns.NotePresence(account.Party);
+        lock (_lock)
+        {
+            if (account.InFlight >= maxOwn || _inFlight >= RoomFor(account.InFlight, maxTotal))
+                return false;
+            account.InFlight++;
+            _inFlight++;
+            return true;
+        }
+    }
+
+    public void Leave(RequestAccount account)
+    {
+        lock (_lock)
+        {
+            account.InFlight--;
+            _inFlight--;
+        }
+    }
+
+    /// <summary>Exchanges a request's place for that of a follower.</summary>
+    public bool TryFollow(RequestAccount account, int maxOwn, int maxTotal)
+    {
+        lock (_lock)
+        {
+            if (account.Followers >= maxOwn || _followers >= RoomFor(account.Followers, maxTotal))
+                return false;
+            account.Followers++;
+            _followers++;
+            Leave(account);
+            return true;
+        }
+    }
+
+    public void Unfollow(RequestAccount account)
+    {
+        lock (_lock)
+        {
+            account.Followers--;
+            _followers--;
+        }
+    }
+
+    /// <summary>Changes the memory of one request. Shrinking always succeeds.</summary>
+    /// <remarks>
+    /// A tenant can start large requests up to three eighths of the limit. Those may grow to a half, so that some
+    /// complete however many arrive.
+    /// </remarks>
+    public bool TryResize(RequestAccount account, long held, long wanted, long limit)
+    {
+        long change = wanted - held;
+        lock (_lock)
+        {
+            long own = account.Bytes + change;
+            long share = held == 0 && account.Bytes > 0 ? limit / 8 * 3 : limit / 2;
+            if (change > 0 && (own > share || _bytes + change > RoomFor(own, limit)))
+                return false;
+            account.Bytes = own;
+            account.IsFull &= change > 0;
+            _bytes += change;
+        }
+        Telemetry.RecordBufferedBytes(account.Tenant, change);
+        return true;
+    }
+
+    public void NoteFull(RequestAccount account)
+    {
+        lock (_lock)
+            account.IsFull = account.Bytes > 0;
+    }
+
+    private static long RoomFor(long own, long limit) => own <= limit / SmallFraction ? limit : limit - limit / 4;
+}

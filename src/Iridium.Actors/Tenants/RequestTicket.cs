@@ -1,0 +1,98 @@
+using Iridium.Actors.Diagnostics;
+
+namespace Iridium.Actors.Tenants;
+
+/// <summary>
+/// One admitted request. It has a place in its tenant's account until it is disposed, and charges that account.
+/// </summary>
+/// <param name="maxBytes">The memory that all requests of the node may use.</param>
+internal sealed class RequestTicket(RequestBudget budget, RequestAccount account, long maxBytes)
+    : RequestMeter,
+        IDisposable
+{
+    /// <summary>
+    /// What each request may use outside the budget, so that large requests cannot starve small ones.
+    /// </summary>
+    private const long Allowance = 32 << 10;
+
+    private readonly Lock _lock = new();
+    private long _cpuTicks;
+
+    public RequestAccount Account => account;
+
+    /// <summary>False for work that the node does on behalf of requests, which have the places.</summary>
+    public bool HasPlace { get; init; } = true;
+
+    public bool IsFollower { get; private set; }
+
+    /// <summary>The memory that it has reserved.</summary>
+    public long Bytes { get; private set; }
+
+    private RequestTurns.Turn Turn => field ??= new(account.Party, this);
+
+    public override Task TakeTurnAsync() => HasEnded ? Task.CompletedTask : budget.Turns.StartAsync(Turn);
+
+    public override void EndTurn() => budget.Turns.End(Turn);
+
+    /// <returns>False if there is no room, in which case nothing has changed. Shrinking always succeeds.</returns>
+    public bool TryResize(long bytes)
+    {
+        lock (_lock)
+        {
+            if (HasEnded && bytes > 0)
+                return true;
+            long held = ChargeFor(Bytes);
+            long wanted = ChargeFor(bytes);
+            // Followers that do not read must leave room for the tenant's calls.
+            if (IsFollower && wanted > held && account.Bytes > held && account.Bytes + wanted - held > maxBytes / 4)
+                return false;
+            if (wanted != held && !budget.TryResize(account, held, wanted, maxBytes))
+                return false;
+            Bytes = bytes;
+            return true;
+        }
+    }
+
+    /// <inheritdoc cref="RequestBudget.TryFollow"/>
+    public bool TryBecomeFollower(int maxOwn, int maxTotal) => IsFollower = budget.TryFollow(account, maxOwn, maxTotal);
+
+    /// <inheritdoc cref="RequestAccount.IsFull"/>
+    public void NoteFull() => budget.NoteFull(account);
+
+    /// <remarks>A tenant gets half of the store's readers.</remarks>
+    public override async Task<T> ReadAsync<T>(Func<Task<T>> read, int readers, TimeSpan timeout)
+    {
+        SemaphoreSlim reads = account.Reads(permits: Math.Max(1, readers / 2));
+        using var late = new CancellationTokenSource(timeout, budget.Time);
+        using var turn = await SemaphoreTurn.TakeAsync(reads, late.Token).ConfigureAwait(false);
+        long began = budget.Time.GetTimestamp();
+        Task<T> reading = read();
+        await ((Task)reading).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        TimeSpan duration = budget.Time.GetElapsedTime(began);
+        account.CountRead(duration);
+        account.Party.Spend(duration);
+        return await reading.ConfigureAwait(false);
+    }
+
+    public void Dispose()
+    {
+        End();
+        EndTurn();
+        TryResize(0);
+        if (IsFollower)
+            budget.Unfollow(account);
+        else if (HasPlace)
+            budget.Leave(account);
+        Telemetry.RecordRequest(account.Tenant, TimeSpan.FromTicks(_cpuTicks));
+    }
+
+    protected override void Charge(TimeSpan used)
+    {
+        Interlocked.Add(ref _cpuTicks, used.Ticks);
+        account.CountCpu(used);
+        account.Party.Spend(used);
+    }
+
+    /// <summary>A request that is within all other limits can run as its tenant's only large one.</summary>
+    private long ChargeFor(long bytes) => Math.Clamp(bytes - Allowance, 0, maxBytes / 2);
+}

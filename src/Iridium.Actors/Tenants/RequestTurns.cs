@@ -1,0 +1,226 @@
+using Iridium.Actors.Diagnostics;
+
+namespace Iridium.Actors.Tenants;
+
+/// <summary>
+/// Limits the requests that a node works on at once, so that its queues stay short and a flood waits outside them. No
+/// party has a rate: its next request starts as soon as one of its others ends. It is thread-safe.
+/// </summary>
+/// <remarks>
+/// A party can always have one turn. It gets further ones while the node has capacity to spare, or while it has less
+/// than an equal part. A turn weighs what the party's recent requests have cost, so the node works on dozens of calls
+/// at once, but on few pages.
+/// </remarks>
+internal sealed class RequestTurns(TimeProvider time, int cores)
+{
+    /// <summary>Enough calls to share their commits, and few enough to be answered in some milliseconds.</summary>
+    private const int CapacityPerCore = 32;
+
+    /// <summary>A party that is alone delays only the first request of another, and may have longer queues.</summary>
+    private const int LoneFactor = 8;
+
+    /// <summary>However costly its requests are, a party can use half of the cores.</summary>
+    private const int MaxWeight = 2 * CapacityPerCore;
+
+    /// <summary>The cost that weighs one. A call takes less of its request's threads.</summary>
+    private static readonly TimeSpan Unit = TimeSpan.FromMicroseconds(100);
+
+    /// <summary>
+    /// A turn ends after this time unless its request is computing. The request then waits for something, such as a
+    /// worker, and ten of them must not block their tenant.
+    /// </summary>
+    private static readonly TimeSpan TurnTime = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>How long after its latest request a party still counts as present.</summary>
+    private static readonly TimeSpan Presence = TimeSpan.FromSeconds(1);
+
+    private readonly Lock _lock = new();
+
+    /// <summary>The turns that have started, the oldest first.</summary>
+    private readonly LinkedList<Turn> _started = [];
+    private readonly List<Party> _waitingParties = [];
+    private int _load;
+    private int _busyParties;
+    private bool _isExpiring;
+    private Party? _latest;
+    private long _sharedUntil = long.MinValue;
+
+    /// <summary>Notes that a party uses the node, so that the others keep its queues short for a while.</summary>
+    public void NotePresence(Party party)
+    {
+        if (_latest != party && Interlocked.Exchange(ref _latest, party) is not null)
+            Volatile.Write(ref _sharedUntil, time.GetTimestamp() + Presence.Seconds * time.TimestampFrequency);
+    }
+
+    /// <summary>Completes when a turn has started. The caller must <see cref="End"/> it if it stops waiting.</summary>
+    public Task StartAsync(Turn turn)
+    {
+        Party party = turn.Party;
+        lock (_lock)
+        {
+            if (turn.Node.List is not null)
+                return turn.Waiter?.Task ?? Task.CompletedTask;
+            long now = time.GetTimestamp();
+            Expire(now);
+            if (party.Waiting.Count == 0 && TryStart(turn, now))
+                return Task.CompletedTask;
+            if (party.Waiting.Count == 0)
+                _waitingParties.Add(party);
+            // A request that has begun holds data, such as a page of output. It goes first, or all would hold theirs.
+            if (turn.Weight > 0)
+                party.Waiting.AddFirst(turn.Node);
+            else
+                party.Waiting.AddLast(turn.Node);
+            turn.Waiter = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            if (!_isExpiring)
+                _ = ExpireWhileAnyWaitsAsync();
+            return turn.Waiter.Task;
+        }
+    }
+
+    /// <summary>Ends a turn, or the wait for it. It can then be started again.</summary>
+    public void End(Turn turn)
+    {
+        lock (_lock)
+        {
+            if (turn.Node.List == _started)
+                Remove(turn);
+            else if (turn.Node.List is not null)
+                StopWaiting(turn);
+            StartWaiting();
+        }
+    }
+
+    /// <param name="turn">It has not started, or is its party's first that waits.</param>
+    private bool TryStart(Turn turn, long now)
+    {
+        Party party = turn.Party;
+        int weight = turn.Meter is null ? 1 : party.Weight;
+        int capacity = cores * CapacityPerCore * (now < Volatile.Read(ref _sharedUntil) ? 1 : LoneFactor);
+        if (party.Load > 0 && _load + weight > capacity && party.Load + weight > capacity / _busyParties)
+            return false;
+        if (turn.Waiter is not null)
+            StopWaiting(turn);
+        turn.Weight = weight;
+        turn.StartedAt = now;
+        _started.AddLast(turn.Node);
+        _busyParties += party.Load == 0 ? 1 : 0;
+        party.Load += weight;
+        _load += weight;
+        return true;
+    }
+
+    private void StartWaiting()
+    {
+        for (int index = _waitingParties.Count - 1; index >= 0; index--)
+        {
+            Party party = _waitingParties[index];
+            // A party whose requests all wait sends no new one, and would leave another looking as if it were alone.
+            NotePresence(party);
+            while (party.Waiting.First is { } first && TryStart(first.Value, time.GetTimestamp()))
+                continue;
+        }
+    }
+
+    private void StopWaiting(Turn turn)
+    {
+        turn.Party.Waiting.Remove(turn.Node);
+        if (turn.Party.Waiting.Count == 0)
+            _waitingParties.Remove(turn.Party);
+        turn.Waiter!.SetResult();
+        turn.Waiter = null;
+    }
+
+    private void Remove(Turn turn)
+    {
+        _started.Remove(turn.Node);
+        _load -= turn.Weight;
+        turn.Party.Load -= turn.Weight;
+        _busyParties -= turn.Party.Load == 0 ? 1 : 0;
+        if (turn.Meter is not null)
+            turn.Party.Reweigh();
+    }
+
+    private void Expire(long now)
+    {
+        while (_started.First?.Value is { } oldest && time.GetElapsedTime(oldest.StartedAt, now) >= TurnTime)
+        {
+            if (oldest.Meter is not { IsOnThread: true })
+            {
+                Remove(oldest);
+                continue;
+            }
+            oldest.StartedAt = now;
+            _started.RemoveFirst();
+            _started.AddLast(oldest.Node);
+        }
+    }
+
+    private async Task ExpireWhileAnyWaitsAsync()
+    {
+        RequestMeter.Exempt();
+        _isExpiring = true;
+        for (bool continues = true; continues; )
+        {
+            await Task.Delay(TurnTime / 4, time).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+            lock (_lock)
+            {
+                Expire(time.GetTimestamp());
+                StartWaiting();
+                _isExpiring = _waitingParties.Count > 0;
+                continues = _isExpiring;
+            }
+        }
+    }
+
+    /// <summary>A tenant, the operators, or all who have no identity.</summary>
+    public sealed class Party
+    {
+        /// <summary>The average follows this many turns. One very costly turn gives the full weight.</summary>
+        private const int AveragedTurns = 8;
+
+        private long _spentTicks;
+        private double _averageCost;
+
+        internal LinkedList<Turn> Waiting { get; } = [];
+
+        /// <summary>The weight of its turns that have started.</summary>
+        internal int Load { get; set; }
+
+        internal int Weight => Math.Clamp((int)_averageCost, 1, MaxWeight);
+
+        /// <summary>Notes CPU time or a read of one of its requests, in a turn or after it.</summary>
+        public void Spend(TimeSpan cost) => Interlocked.Add(ref _spentTicks, cost.Ticks);
+
+        internal void Reweigh()
+        {
+            double cost = (double)Interlocked.Exchange(ref _spentTicks, 0) / Unit.Ticks;
+            _averageCost += (Math.Min(cost, AveragedTurns * MaxWeight) - _averageCost) / AveragedTurns;
+        }
+    }
+
+    public sealed class Turn
+    {
+        /// <param name="meter">Null for a request that costs about as much as a call, such as a rejection.</param>
+        public Turn(Party party, RequestMeter? meter)
+        {
+            Party = party;
+            Meter = meter;
+            Node = new LinkedListNode<Turn>(this);
+        }
+
+        internal Party Party { get; }
+
+        internal RequestMeter? Meter { get; }
+
+        /// <summary>Its place among the started turns, or among the waiting ones of its party.</summary>
+        internal LinkedListNode<Turn> Node { get; }
+
+        internal TaskCompletionSource? Waiter { get; set; }
+
+        /// <summary>0 until it has started for the first time.</summary>
+        internal int Weight { get; set; }
+
+        internal long StartedAt { get; set; }
+    }
+}

@@ -1,0 +1,45 @@
+using Iridium.Actors.Store;
+
+namespace Iridium.Actors.Tenants;
+
+/// <summary>Finds the version that a program should be upgraded to. It is thread-safe.</summary>
+internal sealed class UpgradeSource(StoreSession session, ProgramCatalog catalog, TenantHosts hosts)
+{
+    /// <summary>Watches beyond this number are not checked against the new version.</summary>
+    private const int MaxWatches = 10_000;
+
+    /// <param name="version">The version that the program is on.</param>
+    /// <returns>Null if the program is up to date, or has no deployment.</returns>
+    public async ValueTask<OfferedVersion?> FindAsync(ProgramId id, string deployment, int version)
+    {
+        if (deployment.Length == 0)
+            return null;
+        Rollout? rollout = await catalog.FindRolloutAsync(id.Tenant, deployment).ConfigureAwait(false);
+        if (rollout is null || rollout.For(id).Version <= version)
+            return null;
+        StoredVersion target = await catalog
+            .GetVersionAsync(id.Tenant, rollout.For(id).Template.Hex)
+            .ConfigureAwait(false);
+        // The program stays on its version, without rejecting the other, until it is on a node that can run that.
+        return target.Template.OldestLevel > Compatibility.Level
+            ? null
+            : await OfferAsync(id, target).ConfigureAwait(false);
+    }
+
+    public async Task<OfferedVersion> OfferAsync(ProgramId id, StoredVersion target)
+    {
+        ProgramStore store = await session.GetAsync().ConfigureAwait(false);
+        IReadOnlyList<WatchRecord> watches = await store.Watches.ListAsync(id, MaxWatches).ConfigureAwait(false);
+        return new OfferedVersion(
+            target,
+            [
+                .. watches.Select(watch => new Call
+                {
+                    Function = watch.Function,
+                    Arguments = watch.Arguments.ToByteString(),
+                }),
+            ],
+            await hosts.FindObstacleAsync(id.Tenant, target.Template).ConfigureAwait(false)
+        );
+    }
+}

@@ -1,0 +1,55 @@
+using Iridium.Actors.Store;
+
+namespace Iridium.Actors.Tests.Store;
+
+public sealed class TokenTests : StoreTest
+{
+    private sealed class Clock(DateTimeOffset now) : TimeProvider
+    {
+        public override DateTimeOffset GetUtcNow() => now;
+    }
+
+    private IridiumTokens Tokens => new(Store, new Clock(Now));
+
+    [Fact]
+    public async Task A_token_is_valid_on_another_node_until_it_expires_and_only_its_hash_is_stored()
+    {
+        IssuedToken issued = await Tokens.CreateAsync(
+            "shop",
+            IridiumRoles.Call | IridiumRoles.Read,
+            Tenant,
+            TimeSpan.FromDays(1)
+        );
+
+        Assert.Equal(
+            issued.Token,
+            await new IridiumTokens(Connect(), new Clock(Now.AddHours(23))).ValidateAsync(issued.Secret)
+        );
+        Assert.Null(await new IridiumTokens(Store, new Clock(Now.AddDays(1))).ValidateAsync(issued.Secret));
+        Assert.Null(await Tokens.ValidateAsync(issued.Secret[..^1] + (issued.Secret[^1] == '0' ? '1' : '0')));
+        Assert.Null(await Tokens.ValidateAsync(new string('\0', issued.Secret.Length)));
+        TokenRecord stored = Assert.Single(await Store.Tokens.ListAsync(null, 10));
+        Assert.Equal(
+            System.Security.Cryptography.SHA256.HashData(System.Text.Encoding.UTF8.GetBytes(issued.Secret)),
+            stored.SecretHash
+        );
+    }
+
+    [Fact]
+    public async Task Revoking_a_token_or_deleting_its_tenant_spares_the_others()
+    {
+        IssuedToken revoked = await Tokens.CreateAsync("old", IridiumRoles.Admin);
+        IssuedToken bound = await Tokens.CreateAsync("bound", IridiumRoles.Call, Tenant);
+        IssuedToken other = await Tokens.CreateAsync("other", IridiumRoles.Call, "globex");
+
+        Assert.True(await Tokens.RevokeAsync(revoked.Token.Id));
+        Assert.False(await Tokens.RevokeAsync("0123456789abcdef"));
+        await Store.Tenants.UpdateAsync(Tenant, new());
+        await Store.DeletionJobs.DeleteTenantAsync(Tenant, null, Now);
+
+        Assert.Null(await Tokens.ValidateAsync(revoked.Secret));
+        Assert.Null(await Tokens.ValidateAsync(bound.Secret));
+        Assert.Equal(other.Token, await Tokens.ValidateAsync(other.Secret));
+        Assert.Equal(3, await Tokens.ListAsync().CountAsync());
+    }
+}

@@ -1,0 +1,50 @@
+using Iridium.Actors.Store;
+
+namespace Iridium.Actors.Tests.Store;
+
+public sealed class UsageSampleTests : StoreTest
+{
+    private static readonly TimeSpan Minute = TimeSpan.FromMinutes(1);
+
+    private static readonly TimeSpan Day = TimeSpan.FromDays(1);
+
+    [Fact]
+    public async Task Usage_stays_in_its_interval_and_always_adds_up_to_the_totals()
+    {
+        await SweepAsync(Now);
+        await Store.Tenants.AddUsageAsync(Tenant, 1, 10);
+        await Store.Tenants.AddUsageAsync("other", 5, 50);
+        await SweepAsync(Now + Minute);
+        await Store.Tenants.AddUsageAsync(Tenant, 2, 20);
+
+        Assert.Equal([1, 0, 2], (await ReadAsync(Tenant, Minute, Now + 2 * Minute)).Intervals.Select(one => one.Calls));
+        UsageHistory all = await ReadAsync(null, Minute, Now + Minute);
+        Assert.Equal([60, 20], all.Intervals.Select(one => one.Fuel));
+        Assert.Equal([new("other", 5, 50, 0), new TenantActivity(Tenant, 3, 30, 0)], all.Tenants.ToArray());
+
+        await SweepAsync(Now + 2 * Minute);
+        await CreateAsync("order/1", of: await DeployAsync("order"));
+        await SweepAsync(Now + 2 * Day);
+        UsageHistory days = await ReadAsync(Tenant, Day, Now + 2 * Day);
+        Assert.Equal([3, 0, 0], days.Intervals.Select(one => one.Calls));
+        Assert.Equal([0, 0, (await UsageAsync()).StoredBytes], days.Intervals.Select(one => one.StoredBytes));
+        Assert.Equal(1, Database.Count("iridium_usage_sample WHERE minutes = 1"));
+
+        await DeleteTenantAsync();
+        Assert.Equal(1, Database.Count("iridium_usage_sample"));
+    }
+
+    [Fact]
+    public async Task Every_tenant_is_sampled_although_they_fill_several_pages()
+    {
+        await SweepAsync(Now);
+        await Task.WhenAll(Enumerable.Range(0, 260).Select(tenant => Store.Tenants.AddUsageAsync($"t{tenant}", 1, 1)));
+
+        await SweepAsync(Now + Minute);
+
+        Assert.Equal([260, 0], (await ReadAsync(null, Minute, Now + Minute)).Intervals.Select(one => one.Calls));
+    }
+
+    private Task<UsageHistory> ReadAsync(string? tenant, TimeSpan interval, DateTimeOffset now) =>
+        Store.Usage.ReadAsync(tenant, Now, interval, now);
+}
