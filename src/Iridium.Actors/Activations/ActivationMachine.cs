@@ -1240,7 +1240,7 @@ internal sealed class ActivationMachine
             Tenant tenant = _activation.Tenant;
             var failure = new Failed(
                 FailureKind.Quota,
-                $"Tenant {tenant.Name} has {tenant.MaxPrograms:N0} programs, which is its limit (MaxPrograms). "
+                $"Tenant {tenant.Name} has reached its limit on programs, {tenant.MaxPrograms:N0} (MaxPrograms). "
                     + $"Delete some, or raise the limit."
             );
             _callers.FailDelivered(failure);

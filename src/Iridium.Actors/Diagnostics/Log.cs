@@ -136,7 +136,7 @@ internal static partial class Log
     [LoggerMessage(
         50,
         LogLevel.Warning,
-        "The lease of node {Node} is revoked, so the other nodes take its programs. "
+        "The lease of node {Node} is revoked, so its programs can resume elsewhere. "
             + "Its process has ended, or it has not renewed the lease although the store is available"
     )]
     public static partial void LeaseRevoked(this ILogger logger, string node);
@@ -167,7 +167,7 @@ internal static partial class Log
     )]
     public static partial void RateLimitUndefined(this ILogger logger, string function, string limit);
 
-    [LoggerMessage(10, LogLevel.Information, "Recovering {Count} programs of node {Node}, which has failed")]
+    [LoggerMessage(10, LogLevel.Information, "Node {Node} has failed. Programs to recover: {Count}")]
     public static partial void Recovering(this ILogger logger, int count, string node);
 
     [LoggerMessage(

@@ -2,8 +2,8 @@ namespace Iridium.Actors.RateLimits;
 
 /// <summary>Counts the calls of a rate limit, or of one tenant within it, against a rate and a concurrency.</summary>
 /// <remarks>
-/// Starts are spaced evenly, as in the generic cell rate algorithm. A <see cref="Tenants.TokenBucket"/> would let its whole
-/// burst follow a full second of calls.
+/// Starts are spaced evenly, as in the generic cell rate algorithm. A <see cref="Tenants.TokenBucket"/> would let its
+/// whole burst follow a full second of calls.
 /// </remarks>
 /// <param name="isClockStill">
 /// Whether time stands still until a test moves it. A second's calls then start together, or a program's second call

@@ -85,11 +85,6 @@ internal sealed class QueryEvaluation
     /// <summary>The fuel used so far, including one for each byte of the copied state.</summary>
     public long Fuel => _copyFuel + OwnFuel;
 
-    public IBackstop? Backstop
-    {
-        set => _copy.Backstop = value;
-    }
-
     private long OwnFuel => _requestFuel + _copy.FuelUsed;
 
     private ValueMachine Values => _copy.Values;

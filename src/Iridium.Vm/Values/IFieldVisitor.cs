@@ -25,9 +25,6 @@ internal interface IFieldVisitor
     /// </summary>
     bool CountsOnly => this is MemoryCounter;
 
-    /// <summary>The meter of the program whose objects are read. Use it only while <see cref="IsReading"/>.</summary>
-    Meter Meter => ((ObjectVisitor)this).Machine.Meter;
-
     Heap Heap => ((ObjectVisitor)this).Machine.Heap;
 
     /// <summary>

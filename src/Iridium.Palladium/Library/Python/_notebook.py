@@ -1,4 +1,4 @@
-# A notebook: runs cells of code in one namespace, and gives them the tools of its node. Iridium.Actors/Client/NotebookCode.cs
+# A notebook: runs cells of code in one namespace, and gives them the tools of its node. NotebookCode.cs
 # has the program around it. A cell can reach and change all of this, so the node trusts none of it.
 # Iridium.Runtime/Programs/CellLog.cs records cells and calls of tools.
 import builtins
