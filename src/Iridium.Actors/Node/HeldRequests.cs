@@ -17,11 +17,7 @@ internal sealed class HeldRequests
     /// </summary>
     private const long AbandonedMilliseconds = 10_000;
 
-    private readonly List<(Requester Requester, long ArrivedAt)> _held = [];
-
-    /// <summary>The instances that were known to have existed when the placement in flight began.</summary>
-    private long[] _knownInstances = [];
-
+    private readonly List<Held> _held = [];
     private Request? _tried;
 
     public bool IsEmpty => _held.Count == 0;
@@ -29,23 +25,21 @@ internal sealed class HeldRequests
     public void Add(Requester requester, long now)
     {
         Request request = requester.Request;
-        if (request.Attempt > 1)
-        {
-            _held.RemoveAll(earlier =>
-                earlier.Requester.Request.Correlation == request.Correlation
-                && Equals(earlier.Requester.Address, requester.Address)
-            );
-        }
+        Held? earlier = request.Attempt > 1 ? _held.Find(one => one.IsRepeatedBy(requester)) : null;
+        if (earlier is not null)
+            _held.Remove(earlier);
+        // A repetition is as old as its original. Otherwise, a store that is slower than the sender would never answer.
+        bool isLate = earlier is not { IsLate: false } || earlier.Requester.Request.Instance != request.Instance;
         if (_held.Count == MaxRequests)
             RemoveAbandoned(now);
         if (_held.Count < MaxRequests)
-            _held.Add((requester, now));
+            _held.Add(new Held(requester, now) { IsLate = isLate });
     }
 
     /// <summary>Returns the request for which the program is placed next.</summary>
     public Request BeginPlacement()
     {
-        _knownInstances = [.. _held.Select(one => one.Requester.Request.Instance)];
+        _held.ForEach(one => one.IsLate = false);
         _tried = _held[0].Requester.Request;
         return _tried;
     }
@@ -62,13 +56,18 @@ internal sealed class HeldRequests
     /// <summary>
     /// Takes the requests that a refused placement answers. The others need a placement of their own.
     /// </summary>
+    /// <remarks>
+    /// A final refusal is no answer to a request that arrived after the placement began. Its sender may have created or
+    /// resumed the program after the store was read.
+    /// </remarks>
     public List<(Requester Requester, IResponse Response)> TakeRefused(IResponse refusal, long now)
     {
         RemoveAbandoned(now);
+        bool isFinal = refusal is not (Resend or Busy { IsSuspended: false });
         List<(Requester, IResponse)> answered = [];
         _held.RemoveAll(one =>
         {
-            IResponse? response = ResponseTo(one.Requester.Request, refusal);
+            IResponse? response = isFinal && one.IsLate ? null : ResponseTo(one.Requester.Request, refusal);
             if (response is not null)
                 answered.Add((one.Requester, response));
             return response is not null;
@@ -104,9 +103,22 @@ internal sealed class HeldRequests
         // The calls of a deployment must not fail because a start() has asked for its name.
         if (refusal is Failed { Kind: FailureKind.Rejected } && RankOf(request.Creation) < RankOf(_tried?.Creation))
             return null;
-        if (refusal is not Failed { Kind: FailureKind.NotFound } || request.Instance == 0)
-            return refusal;
-        // Another instance may have been created after the store was read.
-        return _knownInstances.Contains(request.Instance) ? Failed.Deleted(request.Program) : null;
+        bool hasExisted = request.Instance != 0;
+        return hasExisted && refusal is Failed { Kind: FailureKind.NotFound }
+            ? Failed.Deleted(request.Program)
+            : refusal;
+    }
+
+    private sealed class Held(Requester requester, long arrivedAt)
+    {
+        public Requester Requester => requester;
+
+        public long ArrivedAt => arrivedAt;
+
+        /// <summary>Whether it has arrived since the latest placement began.</summary>
+        public bool IsLate { get; set; }
+
+        public bool IsRepeatedBy(Requester other) =>
+            requester.Request.Correlation == other.Request.Correlation && Equals(requester.Address, other.Address);
     }
 }

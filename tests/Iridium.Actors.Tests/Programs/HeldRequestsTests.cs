@@ -25,6 +25,19 @@ public sealed class HeldRequestsTests
     }
 
     [Fact]
+    public void A_call_after_a_resumption_is_not_refused_by_a_lookup_that_began_before_it()
+    {
+        var suspended = new Busy("it is suspended") { IsSuspended = true };
+        Add(new Request(Counter, new Wake()) { Correlation = 1, Attempt = 1 });
+        _held.BeginPlacement();
+        Add(new Request(Counter, new Wake()) { Correlation = 1, Attempt = 2 });
+        Add(new Request(Counter, new Wake()) { Correlation = 2, Attempt = 1 });
+
+        Assert.Equal(1, Assert.Single(_held.TakeRefused(suspended, 0)).Requester.Request.Correlation);
+        Assert.Equal(2, _held.BeginPlacement().Correlation);
+    }
+
+    [Fact]
     public void A_request_that_its_sender_has_stopped_repeating_is_not_delivered()
     {
         Add(new Request(Counter, new Wake()) { Correlation = 1, Attempt = 1 });
