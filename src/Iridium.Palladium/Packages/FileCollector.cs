@@ -37,7 +37,7 @@ internal sealed class FileCollector(string[] folders, Action<string> onRead) : I
         }
         if (!Directory.Exists(path))
             throw new FileNotFoundException($"There is no wheel or folder of packages '{path}'.", path);
-        _sources.Add(new FolderSource(path, onRead));
+        AddSource(new FolderSource(path, onRead));
         foreach (string wheel in Directory.GetFiles(path, "*.whl").Order(StringComparer.Ordinal))
             AddWheel(wheel);
     }
@@ -82,20 +82,31 @@ internal sealed class FileCollector(string[] folders, Action<string> onRead) : I
 
     private void AddWheel(string path)
     {
+        WheelSource wheel;
         try
         {
             _wheels.Add(ZipFile.OpenRead(path));
-            _sources.Add(new WheelSource(_wheels[^1], Path.GetFileName(path)));
+            wheel = new WheelSource(_wheels[^1], Path.GetFileName(path));
         }
         catch (InvalidDataException corrupt)
         {
             throw new InvalidDataException($"'{path}' is not a wheel: {corrupt.Message}", corrupt);
         }
-        var wheel = (WheelSource)_sources[^1];
-        if (_sources.OfType<WheelSource>().FirstOrDefault(wheel.IsOtherVersionOf) is { } other)
-            throw new InvalidDataException(
-                $"'{other.File}' and '{wheel.File}' are two versions of one package. Remove one."
-            );
+        AddSource(wheel);
+    }
+
+    /// <summary>Rejects a second version of a distribution, because the order would silently choose one.</summary>
+    private void AddSource(PackageSource source)
+    {
+        Release[] earlier = [.. _sources.Where(one => !one.IsOwn).SelectMany(one => one.Releases)];
+        foreach (Release release in source.Releases)
+        {
+            if (Array.Find(earlier, release.IsOtherVersionOf) is { } other)
+                throw new InvalidDataException(
+                    $"'{other.Location}' and '{release.Location}' are two versions of one package. Remove one."
+                );
+        }
+        _sources.Add(source);
     }
 
     /// <summary>Adds what one source has under a top-level name.</summary>

@@ -7,6 +7,19 @@ namespace Iridium.Palladium.Packages;
 /// <param name="Path">The path within its source, with slashes.</param>
 internal sealed record FoundFile(string Path, long Length, Func<Stream> Open);
 
+/// <summary>One version of a distribution, as the name of its wheel or of its folder of metadata gives it.</summary>
+/// <param name="Location">Such as <c>tax_rules-2.0-py3-none-any.whl</c> or <c>deps/tax_rules-2.0.dist-info</c>.</param>
+internal sealed record Release(string Location)
+{
+    /// <summary>The name and the version. Tools differ in how they spell the name (PEP 503).</summary>
+    private (string Name, string Version) Parts =>
+        Path.GetFileNameWithoutExtension(Location).Split('-') is [var name, var version, ..]
+            ? (name.Replace('.', '_').ToUpperInvariant(), version)
+            : (Location, "");
+
+    public bool IsOtherVersionOf(Release other) => Parts.Name == other.Parts.Name && Parts != other.Parts;
+}
+
 /// <summary>
 /// A place where top-level modules and packages are: a folder or a wheel. Hidden files are never found.
 /// </summary>
@@ -17,6 +30,8 @@ internal abstract class PackageSource
 
     /// <summary>Whether it is one of the program's own folders, whose other files may be private.</summary>
     public bool IsOwn { get; init; }
+
+    public abstract IEnumerable<Release> Releases { get; }
 
     public abstract bool HasFile(string path);
 
@@ -32,6 +47,11 @@ internal sealed class FolderSource(string root, Action<string> onRead) : Package
     private static readonly EnumerationOptions Everything = new() { AttributesToSkip = 0 };
 
     public override IReadOnlyList<string> Entries => field ??= Directory.Exists(root) ? NamesIn(root) : [];
+
+    public override IEnumerable<Release> Releases =>
+        from entry in Entries
+        where Path.GetExtension(entry) == ".dist-info"
+        select new Release(Path.Combine(root, entry));
 
     public override bool HasFile(string path) => File.Exists(Path.Combine(root, path));
 
@@ -85,13 +105,7 @@ internal sealed partial class WheelSource : PackageSource
 
     public override IReadOnlyList<string> Entries { get; }
 
-    /// <summary>The name and the version. Tools differ in how they spell the name (PEP 503).</summary>
-    private string[] Release =>
-        File.Split('-') is [var name, var version, ..]
-            ? [name.Replace('.', '_').ToUpperInvariant(), version]
-            : [File, ""];
-
-    public bool IsOtherVersionOf(WheelSource other) => Release[0] == other.Release[0] && Release[1] != other.Release[1];
+    public override IEnumerable<Release> Releases => [new(File)];
 
     /// <summary>An installer moves the files of these folders to the top.</summary>
     [GeneratedRegex(@"^[^/]+\.data/(purelib|platlib)/")]

@@ -206,6 +206,15 @@ public sealed class DependencyTests : IDisposable
         Assert.Contains(message, _output.ToString());
     }
 
+    [Fact]
+    public void A_wheel_and_an_installed_package_of_another_version_are_an_error()
+    {
+        string[] packages = [Path.Combine(_folder.Path, "deps"), Wheel("Money-2.0", ("money.py", ""))];
+
+        Assert.Equal(ExitCode.NotAProgram, Run(Write("app/main.py", "import money"), new() { Packages = packages }));
+        Assert.Contains("money-1.0.dist-info' and 'Money-2.0-py3-none-any.whl' are two versions", _output.ToString());
+    }
+
     private string Wheel(string release, params (string Path, string Text)[] files)
     {
         string wheel = Path.Combine(_folder.Path, $"{release}-py3-none-any.whl");
