@@ -169,7 +169,9 @@ internal sealed class SweepMachine
 
     private long WithoutGlobals(Func<long> count)
     {
-        (Value[] globals, Values.Globals) = (Values.Globals, _noGlobals ??= new Value[Values.Globals.Length]);
+        // A swept function can load a module, which adds variables.
+        Array.Resize(ref _noGlobals, Values.Globals.Length);
+        (Value[] globals, Values.Globals) = (Values.Globals, _noGlobals);
         long bytes = count();
         Values.Globals = globals;
         return bytes;
