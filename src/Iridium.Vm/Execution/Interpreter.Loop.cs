@@ -6,7 +6,8 @@ namespace Iridium.Vm.Execution;
 
 public sealed partial class Interpreter
 {
-    private const double Epsilon = 1.0 / (1L << 52);
+    /// <summary>The tolerance of EQF64 and NEQF64.</summary>
+    internal const double Epsilon = 1.0 / (1L << 52);
 
     /// <summary>A decoded word has 16 bytes, and jumps are in bytes.</summary>
     private const int WordShift = 4;

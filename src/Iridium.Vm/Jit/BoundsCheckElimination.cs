@@ -46,7 +46,7 @@ internal sealed record BoundsCheckElimination(byte Address, byte Limit, bool Inc
         for (int index = head; index < compare; index = graph.Next(index))
         {
             ref Decoded word = ref graph[index];
-            uint writes = RegisterUse.Of(in word).Writes;
+            ulong writes = RegisterUse.Of(in word).Writes;
             if ((writes >> limit & 1) != 0)
                 return 0;
             if ((writes >> address & 1) != 0)
@@ -74,7 +74,8 @@ internal sealed record BoundsCheckElimination(byte Address, byte Limit, bool Inc
             _ => false,
         };
 
-    private static int BytesOf(Opcode opcode) =>
+    /// <summary>Returns how many bytes of the heap an instruction accesses.</summary>
+    public static int BytesOf(Opcode opcode) =>
         opcode switch
         {
             Opcode.Ldb or Opcode.Stb => 1,

@@ -62,20 +62,11 @@ internal static class Flows
             Opcode.Jmpe => Flow.RegisterJumpIf,
             >= Opcode.Eq and <= Opcode.Gt or >= Opcode.Eqf64 and <= Opcode.Ltef64 or Opcode.Ltu or Opcode.Gtu =>
                 Flow.Compare,
-            Opcode.Div
-            or Opcode.Divu
-            or Opcode.Loadm
-            or Opcode.Setm
-            or Opcode.Push
-            or Opcode.Pop
-            or >= Opcode.Ldb
-            and <= Opcode.Stf
-            or >= Opcode.Lds
-            and <= Opcode.Drop
-            or Opcode.Pushf
-            or Opcode.Popf
-            or >= Opcode.Ldrb
-            and <= Opcode.Ldrf => Flow.Guarded,
+            Opcode.Div or Opcode.Divu => Flow.Guarded,
+            Opcode.Loadm or Opcode.Setm or >= Opcode.Ldb and <= Opcode.Stf => Flow.Guarded,
+            >= Opcode.Ldrb and <= Opcode.Ldrf => Flow.Guarded,
+            Opcode.Push or Opcode.Pop or Opcode.Pushf or Opcode.Popf => Flow.Guarded,
+            >= Opcode.Lds and <= Opcode.Drop => Flow.Guarded,
             Opcode.Hlt
             or Opcode.Igl
             or Opcode.Exit
@@ -86,16 +77,11 @@ internal static class Flows
             _ => Flow.Straight,
         };
 
+    public static bool IsDirectJump(Flow flow) => flow is Flow.Jump or Flow.JumpIf or Flow.JumpIfNot or Flow.Loop;
+
     public static bool EndsBlock(Flow flow) => flow > Flow.Compare;
 
     /// <summary>Whether the next word may follow.</summary>
     public static bool FallsThrough(Flow flow) =>
-        flow
-            is Flow.Straight
-                or Flow.Guarded
-                or Flow.Compare
-                or Flow.JumpIf
-                or Flow.JumpIfNot
-                or Flow.Loop
-                or Flow.RegisterJumpIf;
+        !EndsBlock(flow) || flow is Flow.JumpIf or Flow.JumpIfNot or Flow.Loop or Flow.RegisterJumpIf;
 }

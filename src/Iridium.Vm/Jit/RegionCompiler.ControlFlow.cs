@@ -1,5 +1,4 @@
 using System.Reflection.Emit;
-using Iridium.Vm.Execution;
 using Iridium.Vm.Isa;
 
 namespace Iridium.Vm.Jit;
@@ -10,248 +9,182 @@ internal sealed partial class RegionCompiler
     /// <summary>Beyond this length, a jump table is faster than a chain of comparisons.</summary>
     private const int MaxChainLength = 8;
 
-    private FlagState _flagState;
-    private bool _fallsThrough;
-    private int _current;
+    /// <summary>Returns the distance of an instruction from the entry point that its fuel is counted from.</summary>
+    private int DistanceFromEntry(int index) => index - _graph.AnchorOf(index);
 
-    private RegisterCachingScope? CurrentScope => ScopeOf(_current);
+    private void AddFuel(long fuel)
+    {
+        if (fuel != 0 && checksFuel)
+            Assign(Fuel, Fuel + fuel);
+    }
+
+    private void BranchUnlessFuel(long fuel, Label otherwise)
+    {
+        if (checksFuel)
+            Branch(Fuel, OpCodes.Blt, fuel, otherwise);
+    }
 
     /// <summary>Ends a block that falls through.</summary>
     private void FallInto(int index)
     {
         AddFuel(_graph.AnchorOf(_current) - _graph.AnchorOf(index));
-        if (!_graph.IsInside(index))
-        {
-            _il.Emit(OpCodes.Br, ExitAt(index, CurrentScope, _flagState, charged: false));
-            return;
-        }
-        if (_flagState != FlagState.InLocal && _graph.IsFlagLive(index))
-            SetFlag(_flagState);
-        ChangeScope(CurrentScope, ScopeOf(index));
-    }
-
-    /// <summary>Returns the distance of an instruction from the entry point that its fuel is counted from.</summary>
-    private int Shift(int index) => index - _graph.AnchorOf(index);
-
-    private void AddFuel(long fuel)
-    {
-        if (fuel == 0 || !_checksFuel)
-            return;
-        _il.Emit(OpCodes.Ldarg_3);
-        _il.Emit(OpCodes.Ldc_I8, fuel);
-        _il.Emit(OpCodes.Add);
-        _il.Emit(OpCodes.Starg, 3);
+        ContinueAt(index);
     }
 
     /// <summary>
     /// Emits a taken jump. Straight-line code spends fuel implicitly, and the jump adds the distance that it skips.
     /// Where a slice can end, the fuel variable is one less than the remaining fuel, so its sign decides.
     /// </summary>
-    private void GoTo(int from, int target, bool charges, FlagState flag)
+    private void GoTo(int target, bool mayEndSlice)
     {
-        AddFuel(Shift(target) - Shift(from) - 1);
-        if (charges && _checksFuel)
+        AddFuel(DistanceFromEntry(target) - DistanceFromEntry(_current) - 1);
+        if (mayEndSlice)
+            BranchUnlessFuel(0, ExitAt(target, mayEndSlice));
+        if (mayEndSlice || !_graph.IsInside(target) || _graph.FlowOf(target) != Flow.Return)
         {
-            _il.Emit(OpCodes.Ldarg_3);
-            _il.Emit(OpCodes.Ldc_I8, 0L);
-            _il.Emit(OpCodes.Blt, ExitAt(target, CurrentScope, flag, charged: true));
-        }
-        if (!_graph.IsInside(target))
-        {
-            _il.Emit(OpCodes.Br, ExitAt(target, CurrentScope, flag, charges));
+            ContinueAt(target, mayEndSlice);
             return;
         }
-        if (flag != FlagState.InLocal && _graph.IsFlagLive(target))
-            SetFlag(flag);
-        ChangeScope(CurrentScope, ScopeOf(target));
-        if (!charges && _graph.FlowOf(target) == Flow.Return)
-        {
-            // Duplicate the return for each jump to it, so that the CPU predicts each copy separately.
-            int current = _current;
-            FlagState state = _flagState;
-            _current = target;
-            _flagState = FlagState.InLocal;
-            WriteReturn(target);
-            _current = current;
-            _flagState = state;
-            return;
-        }
-        _il.Emit(OpCodes.Br, LabelOf(target));
-    }
-
-    /// <summary>An exit to the interpreter before the current instruction.</summary>
-    private Label Leave() => ExitAt(_current, CurrentScope, _flagState, charged: false);
-
-    private void WriteDirectJump(int index, Flow flow)
-    {
-        int target = _graph[index].Target;
-        bool back = target <= index;
-        if (flow == Flow.Jump)
-        {
-            GoTo(index, target, back, _flagState);
-            return;
-        }
-        Label not = _il.DefineLabel();
-        if (flow == Flow.Loop)
-        {
-            _il.Emit(OpCodes.Ldloc, _counter);
-            _il.Emit(OpCodes.Brfalse, not);
-            CountDown();
-            GoTo(index, target, back, _flagState);
-        }
-        else
-        {
-            _il.Emit(OpCodes.Ldloc, _flag);
-            _il.Emit(flow == Flow.JumpIf ? OpCodes.Brfalse : OpCodes.Brtrue, not);
-            GoTo(index, target, back, FlagState.InLocal);
-        }
-        _il.MarkLabel(not);
-    }
-
-    private void CountDown()
-    {
-        _il.Emit(OpCodes.Ldloc, _counter);
-        _il.Emit(OpCodes.Ldc_I4_1);
-        _il.Emit(OpCodes.Sub);
-        _il.Emit(OpCodes.Stloc, _counter);
-    }
-
-    /// <summary>Emits a comparison and its jump as one branch. The flag is written only where it is live.</summary>
-    private void WriteFusedCompare(int index)
-    {
-        int jump = _graph.Next(index);
-        Flow flow = _graph.FlowOf(jump);
-        Label not = _il.DefineLabel();
-        LoadCompared(index);
-        _il.Emit(BranchUnless((Opcode)_graph[index].Code, wanted: flow != Flow.JumpIfNot), not);
-        FlagState taken = flow == Flow.JumpIfNot ? FlagState.Clear : FlagState.Set;
+        // Duplicate the return for each jump to it, so that the CPU predicts each copy separately.
+        int jump = _current;
+        PrepareBlock(target);
+        _knownFlag = null;
+        WriteInstruction(target);
         _current = jump;
-        _flagState = taken;
-        if (flow == Flow.RegisterJumpIf)
-            WriteRegisterJump(jump);
-        else
-            GoTo(jump, _graph[jump].Target, _graph[jump].Target <= jump, taken);
-        _il.MarkLabel(not);
-        _flagState = taken == FlagState.Set ? FlagState.Clear : FlagState.Set;
     }
 
-    private void WriteRegisterJump(int index)
+    /// <summary>Branches to a block, or exits if it is in another region. The caller has counted the fuel.</summary>
+    private void ContinueAt(int index, bool mayEndSlice = false)
     {
-        ref Decoded word = ref _graph[index];
-        int[] targets = _graph.TargetsOf(index);
-        if (_graph.IsCertain(index))
+        if (_graph.IsInside(index))
+            PrepareBlock(index);
+        _il.Emit(OpCodes.Br, _graph.IsInside(index) ? _blocks[index] : ExitAt(index, mayEndSlice));
+    }
+
+    /// <summary>Puts the flag and the registers where a block expects them.</summary>
+    private void PrepareBlock(int index)
+    {
+        if (_graph.IsFlagLive(index))
+            StoreFlag(_knownFlag);
+        ChangeScope(ScopeOf(_current), ScopeOf(index));
+    }
+
+    private void WriteConditionalJump()
+    {
+        Label notTaken = _il.DefineLabel();
+        bool? flag = BranchUnlessTaken(_current, notTaken);
+        WriteJump();
+        _il.MarkLabel(notTaken);
+        _knownFlag = flag;
+    }
+
+    /// <summary>
+    /// Branches to the label where a conditional jump would not be taken, and makes the jump the current instruction.
+    /// A comparison and its jump become one branch, so that the flag is written only where it is live.
+    /// </summary>
+    /// <param name="index">The compare that is fused with the jump, or the jump.</param>
+    /// <returns>The <see cref="_knownFlag"/> at the label.</returns>
+    private bool? BranchUnlessTaken(int index, Label notTaken)
+    {
+        _current = index;
+        switch (_graph.FlowOf(index))
         {
-            GoTo(index, targets[0], charges: true, _flagState);
+            case Flow.Loop:
+                Branch(_counter, OpCodes.Brfalse, notTaken);
+                Assign(_counter, _counter - 1);
+                return _knownFlag;
+            case Flow.Compare:
+                bool wanted = _graph.FlowOf(_graph.Next(index)) != Flow.JumpIfNot;
+                (IlExpression left, IlExpression right) = ComparedOperands();
+                Branch(left, BranchUnless(CurrentOpcode, wanted), right, notTaken);
+                _current = _graph.Next(index);
+                _knownFlag = wanted;
+                return !wanted;
+            case var flow:
+                StoreFlag(_knownFlag);
+                Branch(_flag, flow == Flow.JumpIfNot ? OpCodes.Brtrue : OpCodes.Brfalse, notTaken);
+                _knownFlag = null;
+                return null;
+        }
+    }
+
+    private void WriteJump()
+    {
+        if (Flows.IsDirectJump(_graph.FlowOf(_current)))
+            GoTo(Word.Target, mayEndSlice: Word.Target <= _current);
+        else
+            WriteRegisterJump();
+    }
+
+    private void WriteRegisterJump(Action? arriving = null)
+    {
+        if (_graph.IsCertain(_current))
+        {
+            arriving?.Invoke();
+            GoTo(_graph.TargetsOf(_current)[0], mayEndSlice: true);
             return;
         }
-        if ((Opcode)word.Code is Opcode.Jmpf or Opcode.Jmpb)
-            _il.Emit(OpCodes.Ldc_I4, _graph.AddressOf(index) + 2);
-        LoadRegister(word.A);
-        if ((Opcode)word.Code == Opcode.Jmpf)
-            _il.Emit(OpCodes.Add);
-        if ((Opcode)word.Code == Opcode.Jmpb)
-            _il.Emit(OpCodes.Sub);
-        _il.Emit(OpCodes.Stloc, _address);
-        GoToAddress(index, targets);
+        IlExpression address = CurrentOpcode switch
+        {
+            Opcode.Jmpf => _graph.AddressOf(_current) + 2 + A,
+            Opcode.Jmpb => _graph.AddressOf(_current) + 2 - A,
+            _ => A,
+        };
+        GoToAddress(address, arriving);
     }
 
-    /// <summary>Jumps to the target whose address is in the local, or exits before the instruction.</summary>
-    private void GoToAddress(int index, int[] targets, Action? arriving = null)
+    /// <summary>Jumps to the predicted target that has an address, or exits before the instruction.</summary>
+    /// <param name="arriving">Emits the instruction's other effects, once it is certain not to exit.</param>
+    private void GoToAddress(IlExpression address, Action? arriving)
     {
+        int[] targets = _graph.TargetsOf(_current);
         if (targets.Length > MaxChainLength)
         {
-            GoToAddressByTable(index, targets, arriving);
+            GoToAddressByTable(address, targets, arriving);
             return;
         }
+        Assign(_jumpAddress, address);
         foreach (int target in targets)
         {
             Label other = _il.DefineLabel();
-            _il.Emit(OpCodes.Ldloc, _address);
-            _il.Emit(OpCodes.Ldc_I4, _graph.AddressOf(target));
-            _il.Emit(OpCodes.Bne_Un, other);
+            Branch(_jumpAddress, OpCodes.Bne_Un, _graph.AddressOf(target), other);
             arriving?.Invoke();
-            GoTo(index, target, charges: true, _flagState);
+            GoTo(target, mayEndSlice: true);
             _il.MarkLabel(other);
         }
         _il.Emit(OpCodes.Br, Leave());
     }
 
-    private void GoToAddressByTable(int index, int[] targets, Action? arriving)
+    private void GoToAddressByTable(IlExpression address, int[] targets, Action? arriving)
     {
-        var table = new Label[targets.Max() - targets.Min() + 1];
+        int first = targets.Min();
+        var table = new Label[targets.Max() - first + 1];
         Array.Fill(table, Leave());
-        Label[] own = [.. targets.Select(target => table[target - targets.Min()] = _il.DefineLabel())];
-        _il.Emit(OpCodes.Ldloc, _address);
-        _il.Emit(OpCodes.Ldc_I4, _graph.AddressOf(targets.Min()));
-        _il.Emit(OpCodes.Sub);
-        _il.Emit(OpCodes.Stloc, _address);
-        _il.Emit(OpCodes.Ldloc, _address);
-        _il.Emit(OpCodes.Ldc_I4, InstructionSet.WordBytes - 1);
-        _il.Emit(OpCodes.And);
-        _il.Emit(OpCodes.Brtrue, Leave());
-        _il.Emit(OpCodes.Ldloc, _address);
-        _il.Emit(OpCodes.Ldc_I4_2);
-        _il.Emit(OpCodes.Shr_Un);
+        foreach (int target in targets)
+            table[target - first] = _il.DefineLabel();
+        Assign(_jumpAddress, address - _graph.AddressOf(first));
+        Branch(_jumpAddress & (InstructionSet.WordBytes - 1), OpCodes.Brtrue, Leave());
+        (_jumpAddress >>> int.Log2(InstructionSet.WordBytes)).Emit(_il);
         _il.Emit(OpCodes.Switch, table);
         _il.Emit(OpCodes.Br, Leave());
-        for (int number = 0; number < targets.Length; number++)
+        foreach (int target in targets)
         {
-            _il.MarkLabel(own[number]);
+            _il.MarkLabel(table[target - first]);
             arriving?.Invoke();
-            GoTo(index, targets[number], charges: true, _flagState);
+            GoTo(target, mayEndSlice: true);
         }
     }
 
-    private void WriteCall(int index)
+    private void WriteReturn()
     {
-        bool register = _graph.FlowOf(index) == Flow.CallRegister;
-        int[] targets = register ? _graph.TargetsOf(index) : [_graph[index].Target];
-        CheckStack(index);
-        if (!register)
-            WriteInlinedCall(index);
-        Label known = _il.DefineLabel();
-        if (register && !_graph.IsCertain(index))
+        // The two slots of the call, and the arguments that RETN drops.
+        long popped = 2L + Word.Value;
+        Branch(_frame, OpCodes.Bgt, _depth, Leave());
+        Branch(_frame, OpCodes.Blt, popped, Leave());
+        GoToAddress(Slot(_frame, -2), () =>
         {
-            LoadRegister(_graph[index].A);
-            _il.Emit(OpCodes.Stloc, _address);
-            foreach (int target in targets)
-            {
-                _il.Emit(OpCodes.Ldloc, _address);
-                _il.Emit(OpCodes.Ldc_I4, _graph.AddressOf(target));
-                _il.Emit(OpCodes.Beq, known);
-            }
-            _il.Emit(OpCodes.Br, Leave());
-        }
-        _il.MarkLabel(known);
-        PushFrame(index);
-        if (!register || _graph.IsCertain(index))
-            GoTo(index, targets[0], charges: true, _flagState);
-        else
-            GoToAddress(index, targets);
-    }
-
-    private void WriteReturn(int index)
-    {
-        int dropped = (Opcode)_graph[index].Code == Opcode.Retn ? _graph[index].Value : 0;
-        _il.Emit(OpCodes.Ldloc, _frame);
-        _il.Emit(OpCodes.Ldloc, _depth);
-        _il.Emit(OpCodes.Bgt, Leave());
-        _il.Emit(OpCodes.Ldloc, _frame);
-        _il.Emit(OpCodes.Ldc_I8, 2L + dropped);
-        _il.Emit(OpCodes.Blt, Leave());
-        StackAddress(() => _il.Emit(OpCodes.Ldloc, _frame), -2);
-        _il.Emit(OpCodes.Ldind_I4);
-        _il.Emit(OpCodes.Stloc, _address);
-        GoToAddress(index, _graph.TargetsOf(index), () =>
-        {
-            _il.Emit(OpCodes.Ldloc, _frame);
-            _il.Emit(OpCodes.Ldc_I8, 2L + dropped);
-            _il.Emit(OpCodes.Sub);
-            _il.Emit(OpCodes.Stloc, _depth);
-            StackAddress(() => _il.Emit(OpCodes.Ldloc, _frame), -1);
-            _il.Emit(OpCodes.Ldind_I4);
-            _il.Emit(OpCodes.Conv_I8);
-            _il.Emit(OpCodes.Stloc, _frame);
+            Assign(_depth, _frame - popped);
+            Assign(_frame, Slot(_frame, -1).ToInt64());
         });
     }
 

@@ -1,5 +1,4 @@
 using System.Reflection.Emit;
-using Iridium.Vm.Execution;
 using Iridium.Vm.Isa;
 
 namespace Iridium.Vm.Jit;
@@ -10,11 +9,10 @@ namespace Iridium.Vm.Jit;
 internal sealed partial class RegionCompiler
 {
     /// <summary>A return of an inlined function.</summary>
-    private readonly record struct InlinedReturn(Label Label, FlagState Flag, int Spent);
+    private readonly record struct InlinedReturn(Label Label, bool? Flag, int Spent);
 
-    private readonly List<LocalBuilder> _slotLocals = [];
+    private readonly List<IlVariable> _slotLocals = [];
     private VirtualStack _virtualStack = VirtualStack.Empty;
-    private int _inlinedCall;
 
     private void WriteInlinedCall(int call)
     {
@@ -22,90 +20,58 @@ internal sealed partial class RegionCompiler
         RegisterCachingScope? scope = ScopeOf(call);
         if (!_graph.IsInside(site) || ScopeOf(site) != scope)
             return;
-        int maxWords = MaxRepeated - _repeated;
-        if (Inliner.Find(_graph, call, index => ScopeOf(index) == scope, maxWords) is not { } path)
+        if (Inliner.Find(_graph, call, index => ScopeOf(index) == scope, MaxRepeated - _repeated) is not { } path)
             return;
         _repeated += path.Words;
-        FlagState flag = _flagState;
-        int room = _room;
-        Label plain = _il.DefineLabel();
-        BranchUnlessFuel(path.Fuel + 1 + Shift(call), plain);
-        BranchUnlessStack(path, plain);
-        _inlinedCall = call;
-        var returns = new List<InlinedReturn>();
-        WritePath(path, VirtualStack.Empty.Call(_graph.AddressOf(site)), spent: 1, returns);
+
+        bool? flag = _knownFlag;
+        int spent = DistanceFromEntry(call) + 1;
+        Label notInlined = _il.DefineLabel();
+        BranchUnlessFuel(spent + path.Fuel, notInlined);
+        BranchUnlessStack(path.SlotsAbove > _room ? path.SlotsAbove : 0, path.SlotsBelow, notInlined);
+        List<InlinedReturn> returns = WritePath(path, VirtualStack.Empty.Call(_graph.AddressOf(site)), spent);
         _current = call;
         foreach (InlinedReturn returned in returns)
         {
             _il.MarkLabel(returned.Label);
-            _flagState = returned.Flag;
+            _knownFlag = returned.Flag;
             if (path.Dropped > 0)
                 ChangeDepth(-path.Dropped.Value);
-            ContinueAt(site, returned.Spent);
+            AddFuel(DistanceFromEntry(site) - returned.Spent);
+            ContinueAt(site);
         }
-        _current = call;
-        _flagState = flag;
-        _room = room;
-        _il.MarkLabel(plain);
+        _knownFlag = flag;
+        _il.MarkLabel(notInlined);
     }
 
-    private void BranchUnlessStack(InlinePath path, Label plain)
+    /// <param name="spent">The fuel used since the entry point before the outermost call.</param>
+    private List<InlinedReturn> WritePath(InlinePath path, VirtualStack stack, int spent)
     {
-        if (path.SlotsBelow > 0)
+        switch (path)
         {
-            _il.Emit(OpCodes.Ldloc, _depth);
-            _il.Emit(OpCodes.Ldc_I8, (long)path.SlotsBelow);
-            _il.Emit(OpCodes.Blt, plain);
-        }
-        if (path.Grown <= _room)
-            return;
-        _il.Emit(OpCodes.Ldloc, _depth);
-        _il.Emit(OpCodes.Ldloc, _stackRoom);
-        _il.Emit(OpCodes.Ldc_I8, (long)path.Grown - SlotsRequested);
-        _il.Emit(OpCodes.Sub);
-        _il.Emit(OpCodes.Bgt, plain);
-    }
-
-    private void WritePath(InlinePath path, VirtualStack stack, int spent, List<InlinedReturn> returns)
-    {
-        while (true)
-        {
-            switch (path)
-            {
-                case InlinePath.SideExit exit:
-                    Materialize(stack);
-                    ContinueAt(exit.Index, spent);
-                    return;
-                case InlinePath.Return:
-                    var returned = new InlinedReturn(_il.DefineLabel(), _flagState, spent + 1);
-                    _il.Emit(OpCodes.Br, returned.Label);
-                    returns.Add(returned);
-                    return;
-                case InlinePath.Branch branch:
-                    Label not = _il.DefineLabel();
-                    WriteConditionOf(branch.Compare, branch.Jump, not, out FlagState taken);
-                    int after = spent + (branch.Compare == branch.Jump ? 1 : 2);
-                    _flagState = taken;
-                    WritePath(branch.Taken, stack, after, returns);
-                    _il.MarkLabel(not);
-                    _flagState = taken == FlagState.Set ? FlagState.Clear : FlagState.Set;
-                    path = branch.Not;
-                    spent = after;
-                    break;
-                case InlinePath.Call call:
-                    var inner = new List<InlinedReturn>();
-                    VirtualStack called = stack.Call(_graph.AddressOf(_graph.Next(call.Index)));
-                    WritePath(call.Function, called, spent + 1, inner);
-                    stack = stack.Pop(call.Function.Dropped!.Value)!;
-                    path = call.After;
-                    spent = Join(inner);
-                    break;
-                case InlinePath.Instruction instruction:
-                    stack = WriteInlined(instruction.Index, stack, spent);
-                    path = instruction.Next;
-                    spent = spent + _graph.Next(instruction.Index) - instruction.Index;
-                    break;
-            }
+            case InlinePath.Instruction instruction:
+                WriteInlined(instruction.Index, stack, spent);
+                return WritePath(instruction.Next, instruction.After, spent + instruction.Length);
+            case InlinePath.Branch branch:
+                Label notTaken = _il.DefineLabel();
+                bool? flag = BranchUnlessTaken(branch.Index, notTaken);
+                List<InlinedReturn> returns = WritePath(branch.Taken, stack, spent + branch.Length);
+                _il.MarkLabel(notTaken);
+                _knownFlag = flag;
+                return [.. returns, .. WritePath(branch.NotTaken, stack, spent + branch.Length)];
+            case InlinePath.Call call:
+                VirtualStack called = stack.Call(_graph.AddressOf(_graph.Next(call.Index)));
+                spent = Join(WritePath(call.Function, called, spent + 1));
+                return WritePath(call.After, stack.Pop(call.Function.Dropped!.Value)!, spent);
+            case InlinePath.SideExit exit:
+                Materialize(stack);
+                AddFuel(DistanceFromEntry(exit.Index) - spent);
+                ContinueAt(exit.Index);
+                return [];
+            default:
+                var returned = new InlinedReturn(_il.DefineLabel(), _knownFlag, spent + 1);
+                _il.Emit(OpCodes.Br, returned.Label);
+                return [returned];
         }
     }
 
@@ -120,93 +86,58 @@ internal sealed partial class RegionCompiler
         {
             _il.MarkLabel(returns[number].Label);
             AddFuel(returns[0].Spent - returns[number].Spent);
-            if (!agree && returns[number].Flag != FlagState.InLocal)
-                SetFlag(returns[number].Flag);
+            if (!agree)
+                StoreFlag(returns[number].Flag);
             if (number > 0)
                 _il.Emit(OpCodes.Br, together);
         }
         _il.MarkLabel(together);
-        _flagState = agree ? returns[0].Flag : FlagState.InLocal;
+        _knownFlag = agree ? returns[0].Flag : null;
         return returns[0].Spent;
     }
 
-    private VirtualStack WriteInlined(int index, VirtualStack stack, int spent)
+    private void WriteInlined(int index, VirtualStack stack, int spent)
     {
         _current = index;
         _virtualStack = stack;
-        _deferred = Deferred.Nothing with { Fuel = Shift(index) - Shift(_inlinedCall) - spent };
-        ref Decoded word = ref _graph[index];
-        switch ((Opcode)word.Code)
+        _deferred = Deferred.Nothing with { Fuel = DistanceFromEntry(index) - spent };
+        switch (CurrentOpcode)
         {
             case Opcode.Push:
-                LoadRegister(word.A);
-                _il.Emit(OpCodes.Stloc, SlotLocal(stack.Count));
-                stack = stack.Push();
+                Assign(InlinedSlot(stack.Count), A);
                 break;
             case Opcode.Pop:
-                byte to = word.A;
-                Store(to, () => _il.Emit(OpCodes.Ldloc, SlotLocal(stack.Count - 1)));
-                stack = stack.Pop(1)!;
+                StoreResult(InlinedSlot(stack.Count - 1));
                 break;
             case Opcode.Enter:
-                for (int slot = 0; slot < word.Value; slot++)
-                {
-                    Number(0);
-                    _il.Emit(OpCodes.Stloc, SlotLocal(stack.Count));
-                    stack = stack.Push();
-                }
+                for (int slot = 0; slot < Word.Value; slot++)
+                    Assign(InlinedSlot(stack.Count + slot), 0);
                 break;
             case Opcode.Drop:
-                stack = stack.Pop(word.Value)!;
                 break;
             case Opcode.Lds:
-                WriteSlotLoad(word.A, stack.Frame + word.Value);
+                StoreResult(InlinedSlot(stack.Frame + Word.Value));
                 break;
             case Opcode.Sts:
-                WriteSlotStore(word.A, stack.Frame + word.Value);
+                Assign(InlinedSlot(stack.Frame + Word.Value), A);
                 break;
             default:
                 if (_graph.FlowOf(index) == Flow.Compare)
-                    WriteCompare(index);
+                    WriteCompare();
                 else if (_graph.FlowOf(index) != Flow.Jump)
-                    WriteStraight(index, ref word);
+                    WriteStraight();
                 break;
         }
         _virtualStack = VirtualStack.Empty;
         _deferred = Deferred.Nothing;
-        return stack;
     }
 
-    private void WriteSlotLoad(byte register, int slot) => Store(register, () =>
-        {
-            if (slot >= 0)
-            {
-                _il.Emit(OpCodes.Ldloc, SlotLocal(slot));
-                return;
-            }
-            StackAddress(() => _il.Emit(OpCodes.Ldloc, _depth), slot);
-            _il.Emit(OpCodes.Ldind_I4);
-        });
-
-    private void WriteSlotStore(byte register, int slot)
-    {
-        if (slot >= 0)
-        {
-            LoadRegister(register);
-            _il.Emit(OpCodes.Stloc, SlotLocal(slot));
-            return;
-        }
-        StackAddress(() => _il.Emit(OpCodes.Ldloc, _depth), slot);
-        LoadRegister(register);
-        _il.Emit(OpCodes.Stind_I4);
-    }
-
-    /// <summary>The local that holds the value of a slot above the depth.</summary>
-    private LocalBuilder SlotLocal(int slot)
+    /// <summary>Returns the local that holds a slot above the depth, or a slot of the real stack below it.</summary>
+    private IlVariable InlinedSlot(int slot)
     {
         while (_slotLocals.Count <= slot)
-            _slotLocals.Add(_il.DeclareLocal(typeof(int)));
-        return _slotLocals[slot];
+            _slotLocals.Add(IlVariable.Local(_il, typeof(int)));
+        return slot < 0 ? Slot(_depth, slot) : _slotLocals[slot];
     }
 
     /// <summary>Stores the virtual stack in the real one.</summary>
@@ -217,64 +148,16 @@ internal sealed partial class RegionCompiler
         for (int slot = 0; slot < stack.Count; slot++)
         {
             (SlotKind kind, int number) = stack.Slots[slot];
-            StackAddress(() => _il.Emit(OpCodes.Ldloc, _depth), slot);
-            switch (kind)
+            IlExpression value = kind switch
             {
-                case SlotKind.Value:
-                    _il.Emit(OpCodes.Ldloc, SlotLocal(slot));
-                    break;
-                case SlotKind.ReturnAddress:
-                    Number(number);
-                    break;
-                case SlotKind.OuterFrame:
-                    _il.Emit(OpCodes.Ldloc, _frame);
-                    _il.Emit(OpCodes.Conv_I4);
-                    break;
-                default:
-                    _il.Emit(OpCodes.Ldloc, _depth);
-                    _il.Emit(OpCodes.Conv_I4);
-                    Number(number);
-                    _il.Emit(OpCodes.Add);
-                    break;
-            }
-            _il.Emit(OpCodes.Stind_I4);
+                SlotKind.Value => InlinedSlot(slot),
+                SlotKind.ReturnAddress => number,
+                SlotKind.OuterFrame => _frame.ToInt32(),
+                _ => _depth.ToInt32() + number,
+            };
+            Assign(Slot(_depth, slot), value);
         }
-        _il.Emit(OpCodes.Ldloc, _depth);
-        _il.Emit(OpCodes.Ldc_I8, (long)stack.Frame);
-        _il.Emit(OpCodes.Add);
-        _il.Emit(OpCodes.Stloc, _frame);
+        Assign(_frame, _depth + (long)stack.Frame);
         ChangeDepth(stack.Count);
-    }
-
-    /// <summary>Branches to the label where the jump would not be taken.</summary>
-    private void WriteConditionOf(int compare, int jump, Label not, out FlagState taken)
-    {
-        bool wanted = _graph.FlowOf(jump) == Flow.JumpIf;
-        taken = wanted ? FlagState.Set : FlagState.Clear;
-        _current = compare;
-        if (compare != jump)
-        {
-            LoadCompared(compare);
-            _il.Emit(BranchUnless((Opcode)_graph[compare].Code, wanted), not);
-            return;
-        }
-        if (_flagState != FlagState.InLocal)
-            SetFlag(_flagState);
-        _il.Emit(OpCodes.Ldloc, _flag);
-        _il.Emit(wanted ? OpCodes.Brfalse : OpCodes.Brtrue, not);
-    }
-
-    private void ContinueAt(int index, int spent)
-    {
-        AddFuel(Shift(index) - Shift(_inlinedCall) - spent);
-        if (_flagState != FlagState.InLocal && _graph.IsFlagLive(index))
-            SetFlag(_flagState);
-        if (!_graph.IsInside(index))
-        {
-            _il.Emit(OpCodes.Br, ExitAt(index, CurrentScope, _flagState, charged: false));
-            return;
-        }
-        ChangeScope(CurrentScope, ScopeOf(index));
-        _il.Emit(OpCodes.Br, LabelOf(index));
     }
 }

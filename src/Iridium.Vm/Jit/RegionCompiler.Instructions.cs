@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Reflection.Emit;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Isa;
@@ -7,184 +8,139 @@ namespace Iridium.Vm.Jit;
 // One case per instruction: the same table as the interpreter's loop, in IL.
 internal sealed partial class RegionCompiler
 {
-    private const double Epsilon = 1.0 / (1L << 52);
+    // The current instruction, and the values of its first two registers.
+    private ref Decoded Word => ref _graph[_current];
+    private Opcode CurrentOpcode => (Opcode)Word.Code;
+    private IlExpression A => Register(Word.A);
+    private IlExpression B => Register(Word.B);
+    private IlExpression FloatA => Register(RegisterUse.FirstFloat + Word.A);
+    private IlExpression FloatB => Register(RegisterUse.FirstFloat + Word.B);
 
     /// <returns>The index after the emitted instructions.</returns>
     private int WriteInstruction(int index)
     {
         _current = index;
-        Flow flow = _graph.FlowOf(index);
-        _fallsThrough = Flows.FallsThrough(flow);
-        switch (flow)
+        switch (_graph.FlowOf(index))
         {
             case Flow.Straight or Flow.Guarded:
-                WriteStraight(index, ref _graph[index]);
+                WriteStraight();
                 break;
-            case Flow.Compare when _graph.IsFusedWithNext(index):
-                WriteFusedCompare(index);
-                return _graph.Next(_graph.Next(index));
-            case Flow.Compare:
-                WriteCompare(index);
+            case Flow.Compare when !_graph.IsFusedWithNext(index):
+                WriteCompare();
                 break;
-            case Flow.Jump or Flow.JumpIf or Flow.JumpIfNot or Flow.Loop:
-                WriteDirectJump(index, flow);
+            case Flow.Compare or Flow.JumpIf or Flow.JumpIfNot or Flow.Loop or Flow.RegisterJumpIf:
+                WriteConditionalJump();
                 break;
-            case Flow.Call or Flow.CallRegister:
-                WriteCall(index);
+            case Flow.Jump or Flow.RegisterJump:
+                WriteJump();
+                break;
+            case Flow.Call:
+                CheckStack();
+                WriteInlinedCall(index);
+                PushFrame();
+                GoTo(Word.Target, mayEndSlice: true);
+                break;
+            case Flow.CallRegister:
+                CheckStack();
+                WriteRegisterJump(arriving: PushFrame);
                 break;
             case Flow.Return:
-                WriteReturn(index);
-                break;
-            case Flow.RegisterJump:
-                WriteRegisterJump(index);
-                break;
-            case Flow.RegisterJumpIf:
-                Label not = _il.DefineLabel();
-                _il.Emit(OpCodes.Ldloc, _flag);
-                _il.Emit(OpCodes.Brfalse, not);
-                WriteRegisterJump(index);
-                _il.MarkLabel(not);
+                WriteReturn();
                 break;
             default:
                 _il.Emit(OpCodes.Br, Leave());
                 break;
         }
-        return _graph.Next(index);
+        return _graph.Next(_current);
     }
 
-    private void WriteStraight(int index, ref Decoded word)
+    private void WriteStraight()
     {
-        byte a = word.A;
-        byte b = word.B;
-        byte c = word.C;
-        int value = word.Value;
-        switch ((Opcode)word.Code)
+        switch (CurrentOpcode)
         {
-            // The guard has checked that the register already holds the constant.
-            case Opcode.Load or Opcode.Loadi32 or Opcode.Lui when _constants.Has(a):
-                break;
-            case Opcode.Load or Opcode.Loadi32:
-                Store(a, () => Number(value));
-                break;
-            case Opcode.Add or Opcode.Sub or Opcode.Inc or Opcode.Dec or Opcode.Addi when TryStep(ref word):
-                break;
-            case Opcode.Add:
-                Store(c, () => Binary(a, b, OpCodes.Add));
-                break;
-            case Opcode.Sub:
-                Store(c, () => Binary(a, b, OpCodes.Sub));
-                break;
-            case Opcode.Mul:
-                Store(c, () => Binary(a, b, OpCodes.Mul));
-                break;
-            case Opcode.And:
-                Store(c, () => Binary(a, b, OpCodes.And));
-                break;
-            case Opcode.Or:
-                Store(c, () => Binary(a, b, OpCodes.Or));
-                break;
-            case Opcode.Xor:
-                Store(c, () => Binary(a, b, OpCodes.Xor));
-                break;
-            case Opcode.Div or Opcode.Divu:
-                WriteDivide(a, b, c, signed: (Opcode)word.Code == Opcode.Div);
-                break;
             case Opcode.Nop:
-                break;
-            case Opcode.Inc:
-                Store(a, () => WithNumber(a, 1, OpCodes.Add));
-                break;
-            case Opcode.Dec:
-                Store(a, () => WithNumber(a, 1, OpCodes.Sub));
-                break;
-            case Opcode.Shl:
-                Store(a, () => WithNumber(a, value, OpCodes.Shl));
-                break;
-            case Opcode.Shr:
-                Store(a, () => WithNumber(a, value, OpCodes.Shr));
-                break;
-            case Opcode.Shru:
-                Store(a, () => WithNumber(a, value, OpCodes.Shr_Un));
-                break;
-            case Opcode.Addi:
-                Store(b, () => WithNumber(a, value, OpCodes.Add));
-                break;
-            case Opcode.Not:
-                Store(b, () =>
-                {
-                    LoadRegister(a);
-                    _il.Emit(OpCodes.Not);
-                });
-                break;
-            case Opcode.Mov:
-                Store(b, () => LoadRegister(a));
-                break;
-            case Opcode.Lui:
-                Store(a, () =>
-                {
-                    WithNumber(a, 16, OpCodes.Shl);
-                    Number(value);
-                    _il.Emit(OpCodes.Or);
-                });
-                break;
-            case Opcode.Shlr:
-                Store(c, () => Shift(a, b, OpCodes.Shl));
-                break;
-            case Opcode.Shrr:
-                Store(c, () => Shift(a, b, OpCodes.Shr));
-                break;
-            case Opcode.Mulh:
-                Store(c, () => HighProduct(a, b, OpCodes.Conv_I8, OpCodes.Shr));
-                break;
-            case Opcode.Mulhu:
-                Store(c, () => HighProduct(a, b, OpCodes.Conv_U8, OpCodes.Shr_Un));
-                break;
-            case Opcode.Rem:
-                Store(a, () => _il.Emit(OpCodes.Ldloc, _remainder));
-                break;
-            case Opcode.Sete:
-                if (_flagState != FlagState.InLocal)
-                    SetFlag(_flagState);
-                Store(a, () => _il.Emit(OpCodes.Ldloc, _flag));
-                break;
-            case Opcode.Heap:
-                Store(a, () =>
-                {
-                    _il.Emit(OpCodes.Ldarg_0);
-                    _il.Emit(OpCodes.Ldfld, MachineMembers.HeapLength);
-                });
+            case Opcode.Add or Opcode.Sub or Opcode.Inc or Opcode.Dec or Opcode.Addi when TryStep():
+            // The guard has checked that the register already holds the constant.
+            case Opcode.Load or Opcode.Loadi32 or Opcode.Lui when _constants.Has(Word.A):
                 break;
             case Opcode.Cloop:
-                Number(value);
-                _il.Emit(OpCodes.Stloc, _counter);
+                Assign(_counter, Word.Value);
                 break;
-            case >= Opcode.Loadf64
-            and <= Opcode.Divf64
-            or Opcode.Movf64
-            or Opcode.Constf64
-            or Opcode.Itof
-            or Opcode.Ftoi
-            or >= Opcode.Sqrtf64
-            and <= Opcode.Negf64:
-                WriteFloat(index, ref word);
+            case Opcode.Setm or Opcode.Stb or Opcode.Stw or Opcode.Stf:
+                Assign(GuardHeap(), CurrentOpcode == Opcode.Stf ? FloatB : B);
+                break;
+            case Opcode.Sts:
+                Assign(GuardSlot(), A);
+                break;
+            case Opcode.Push or Opcode.Pop or Opcode.Pushf or Opcode.Popf or Opcode.Enter or Opcode.Drop:
+                WriteStack();
                 break;
             default:
-                WriteMemory(index, ref word);
+                StoreResult(WriteResult());
                 break;
         }
     }
 
+    /// <summary>Emits the guards of an instruction that writes a register, and returns its result.</summary>
+    private IlExpression WriteResult() =>
+        CurrentOpcode switch
+        {
+            Opcode.Load or Opcode.Loadi32 => Word.Value,
+            Opcode.Lui => (A << 16).Apply(OpCodes.Or, Word.Value),
+            Opcode.Mov => A,
+            Opcode.Add => A + B,
+            Opcode.Addi => A + Word.Value,
+            Opcode.Inc => A + 1,
+            Opcode.Sub => A - B,
+            Opcode.Dec => A - 1,
+            Opcode.Mul => A * B,
+            Opcode.Mulh => ((A.ToInt64() * B.ToInt64()) >> 32).ToInt32(),
+            Opcode.Mulhu => ((A.ToUInt64() * B.ToUInt64()) >>> 32).ToInt32(),
+            Opcode.Div or Opcode.Divu => WriteDivide(signed: CurrentOpcode == Opcode.Div),
+            Opcode.Rem => _remainder,
+            Opcode.And => A & B,
+            Opcode.Or => A.Apply(OpCodes.Or, B),
+            Opcode.Xor => A.Apply(OpCodes.Xor, B),
+            Opcode.Not => A.Apply(OpCodes.Not),
+            Opcode.Shl => A << Word.Value,
+            Opcode.Shr => A >> Word.Value,
+            Opcode.Shru => A >>> Word.Value,
+            Opcode.Shlr => A << (B & 31),
+            Opcode.Shrr => A >> (B & 31),
+            Opcode.Sete when _knownFlag is { } isSet => isSet ? 1 : 0,
+            Opcode.Sete => _flag,
+            Opcode.Loadf64 => (double)Word.Value,
+            Opcode.Constf64 => _graph.Constant(Word.Target),
+            Opcode.Movf64 => FloatA,
+            Opcode.Addf64 => FloatA + FloatB,
+            Opcode.Subf64 => FloatA - FloatB,
+            Opcode.Mulf64 => FloatA * FloatB,
+            Opcode.Divf64 => FloatA.Apply(OpCodes.Div, FloatB),
+            Opcode.Negf64 => FloatA.Apply(OpCodes.Neg),
+            Opcode.Sqrtf64 => FloatA.Apply(MachineMembers.Sqrt),
+            Opcode.Floorf64 => FloatA.Apply(MachineMembers.Floor),
+            Opcode.Itof => A.Apply(OpCodes.Conv_R8),
+            Opcode.Ftoi => FloatA.ToInt32(),
+            Opcode.Heap => MachineMembers.HeapLength,
+            Opcode.Loadm or Opcode.Ldb or Opcode.Ldw or Opcode.Ldf => GuardHeap(),
+            Opcode.Ldrb => GuardData(sizeof(byte)),
+            Opcode.Ldrw => GuardData(sizeof(int)),
+            Opcode.Ldrf => GuardData(sizeof(double)),
+            Opcode.Lds => GuardSlot(),
+            _ => throw new UnreachableException($"{CurrentOpcode} has no IL"),
+        };
+
     /// <summary>Adds a known number to a register later, once for all unrolled iterations.</summary>
-    private bool TryStep(ref Decoded word)
+    private bool TryStep()
     {
-        byte a = word.A;
-        byte b = word.B;
-        byte c = word.C;
-        return (Opcode)word.Code switch
+        byte a = Word.A;
+        byte b = Word.B;
+        byte c = Word.C;
+        return CurrentOpcode switch
         {
             Opcode.Inc => TryDefer(a, 1),
             Opcode.Dec => TryDefer(a, -1),
-            Opcode.Addi when a == b => TryDefer(a, word.Value),
+            Opcode.Addi when a == b => TryDefer(a, Word.Value),
             Opcode.Add when a == c && _constants.Has(b) => TryDefer(c, _constants[b]),
             Opcode.Add when b == c && _constants.Has(a) => TryDefer(c, _constants[a]),
             Opcode.Sub when a == c && _constants.Has(b) => TryDefer(c, unchecked(-_constants[b])),
@@ -193,187 +149,26 @@ internal sealed partial class RegionCompiler
         };
     }
 
-    private void WriteFloat(int index, ref Decoded word)
-    {
-        byte a = word.A;
-        byte b = word.B;
-        byte c = word.C;
-        int value = word.Value;
-        switch ((Opcode)word.Code)
-        {
-            case Opcode.Loadf64:
-                StoreFloat(a, () => _il.Emit(OpCodes.Ldc_R8, (double)value));
-                break;
-            case Opcode.Constf64:
-                double constant = _graph.Constant(word.Target);
-                StoreFloat(a, () => _il.Emit(OpCodes.Ldc_R8, constant));
-                break;
-            case Opcode.Addf64:
-                StoreFloat(c, () => BinaryFloat(a, b, OpCodes.Add));
-                break;
-            case Opcode.Subf64:
-                StoreFloat(c, () => BinaryFloat(a, b, OpCodes.Sub));
-                break;
-            case Opcode.Mulf64:
-                StoreFloat(c, () => BinaryFloat(a, b, OpCodes.Mul));
-                break;
-            case Opcode.Divf64:
-                StoreFloat(c, () => BinaryFloat(a, b, OpCodes.Div));
-                break;
-            case Opcode.Movf64:
-                StoreFloat(b, () => LoadFloat(a));
-                break;
-            case Opcode.Itof:
-                StoreFloat(b, () =>
-                {
-                    LoadRegister(a);
-                    _il.Emit(OpCodes.Conv_R8);
-                });
-                break;
-            case Opcode.Ftoi:
-                Store(b, () =>
-                {
-                    LoadFloat(a);
-                    _il.Emit(OpCodes.Conv_I4);
-                });
-                break;
-            case Opcode.Sqrtf64:
-                StoreFloat(b, () =>
-                {
-                    LoadFloat(a);
-                    _il.Emit(OpCodes.Call, MachineMembers.Sqrt);
-                });
-                break;
-            case Opcode.Floorf64:
-                StoreFloat(b, () =>
-                {
-                    LoadFloat(a);
-                    _il.Emit(OpCodes.Call, MachineMembers.Floor);
-                });
-                break;
-            case Opcode.Negf64:
-                StoreFloat(b, () =>
-                {
-                    LoadFloat(a);
-                    _il.Emit(OpCodes.Neg);
-                });
-                break;
-            default:
-                throw new System.Diagnostics.UnreachableException($"{(Opcode)word.Code} at {index}");
-        }
-    }
-
-    private void WriteMemory(int index, ref Decoded word)
-    {
-        byte a = word.A;
-        byte b = word.B;
-        int value = word.Value;
-        switch ((Opcode)word.Code)
-        {
-            case Opcode.Loadm or Opcode.Ldw:
-                HeapGuard(a, value, 4);
-                Store(b, () =>
-                {
-                    HeapAddress();
-                    Load(OpCodes.Ldind_I4);
-                });
-                break;
-            case Opcode.Setm or Opcode.Stw:
-                HeapGuard(a, value, 4);
-                HeapAddress();
-                LoadRegister(b);
-                EmitStore(OpCodes.Stind_I4);
-                break;
-            case Opcode.Ldb:
-                HeapGuard(a, value, 1);
-                Store(b, () =>
-                {
-                    HeapAddress();
-                    _il.Emit(OpCodes.Ldind_U1);
-                });
-                break;
-            case Opcode.Stb:
-                HeapGuard(a, value, 1);
-                HeapAddress();
-                LoadRegister(b);
-                _il.Emit(OpCodes.Stind_I1);
-                break;
-            case Opcode.Ldf:
-                HeapGuard(a, value, 8);
-                StoreFloat(b, () =>
-                {
-                    HeapAddress();
-                    Load(OpCodes.Ldind_R8);
-                });
-                break;
-            case Opcode.Stf:
-                HeapGuard(a, value, 8);
-                HeapAddress();
-                LoadFloat(b);
-                EmitStore(OpCodes.Stind_R8);
-                break;
-            case Opcode.Ldrb:
-                DataGuard(a, value, 1);
-                Store(b, () =>
-                {
-                    DataAddress();
-                    _il.Emit(OpCodes.Ldind_U1);
-                });
-                break;
-            case Opcode.Ldrw:
-                DataGuard(a, value, 4);
-                Store(b, () =>
-                {
-                    DataAddress();
-                    Load(OpCodes.Ldind_I4);
-                });
-                break;
-            case Opcode.Ldrf:
-                DataGuard(a, value, 8);
-                StoreFloat(b, () =>
-                {
-                    DataAddress();
-                    Load(OpCodes.Ldind_R8);
-                });
-                break;
-            default:
-                WriteStack(index);
-                break;
-        }
-    }
-
     /// <summary>Division by zero and overflow exit to the interpreter, which reports the fault.</summary>
-    private void WriteDivide(byte a, byte b, byte c, bool signed)
+    private IlVariable WriteDivide(bool signed)
     {
-        LoadRegister(b);
-        _il.Emit(OpCodes.Brfalse, Leave());
+        Branch(B, OpCodes.Brfalse, Leave());
         if (signed)
         {
             Label safe = _il.DefineLabel();
-            LoadRegister(b);
-            _il.Emit(OpCodes.Ldc_I4_M1);
-            _il.Emit(OpCodes.Bne_Un, safe);
-            LoadRegister(a);
-            _il.Emit(OpCodes.Ldc_I4, int.MinValue);
-            _il.Emit(OpCodes.Beq, Leave());
+            Branch(B, OpCodes.Bne_Un, -1, safe);
+            Branch(A, OpCodes.Beq, int.MinValue, Leave());
             _il.MarkLabel(safe);
         }
-        Binary(a, b, signed ? OpCodes.Div : OpCodes.Div_Un);
-        _il.Emit(OpCodes.Stloc, _quotient);
-        LoadRegister(a);
-        _il.Emit(OpCodes.Ldloc, _quotient);
-        LoadRegister(b);
-        _il.Emit(OpCodes.Mul);
-        _il.Emit(OpCodes.Sub);
-        _il.Emit(OpCodes.Stloc, _remainder);
-        Store(c, () => _il.Emit(OpCodes.Ldloc, _quotient));
+        Assign(_quotient, A.Apply(signed ? OpCodes.Div : OpCodes.Div_Un, B));
+        Assign(_remainder, A - _quotient * B);
+        return _quotient;
     }
 
     /// <summary>A compare whose flag is not used by the next instruction.</summary>
-    private void WriteCompare(int index)
+    private void WriteCompare()
     {
-        LoadCompared(index);
-        (OpCode compare, bool negated) = (Opcode)_graph[index].Code switch
+        (OpCode compare, bool negated) = CurrentOpcode switch
         {
             Opcode.Eq => (OpCodes.Ceq, false),
             Opcode.Neq => (OpCodes.Ceq, true),
@@ -386,222 +181,59 @@ internal sealed partial class RegionCompiler
             Opcode.Ltu => (OpCodes.Clt_Un, false),
             _ => (OpCodes.Cgt_Un, false),
         };
-        _il.Emit(compare);
-        if (negated)
-        {
-            _il.Emit(OpCodes.Ldc_I4_0);
-            _il.Emit(OpCodes.Ceq);
-        }
-        _il.Emit(OpCodes.Stloc, _flag);
-        _flagState = FlagState.InLocal;
+        (IlExpression left, IlExpression right) = ComparedOperands();
+        IlExpression result = left.Apply(compare, right);
+        Assign(_flag, negated ? result.Apply(OpCodes.Ceq, 0) : result);
+        _knownFlag = null;
     }
 
-    /// <summary>Loads the two operands of a compare.</summary>
-    private void LoadCompared(int index)
-    {
-        ref Decoded word = ref _graph[index];
-        switch ((Opcode)word.Code)
+    /// <summary>Returns the two operands of a compare.</summary>
+    private (IlExpression Left, IlExpression Right) ComparedOperands() =>
+        CurrentOpcode switch
         {
-            case Opcode.Eqf64 or Opcode.Neqf64:
-                BinaryFloat(word.A, word.B, OpCodes.Sub);
-                _il.Emit(OpCodes.Call, MachineMembers.Abs);
-                _il.Emit(OpCodes.Ldc_R8, Epsilon);
-                break;
-            case >= Opcode.Gtf64 and <= Opcode.Ltef64:
-                LoadFloat(word.A);
-                LoadFloat(word.B);
-                break;
-            default:
-                LoadRegister(word.A);
-                LoadRegister(word.B);
-                break;
-        }
-    }
+            Opcode.Eqf64 or Opcode.Neqf64 => ((FloatA - FloatB).Apply(MachineMembers.Abs), Interpreter.Epsilon),
+            >= Opcode.Gtf64 and <= Opcode.Ltef64 => (FloatA, FloatB),
+            _ => (A, B),
+        };
 
-    private void LoadRegister(byte register)
+    private IlExpression Register(int register)
     {
         if (_constants.Has(register))
-        {
-            Number(_constants[register]);
-            return;
-        }
+            return _constants[register];
         if (register == _elimination?.Address)
-        {
-            LoadHeapAddress();
-            _il.Emit(OpCodes.Conv_I4);
-            return;
-        }
-        if (CurrentScope?.Locals[register] is { } local)
-        {
-            _il.Emit(OpCodes.Ldloc, local);
-            if (!_deferred.Steps.TryGetValue(register, out int step))
-                return;
-            Number(step);
-            _il.Emit(OpCodes.Add);
-            return;
-        }
-        RegisterAddress(register);
-        _il.Emit(OpCodes.Ldind_I4);
+            return HeapAddress.ToInt32();
+        return LocalOf(register)?.Offset(_deferred.StepOf(register)) ?? InMachine(register);
     }
 
-    private void LoadFloat(byte register)
-    {
-        if (CurrentScope?.FloatLocals[register] is { } local)
-        {
-            _il.Emit(OpCodes.Ldloc, local);
-            return;
-        }
-        FloatAddress(register);
-        _il.Emit(OpCodes.Ldind_R8);
-    }
+    private void StoreResult(IlExpression value) =>
+        Store(RegisterUse.In(RegisterUse.Of(in Word).Writes).Single(), value);
 
-    private void Store(byte register, Action value)
+    private void Store(int register, IlExpression value)
     {
-        if (CurrentScope?.Locals[register] is { } local)
-        {
-            value();
-            _il.Emit(OpCodes.Stloc, local);
-            if (_deferred.Steps.ContainsKey(register))
-                _deferred = _deferred with { Steps = _deferred.Steps.Remove(register) };
-            return;
-        }
-        RegisterAddress(register);
-        value();
-        _il.Emit(OpCodes.Stind_I4);
-    }
-
-    private void StoreFloat(byte register, Action value)
-    {
-        if (CurrentScope?.FloatLocals[register] is { } local)
-        {
-            value();
-            _il.Emit(OpCodes.Stloc, local);
-            return;
-        }
-        FloatAddress(register);
-        value();
-        _il.Emit(OpCodes.Stind_R8);
-    }
-
-    private void Number(int value) => _il.Emit(OpCodes.Ldc_I4, value);
-
-    private void Binary(byte a, byte b, OpCode operation)
-    {
-        LoadRegister(a);
-        LoadRegister(b);
-        _il.Emit(operation);
-    }
-
-    private void BinaryFloat(byte a, byte b, OpCode operation)
-    {
-        LoadFloat(a);
-        LoadFloat(b);
-        _il.Emit(operation);
-    }
-
-    private void WithNumber(byte register, int number, OpCode operation)
-    {
-        LoadRegister(register);
-        Number(number);
-        _il.Emit(operation);
-    }
-
-    private void Shift(byte a, byte b, OpCode operation)
-    {
-        LoadRegister(a);
-        LoadRegister(b);
-        Number(31);
-        _il.Emit(OpCodes.And);
-        _il.Emit(operation);
-    }
-
-    private void HighProduct(byte a, byte b, OpCode widen, OpCode shift)
-    {
-        LoadRegister(a);
-        _il.Emit(widen);
-        LoadRegister(b);
-        _il.Emit(widen);
-        _il.Emit(OpCodes.Mul);
-        Number(32);
-        _il.Emit(shift);
-        _il.Emit(OpCodes.Conv_I4);
-    }
-
-    private void Load(OpCode load)
-    {
-        _il.Emit(OpCodes.Unaligned, (byte)1);
-        _il.Emit(load);
-    }
-
-    private void EmitStore(OpCode save)
-    {
-        _il.Emit(OpCodes.Unaligned, (byte)1);
-        _il.Emit(save);
-    }
-
-    private void AddressOf(byte register, int offset)
-    {
-        LoadRegister(register);
-        if (offset == 0)
-            return;
-        Number(offset);
-        _il.Emit(OpCodes.Add);
+        Assign(LocalOf(register) ?? InMachine(register), value);
+        _deferred = _deferred.WithoutStep(register);
     }
 
     /// <summary>
     /// Exits if the access is beyond the allocated heap. The interpreter then allocates it or faults.
     /// </summary>
-    private void HeapGuard(byte register, int offset, int bytes)
+    /// <returns>The accessed memory.</returns>
+    private IlVariable GuardHeap()
     {
-        if (_elimination is not null)
-        {
-            LoadHeapAddress();
-            _il.Emit(OpCodes.Ldc_I8, (long)offset);
-            _il.Emit(OpCodes.Add);
-            _il.Emit(OpCodes.Stloc, _place);
-            return;
-        }
-        AddressOf(register, offset);
-        _il.Emit(OpCodes.Conv_U8);
-        _il.Emit(OpCodes.Stloc, _place);
-        _il.Emit(OpCodes.Ldloc, _place);
-        if (bytes != sizeof(int))
-        {
-            _il.Emit(OpCodes.Ldc_I8, (long)bytes - sizeof(int));
-            _il.Emit(OpCodes.Add);
-        }
-        _il.Emit(OpCodes.Ldloc, _heapTop);
-        _il.Emit(OpCodes.Bgt, Leave());
+        int bytes = BoundsCheckElimination.BytesOf(CurrentOpcode);
+        Assign(_memoryAddress, _elimination is null ? A.Offset(Word.Value).ToUInt64() : HeapAddress + (long)Word.Value);
+        if (_elimination is null)
+            Branch(_memoryAddress + ((long)bytes - sizeof(int)), OpCodes.Bgt, _heapTop, Leave());
+        return Memory(_heap, bytes);
     }
 
-    private void HeapAddress()
+    private IlVariable GuardData(int bytes)
     {
-        _il.Emit(OpCodes.Ldloc, _heap);
-        _il.Emit(OpCodes.Ldloc, _place);
-        _il.Emit(OpCodes.Conv_I);
-        _il.Emit(OpCodes.Add);
+        Assign(_memoryAddress, A.Offset(Word.Value).ToUInt64());
+        Branch(_memoryAddress, OpCodes.Bgt, _data.Apply(OpCodes.Ldlen).ToInt64() - (long)bytes, Leave());
+        return Memory(_data.Apply(MachineMembers.FirstByte), bytes);
     }
 
-    private void DataGuard(byte register, int offset, int bytes)
-    {
-        AddressOf(register, offset);
-        _il.Emit(OpCodes.Conv_U8);
-        _il.Emit(OpCodes.Stloc, _place);
-        _il.Emit(OpCodes.Ldloc, _place);
-        _il.Emit(OpCodes.Ldloc, _data);
-        _il.Emit(OpCodes.Ldlen);
-        _il.Emit(OpCodes.Conv_I8);
-        _il.Emit(OpCodes.Ldc_I8, (long)bytes);
-        _il.Emit(OpCodes.Sub);
-        _il.Emit(OpCodes.Bgt, Leave());
-    }
-
-    private void DataAddress()
-    {
-        _il.Emit(OpCodes.Ldloc, _data);
-        _il.Emit(OpCodes.Call, MachineMembers.FirstByte);
-        _il.Emit(OpCodes.Ldloc, _place);
-        _il.Emit(OpCodes.Conv_I);
-        _il.Emit(OpCodes.Add);
-    }
+    private IlVariable Memory(IlExpression start, int bytes) =>
+        IlVariable.At(start + _memoryAddress.Apply(OpCodes.Conv_I), bytes, isAligned: bytes == 1);
 }

@@ -1,4 +1,5 @@
 using System.Reflection.Emit;
+using Iridium.Vm.Execution;
 using Iridium.Vm.Isa;
 
 namespace Iridium.Vm.Jit;
@@ -19,177 +20,101 @@ internal sealed partial class RegionCompiler
     private int _room;
 
     /// <summary>Exits unless every push and pop in the rest of the block is in bounds.</summary>
-    private void CheckStack(int index)
+    private void CheckStack()
     {
         if (_stackChecked)
             return;
         _stackChecked = true;
-        (int grown, int dipped) = StackNeeds(index);
-        _room = grown > 0 ? Math.Max(grown, SlotsRequested) : 0;
-        if (dipped > 0)
-        {
-            _il.Emit(OpCodes.Ldloc, _depth);
-            _il.Emit(OpCodes.Ldc_I8, (long)dipped);
-            _il.Emit(OpCodes.Blt, Leave());
-        }
-        if (grown <= 0)
-            return;
-        _il.Emit(OpCodes.Ldloc, _depth);
-        _il.Emit(OpCodes.Ldloc, _stackRoom);
-        if (grown > SlotsRequested)
-        {
-            _il.Emit(OpCodes.Ldc_I8, (long)grown - SlotsRequested);
-            _il.Emit(OpCodes.Sub);
-        }
-        _il.Emit(OpCodes.Bgt, Leave());
+        (int above, int below) = StackNeeds();
+        _room = above > 0 ? Math.Max(above, SlotsRequested) : 0;
+        BranchUnlessStack(_room, below, Leave());
+    }
+
+    /// <summary>Branches unless that many slots exist above and below the depth.</summary>
+    private void BranchUnlessStack(long above, long below, Label otherwise)
+    {
+        if (below > 0)
+            Branch(_depth, OpCodes.Blt, below, otherwise);
+        if (above > 0)
+            Branch(_depth, OpCodes.Bgt, _stackRoom - (above - SlotsRequested), otherwise);
     }
 
     /// <returns>
     /// The maximum number of slots above and below the current depth that the rest of the block accesses.
     /// </returns>
-    private (int Grown, int SlotsBelow) StackNeeds(int index)
+    private (int Above, int Below) StackNeeds()
     {
         int depth = 0;
-        int grown = 0;
-        int dipped = 0;
-        for (int at = index; _graph.IsInside(at) && (at == index || !_graph.IsLeader(at)); at = _graph.Next(at))
+        int above = 0;
+        int below = 0;
+        foreach (int index in _graph.RestOfBlock(_current))
         {
-            int value = _graph[at].Value;
-            depth += (Opcode)_graph[at].Code switch
-            {
-                Opcode.Push => 1,
-                Opcode.Pop => -1,
-                Opcode.Pushf or Opcode.Call or Opcode.Callr => 2,
-                Opcode.Popf => -2,
-                Opcode.Enter => value,
-                Opcode.Drop => -value,
-                _ => 0,
-            };
-            grown = Math.Max(grown, depth);
-            dipped = Math.Max(dipped, -depth);
-            if (Flows.EndsBlock(_graph.FlowOf(at)))
-                break;
+            depth += SlotsPushedBy(in _graph[index]);
+            above = Math.Max(above, depth);
+            below = Math.Max(below, -depth);
         }
-        return (grown, dipped);
+        return (above, below);
     }
 
-    private void WriteStack(int index)
+    private static int SlotsPushedBy(in Decoded word) =>
+        (Opcode)word.Code switch
+        {
+            Opcode.Push => 1,
+            Opcode.Pop => -1,
+            Opcode.Pushf or Opcode.Call or Opcode.Callr => 2,
+            Opcode.Popf => -2,
+            Opcode.Enter => word.Value,
+            Opcode.Drop => -word.Value,
+            _ => 0,
+        };
+
+    private void WriteStack()
     {
-        byte a = _graph[index].A;
-        int value = _graph[index].Value;
-        var opcode = (Opcode)_graph[index].Code;
-        if (opcode is not (Opcode.Lds or Opcode.Sts))
-            CheckStack(index);
-        switch (opcode)
+        CheckStack();
+        bool isFloat = CurrentOpcode is Opcode.Pushf or Opcode.Popf;
+        IlVariable top = isFloat ? IlVariable.At(SlotAddress(_depth), sizeof(double), isAligned: false) : Slot(_depth);
+        if (CurrentOpcode is Opcode.Push or Opcode.Pushf)
+            Assign(top, isFloat ? FloatA : A);
+        if (CurrentOpcode is Opcode.Enter)
         {
-            case Opcode.Push:
-                StackAddress(() => _il.Emit(OpCodes.Ldloc, _depth));
-                LoadRegister(a);
-                _il.Emit(OpCodes.Stind_I4);
-                ChangeDepth(1);
-                break;
-            case Opcode.Pop:
-                ChangeDepth(-1);
-                Store(a, () =>
-                {
-                    StackAddress(() => _il.Emit(OpCodes.Ldloc, _depth));
-                    _il.Emit(OpCodes.Ldind_I4);
-                });
-                break;
-            case Opcode.Pushf:
-                StackAddress(() => _il.Emit(OpCodes.Ldloc, _depth));
-                LoadFloat(a);
-                EmitStore(OpCodes.Stind_R8);
-                ChangeDepth(2);
-                break;
-            case Opcode.Popf:
-                ChangeDepth(-2);
-                StoreFloat(a, () =>
-                {
-                    StackAddress(() => _il.Emit(OpCodes.Ldloc, _depth));
-                    Load(OpCodes.Ldind_R8);
-                });
-                break;
-            case Opcode.Lds:
-                SlotGuard(value);
-                Store(a, () =>
-                {
-                    StackAddress(() => _il.Emit(OpCodes.Ldloc, _slot));
-                    _il.Emit(OpCodes.Ldind_I4);
-                });
-                break;
-            case Opcode.Sts:
-                SlotGuard(value);
-                StackAddress(() => _il.Emit(OpCodes.Ldloc, _slot));
-                LoadRegister(a);
-                _il.Emit(OpCodes.Stind_I4);
-                break;
-            case Opcode.Enter:
-                StackAddress(() => _il.Emit(OpCodes.Ldloc, _depth));
-                _il.Emit(OpCodes.Ldc_I4_0);
-                Number(value * sizeof(int));
-                _il.Emit(OpCodes.Unaligned, (byte)4);
-                _il.Emit(OpCodes.Initblk);
-                ChangeDepth(value);
-                break;
-            case Opcode.Drop:
-                ChangeDepth(-value);
-                break;
-            default:
-                throw new System.Diagnostics.UnreachableException($"{opcode} has no IL");
+            SlotAddress(_depth).Emit(_il);
+            _il.Emit(OpCodes.Ldc_I4_0);
+            _il.Emit(OpCodes.Ldc_I4, Word.Value * sizeof(int));
+            _il.Emit(OpCodes.Unaligned, (byte)sizeof(int));
+            _il.Emit(OpCodes.Initblk);
         }
+        ChangeDepth(SlotsPushedBy(in Word));
+        if (CurrentOpcode is Opcode.Pop or Opcode.Popf)
+            StoreResult(top);
     }
 
-    private void SlotGuard(int slot)
+    /// <summary>Exits unless the slot of LDS or STS is in use, and returns it.</summary>
+    private IlVariable GuardSlot()
     {
         // 32 bits wrap here as they do in the interpreter; a negative slot is a large one when unsigned.
-        _il.Emit(OpCodes.Ldloc, _frame);
-        _il.Emit(OpCodes.Conv_I4);
-        Number(slot);
-        _il.Emit(OpCodes.Add);
-        _il.Emit(OpCodes.Conv_U8);
-        _il.Emit(OpCodes.Stloc, _slot);
-        _il.Emit(OpCodes.Ldloc, _slot);
-        _il.Emit(OpCodes.Ldloc, _depth);
-        _il.Emit(OpCodes.Bge_Un, Leave());
+        Assign(_slot, (_frame.ToInt32() + Word.Value).ToUInt64());
+        Branch(_slot, OpCodes.Bge_Un, _depth, Leave());
+        return Slot(_slot);
     }
 
     /// <summary>Pushes the two slots of a call, for which there is room. The new frame starts above them.</summary>
-    private void PushFrame(int call)
+    private void PushFrame()
     {
-        StackAddress(() => _il.Emit(OpCodes.Ldloc, _depth));
-        _il.Emit(OpCodes.Ldc_I4, _graph.AddressOf(call + 1));
-        _il.Emit(OpCodes.Stind_I4);
-        StackAddress(() => _il.Emit(OpCodes.Ldloc, _depth), 1);
-        _il.Emit(OpCodes.Ldloc, _frame);
-        _il.Emit(OpCodes.Conv_I4);
-        _il.Emit(OpCodes.Stind_I4);
+        Assign(Slot(_depth), _graph.AddressOf(_current + 1));
+        Assign(Slot(_depth, 1), _frame.ToInt32());
         ChangeDepth(2);
-        _il.Emit(OpCodes.Ldloc, _depth);
-        _il.Emit(OpCodes.Stloc, _frame);
+        Assign(_frame, _depth);
     }
 
     private void ChangeDepth(int slots)
     {
         _room -= slots;
-        _il.Emit(OpCodes.Ldloc, _depth);
-        _il.Emit(OpCodes.Ldc_I8, (long)slots);
-        _il.Emit(OpCodes.Add);
-        _il.Emit(OpCodes.Stloc, _depth);
+        Assign(_depth, _depth + (long)slots);
     }
 
-    /// <summary>Loads the address of a slot, given its emitted index plus a constant.</summary>
-    private void StackAddress(Action slot, int more = 0)
-    {
-        _il.Emit(OpCodes.Ldloc, _stack);
-        slot();
-        _il.Emit(OpCodes.Ldc_I8, (long)sizeof(int));
-        _il.Emit(OpCodes.Mul);
-        _il.Emit(OpCodes.Conv_I);
-        _il.Emit(OpCodes.Add);
-        if (more == 0)
-            return;
-        _il.Emit(OpCodes.Ldc_I4, more * sizeof(int));
-        _il.Emit(OpCodes.Add);
-    }
+    /// <summary>Returns the slot at an index plus a constant.</summary>
+    private IlVariable Slot(IlExpression index, int offset = 0) =>
+        IlVariable.At(SlotAddress(index).Offset(offset * sizeof(int)), sizeof(int));
+
+    private IlExpression SlotAddress(IlExpression index) => _stack + (index * (long)sizeof(int)).Apply(OpCodes.Conv_I);
 }

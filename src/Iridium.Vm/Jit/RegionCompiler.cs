@@ -5,135 +5,87 @@ using Iridium.Vm.Isa;
 
 namespace Iridium.Vm.Jit;
 
-/// <summary>What is known about the flag at compile time: it is in its local, or its value is constant.</summary>
-internal enum FlagState
-{
-    InLocal,
-    Clear,
-    Set,
-}
-
 /// <summary>
 /// Compiles one region to IL, with blocks in code order. For anything that compiled code does not handle (a fault, a
 /// print, a lack of room), it stores the whole state and exits before the instruction, and the interpreter executes it.
 /// Compiled code therefore never decides what is a fault.
 /// </summary>
-internal sealed partial class RegionCompiler
+internal sealed partial class RegionCompiler(
+    RegionGraph graph,
+    ILGenerator il,
+    SpeculatedConstants constants,
+    bool checksFuel
+)
 {
     private readonly record struct Exit(
         int Index,
         RegisterCachingScope? Scope,
-        FlagState Flag,
-        bool Charged,
+        bool? Flag,
+        bool MayEndSlice,
         Deferred Deferred,
         VirtualStack Stack
     );
 
-    private readonly RegionGraph _graph;
-    private readonly RegisterCachingScope?[] _scopes;
-    private readonly ILGenerator _il;
-    private readonly Label[] _labels;
-    private readonly Dictionary<Exit, Label> _exits = [];
-    private readonly List<int> _entries = [];
-    private readonly LocalBuilder _flag;
-    private readonly LocalBuilder _exitIndex;
-    private readonly LocalBuilder _depth;
-    private readonly LocalBuilder _frame;
-    private readonly LocalBuilder _slot;
-    private readonly LocalBuilder _stack;
-    private readonly LocalBuilder _stackRoom;
-    private readonly LocalBuilder _counter;
-    private readonly LocalBuilder _remainder;
-    private readonly LocalBuilder _heap;
-    private readonly LocalBuilder _heapTop;
-    private readonly LocalBuilder _data;
-    private readonly LocalBuilder _address;
-    private readonly LocalBuilder _place;
-    private readonly SpeculatedConstants _constants;
-    private readonly LocalBuilder _quotient;
-    private readonly Label _epilogue;
-    private readonly bool _usesStack;
-    private readonly bool _usesFrame;
-    private readonly bool _usesHeap;
-    private readonly bool _usesCounter;
-    private readonly bool _usesRemainder;
-    private readonly bool _usesData;
-    private readonly bool _checksFuel;
+    // The arguments of RegionCode that follow the machine.
+    private static readonly IlVariable IntegerFile = IlVariable.Argument(1);
+    private static readonly IlVariable FloatFile = IlVariable.Argument(2);
+    private static readonly IlVariable Fuel = IlVariable.Argument(3);
+    private static readonly IlVariable EntryNumber = IlVariable.Argument(4);
 
-    private RegionCompiler(RegionGraph graph, ILGenerator il, bool checksFuel, SpeculatedConstants constants)
-    {
-        _constants = constants;
-        _checksFuel = checksFuel;
-        _graph = graph;
-        _il = il;
-        _scopes = RegisterCachingScopes.Choose(graph, constants);
-        _labels = new Label[graph.End - graph.Start];
-        for (int index = graph.Start; index < graph.End; index++)
-        {
-            if (graph.IsLeader(index))
-                _labels[index - graph.Start] = il.DefineLabel();
-            if (graph.IsEntry(index))
-                _entries.Add(index);
-        }
-        _flag = il.DeclareLocal(typeof(int));
-        _exitIndex = il.DeclareLocal(typeof(int));
-        // Counts of slots are 64 bits wide here, so that an address is one instruction and needs no widening.
-        _depth = il.DeclareLocal(typeof(long));
-        _frame = il.DeclareLocal(typeof(long));
-        _slot = il.DeclareLocal(typeof(long));
-        _stack = il.DeclareLocal(typeof(int).MakeByRefType());
-        _stackRoom = il.DeclareLocal(typeof(long));
-        _counter = il.DeclareLocal(typeof(int));
-        _remainder = il.DeclareLocal(typeof(int));
-        _heap = il.DeclareLocal(typeof(byte).MakeByRefType());
-        _heapTop = il.DeclareLocal(typeof(long));
-        _data = il.DeclareLocal(typeof(byte[]));
-        _address = il.DeclareLocal(typeof(int));
-        _place = il.DeclareLocal(typeof(long));
-        _quotient = il.DeclareLocal(typeof(int));
-        _epilogue = il.DefineLabel();
-        var opcodes = new HashSet<Opcode>();
-        for (int index = graph.Start; index < graph.End; index = graph.Next(index))
-            opcodes.Add((Opcode)graph[index].Code);
-        _usesFrame = opcodes.Overlaps([Opcode.Call, Opcode.Callr, Opcode.Ret, Opcode.Retn, Opcode.Lds, Opcode.Sts]);
-        _usesStack =
-            _usesFrame
-            || opcodes.Overlaps([Opcode.Push, Opcode.Pop, Opcode.Enter, Opcode.Drop, Opcode.Pushf, Opcode.Popf]);
-        _usesHeap = opcodes.Overlaps([
-            Opcode.Loadm,
-            Opcode.Setm,
-            Opcode.Ldb,
-            Opcode.Stb,
-            Opcode.Ldw,
-            Opcode.Stw,
-            Opcode.Ldf,
-            Opcode.Stf,
-        ]);
-        _usesData = opcodes.Overlaps([Opcode.Ldrb, Opcode.Ldrw, Opcode.Ldrf]);
-        _usesCounter = opcodes.Overlaps([Opcode.Cloop, Opcode.Loop, (Opcode)Operation.LoopAhead]);
-        _usesRemainder = opcodes.Overlaps([Opcode.Div, Opcode.Divu, Opcode.Rem]);
-    }
+    private readonly RegionGraph _graph = graph;
+    private readonly ILGenerator _il = il;
+    private readonly SpeculatedConstants _constants = constants;
+    private readonly RegisterCachingScope?[] _scopes = new RegisterCachingScopes(graph, constants).Choose();
+    private readonly Dictionary<int, Label> _blocks = graph.Leaders.ToDictionary(index => index, _ => il.DefineLabel());
+    private readonly int[] _entries = [.. graph.Leaders.Where(graph.IsEntry)];
+    private readonly Dictionary<Exit, Label> _exits = [];
+
+    /// <summary>The fields of the machine that the prologue has copied to locals, and the epilogue stores.</summary>
+    private readonly List<(IlVariable Field, IlExpression Value)> _cachedFields = [];
+
+    private readonly IlVariable _flag = IlVariable.Local(il, typeof(int));
+    private readonly IlVariable _exitIndex = IlVariable.Local(il, typeof(int));
+
+    // Counts of slots are 64 bits wide here, so that an address is one instruction and needs no widening.
+    private readonly IlVariable _depth = IlVariable.Local(il, typeof(long));
+    private readonly IlVariable _frame = IlVariable.Local(il, typeof(long));
+    private readonly IlVariable _slot = IlVariable.Local(il, typeof(long));
+    private readonly IlVariable _stack = IlVariable.Local(il, typeof(int).MakeByRefType());
+    private readonly IlVariable _stackRoom = IlVariable.Local(il, typeof(long));
+    private readonly IlVariable _counter = IlVariable.Local(il, typeof(int));
+    private readonly IlVariable _remainder = IlVariable.Local(il, typeof(int));
+    private readonly IlVariable _heap = IlVariable.Local(il, typeof(byte).MakeByRefType());
+
+    /// <summary>The address of the last i32 in the allocated heap, or a negative number if there is none.</summary>
+    private readonly IlVariable _heapTop = IlVariable.Local(il, typeof(long));
+    private readonly IlVariable _data = IlVariable.Local(il, typeof(byte[]));
+    private readonly IlVariable _jumpAddress = IlVariable.Local(il, typeof(int));
+    private readonly IlVariable _memoryAddress = IlVariable.Local(il, typeof(long));
+    private readonly IlVariable _quotient = IlVariable.Local(il, typeof(int));
+
+    /// <summary>The index of the instruction being emitted.</summary>
+    private int _current;
+
+    /// <summary>The flag's value if it is known at compile time; null if it is in its local.</summary>
+    private bool? _knownFlag;
+
+    private bool UsesFrame => Uses(Opcode.Call, Opcode.Callr, Opcode.Ret, Opcode.Retn, Opcode.Lds, Opcode.Sts);
+
+    private bool UsesStack =>
+        UsesFrame || Uses(Opcode.Push, Opcode.Pop, Opcode.Enter, Opcode.Drop, Opcode.Pushf, Opcode.Popf);
 
     /// <summary>Runs the stages in order: basic blocks, register-caching scopes, prologue, body and exits.</summary>
-    public static CompiledRegion Compile(
-        DecodedProgram program,
-        int start,
-        int end,
-        bool checksFuel = true,
-        bool speculates = true
-    )
+    public static CompiledRegion Compile(DecodedProgram program, int start, int end, bool checksFuel, bool speculates)
     {
         var graph = new RegionGraph(program, start, end);
+        Type[] parameters =
+        [
+            .. typeof(RegionCode).GetMethod("Invoke")!.GetParameters().Select(one => one.ParameterType),
+        ];
         var method = new DynamicMethod(
             $"iridium_{start}",
             typeof(long),
-            [
-                typeof(AssemblyMachine),
-                typeof(int).MakeByRefType(),
-                typeof(double).MakeByRefType(),
-                typeof(long),
-                typeof(int),
-            ],
+            parameters,
             typeof(RegionCompiler).Module,
             skipVisibility: true
         )
@@ -141,55 +93,50 @@ internal sealed partial class RegionCompiler
             InitLocals = false,
         };
         SpeculatedConstants constants = speculates ? SpeculatedConstants.Of(program, graph) : SpeculatedConstants.None;
-        var compiler = new RegionCompiler(graph, method.GetILGenerator(), checksFuel, constants);
+        var compiler = new RegionCompiler(graph, method.GetILGenerator(), constants, checksFuel);
         compiler.DeclareScopes();
-        EagerCompilation.ReturnIfNull(compiler._il, machineArgument: 0);
+        compiler.WriteGuards();
         compiler.WritePrologue();
         compiler.WriteBody();
         compiler.WriteExits();
+
         short[] entries = new short[end - start];
         Array.Fill(entries, (short)-1);
-        for (int number = 0; number < compiler._entries.Count; number++)
-            entries[compiler._entries[number] - start] = (short)number;
+        foreach ((int number, int index) in compiler._entries.Index())
+            entries[index - start] = (short)number;
+
+        // .NET translates a dynamic method to machine code at its first call, which takes far longer than emitting it.
+        // The compiling thread makes that call, without a machine, so that no program's thread has to wait for it.
         RegionCode code = method.CreateDelegate<RegionCode>();
         code(null!, ref Unsafe.NullRef<int>(), ref Unsafe.NullRef<double>(), 0, 0);
-        return new CompiledRegion(start, entries, compiler._usesStack, code);
+        return new CompiledRegion(start, entries, compiler.UsesStack, code);
     }
+
+    private bool Uses(params Opcode[] opcodes) =>
+        _graph.Instructions().Any(index => opcodes.Contains((Opcode)_graph[index].Code));
 
     private RegisterCachingScope? ScopeOf(int index) => _graph.IsInside(index) ? _scopes[index - _graph.Start] : null;
 
-    private Label LabelOf(int index) => _labels[index - _graph.Start];
-
     private void DeclareScopes()
     {
-        foreach (RegisterCachingScope scope in _scopes.Where(scope => scope is not null).Distinct()!)
+        foreach (RegisterCachingScope scope in _scopes.OfType<RegisterCachingScope>().Distinct())
         {
-            for (int register = 0; register < InstructionSet.RegisterCount; register++)
+            foreach (int register in RegisterUse.In(scope.Cached))
             {
-                if ((scope.Cached >> register & 1) != 0)
-                    scope.Locals[register] = _il.DeclareLocal(typeof(int));
-                if ((scope.CachedFloats >> register & 1) != 0)
-                    scope.FloatLocals[register] = _il.DeclareLocal(typeof(double));
+                Type type = register < RegisterUse.FirstFloat ? typeof(int) : typeof(double);
+                scope.Locals[register] = IlVariable.Local(_il, type);
             }
         }
     }
 
-    /// <summary>Returns at once, with the machine untouched, if a register does not hold its constant.</summary>
+    /// <summary>Returns at once if there is no machine, or if a register does not hold its constant.</summary>
     private void WriteGuards()
     {
-        if (_constants.Registers == 0)
-            return;
         Label failed = _il.DefineLabel();
         Label passed = _il.DefineLabel();
-        for (int register = 0; register < InstructionSet.RegisterCount; register++)
-        {
-            if (!_constants.Has(register))
-                continue;
-            RegisterAddress(register);
-            _il.Emit(OpCodes.Ldind_I4);
-            _il.Emit(OpCodes.Ldc_I4, _constants[register]);
-            _il.Emit(OpCodes.Bne_Un, failed);
-        }
+        Branch(MachineMembers.Instance, OpCodes.Brfalse, failed);
+        foreach (int register in RegisterUse.In(_constants.Registers))
+            Branch(InMachine(register), OpCodes.Bne_Un, _constants[register], failed);
         _il.Emit(OpCodes.Br, passed);
         _il.MarkLabel(failed);
         _il.Emit(OpCodes.Ldc_I8, CompiledRegion.GuardFailed);
@@ -199,61 +146,45 @@ internal sealed partial class RegionCompiler
 
     private void WritePrologue()
     {
-        WriteGuards();
         // From here on, the fuel variable is the remaining fuel minus one, plus the distance from the last entry point.
-        _il.Emit(OpCodes.Ldarg_3);
-        _il.Emit(OpCodes.Ldc_I4_1);
-        _il.Emit(OpCodes.Conv_I8);
-        _il.Emit(OpCodes.Sub);
-        _il.Emit(OpCodes.Starg, 3);
-        LoadMachine(MachineMembers.Flag, _flag);
-        if (_usesStack)
+        Assign(Fuel, Fuel - 1L);
+        CacheField(MachineMembers.Flag, _flag);
+        if (UsesStack)
         {
-            LoadMachine(MachineMembers.Depth, _depth);
-            _il.Emit(OpCodes.Ldarg_0);
-            _il.Emit(OpCodes.Ldfld, MachineMembers.StackArray);
-            _il.Emit(OpCodes.Call, MachineMembers.FirstSlot);
-            _il.Emit(OpCodes.Stloc, _stack);
-            _il.Emit(OpCodes.Ldarg_0);
-            _il.Emit(OpCodes.Ldfld, MachineMembers.StackArray);
-            _il.Emit(OpCodes.Ldlen);
-            _il.Emit(OpCodes.Conv_I8);
-            _il.Emit(OpCodes.Ldc_I8, (long)SlotsRequested);
-            _il.Emit(OpCodes.Sub);
-            _il.Emit(OpCodes.Stloc, _stackRoom);
+            CacheField(MachineMembers.Depth, _depth, widens: true);
+            Assign(_stack, MachineMembers.StackArray.Apply(MachineMembers.FirstSlot));
+            Assign(_stackRoom, MachineMembers.StackArray.Apply(OpCodes.Ldlen).ToInt64() - (long)SlotsRequested);
         }
-        if (_usesFrame)
-            LoadMachine(MachineMembers.FrameBase, _frame);
-        if (_usesCounter)
-            LoadMachine(MachineMembers.Counter, _counter);
-        if (_usesRemainder)
-            LoadMachine(MachineMembers.Remainder, _remainder);
-        if (_usesHeap)
+        if (UsesFrame)
+            CacheField(MachineMembers.FrameBase, _frame, widens: true);
+        if (Uses(Opcode.Cloop, Opcode.Loop, (Opcode)Operation.LoopAhead))
+            CacheField(MachineMembers.Counter, _counter);
+        if (Uses(Opcode.Div, Opcode.Divu, Opcode.Rem))
+            CacheField(MachineMembers.Remainder, _remainder);
+        if (Uses(Opcode.Loadm, Opcode.Setm, Opcode.Ldb, Opcode.Stb, Opcode.Ldw, Opcode.Stw, Opcode.Ldf, Opcode.Stf))
         {
-            _il.Emit(OpCodes.Ldarg_0);
-            _il.Emit(OpCodes.Ldfld, MachineMembers.HeapArray);
-            _il.Emit(OpCodes.Call, MachineMembers.FirstByte);
-            _il.Emit(OpCodes.Stloc, _heap);
-            _il.Emit(OpCodes.Ldarg_0);
-            _il.Emit(OpCodes.Call, MachineMembers.HeapTop);
-            _il.Emit(OpCodes.Stloc, _heapTop);
+            Assign(_heap, MachineMembers.HeapArray.Apply(MachineMembers.FirstByte));
+            Assign(_heapTop, (MachineMembers.HeapTop - sizeof(int)).ToInt64());
         }
-        if (_usesData)
-        {
-            _il.Emit(OpCodes.Ldarg_0);
-            _il.Emit(OpCodes.Call, MachineMembers.Data);
-            _il.Emit(OpCodes.Stloc, _data);
-        }
-        Label[] entries = [.. _entries.Select(_ => _il.DefineLabel())];
-        _il.Emit(OpCodes.Ldarg, 4);
-        _il.Emit(OpCodes.Switch, entries);
-        for (int number = 0; number < entries.Length; number++)
+        if (Uses(Opcode.Ldrb, Opcode.Ldrw, Opcode.Ldrf))
+            Assign(_data, MachineMembers.Data);
+
+        Label[] labels = [.. _entries.Select(_ => _il.DefineLabel())];
+        EntryNumber.Emit(_il);
+        _il.Emit(OpCodes.Switch, labels);
+        foreach ((int number, int index) in _entries.Index())
         {
             // The switch falls through to the first entry: no other number is ever passed.
-            _il.MarkLabel(entries[number]);
-            ChangeScope(null, ScopeOf(_entries[number]));
-            _il.Emit(OpCodes.Br, LabelOf(_entries[number]));
+            _il.MarkLabel(labels[number]);
+            ChangeScope(null, ScopeOf(index));
+            _il.Emit(OpCodes.Br, _blocks[index]);
         }
+    }
+
+    private void CacheField(IlVariable field, IlVariable local, bool widens = false)
+    {
+        Assign(local, widens ? field.ToInt64() : field);
+        _cachedFields.Add((field, widens ? local.ToInt32() : local));
     }
 
     private void WriteBody()
@@ -262,65 +193,46 @@ internal sealed partial class RegionCompiler
         {
             if (_graph.IsLeader(index))
             {
-                _il.MarkLabel(LabelOf(index));
-                _flagState = FlagState.InLocal;
+                _il.MarkLabel(_blocks[index]);
+                _knownFlag = null;
                 _stackChecked = false;
                 _current = index;
                 WriteUnrolled(index);
             }
+            bool fallsThrough = Flows.FallsThrough(_graph.FlowOf(index));
             index = WriteInstruction(index);
-            bool falls = index <= _graph.End && _fallsThrough;
-            if (falls && (_graph.IsLeader(index) || !_graph.IsInside(index)))
+            if (fallsThrough && (_graph.IsLeader(index) || index == _graph.End))
                 FallInto(index);
         }
     }
 
     private void WriteExits()
     {
+        Label epilogue = _il.DefineLabel();
         foreach ((Exit exit, Label label) in _exits)
         {
-            (
-                int index,
-                RegisterCachingScope? scope,
-                FlagState flag,
-                bool charged,
-                Deferred deferred,
-                VirtualStack stack
-            ) = exit;
             _il.MarkLabel(label);
-            Materialize(stack);
-            Spill(scope, deferred);
-            _il.Emit(OpCodes.Ldarg_3);
-            _il.Emit(OpCodes.Ldc_I8, 1 - Shift(index) + deferred.Fuel);
-            _il.Emit(OpCodes.Add);
-            _il.Emit(OpCodes.Starg, 3);
-            if (flag != FlagState.InLocal)
-                SetFlag(flag);
+            Materialize(exit.Stack);
+            Spill(exit.Scope, exit.Deferred);
+            Assign(Fuel, Fuel + (1 - DistanceFromEntry(exit.Index) + exit.Deferred.Fuel));
+            StoreFlag(exit.Flag);
             // A complemented index means that a slice can end here. Otherwise the interpreter continues to a point
             // where one can.
-            _il.Emit(OpCodes.Ldc_I4, charged ? ~index : index);
-            _il.Emit(OpCodes.Stloc, _exitIndex);
-            _il.Emit(OpCodes.Br, _epilogue);
+            Assign(_exitIndex, exit.MayEndSlice ? ~exit.Index : exit.Index);
+            _il.Emit(OpCodes.Br, epilogue);
         }
-        _il.MarkLabel(_epilogue);
-        StoreMachine(MachineMembers.Index, _exitIndex);
-        StoreMachine(MachineMembers.Flag, _flag);
-        if (_usesStack)
-            StoreMachine(MachineMembers.Depth, _depth);
-        if (_usesFrame)
-            StoreMachine(MachineMembers.FrameBase, _frame);
-        if (_usesCounter)
-            StoreMachine(MachineMembers.Counter, _counter);
-        if (_usesRemainder)
-            StoreMachine(MachineMembers.Remainder, _remainder);
-        _il.Emit(OpCodes.Ldarg_3);
+        _il.MarkLabel(epilogue);
+        Assign(MachineMembers.Index, _exitIndex);
+        foreach ((IlVariable field, IlExpression value) in _cachedFields)
+            Assign(field, value);
+        Fuel.Emit(_il);
         _il.Emit(OpCodes.Ret);
     }
 
     /// <summary>Returns the label that exits to the interpreter before an instruction.</summary>
-    private Label ExitAt(int index, RegisterCachingScope? scope, FlagState flag, bool charged)
+    private Label ExitAt(int index, bool mayEndSlice)
     {
-        var exit = new Exit(index, scope, flag, charged, _deferred, _virtualStack);
+        var exit = new Exit(index, ScopeOf(_current), _knownFlag, mayEndSlice, _deferred, _virtualStack);
         if (!_exits.TryGetValue(exit, out Label label))
         {
             label = _il.DefineLabel();
@@ -329,28 +241,13 @@ internal sealed partial class RegionCompiler
         return label;
     }
 
-    private void LoadMachine(System.Reflection.FieldInfo field, LocalBuilder local)
-    {
-        _il.Emit(OpCodes.Ldarg_0);
-        _il.Emit(OpCodes.Ldfld, field);
-        if (local.LocalType == typeof(long))
-            _il.Emit(OpCodes.Conv_I8);
-        _il.Emit(OpCodes.Stloc, local);
-    }
+    /// <summary>An exit to the interpreter before the current instruction.</summary>
+    private Label Leave() => ExitAt(_current, mayEndSlice: false);
 
-    private void StoreMachine(System.Reflection.FieldInfo field, LocalBuilder local)
+    private void StoreFlag(bool? known)
     {
-        _il.Emit(OpCodes.Ldarg_0);
-        _il.Emit(OpCodes.Ldloc, local);
-        if (local.LocalType == typeof(long))
-            _il.Emit(OpCodes.Conv_I4);
-        _il.Emit(OpCodes.Stfld, field);
-    }
-
-    private void SetFlag(FlagState flag)
-    {
-        _il.Emit(flag == FlagState.Set ? OpCodes.Ldc_I4_1 : OpCodes.Ldc_I4_0);
-        _il.Emit(OpCodes.Stloc, _flag);
+        if (known is { } isSet)
+            Assign(_flag, isSet ? 1 : 0);
     }
 
     private void ChangeScope(RegisterCachingScope? from, RegisterCachingScope? to)
@@ -358,66 +255,36 @@ internal sealed partial class RegionCompiler
         if (from == to)
             return;
         Spill(from, Deferred.Nothing);
-        if (to is null)
-            return;
-        for (int register = 0; register < InstructionSet.RegisterCount; register++)
-        {
-            if (to.Locals[register] is { } local)
-            {
-                RegisterAddress(register);
-                _il.Emit(OpCodes.Ldind_I4);
-                _il.Emit(OpCodes.Stloc, local);
-            }
-            if (to.FloatLocals[register] is { } real)
-            {
-                FloatAddress(register);
-                _il.Emit(OpCodes.Ldind_R8);
-                _il.Emit(OpCodes.Stloc, real);
-            }
-        }
+        foreach ((int register, IlVariable local) in to?.Locals ?? [])
+            Assign(local, InMachine(register));
     }
 
     private void Spill(RegisterCachingScope? scope, Deferred deferred)
     {
         if (scope is null)
             return;
-        for (int register = 0; register < InstructionSet.RegisterCount; register++)
-        {
-            if ((scope.Written >> register & 1) != 0)
-            {
-                RegisterAddress(register);
-                _il.Emit(OpCodes.Ldloc, scope.Locals[register]!);
-                if (deferred.Steps.TryGetValue(register, out int step))
-                {
-                    Number(step);
-                    _il.Emit(OpCodes.Add);
-                }
-                _il.Emit(OpCodes.Stind_I4);
-            }
-            if ((scope.WrittenFloats >> register & 1) != 0)
-            {
-                FloatAddress(register);
-                _il.Emit(OpCodes.Ldloc, scope.FloatLocals[register]!);
-                _il.Emit(OpCodes.Stind_R8);
-            }
-        }
+        foreach (int register in RegisterUse.In(scope.Written))
+            Assign(InMachine(register), scope.Locals[register].Offset(deferred.StepOf(register)));
     }
 
-    private void RegisterAddress(int register)
+    private IlVariable? LocalOf(int register) => ScopeOf(_current)?.Locals.GetValueOrDefault(register);
+
+    private static IlVariable InMachine(int register) =>
+        register < RegisterUse.FirstFloat
+            ? IlVariable.At(IntegerFile.Offset(register * sizeof(int)), sizeof(int))
+            : IlVariable.At(FloatFile.Offset((register - RegisterUse.FirstFloat) * sizeof(double)), sizeof(double));
+
+    private void Assign(IlVariable variable, IlExpression value) => variable.EmitAssignment(_il, value);
+
+    private void Branch(IlExpression value, OpCode test, Label target)
     {
-        _il.Emit(OpCodes.Ldarg_1);
-        if (register == 0)
-            return;
-        _il.Emit(OpCodes.Ldc_I4, register * sizeof(int));
-        _il.Emit(OpCodes.Add);
+        value.Emit(_il);
+        _il.Emit(test, target);
     }
 
-    private void FloatAddress(int register)
+    private void Branch(IlExpression left, OpCode comparison, IlExpression right, Label target)
     {
-        _il.Emit(OpCodes.Ldarg_2);
-        if (register == 0)
-            return;
-        _il.Emit(OpCodes.Ldc_I4, register * sizeof(double));
-        _il.Emit(OpCodes.Add);
+        left.Emit(_il);
+        Branch(right, comparison, target);
     }
 }

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Isa;
 
@@ -49,6 +48,9 @@ internal sealed class RegionGraph
     /// <summary>The index after the last word.</summary>
     public int End { get; }
 
+    /// <summary>The first instruction of each basic block.</summary>
+    public IEnumerable<int> Leaders => Instructions().Where(IsLeader);
+
     public ref Decoded this[int index] => ref _program.Words[index];
 
     public bool IsInside(int index) => index >= Start && index < End;
@@ -71,6 +73,17 @@ internal sealed class RegionGraph
 
     public int Next(int index) => index + _program.Words[index].Length;
 
+    public IEnumerable<int> Instructions() => Instructions(Start, End);
+
+    public IEnumerable<int> Instructions(int start, int end)
+    {
+        for (int index = start; index < end; index = Next(index))
+            yield return index;
+    }
+
+    public IEnumerable<int> RestOfBlock(int first) =>
+        Instructions(first, End).TakeWhile(index => index == first || !IsLeader(index));
+
     public int AddressOf(int index) => _program.AddressOf(index);
 
     public double Constant(int index) => _program.Constants[index];
@@ -81,15 +94,8 @@ internal sealed class RegionGraph
     /// <summary>
     /// Whether a register jump can only go to its one target, because its block has just loaded it.
     /// </summary>
-    public bool IsCertain(int index)
-    {
-        if (!_constantFrom.TryGetValue(index, out int from))
-            return false;
-        for (int between = from + 1; between <= index; between++)
-            if (IsLeader(between))
-                return false;
-        return true;
-    }
+    public bool IsCertain(int index) =>
+        _constantFrom.TryGetValue(index, out int load) && RestOfBlock(load).Contains(index);
 
     /// <summary>Whether a comparison and the following conditional jump can be fused.</summary>
     public bool IsFusedWithNext(int index)
@@ -105,7 +111,7 @@ internal sealed class RegionGraph
     public IEnumerable<int> SuccessorsOf(int index)
     {
         Flow flow = FlowOf(index);
-        if (flow is Flow.Jump or Flow.JumpIf or Flow.JumpIfNot or Flow.Loop)
+        if (Flows.IsDirectJump(flow))
             yield return this[index].Target;
         if (flow is Flow.RegisterJump or Flow.RegisterJumpIf)
             foreach (int target in TargetsOf(index))
@@ -198,7 +204,7 @@ internal sealed class RegionGraph
                 continue;
             if (Flows.EndsBlock(FlowOf(from)))
                 return false;
-            if ((RegisterUse.Of(in word).Writes & (1u << register)) == 0)
+            if ((RegisterUse.Of(in word).Writes & (1UL << register)) == 0)
                 continue;
             switch ((Opcode)word.Code)
             {
@@ -230,47 +236,18 @@ internal sealed class RegionGraph
     /// <summary>Predicts that a return goes to the instruction after a call of its function.</summary>
     private void MarkReturns()
     {
-        var callsOf = new SortedDictionary<int, List<int>>();
-        var everySite = new List<int>();
-        for (int index = Start; index < End; index = Next(index))
+        int[] calls = [.. Instructions().Where(index => FlowOf(index) is Flow.Call or Flow.CallRegister)];
+        Dictionary<int, List<int>> returns = calls.SelectMany(CalleesOf).Distinct().ToDictionary(one => one, ReturnsOf);
+        foreach (int exit in Instructions().Where(index => FlowOf(index) == Flow.Return))
         {
-            Flow flow = FlowOf(index);
-            if (flow is not (Flow.Call or Flow.CallRegister) || !IsInside(Next(index)))
-                continue;
-            everySite.Add(Next(index));
-            int[] functions = flow == Flow.Call ? [this[index].Target] : TargetsOf(index);
-            foreach (int function in functions)
-            {
-                if (!callsOf.TryGetValue(function, out List<int>? sites))
-                {
-                    sites = [];
-                    callsOf[function] = sites;
-                }
-                sites.Add(Next(index));
-            }
-        }
-        var found = new Dictionary<int, HashSet<int>>();
-        foreach ((int function, List<int> sites) in callsOf)
-        {
-            foreach (int exit in ReturnsOf(function))
-            {
-                if (!found.TryGetValue(exit, out HashSet<int>? all))
-                {
-                    all = [];
-                    found[exit] = all;
-                }
-                all.UnionWith(sites);
-            }
-        }
-        for (int index = Start; index < End; index = Next(index))
-        {
-            if (FlowOf(index) != Flow.Return)
-                continue;
-            IEnumerable<int> sites = found.TryGetValue(index, out HashSet<int>? known) ? known : everySite;
+            int[] callers = Array.FindAll(calls, call => CalleesOf(call).Any(callee => returns[callee].Contains(exit)));
+            int[] likely = callers.Length > 0 ? callers : calls;
             // The nearest first: a recursive function returns to itself more often than to where it started.
-            _targets[index] = [.. sites.Distinct().OrderBy(site => Math.Abs(site - index))];
+            _targets[exit] = [.. likely.Select(Next).Where(IsInside).Distinct().OrderBy(site => Math.Abs(site - exit))];
         }
     }
+
+    private int[] CalleesOf(int call) => FlowOf(call) == Flow.Call ? [this[call].Target] : TargetsOf(call);
 
     private List<int> ReturnsOf(int function)
     {
@@ -294,7 +271,7 @@ internal sealed class RegionGraph
     /// </summary>
     private void FindFlagLiveness()
     {
-        ImmutableArray<int> blocks = [.. Enumerable.Range(Start, End - Start).Where(IsLeader).Reverse()];
+        int[] blocks = [.. Leaders.Reverse()];
         for (bool changed = true; changed; )
         {
             changed = false;

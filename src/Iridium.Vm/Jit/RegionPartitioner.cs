@@ -38,7 +38,7 @@ internal static class RegionPartitioner
         for (int index = 0; index < program.Length; index++)
         {
             Flow flow = Flows.Of(in program.Words[index]);
-            if (flow is Flow.Jump or Flow.JumpIf or Flow.JumpIfNot or Flow.Loop)
+            if (Flows.IsDirectJump(flow))
             {
                 int target = program.Words[index].Target;
                 change[Math.Min(index, target) + 1]++;

@@ -18,7 +18,7 @@ internal sealed class SpeculatedConstants
     private SpeculatedConstants() { }
 
     /// <summary>A bit for each register that is assumed to hold a constant.</summary>
-    public uint Registers { get; private set; }
+    public ulong Registers { get; private set; }
 
     public bool Has(int register) => (Registers >> register & 1) != 0;
 
@@ -27,33 +27,33 @@ internal sealed class SpeculatedConstants
     public static SpeculatedConstants Of(DecodedProgram program, RegionGraph graph)
     {
         var constants = new SpeculatedConstants();
-        uint loaded = 0;
-        uint wrong = 0;
+        ulong loaded = 0;
+        ulong varying = 0;
         for (int index = 0; index < program.Length; index += program.Words[index].Length)
         {
             ref Decoded word = ref program.Words[index];
             if (TryLoad(program, index, out int value))
             {
-                uint bit = 1u << word.A;
+                ulong bit = 1UL << word.A;
                 if ((loaded & bit) != 0 && constants._values[word.A] != value)
-                    wrong |= bit;
+                    varying |= bit;
                 constants._values[word.A] = value;
                 loaded |= bit;
                 // The two halves must not be separated by a jump target or the end of the region.
                 bool isApart = graph.IsLeader(index + 1) || index + 1 == graph.End;
                 if (isApart && IsHalf(program, index))
-                    wrong |= bit;
+                    varying |= bit;
             }
             else if (!(index > 0 && IsHalf(program, index - 1)))
             {
-                wrong |= WrittenBy(in word);
+                varying |= WrittenBy(in word);
             }
         }
-        uint read = 0;
-        for (int index = graph.Start; index < graph.End; index = graph.Next(index))
+        ulong read = 0;
+        foreach (int index in graph.Instructions())
             if ((Opcode)graph[index].Code != Opcode.Lui)
                 read |= RegisterUse.Of(in graph[index]).Reads;
-        constants.Registers = read & ~wrong;
+        constants.Registers = read & ~varying & RegisterUse.Integers;
         return constants;
     }
 
@@ -76,12 +76,12 @@ internal sealed class SpeculatedConstants
     }
 
     /// <summary>Includes writes by instructions that only the interpreter executes.</summary>
-    private static uint WrittenBy(in Decoded word) =>
+    private static ulong WrittenBy(in Decoded word) =>
         (Opcode)word.Code switch
         {
-            Opcode.Readln => 1u << word.B,
-            Opcode.Arg => 1u << word.C,
-            Opcode.Random => 1u << word.A,
+            Opcode.Readln => 1UL << word.B,
+            Opcode.Arg => 1UL << word.C,
+            Opcode.Random => 1UL << word.A,
             _ => RegisterUse.Of(in word).Writes,
         };
 }
