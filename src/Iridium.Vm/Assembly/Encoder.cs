@@ -64,7 +64,7 @@ internal sealed class Encoder(Scope scope, DiagnosticList diagnostics)
             if (row.Opcode == Opcode.Load && words == 2)
                 WriteWideLoad(operation, bytes);
             else
-                for (int i = 0; i < row.Form.Operands.Count; i++)
+                for (int i = 0; i < row.Form.Operands.Length; i++)
                     WriteOperand(row, row.Form.Operands[i], operation.Arguments[i], bytes);
         }
         code.AddRange(bytes);
@@ -72,18 +72,20 @@ internal sealed class Encoder(Scope scope, DiagnosticList diagnostics)
 
     private bool CheckArguments(Statement.Operation operation, Instruction row)
     {
-        IReadOnlyList<Operand> operands = row.Form.Operands;
-        if (operation.Arguments.Count != operands.Count)
+        ReadOnlySpan<Operand> operands = row.Form.Operands.AsSpan();
+        if (operation.Arguments.Count != operands.Length)
         {
-            string takes = operands.Count switch
+            string takes = operands.Length switch
             {
                 0 => "no operands",
                 1 => "one operand",
-                _ => $"{operands.Count} operands",
+                _ => $"{operands.Length} operands",
             };
             string given = operation.Arguments.Count == 1 ? "is 1" : $"are {operation.Arguments.Count}";
             Span where =
-                operation.Arguments.Count > operands.Count ? operation.Arguments[operands.Count].Span : operation.Span;
+                operation.Arguments.Count > operands.Length
+                    ? operation.Arguments[operands.Length].Span
+                    : operation.Span;
             Report(
                 where,
                 DiagnosticKind.Operand,
@@ -93,7 +95,7 @@ internal sealed class Encoder(Scope scope, DiagnosticList diagnostics)
             return false;
         }
         bool good = true;
-        for (int i = 0; i < operands.Count; i++)
+        for (int i = 0; i < operands.Length; i++)
         {
             if (Fits(operands[i].Kind, operation.Arguments[i].Syntax))
                 continue;

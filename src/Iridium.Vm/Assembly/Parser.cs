@@ -59,7 +59,7 @@ internal sealed class Parser(IReadOnlyList<Token> tokens, IEnumerable<string> ma
                 if (row.Version == InstructionSet.ValueVersion)
                     _lastRegister = ValueForm.NoRegister;
                 List<Argument> arguments = ParseArguments();
-                if (arguments.Count < row.Form.Operands.Count)
+                if (arguments.Count < row.Form.Operands.Length)
                     ParseBareLabel(token, arguments);
                 _statements.Add(new Statement.Operation(row, arguments, token.Span));
                 break;

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using static Iridium.Vm.Isa.Operand;
 
 namespace Iridium.Vm.Isa;
@@ -85,99 +86,77 @@ internal sealed record Operand(OperandKind Kind, string Name, int Offset, int By
 /// The byte layout of an instruction: the opcode in byte 0, then the operands, with unused bytes zero. Most forms take
 /// one four-byte word. Forms with wide constants add extension words.
 /// </summary>
-/// <param name="words">The length in four-byte words, including the opcode's word.</param>
-internal sealed class OperandForm(string name, int words, params Operand[] operands)
+internal sealed class OperandForm(string name, params Operand[] operands)
 {
+    private static readonly Operand OnlyRegister = Register(1, "r");
+    private static readonly Operand R1 = Register(1, "r1");
+    private static readonly Operand R2 = Register(2, "r2");
+    private static readonly Operand Offset = Unsigned(3, 1, "offset");
+
     public string Name => name;
 
-    public int Words => words;
+    /// <summary>The length in four-byte words, including the opcode's word.</summary>
+    public int Words { get; init; } =
+        operands is [.., var last] ? (last.Offset + last.Bytes - 1) / InstructionSet.WordBytes + 1 : 1;
 
-    public IReadOnlyList<Operand> Operands => operands;
+    public ImmutableArray<Operand> Operands { get; } = [.. operands];
 
-    public static readonly OperandForm None = new("-", 1);
-    public static readonly OperandForm R = new("r", 1, Register(1, "r"));
-    public static readonly OperandForm F = new("f", 1, Float(1, "f"));
-    public static readonly OperandForm RR = new("r1, r2", 1, Register(1, "r1"), Register(2, "r2"));
-    public static readonly OperandForm FF = new("f1, f2", 1, Float(1, "f1"), Float(2, "f2"));
-    public static readonly OperandForm RF = new("r, f", 1, Register(1, "r"), Float(2, "f"));
-    public static readonly OperandForm FR = new("f, r", 1, Float(1, "f"), Register(2, "r"));
+    public static readonly OperandForm None = new("-");
+    public static readonly OperandForm R = new("r", OnlyRegister);
+    public static readonly OperandForm F = new("f", Float(1, "f"));
+    public static readonly OperandForm RR = new("r1, r2", R1, R2);
+    public static readonly OperandForm FF = new("f1, f2", Float(1, "f1"), Float(2, "f2"));
+    public static readonly OperandForm RF = new("r, f", OnlyRegister, Float(2, "f"));
+    public static readonly OperandForm FR = new("f, r", Float(1, "f"), Register(2, "r"));
 
-    public static readonly OperandForm RRR = new(
-        "r1, r2, r3",
-        1,
-        Register(1, "r1"),
-        Register(2, "r2"),
-        Register(3, "r3")
-    );
+    public static readonly OperandForm RRR = new("r1, r2, r3", R1, R2, Register(3, "r3"));
 
-    public static readonly OperandForm FFF = new("f1, f2, f3", 1, Float(1, "f1"), Float(2, "f2"), Float(3, "f3"));
+    public static readonly OperandForm FFF = new("f1, f2, f3", Float(1, "f1"), Float(2, "f2"), Float(3, "f3"));
 
     public static readonly OperandForm RegisterNumber16 = new(
         "r, imm16 (b2 b3)",
-        1,
-        Register(1, "r"),
+        OnlyRegister,
         Unsigned(2, 2, "imm16")
     );
 
     public static readonly OperandForm FloatNumber16 = new(
         "f, imm16 (b2 b3)",
-        1,
         Float(1, "f"),
         Unsigned(2, 2, "imm16", OperandKind.WholeFloat)
     );
 
-    public static readonly OperandForm Number16 = new("imm16 (b1 b2)", 1, Unsigned(1, 2, "imm16"));
+    public static readonly OperandForm Number16 = new("imm16 (b1 b2)", Unsigned(1, 2, "imm16"));
 
     public static readonly OperandForm Target16 = new(
         "imm16 (b1 b2)",
-        1,
         Unsigned(1, 2, "target", OperandKind.CodeAddress)
     );
 
-    public static readonly OperandForm String16 = new(
-        "imm16 (b1 b2)",
-        1,
-        Unsigned(1, 2, "text", OperandKind.DataOffset)
-    );
+    public static readonly OperandForm String16 = new("imm16 (b1 b2)", Unsigned(1, 2, "text", OperandKind.DataOffset));
 
-    public static readonly OperandForm RegisterBits = new("r, bits (b2)", 1, Register(1, "r"), Unsigned(2, 1, "bits"));
+    public static readonly OperandForm RegisterBits = new("r, bits (b2)", OnlyRegister, Unsigned(2, 1, "bits"));
 
     public static readonly OperandForm Target24 = new(
         "imm24 (b1 b2 b3)",
-        1,
         Unsigned(1, 3, "target", OperandKind.CodeAddress)
     );
 
-    public static readonly OperandForm RegisterSlot = new("r, s16 (b2 b3)", 1, Register(1, "r"), Signed(2, 2, "slot"));
+    public static readonly OperandForm RegisterSlot = new("r, s16 (b2 b3)", OnlyRegister, Signed(2, 2, "slot"));
 
-    public static readonly OperandForm RegisterRegisterOffset = new(
-        "r1, r2, offset (b3)",
-        1,
-        Register(1, "r1"),
-        Register(2, "r2"),
-        Unsigned(3, 1, "offset")
-    );
+    public static readonly OperandForm RegisterRegisterOffset = new("r1, r2, offset (b3)", R1, R2, Offset);
 
     public static readonly OperandForm RegisterFloatOffset = new(
         "r, f, offset (b3)",
-        1,
-        Register(1, "r"),
+        OnlyRegister,
         Float(2, "f"),
-        Unsigned(3, 1, "offset")
+        Offset
     );
 
-    public static readonly OperandForm RegisterRegisterSigned8 = new(
-        "r1, r2, s8 (b3)",
-        1,
-        Register(1, "r1"),
-        Register(2, "r2"),
-        Signed(3, 1, "s8")
-    );
+    public static readonly OperandForm RegisterRegisterSigned8 = new("r1, r2, s8 (b3)", R1, R2, Signed(3, 1, "s8"));
 
     public static readonly OperandForm RegisterNumber32 = new(
         "r, imm32 (word 1)",
-        2,
-        Register(1, "r"),
+        OnlyRegister,
         Signed(4, 4, "imm32") with
         {
             Maximum = uint.MaxValue,
@@ -186,7 +165,6 @@ internal sealed class OperandForm(string name, int words, params Operand[] opera
 
     public static readonly OperandForm FloatNumber64 = new(
         "f, imm64 (words 1, 2)",
-        3,
         Float(1, "f"),
         new Operand(OperandKind.Float, "imm64", 4, 8, long.MinValue, long.MaxValue)
     );

@@ -87,5 +87,5 @@ internal static class ValueForm
             Maximum = NoRegister - 1,
         };
 
-    private static OperandForm Form(string name, params Operand[] operands) => new(name, 2, operands);
+    private static OperandForm Form(string name, params Operand[] operands) => new(name, operands) { Words = 2 };
 }

@@ -25,6 +25,22 @@ internal readonly record struct EncodedInstruction(Opcode Opcode, byte A, byte B
     /// <summary>What operand D refers to; null if the instruction has none.</summary>
     public OperandKind? KindOfD => Opcode == Opcode.Callv && D == -1 ? null : Kinds[(byte)Opcode];
 
+    /// <summary>The consecutive registers that the instruction uses implicitly.</summary>
+    public (int First, long Count) RegisterRange =>
+        Opcode switch
+        {
+            // The argument count excludes the receiver's register.
+            Opcode.Callv => (A, 1 + B + (C != 0 ? 1 : 0)),
+            Opcode.Callx => (A, 3),
+            Opcode.Method or Opcode.Special => (A, 2),
+            Opcode.List or Opcode.Tuple or Opcode.Set or Opcode.Join => (B, D),
+            Opcode.Dict => (B, 2L * D),
+            Opcode.Slice => (B, 3),
+            Opcode.Unpack => (A, D),
+            Opcode.Unpackx => (A, (D & 0xFFFF) + ((long)D >> 16) + 1),
+            _ => (0, 0),
+        };
+
     public static EncodedInstruction At(FunctionBody function, int index) =>
         Of(function.Program.BytesOf(function.Code)[(index * Bytes)..]);
 

@@ -66,9 +66,8 @@ internal sealed class FunctionVerifier(Value[] constants, int globals, FunctionB
     {
         if (InstructionSet.Find(bytes[0], version: 2) is not { } row)
             throw Invalid(head, index, $"has opcode {bytes[0]}, which version 2 does not have");
-        for (int place = 0; place < row.Form.Operands.Count; place++)
+        foreach (Operand operand in row.Form.Operands)
         {
-            Operand operand = row.Form.Operands[place];
             long value = operand.Read(bytes);
             switch (operand.Kind)
             {
@@ -93,7 +92,7 @@ internal sealed class FunctionVerifier(Value[] constants, int globals, FunctionB
             }
             NoteUse(operand.Kind, (int)value + 1);
         }
-        (int first, long count) = RegistersOf(EncodedInstruction.Of(bytes));
+        (int first, long count) = EncodedInstruction.Of(bytes).RegisterRange;
         if (count < 0 || first + count > head.Registers)
             throw Invalid(head, index, $"needs {count} registers from {first} on, of {head.Registers}");
     }
@@ -106,24 +105,6 @@ internal sealed class FunctionVerifier(Value[] constants, int globals, FunctionB
             UsedGlobals = Math.Max(UsedGlobals, count);
         else if (kind == OperandKind.Function)
             UsedFunctions = Math.Max(UsedFunctions, count);
-    }
-
-    /// <summary>Returns the register range that an instruction uses implicitly.</summary>
-    private static (int First, long Count) RegistersOf(EncodedInstruction instruction)
-    {
-        (Opcode opcode, byte a, byte b, byte c, int d) = instruction;
-        return opcode switch
-        {
-            Opcode.Callv => (a, 1 + b + (c != 0 ? 1 : 0)),
-            Opcode.Callx => (a, 3),
-            Opcode.Method or Opcode.Special => (a, 2),
-            Opcode.List or Opcode.Tuple or Opcode.Set or Opcode.Join => (b, d),
-            Opcode.Dict => (b, 2L * d),
-            Opcode.Slice => (b, 3),
-            Opcode.Unpack => (a, d),
-            Opcode.Unpackx => (a, (d & 0xFFFF) + ((long)d >> 16) + 1),
-            _ => (0, 0),
-        };
     }
 
     private static void CheckRegister(FunctionCode head, int index, int register)

@@ -7,7 +7,7 @@ namespace Iridium.Vm.Values;
 /// <c>locals()</c> can read them. Dead temporaries are not part of a program's state: snapshots omit them, memory
 /// counting ignores them, and fused instructions need not write them.
 /// </summary>
-internal static unsafe class Liveness
+internal static class Liveness
 {
     /// <summary>
     /// The analysis needs two passes, plus one per level of loop nesting, and the compiler cannot nest more loops than
@@ -20,34 +20,24 @@ internal static unsafe class Liveness
     /// </returns>
     public static RegisterSet[]? Of(FunctionBody function)
     {
-        ReadOnlySpan<Op> ops = new(function.Start, function.Code.Length);
+        EncodedInstruction[] code = EncodedInstruction.AllOf(function);
         int[] handlers = FindHandlers(function.Code);
-        var live = new RegisterSet[ops.Length + 1];
-        // What each instruction reads, and what it leaves unchanged.
-        var effects = new (RegisterSet Read, RegisterSet Kept)[ops.Length];
-        RegisterSet variables = Variables(function.Code),
-            all = default;
-        AddRange(ref all, 0, function.Registers);
-        for (int index = 0; index < ops.Length; index++)
-        {
-            effects[index].Kept = all;
-            Apply(in ops[index], ref effects[index].Kept, function);
-            Apply(in ops[index], ref effects[index].Read, function);
-            // Only temporaries die at a write. Variables stay live.
-            effects[index].Read |= variables;
-        }
+        var live = new RegisterSet[code.Length + 1];
+        (RegisterSet Read, RegisterSet Written)[] effects = Array.ConvertAll(code, one => EffectsOf(one, function));
+        RegisterSet variables = Variables(function.Code);
         bool changes = true;
         for (int pass = 0; changes; pass++)
         {
             if (pass == MaxPasses)
                 return null;
             changes = false;
-            for (int index = ops.Length - 1; index >= 0; index--)
+            for (int index = code.Length - 1; index >= 0; index--)
             {
-                RegisterSet before = FallsThrough(ops[index].Plain) ? live[index + 1] : default;
-                if (IsJump(ops[index].Plain))
-                    before |= live[index + ops[index].D / Op.Bytes];
-                before = before & effects[index].Kept | effects[index].Read;
+                RegisterSet before = FallsThrough(code[index].Opcode) ? live[index + 1] : default;
+                if (code[index].KindOfD == OperandKind.Instruction)
+                    before |= live[code[index].D];
+                // Only temporaries die at a write. Variables stay live.
+                before = (before & ~effects[index].Written) | effects[index].Read | variables;
                 if (handlers[index] >= 0)
                 {
                     HandlerRange range = function.Code.Handlers[handlers[index]];
@@ -88,9 +78,7 @@ internal static unsafe class Liveness
 
     private static RegisterSet Variables(FunctionCode code)
     {
-        var variables = default(RegisterSet);
-        for (int register = 0; register < code.Parameters.Length + code.Captures.Length; register++)
-            variables = variables.With(register);
+        RegisterSet variables = Range(0, code.Parameters.Length + code.Captures.Length);
         foreach ((_, byte register) in code.Variables)
             variables = variables.With(register);
         if ((code.Kind & FunctionKind.ClassBody) != 0)
@@ -100,105 +88,60 @@ internal static unsafe class Liveness
 
     private static bool FallsThrough(Opcode opcode) => opcode is not (Opcode.Jump or Opcode.Return or Opcode.Raise);
 
-    private static bool IsJump(Opcode opcode) => opcode is Opcode.Jump or Opcode.Jumpf or Opcode.Jumpt or Opcode.Next;
-
-    /// <summary>Transforms the live set after an instruction into the live set before it.</summary>
-    private static void Apply(in Op op, ref RegisterSet live, FunctionBody function)
+    /// <summary>Returns the registers that an instruction reads, and those that it always writes.</summary>
+    private static (RegisterSet Read, RegisterSet Written) EffectsOf(EncodedInstruction op, FunctionBody function)
     {
-        int a = op.A / Op.Bytes;
-        int b = op.B / Op.Bytes;
-        int c = op.C / Op.Bytes;
-        switch (op.Plain)
+        RegisterSet a = Range(op.A, 1);
+        RegisterSet b = Range(op.B, 1);
+        RegisterSet range = Range(op.RegisterRange.First, op.RegisterRange.Count);
+        RegisterSet read = default;
+        RegisterSet written = default;
+        switch (op.Opcode)
         {
-            case Opcode.Callv:
-                live = live.Without(a);
-                // The argument count excludes the receiver's register.
-                AddRange(ref live, a, 1 + op.B + (op.C != 0 ? 1 : 0));
-                return;
-            case Opcode.Callx:
-                live = live.Without(a);
-                AddRange(ref live, a, 3);
-                return;
-            case Opcode.Method or Opcode.Special:
-                live = live.Without(a).Without(a + 1).With(b);
-                return;
+            case Opcode.Callv or Opcode.Callx:
             case Opcode.List or Opcode.Tuple or Opcode.Set or Opcode.Join or Opcode.Dict or Opcode.Slice:
-                live = live.Without(a);
-                AddRange(
-                    ref live,
-                    b,
-                    op.Plain == Opcode.Dict ? 2 * op.D
-                        : op.Plain == Opcode.Slice ? 3
-                        : op.D
-                );
-                return;
-            case Opcode.Unpack or Opcode.Unpackx:
-                int count = op.Plain == Opcode.Unpack ? op.D : (op.D & 0xFFFF) + (op.D >> 16) + 1;
-                for (int register = a; register < a + count; register++)
-                    live = live.Without(register);
-                live = live.With(b);
-                return;
-            case Opcode.Function:
-                live = live.Without(a);
-                foreach (byte register in function.Program.Functions[op.D].Code.Captures)
-                    live = live.With(register);
-                break;
+                return (range, a);
+            case Opcode.Method or Opcode.Special or Opcode.Unpack or Opcode.Unpackx:
+                return (b, range);
             case Opcode.Handle:
-                live = live.Without(b).With(a);
-                return;
+                return (a, b);
+            case Opcode.Function:
+                foreach (byte register in function.Program.Functions[op.D].Code.Captures)
+                    read = read.With(register);
+                break;
         }
-        Instruction row = InstructionSet.Get(op.Plain);
-        if (Writes(op.Plain) && row.Form.Operands is [{ Kind: OperandKind.Register, Offset: 1 }, ..])
-            live = live.Without(a);
-        foreach (Operand operand in row.Form.Operands)
+        ReadOnlySpan<byte> bytes = [(byte)op.Opcode, op.A, op.B, op.C];
+        foreach (Operand operand in InstructionSet.Get(op.Opcode).Form.Operands)
         {
-            if (operand.Kind != OperandKind.Register)
+            if (operand.Kind != OperandKind.Register || bytes[operand.Offset] == ValueForm.NoRegister)
                 continue;
-            ushort distance =
-                operand.Offset == 1 ? op.A
-                : operand.Offset == 2 ? op.B
-                : op.C;
-            if (distance != Op.NoRegister && (operand.Offset > 1 || Reads(op.Plain)))
-                live = live.With(distance / Op.Bytes);
+            if (operand.Offset > 1 || Reads(op.Opcode))
+                read = read.With(bytes[operand.Offset]);
+            // NEXT does not write its result at the end of the iteration.
+            else if (op.Opcode != Opcode.Next)
+                written = a;
         }
+        return (read, written);
     }
 
-    private static void AddRange(ref RegisterSet live, int first, int count)
+    private static RegisterSet Range(int first, long count)
     {
+        RegisterSet range = default;
         for (int register = first; register < first + count; register++)
-            live = live.With(register);
+            range = range.With(register);
+        return range;
     }
 
     /// <summary>Whether an instruction reads register a.</summary>
     private static bool Reads(Opcode opcode) =>
         opcode switch
         {
-            Opcode.Setglobal
-            or Opcode.Cell
-            or Opcode.Setcell
-            or Opcode.Delcell
-            or Opcode.Check
-            or Opcode.Setname
-            or Opcode.Jumpf
-            or Opcode.Jumpt
-            or Opcode.Setattr
-            or Opcode.Delattr
-            or Opcode.Setitem
-            or Opcode.Delitem
-            or Opcode.Return
-            or Opcode.Delegate
-            or Opcode.Append
-            or Opcode.Setadd
-            or Opcode.Dictset
-            or Opcode.Extend
-            or Opcode.Merge
-            or Opcode.Raise
-            or Opcode.Reraise
-            or Opcode.Handled
-            or Opcode.Release => true,
+            Opcode.Setglobal or Opcode.Setname or Opcode.Check => true,
+            Opcode.Cell or Opcode.Setcell or Opcode.Delcell => true,
+            Opcode.Setattr or Opcode.Delattr or Opcode.Setitem or Opcode.Delitem => true,
+            Opcode.Append or Opcode.Setadd or Opcode.Dictset or Opcode.Extend or Opcode.Merge => true,
+            Opcode.Jumpf or Opcode.Jumpt or Opcode.Return or Opcode.Delegate or Opcode.Release => true,
+            Opcode.Raise or Opcode.Reraise or Opcode.Handled => true,
             _ => false,
         };
-
-    /// <summary>Whether an instruction always writes register a. NEXT does not at the end of iteration.</summary>
-    private static bool Writes(Opcode opcode) => opcode == Opcode.Unbind || !Reads(opcode) && opcode != Opcode.Next;
 }
