@@ -82,7 +82,7 @@ internal sealed class AssemblyRun
     public AssemblyResult Finish()
     {
         byte[]? image = Succeeded ? ImageFormat.Compose(_encoder.Version, [.. _data], [.. _code]) : null;
-        return new AssemblyResult(image, _scope.ToTable(), SortedDiagnostics(), Lines());
+        return new AssemblyResult(image, _scope.ToTable(), SortedDiagnostics(), [.. Lines()]);
     }
 
     public ImmutableArray<Diagnostic> SortedDiagnostics() =>
@@ -94,22 +94,13 @@ internal sealed class AssemblyRun
                 .Distinct(),
         ];
 
-    private ImmutableArray<SourceLine> Lines()
+    private IEnumerable<SourceLine> Lines()
     {
-        var lines = ImmutableArray.CreateBuilder<SourceLine>();
         foreach (Placed placed in _placed)
         {
-            if (placed.Statement is not Statement.Operation { Span: var span })
-                continue;
-            lines.Add(
-                new SourceLine(
-                    _scope.CodeStart!.Value + placed.Offset,
-                    span.File.Name,
-                    span.File.Locate(span.Start).Line
-                )
-            );
+            if (placed.Statement is Statement.Operation { Span: var span })
+                yield return new SourceLine(_scope.CodeStart!.Value + placed.Offset, span.File.Name, span.Line);
         }
-        return lines.ToImmutable();
     }
 
     private void Report(Span span, DiagnosticKind kind, string message, string? hint = null) =>

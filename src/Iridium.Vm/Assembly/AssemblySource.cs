@@ -46,5 +46,7 @@ internal sealed class AssemblySource
 /// <summary>A range in a source file.</summary>
 internal readonly record struct Span(AssemblySource File, int Start, int End)
 {
+    public int Line => File.Locate(Start).Line;
+
     public Span To(Span other) => File == other.File && other.End >= Start ? this with { End = other.End } : this;
 }

@@ -22,13 +22,8 @@ internal static class Disassembler
         text.Append(".data\n");
         WriteData(image.ReadOnlyBytes, text);
         text.Append(".code\n");
-        ReadOnlySpan<byte> code = image.CodeBytes;
-        for (int at = 0; at < code.Length; )
-        {
-            string line = Line(code[at..], image.Version, out int length);
-            text.Append(string.Create(CultureInfo.InvariantCulture, $"    {line, -32}; {image.CodeStart + at}\n"));
-            at += length;
-        }
+        foreach ((int address, string line) in Lines(image))
+            text.Append(CultureInfo.InvariantCulture, $"    {line, -32}; {address}\n");
         return text.ToString();
     }
 
@@ -56,19 +51,21 @@ internal static class Disassembler
             .Symbols.Where(symbol => symbol.Kind == SymbolKind.Code)
             .ToLookup(symbol => symbol.Value, symbol => symbol.Name);
         var text = new StringBuilder();
-        ReadOnlySpan<byte> code = image.CodeBytes;
-        for (int at = 0; at < code.Length; )
+        foreach ((int address, string line) in Lines(image))
         {
-            int address = image.CodeStart + at;
             foreach (string label in labels[address])
                 text.Append(label).Append(":\n");
-            string line = Line(code[at..], image.Version, out int length);
             string pointer = marked == address ? "=>" : "  ";
             string star = breakpoints?.Contains(address) == true ? "*" : " ";
             text.Append(string.Create(CultureInfo.InvariantCulture, $"{pointer}{star}{address, 6}  {line}\n"));
-            at += length;
         }
         return text.ToString();
+    }
+
+    private static IEnumerable<(int Address, string Line)> Lines(VerifiedImage image)
+    {
+        for (int at = 0, length; at < image.CodeBytes.Length; at += length)
+            yield return (image.CodeStart + at, Line(image.CodeBytes.AsSpan(at), image.Version, out length));
     }
 
     private static void WriteData(ReadOnlySpan<byte> data, StringBuilder text)

@@ -50,6 +50,14 @@ internal sealed class Lexer(AssemblySource file, DiagnosticList diagnostics)
     private void Report(int start, string message, string? hint = null) =>
         diagnostics.Add(new Span(file, start, _at), DiagnosticKind.Syntax, message, hint);
 
+    private bool TrySkip(char expected)
+    {
+        if (Current != expected)
+            return false;
+        _at++;
+        return true;
+    }
+
     private void SkipComment()
     {
         while (_at < _text.Length && !IsLineEnd(Current))
@@ -133,9 +141,7 @@ internal sealed class Lexer(AssemblySource file, DiagnosticList diagnostics)
             else
                 text.Append(_text[_at++]);
         }
-        if (Current == quote && _at < _text.Length)
-            _at++;
-        else
+        if (!TrySkip(quote))
             Report(start, "unterminated string", $"close it with {quote}");
         Add(TokenKind.String, text.ToString(), start);
     }
@@ -146,46 +152,26 @@ internal sealed class Lexer(AssemblySource file, DiagnosticList diagnostics)
         char c = Current;
         if (_at < _text.Length && !IsLineEnd(c))
             _at++;
-        switch (c)
+        string? escaped = c switch
         {
-            case 'n':
-                text.Append('\n');
-                return;
-            case 'r':
-                text.Append('\r');
-                return;
-            case 't':
-                text.Append('\t');
-                return;
-            case '0':
-                text.Append('\0');
-                return;
-            case 'e':
-                text.Append('\u001b');
-                return;
-            case '\\' or '\'' or '"':
-                text.Append(c);
-                return;
-            case 'x' when TryScanHexadecimal(2, out int code):
-                text.Append((char)code);
-                return;
-            case 'u' when Current == '{':
-                _at++;
-                bool whole = TryScanHexadecimal(6, out int scalar) && Current == '}';
-                if (whole)
-                    _at++;
-                if (whole && Rune.TryCreate(scalar, out Rune rune))
-                {
-                    text.Append(rune.ToString());
-                    return;
-                }
-                break;
-        }
-        Report(
-            start,
-            $"{_text[start.._at]} is not a valid escape",
-            @"there are \n \r \t \0 \e \\ \' \"" \x41 and \u{1F600}"
-        );
+            'n' => "\n",
+            'r' => "\r",
+            't' => "\t",
+            '0' => "\0",
+            'e' => "\e",
+            '\\' or '\'' or '"' => c.ToString(),
+            'x' when TryScanHexadecimal(2, out int code) => char.ConvertFromUtf32(code),
+            'u' when TrySkip('{') && TryScanHexadecimal(6, out int scalar) && TrySkip('}') && Rune.IsValid(scalar) =>
+                char.ConvertFromUtf32(scalar),
+            _ => null,
+        };
+        text.Append(escaped);
+        if (escaped is null)
+            Report(
+                start,
+                $"{_text[start.._at]} is not a valid escape",
+                @"there are \n \r \t \0 \e \\ \' \"" \x41 and \u{1F600}"
+            );
     }
 
     private bool TryScanHexadecimal(int digits, out int value)

@@ -25,9 +25,7 @@ internal readonly record struct Token(TokenKind Kind, string Text, Span Span)
 {
     public bool Is(string sign) => Kind == TokenKind.Operator && Text == sign;
 
-    public bool IsOnLineOf(Token other) =>
-        Span.File == other.Span.File
-        && Span.File.Locate(Span.Start).Line == other.Span.File.Locate(other.Span.Start).Line;
+    public bool IsOnLineOf(Token other) => Span.File == other.Span.File && Span.Line == other.Span.Line;
 
     /// <summary>Whether there is no space between this token and the previous one.</summary>
     public bool Touches(Token previous) => Span.File == previous.Span.File && Span.Start == previous.Span.End;

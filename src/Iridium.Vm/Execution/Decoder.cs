@@ -93,48 +93,30 @@ internal static class Decoder
     {
         ref Decoded word = ref program.Words[index];
         Decoded jump = word;
-        ushort bad;
-        ushort ahead;
-        switch ((Opcode)word.Code)
-        {
-            case Opcode.Djmpe or Opcode.Gotoe:
-                word.Code = (ushort)Opcode.Djmpe;
-                bad = Operation.BadDjmpe;
-                ahead = Operation.DjmpeAhead;
-                break;
-            case Opcode.Loop or Opcode.Loopw:
-                word.Code = (ushort)Opcode.Loop;
-                bad = Operation.BadLoop;
-                ahead = Operation.LoopAhead;
-                break;
-            case Opcode.Call or Opcode.Callw:
-                word.Code = (ushort)Opcode.Call;
-                bad = Operation.BadCall;
-                ahead = (ushort)Opcode.Call;
-                break;
-            case Opcode.Ret or Opcode.Retn:
-                word.Target = index;
-                return;
-            case Opcode.Goto:
-                bad = Operation.BadGoto;
-                ahead = Operation.GotoAhead;
-                break;
-            case Opcode.Gotone:
-                bad = Operation.BadGotone;
-                ahead = Operation.GotoneAhead;
-                break;
-            default:
-                return;
-        }
+        if ((Opcode)word.Code is Opcode.Ret or Opcode.Retn)
+            word.Target = index;
+        if (OperationsOf((Opcode)word.Code) is not var (back, ahead, bad))
+            return;
         word.Target = program.IndexOf(word.Value);
         // Store the distance in bytes of decoded words, so that the jump is a single addition.
         word.Value = (word.Target - index) * Unsafe.SizeOf<Decoded>();
-        if (word.Target > index)
-            word.Code = ahead;
+        word.Code = word.Target > index ? ahead : (ushort)back;
         if (word.Target >= 0)
             return;
         word.Code = bad;
         if (program.Grows && jump.Value > program.AddressOf(program.Length))
             program.OpenJumps.Add((index, jump));
     }
+
+    /// <summary>The operations of a direct jump whose target is behind it, ahead of it, or no instruction.</summary>
+    private static (Opcode Back, ushort Ahead, ushort Bad)? OperationsOf(Opcode opcode) =>
+        opcode switch
+        {
+            Opcode.Djmpe or Opcode.Gotoe => (Opcode.Djmpe, Operation.DjmpeAhead, Operation.BadDjmpe),
+            Opcode.Loop or Opcode.Loopw => (Opcode.Loop, Operation.LoopAhead, Operation.BadLoop),
+            Opcode.Call or Opcode.Callw => (Opcode.Call, (ushort)Opcode.Call, Operation.BadCall),
+            Opcode.Goto => (Opcode.Goto, Operation.GotoAhead, Operation.BadGoto),
+            Opcode.Gotone => (Opcode.Gotone, Operation.GotoneAhead, Operation.BadGotone),
+            _ => null,
+        };
 }

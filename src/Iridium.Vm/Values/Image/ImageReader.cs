@@ -21,44 +21,26 @@ internal sealed class ImageReader(ReadOnlyMemory<byte> bytes) : ByteReader(bytes
     /// <summary>Reads a constant. Unless it is a unit's, it is shared by all machines that run the image.</summary>
     public Value Constant(int depth = 0)
     {
-        Value constant = ReadConstant(depth);
+        if (depth > MaxDepth)
+            throw Invalid("tuples that are nested too deeply");
+        Value constant = (ConstantKind)Byte() switch
+        {
+            ConstantKind.None => Value.None,
+            ConstantKind.False => false,
+            ConstantKind.True => true,
+            ConstantKind.Ellipsis => SingletonObject.Ellipsis,
+            ConstantKind.Integer => Signed(),
+            ConstantKind.BigInteger => Value.Of(new BigInteger(Bytes())),
+            ConstantKind.Float => Float(),
+            ConstantKind.Complex => new ComplexObject(new Complex(Float(), Float())),
+            ConstantKind.String => Text(),
+            ConstantKind.Bytes => new BytesObject(Bytes().ToArray()),
+            ConstantKind.Tuple => new TupleObject(Constants(depth)),
+            var kind => throw Invalid($"a constant of unknown kind {(byte)kind}"),
+        };
         if (constant.Ref is HeapObject item && InternForUnit is null)
             item.Mark = HeapObject.Shared;
         return constant;
-    }
-
-    private Value ReadConstant(int depth)
-    {
-        if (depth > MaxDepth)
-            throw Invalid("tuples that are nested too deeply");
-        var kind = (ConstantKind)Byte();
-        switch (kind)
-        {
-            case ConstantKind.None:
-                return Value.None;
-            case ConstantKind.False:
-                return false;
-            case ConstantKind.True:
-                return true;
-            case ConstantKind.Ellipsis:
-                return SingletonObject.Ellipsis;
-            case ConstantKind.Integer:
-                return Signed();
-            case ConstantKind.BigInteger:
-                return Value.Of(new BigInteger(Bytes()));
-            case ConstantKind.Float:
-                return Float();
-            case ConstantKind.Complex:
-                return new ComplexObject(new Complex(Float(), Float()));
-            case ConstantKind.String:
-                return Text();
-            case ConstantKind.Bytes:
-                return new BytesObject(Bytes().ToArray());
-            case ConstantKind.Tuple:
-                return new TupleObject(Constants(depth));
-            default:
-                throw Invalid($"a constant of unknown kind {(byte)kind}");
-        }
     }
 
     /// <param name="globals">The names and slots of this module's variables.</param>
