@@ -120,6 +120,21 @@ public sealed class ValueInterpreterTests
         Assert.Equal([new TracebackEntry(0, 1)], machine.Values.Exceptions.Uncaught.Traceback);
     }
 
+    [Theory]
+    [InlineData(0, "Instruction 1 of function <module> runs past the end of the function.")]
+    [InlineData(ValueForm.NoRegister, "")]
+    public void A_function_cannot_end_with_a_reraise_that_may_continue(int register, string error)
+    {
+        var image = new ImageBuilder();
+        FunctionBuilder main = image.NewFunction();
+        image.AddModule(new ModuleCode("__main__", "end.py", main.Number, null));
+        main.Emit(Opcode.Const, 0, d: image.Constant(Value.None));
+        main.Emit(Opcode.Reraise, register);
+        main.Finish(Function("<module>", registers: 1));
+
+        Assert.Equal(error, Verifier.Verify(image.ToBytes(), null, TinyLibrary.Instance).ErrorText());
+    }
+
     private static FunctionCode Function(string name, int registers, params string[] parameters) =>
         new()
         {

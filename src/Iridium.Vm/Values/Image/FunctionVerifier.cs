@@ -54,10 +54,10 @@ internal sealed class FunctionVerifier(Value[] constants, int globals, FunctionB
             if (CodeDecoder.HasCache((Opcode)code[index * EncodedInstruction.Bytes]))
                 caches++;
         }
-        if (
-            (Opcode)code[^EncodedInstruction.Bytes]
-            is not (Opcode.Return or Opcode.Jump or Opcode.Raise or Opcode.Reraise)
-        )
+        var last = EncodedInstruction.Of(code[^EncodedInstruction.Bytes..]);
+        // A RERAISE of a register continues if that holds None.
+        bool alwaysRaises = last is { Opcode: Opcode.Raise } or { Opcode: Opcode.Reraise, A: ValueForm.NoRegister };
+        if (!alwaysRaises && last.Opcode is not (Opcode.Return or Opcode.Jump))
             throw Invalid(head, head.Length - 1, "runs past the end of the function");
         return caches;
     }
