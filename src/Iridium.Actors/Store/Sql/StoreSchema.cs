@@ -51,14 +51,20 @@ internal static class StoreSchema
     {
         transaction.Lock(AdvisoryLock.Schema);
         int current = await ReadVersionAsync(transaction, location);
+        if (current >= Version)
+            return false;
+        IEnumerable<string> statements = Enumerable
+            .Range(current + 1, Version - current)
+            .SelectMany(version => Statements(version, location.Dialect));
+        // SQLite parses every trigger again after each ALTER TABLE, which tripled the time to create a store. A new
+        // store has no rows for a migration to change, so it needs its triggers only at the end.
         if (current == 0)
-            transaction.Add(SqlText.Raw(CreateVersionTable));
-        for (int version = current + 1; version <= Version; version++)
-        {
-            foreach (string statement in Statements(version, location.Dialect))
-                transaction.Add(SqlText.Raw(statement));
-        }
-        return current < Version;
+            statements = [CreateVersionTable, .. statements.OrderBy(CreatesTrigger)];
+        foreach (string statement in statements)
+            transaction.Add(SqlText.Raw(statement));
+        return true;
+
+        static bool CreatesTrigger(string sql) => sql.StartsWith("CREATE TRIGGER", StringComparison.Ordinal);
     }
 
     public static async ValueTask<(string Id, long Generation)> ReadIdentityAsync(SqlTransaction transaction) =>
