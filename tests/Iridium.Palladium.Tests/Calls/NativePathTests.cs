@@ -14,6 +14,7 @@ public sealed class NativePathTests
     [InlineData("table[first]")]
     [InlineData("table[Color.RED]")]
     [InlineData("max(first, second)")]
+    [InlineData("low, high = map(abs, (1, 2))")]
     public void Common_library_calls_run_no_Python_code(string expression)
     {
         PythonProgram program = PythonScript

@@ -17,6 +17,7 @@ internal static class IterationFunctions
             { "sorted", "iterable, /, *, key=None, reverse=False", Sorted },
             { "sum", "iterable, /, start=0", Sum },
             { "_first_items", "source, count, /", (ref call) => new FirstItemsIterator(call[0], call.Integer(1)) },
+            { "_collect_first", "source, count, /", CollectFirst },
             {
                 "_sort_by_keys",
                 "items, keys, reverse, /",
@@ -145,6 +146,13 @@ internal static class IterationFunctions
             if (value.Ref is string text ? text == member.String : member.Ref == value.Ref && member.Bits == value.Bits)
                 return true;
         return false;
+    }
+
+    /// <summary>For the VM: the items of an assignment such as <c>a, b = map(int, parts)</c>.</summary>
+    private static Value CollectFirst(ref NativeCall call)
+    {
+        var items = new FirstItemsIterator(call.Object<NativeIterator>(0), call.Integer(1));
+        return ListMembers.Collect(ref call, call.Meter.TakeObject(items));
     }
 
     private static Value Sorted(ref NativeCall call)

@@ -95,6 +95,9 @@ def product_of_lists(product, iterables, repeat):
 def attributes_of(value, names, always_tuple):
     found = []
     for path in names:
+        if "." not in path:
+            found.append(getattr(value, path))
+            continue
         item = value
         for name in path.split("."):
             item = getattr(item, name)

@@ -4,6 +4,7 @@ from unicodedata import normalize
 
 _unreserved = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_.-~"
 _hexadecimal = "0123456789ABCDEFabcdef"
+_blanks = "\0\1\2\3\4\5\6\a\b\t\n\v\f\r\16\17\20\21\22\23\24\25\26\27\30\31\32\33\34\35\36\37 "
 
 # The schemes that allow relative URLs, and those that have a host.
 uses_relative = [
@@ -136,8 +137,7 @@ def urlsplit(url, scheme="", allow_fragments=True):
         return _for_bytes(lambda *strings: urlsplit(*strings, allow_fragments), url, scheme)
     if scheme and not isinstance(scheme, str):
         raise TypeError("Cannot mix str and non-str arguments")
-    blanks = "".join(map(chr, range(33)))
-    url, scheme = url.lstrip(blanks), scheme and scheme.strip(blanks)
+    url, scheme = url.lstrip(_blanks), scheme and scheme.strip(_blanks)
     for letter in "\t\r\n":
         url = url.replace(letter, "")
     name, colon, rest = url.partition(":")

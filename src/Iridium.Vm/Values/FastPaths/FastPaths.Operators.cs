@@ -208,6 +208,8 @@ internal static unsafe partial class FastPaths
             return isEquality && text.Length != other.Length ? Unequal : Unknown;
         if (x.Ref is TupleObject left)
             return y.Ref is TupleObject right ? RelateTuples(left, right, isEquality) : Unknown;
+        if (!isEquality && x.Ref is InstanceObject { Payload.IsBound: false })
+            return Unknown;
         if (PlainData.CompareFreely(x, y) is not HeapObject.Unordered and var order)
             return order < 0 ? Less
                 : order > 0 ? Greater

@@ -17,7 +17,12 @@ internal static unsafe class Unpacking
             && source.Ref is not (ListObject or TupleObject or string)
             && Iteration.IsIterable(machine, source);
         if (mayBeEndless)
-            return Calls.Invoke(machine, ReturnKind.Unpack, machine.Prelude.Get("collect_first"), [source, op->D + 1L]);
+        {
+            Value collect = source.Ref is NativeIterator { RarelyDefers: true, Class.IsBuiltIn: true }
+                ? machine.BuiltIn("_collect_first")
+                : machine.Prelude.Get("collect_first");
+            return Calls.Invoke(machine, ReturnKind.Unpack, collect, [source, op->D + 1L]);
+        }
         if (Iteration.TryCollect(machine, source) is not { } items)
         {
             if (machine.Outcome == NativeOutcome.Raised)

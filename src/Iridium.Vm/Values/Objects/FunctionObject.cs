@@ -98,7 +98,7 @@ internal sealed class FunctionObject : HeapObject
             KeywordDefaults = keywords;
             Annotate = annotate;
         }
-        Cells ??= new CellObject[Body.Code.Captures.Length];
+        Cells ??= Code.Captures.Length == 0 ? [] : new CellObject[Code.Captures.Length];
         foreach (ref CellObject cell in Cells.AsSpan())
             fields.Visit(ref cell!);
     }

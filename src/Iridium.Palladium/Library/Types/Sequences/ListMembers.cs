@@ -60,7 +60,7 @@ internal static class ListMembers
     }
 
     /// <summary>Takes items natively for as long as that is possible, and leaves the rest to the prelude.</summary>
-    private static Value Collect(ref NativeCall call, NativeIterator source)
+    public static Value Collect(ref NativeCall call, NativeIterator source)
     {
         // The prelude takes more items than this, because it can be interrupted.
         const int MaxItems = 4096;
