@@ -252,7 +252,7 @@ internal sealed record ClientSession(ApiClient Api, bool Json, TextWriter Output
             ? [.. RunningNodes.List().Where(node => !node.EndsWith($":{url.Port}", StringComparison.Ordinal))]
             : [];
         return others.Length == 0
-            ? "is the node running? It prints its HTTP address when it starts"
+            ? $"is the node running? It prints its HTTP address when it starts; give that {HowToAddress}"
             : $"give the address of a node that is running on this machine, {HowToAddress}:\n"
                 + string.Join('\n', others);
     }

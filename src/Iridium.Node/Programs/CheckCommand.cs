@@ -50,7 +50,8 @@ internal sealed class CheckCommand(TextWriter output, TextWriter errors, bool js
                     output.WriteSanitized(text);
             }
         }
-        foreach (string line in packages.Summarize(paths))
+        IEnumerable<string> options = Dependencies.Packages.Select(path => $"--packages {path}");
+        foreach (string line in packages.Summarize([.. options, .. paths]))
             output.WriteSanitized(line);
         output.Flush();
         int found = reported.Count - warnings;

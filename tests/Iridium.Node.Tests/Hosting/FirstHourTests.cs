@@ -74,6 +74,7 @@ public sealed class FirstHourTests : IAsyncLifetime
         Assert.Contains($"node2 at http://{alive}", withSurvivor);
         Assert.DoesNotContain("node1", withSurvivor);
         Assert.Contains("is the node running?", withoutSurvivor);
+        Assert.Contains("IRIDIUM_SERVER", withoutSurvivor);
     }
 
     [Trait("Category", "Long")]

@@ -64,6 +64,18 @@ public sealed class CheckCommandTests : IDisposable
     }
 
     [Fact]
+    public void The_command_that_shows_all_warnings_names_the_same_packages()
+    {
+        string packages = Directory.CreateDirectory(Path.Combine(_folder.Path, "deps")).FullName;
+        _folder.File("deps/vendor.py", "try: import ctypes\nexcept ImportError: ctypes = None\nprint(ctypes)\n");
+        string main = _folder.File("main.py", "import vendor\nprint(vendor)\n");
+
+        new CheckCommand(_output, _errors, json: false) { Dependencies = new() { Packages = [packages] } }.Run([main]);
+
+        Assert.Contains($"`iridium check --all-warnings --packages {packages} {main}`", _output.ToString());
+    }
+
+    [Fact]
     public void Calls_of_the_host_are_checked_by_its_stubs()
     {
         string file = _folder.File("shop.py", "from host import charge\ncharge('ada')\n");
