@@ -1,7 +1,7 @@
 # The bar at the top of the site. Its order is higher than that of site/toc.yml, so that one is the sidebar of these pages too.
 order: 100
 items:
-- name: Get started
+- name: Quickstart
   href: quickstart.md
 - name: Embed
   href: for-developers.md
