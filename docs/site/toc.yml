@@ -91,9 +91,13 @@ items:
     href: ../archives.md
   - name: Upgrade Iridium
     href: ../upgrading-iridium.md
+- name: Troubleshooting
+  href: ../troubleshooting.md
 - name: Reference
   href: ../reference.md
   items:
+  - name: Glossary
+    href: ../glossary.md
   - name: The module iridium
     href: ../iridium-module.md
   - name: The Python language

@@ -27,6 +27,6 @@ internal sealed partial class SnippetIndex
 
     public string Read(string name) =>
         name.Contains('/') ? File.ReadAllText(Path.Combine(Page.Root, name))
-        : _regions.Contains(name) ? string.Join('\n', _regions[name])
+        : _regions.Contains(name) ? string.Join('\n', _regions[name].Select(code => code.TrimEnd() + '\n'))
         : throw new InvalidOperationException($"There is no snippet {name}.");
 }
