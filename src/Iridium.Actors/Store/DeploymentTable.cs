@@ -20,7 +20,8 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
 {
     private static SqlText Select(string tenant) =>
         $"""
-            SELECT name, version, template, image, deployed_at, canary_percent, stable_version, suspension
+            SELECT CAST({tenant} AS TEXT) AS tenant, name, version, template, image, deployed_at, canary_percent,
+                stable_version, suspension
             FROM iridium_deployment d WHERE tenant = {TenantTable.IdOf(tenant)} AND {ImportTable.IsPublished("d")}
             """;
 
@@ -102,7 +103,7 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
             {Select(tenant)} AND name = {name} AND version BETWEEN {version ?? 0} AND {version ?? int.MaxValue}
             ORDER BY version DESC LIMIT 1
             """,
-            row => Read(row, tenant)
+            Read
         );
 
     /// <summary>Reads one page of latest versions, ordered by name.</summary>
@@ -113,18 +114,18 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
                 WHERE v.tenant = d.tenant AND v.name = d.name)
             ORDER BY name LIMIT {limit}
             """,
-            row => Read(row, tenant)
+            Read
         );
 
     /// <summary>Reads all versions, the oldest first.</summary>
     public Task<IReadOnlyList<DeploymentRecord>> ListVersionsAsync(string tenant, string name) =>
-        database.QueryAsync(SelectVersions(tenant, name), row => Read(row, tenant));
+        database.QueryAsync(SelectVersions(tenant, name), Read);
 
     public static ValueTask<List<DeploymentRecord>> ListVersionsAsync(
         SqlTransaction transaction,
         string tenant,
         string name
-    ) => transaction.QueryAsync(SelectVersions(tenant, name), row => Read(row, tenant));
+    ) => transaction.QueryAsync(SelectVersions(tenant, name), Read);
 
     /// <summary>
     /// Returns the versions that programs which have not ended are on, in ascending order, without counting the
@@ -137,9 +138,9 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
 
     /// <summary>Reads those of all tenants that are not being deleted, and an index entry for each instance.</summary>
     public Task<IReadOnlyList<UsedVersion>> ListAllUsedAsync() =>
-        database.QueryAsync(
+        database.QueryAsync<UsedVersion>(
             $"""
-            SELECT t.name, u.deployment, u.version, u.template, u.old_calls,
+            SELECT t.name AS tenant, u.deployment, u.version AS number, u.template, u.old_calls,
                 CAST(SUM(u.instances) AS BIGINT) AS instances
             FROM (
                 SELECT o.tenant, o.deployment, o.version, o.template, COUNT(*) AS instances, 0 AS old_calls
@@ -161,21 +162,13 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
                     WHERE later.tenant = latest.tenant AND later.name = latest.name AND later.version > latest.version)
             ) u JOIN iridium_tenant t ON t.id = u.tenant
             WHERE t.name NOT LIKE '#%' GROUP BY t.name, u.deployment, u.version, u.template, u.old_calls
-            """,
-            row => new UsedVersion(
-                row.Text("name"),
-                row.Text("deployment"),
-                row.Int("version"),
-                new BlobHash(row.Text("template")),
-                row.Long("instances"),
-                row.Long("old_calls")
-            )
+            """
         );
 
     /// <summary>Counts the programs that have not ended, by version. It reads an index entry for each.</summary>
     /// <param name="rejectedVersion">The version whose rejections are counted.</param>
     public Task<IReadOnlyList<VersionUsage>> CountInstancesAsync(string tenant, string name, int rejectedVersion) =>
-        database.QueryAsync(
+        database.QueryAsync<VersionUsage>(
             $"""
             SELECT version, CAST(SUM(instances) AS BIGINT) AS instances, CAST(SUM(rejected) AS BIGINT) AS rejected
             FROM (
@@ -185,8 +178,7 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
                         AND p.status < {StoredStatus.FirstFinal}) AS rejected
                 {Origins(tenant, name)} AND EXISTS (SELECT 1 {NotEnded})) origins
             GROUP BY version ORDER BY version
-            """,
-            row => new VersionUsage(row.Int("version"), row.Long("instances"), row.Long("rejected"))
+            """
         );
 
     /// <summary>Deletes all versions. The caller holds the tenant's lock, and advances the revision.</summary>
@@ -202,15 +194,8 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
         return deletion;
     }
 
-    private static DeploymentRecord Read(SqlRow row, string tenant) =>
-        new(
-            tenant,
-            row.Text("name"),
-            row.Int("version"),
-            new BlobHash(row.Text("template")),
-            new BlobHash(row.Text("image")),
-            row.Time("deployed_at")
-        )
+    private static DeploymentRecord Read(SqlRow row) =>
+        row.As<DeploymentRecord>() with
         {
             Canary = new Canary(row.Int("canary_percent"), row.Int("stable_version")) is { Percent: > 0 } canary
                 ? canary

@@ -101,7 +101,7 @@ internal sealed class RateLimitTable(SqlDatabase database)
         {
             SqlText canRun = $"p.status < {StoredStatus.FirstFinal:literal}";
             SqlText ofProgram = $"FROM iridium_program p WHERE p.instance = w.instance AND {canRun}";
-            SqlQuery<Row> first = transaction.Add(
+            List<Row> first = await transaction.QueryAsync<Row>(
                 $"""
                 SELECT w.id, w.tenant, w.number, (SELECT p.name {ofProgram}) AS program,
                     (SELECT p.suspension {ofProgram}) AS suspension
@@ -109,19 +109,11 @@ internal sealed class RateLimitTable(SqlDatabase database)
                 WHERE w.name = {limit} AND w.expires_at IS NULL
                     AND w.tenant = (SELECT id FROM iridium_tenant WHERE name = {tenant} AND is_suspended = 0)
                 ORDER BY w.id LIMIT {count + 1} {Db.SkipLocked}
-                """,
-                row => new Row(
-                    row.Long("id"),
-                    row.Long("tenant"),
-                    row.Long("number"),
-                    row.TextOrNull("program"),
-                    row.LongOrNull("suspension")
-                )
+                """
             );
-            await transaction.FlushAsync().ConfigureAwait(false);
-            long[] ids = [.. first.Rows.Take(count).Select(call => call.Id)];
+            long[] ids = [.. first.Take(count).Select(call => call.Id)];
             transaction.Add($"UPDATE iridium_waiting SET expires_at = {now + SummonedRetention} WHERE id IN {ids}");
-            Row[] calls = [.. first.Rows.Take(count).Where(call => call.Program is not null)];
+            Row[] calls = [.. first.Take(count).Where(call => call.Program is not null)];
             foreach (Row call in calls)
             {
                 // Each summons has a watch of its own, or the delivery of an earlier one could remove it.
@@ -132,7 +124,7 @@ internal sealed class RateLimitTable(SqlDatabase database)
                 else
                     WatchTable.Put(transaction, watch, isDue: true);
             }
-            return new Summoned(calls.Count(call => call.Suspension is null), first.Rows.Count > count);
+            return new Summoned(calls.Count(call => call.Suspension is null), first.Count > count);
         });
 
     public Task RemoveAsync(WaitingCall call) =>
@@ -143,14 +135,13 @@ internal sealed class RateLimitTable(SqlDatabase database)
 
     /// <summary>Counts the calls that wait, and have not been summoned.</summary>
     public Task<IReadOnlyList<WaitingCount>> CountWaitingAsync() =>
-        database.QueryAsync(
+        database.QueryAsync<WaitingCount>(
             $"""
-            SELECT w.name, t.name AS tenant, w.calls FROM (
+            SELECT w.name AS "limit", t.name AS tenant, w.calls FROM (
                 SELECT name, tenant, COUNT(*) AS calls FROM iridium_waiting {Db.Index("iridium_waiting_queue")}
                 WHERE expires_at IS NULL GROUP BY name, tenant) w
             JOIN iridium_tenant t ON t.id = w.tenant
-            """,
-            row => new WaitingCount(row.Text("name"), row.Text("tenant"), row.Long("calls"))
+            """
         );
 
     /// <summary>Returns the limits for which programs wait.</summary>

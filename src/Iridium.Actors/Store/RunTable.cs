@@ -147,17 +147,8 @@ internal sealed class RunTable(SqlDatabase database)
             """;
 
     private static ProgramRun Read(SqlRow row) =>
-        new(
-            row.Long("key"),
-            RunCause.Parser.ParseFrom(row.Bytes("cause")),
-            row.Time("started_at"),
-            row.Long("output_start")
-        )
+        row.As<ProgramRun>() with
         {
-            Status = (RunStatus)row.Int("status"),
-            EndedAt = row.TimeOrNull("ended_at"),
-            OutputEnd = row.LongOrNull("output_end"),
-            Outcome = row.Decoded("outcome"),
-            Traceback = row.Decoded("traceback"),
+            Cause = RunCause.Parser.ParseFrom(row.Bytes("cause")),
         };
 }

@@ -21,7 +21,7 @@ internal sealed class SecretTable(SqlDatabase database)
         $"substr(lower(s.host) || ':', 1, length({host}) + 1) = {host + ":"}";
 
     public static readonly SqlText Select = $"""
-        SELECT t.name AS tenant, s.name, s.host, s.header, s.updated_at, s.key_id, s.ciphertext, s.activity
+        SELECT t.name AS tenant, s.name, s.host, s.header AS use, s.updated_at, s.key_id, s.ciphertext, s.activity
         FROM iridium_secret s JOIN iridium_tenant t ON t.id = s.tenant
         """;
 
@@ -100,26 +100,19 @@ internal sealed class SecretTable(SqlDatabase database)
         });
 
     public Task<StoredSecret?> FindAsync(string tenant, string name) =>
-        database.FindAsync($"{Select} WHERE t.name = {tenant} AND s.name = {name}", Read);
+        database.FindAsync<StoredSecret>($"{Select} WHERE t.name = {tenant} AND s.name = {name}");
 
     /// <param name="host">A name in lower case, without a port.</param>
     public Task<IReadOnlyList<StoredSecret>> ListOfHostAsync(string tenant, string host) =>
-        database.QueryAsync($"{Select} WHERE t.name = {tenant} AND {IsOfHost(host)}", Read);
+        database.QueryAsync<StoredSecret>($"{Select} WHERE t.name = {tenant} AND {IsOfHost(host)}");
 
     public Task<IReadOnlyList<SecretDescription>> ListAsync(string tenant) =>
         database.QueryAsync(
             $"""
-            SELECT name, host, header, updated_at FROM iridium_secret WHERE tenant = {TenantTable.IdOf(tenant)}
-                AND NOT {WebhookTable.IsWebhook} ORDER BY name
+            SELECT CAST({tenant} AS TEXT) AS tenant, name, host, header AS use, updated_at FROM iridium_secret
+            WHERE tenant = {TenantTable.IdOf(tenant)} AND NOT {WebhookTable.IsWebhook} ORDER BY name
             """,
-            row =>
-                new StoredSecret(
-                    tenant,
-                    row.Text("name"),
-                    row.Text("host"),
-                    row.Text("header"),
-                    row.Time("updated_at")
-                ).Describe()
+            row => row.As<StoredSecret>().Describe()
         );
 
     public async Task<bool> DeleteAsync(string tenant, string name)
@@ -141,12 +134,11 @@ internal sealed class SecretTable(SqlDatabase database)
         {
             cancellationToken.ThrowIfCancellationRequested();
             IReadOnlyList<StoredSecret> page = await database
-                .QueryAsync(
+                .QueryAsync<StoredSecret>(
                     $"""
                     {Select} WHERE s.key_id <> {keys.CurrentId} AND (t.name, s.name) > ({after.Tenant}, {after.Name})
                         AND length(s.ciphertext) > 0 ORDER BY t.name, s.name LIMIT {PageSize}
-                    """,
-                    Read
+                    """
                 )
                 .ConfigureAwait(false);
             if (page.Count == 0)
@@ -181,11 +173,4 @@ internal sealed class SecretTable(SqlDatabase database)
         transaction.FindAsync<long>(
             $"SELECT COUNT(*) FROM iridium_secret WHERE tenant = {tenant} AND NOT {WebhookTable.IsWebhook}"
         );
-
-    public static StoredSecret Read(SqlRow row) =>
-        new(row.Text("tenant"), row.Text("name"), row.Text("host"), row.Text("header"), row.Time("updated_at"))
-        {
-            KeyId = row.Long("key_id"),
-            Ciphertext = row.Bytes("ciphertext"),
-        };
 }

@@ -71,7 +71,7 @@ internal sealed class StoreVerifier(SqlDatabase database, VerifyOptions options,
     }
 
     private Task<IReadOnlyList<CatalogEntry>> ListProgramsAsync(string tenant, string after) =>
-        database.QueryAsync(
+        database.QueryAsync<CatalogEntry>(
             $"""
             SELECT p.instance, p.name,
                 CASE WHEN o.deleted_by IS NULL AND {ImportTable.IsPublished("p")} THEN 1 ELSE 0 END AS is_visible,
@@ -83,13 +83,7 @@ internal sealed class StoreVerifier(SqlDatabase database, VerifyOptions options,
                     END AS problem
             FROM iridium_program p {Db.Index("iridium_program_name")} LEFT JOIN iridium_origin o ON o.id = p.origin
             WHERE p.tenant = {TenantTable.IdOf(tenant)} AND p.name > {after} ORDER BY p.name LIMIT {Page}
-            """,
-            row => new CatalogEntry(
-                row.Long("instance"),
-                row.Text("name"),
-                row.Bool("is_visible"),
-                row.TextOrNull("problem")
-            )
+            """
         );
 
     private async Task VerifyProgramsAsync(string tenant, CatalogEntry[] entries)

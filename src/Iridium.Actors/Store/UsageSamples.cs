@@ -46,9 +46,9 @@ internal sealed class UsageSamples(SqlDatabase database)
             int minutes = interval.Ticks % TimeSpan.TicksPerHour == 0 ? Hour : 1;
             long current = IndexOf(now, interval);
             SqlText query = $"""
-                SELECT t.name, (s.ends_at - 1) / {interval.Ticks} AS number, CAST(SUM(s.calls) AS BIGINT) AS calls,
-                    CAST(SUM(s.fuel) AS BIGINT) AS fuel, CAST(SUM(s.stored_bytes) AS BIGINT) AS stored_bytes,
-                    0 AS failures
+                SELECT t.name AS tenant, (s.ends_at - 1) / {interval.Ticks} AS "index",
+                    CAST(SUM(s.calls) AS BIGINT) AS calls, CAST(SUM(s.fuel) AS BIGINT) AS fuel,
+                    CAST(SUM(s.stored_bytes) AS BIGINT) AS stored_bytes, 0 AS failures
                 FROM iridium_tenant t JOIN iridium_usage_sample s ON s.tenant = t.id
                 WHERE {owned} AND s.minutes = {minutes:literal} AND s.ends_at > {since} GROUP BY 1, 2
                 UNION ALL SELECT t.name, (c.ends_at - 1) / {interval.Ticks}, 0, 0, 0, CAST(SUM(c.times) AS BIGINT)
@@ -57,7 +57,7 @@ internal sealed class UsageSamples(SqlDatabase database)
                 GROUP BY 1, 2
                 UNION ALL SELECT t.name, {current}, {Gains}, 0 FROM iridium_tenant t WHERE {owned}
                 """;
-            List<Gained> gains = transaction.Add(query, ReadGained).Rows;
+            List<Gained> gains = transaction.Add<Gained>(query).Rows;
             SqlText stored = $"""
                 SELECT CAST(SUM(u.stored_bytes) AS BIGINT) FROM iridium_tenant t JOIN iridium_usage u ON u.tenant = t.id
                 WHERE {owned}
@@ -110,16 +110,6 @@ internal sealed class UsageSamples(SqlDatabase database)
                 WHERE u.tenant = t.id)
             - t.sampled_{SqlText.Raw(column)}
             """;
-
-    private static Gained ReadGained(SqlRow row) =>
-        new(
-            row.Text("name"),
-            row.Long("number"),
-            row.Long("calls"),
-            row.Long("fuel"),
-            row.Long("stored_bytes"),
-            row.Long("failures")
-        );
 
     private static long IndexOf(DateTimeOffset time, TimeSpan interval) =>
         (time - DateTimeOffset.UnixEpoch).Ticks / interval.Ticks;

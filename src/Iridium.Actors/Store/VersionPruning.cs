@@ -23,6 +23,8 @@ internal static class VersionPruning
 
     private sealed record Candidate(long Tenant, string Name, long Version);
 
+    private sealed record Usage(DateTimeOffset? UnusedSince, DateTimeOffset? AwaitedAt, bool WasUsed, bool IsInUse);
+
     /// <summary>Has the sweep check the versions that a new one has pushed out of those that are always kept.</summary>
     public static void Schedule(SqlTransaction transaction, long tenant, DeploymentRecord added, int keptVersions) =>
         transaction.Add(
@@ -35,15 +37,8 @@ internal static class VersionPruning
     /// <returns>Whether more work is waiting.</returns>
     public static async Task<bool> SweepAsync(SqlDatabase database, DateTimeOffset now, TimeSpan historyRetention)
     {
-        IReadOnlyList<Candidate> page = await database
-            .QueryAsync(
-                $"""
-                SELECT tenant, name, version FROM iridium_deployment WHERE check_at <= {now}
-                ORDER BY check_at LIMIT {PageSize}
-                """,
-                row => new Candidate(row.Long("tenant"), row.Text("name"), row.Long("version"))
-            )
-            .ConfigureAwait(false);
+        SqlText due = $"FROM iridium_deployment WHERE check_at <= {now} ORDER BY check_at LIMIT {PageSize}";
+        var page = await database.QueryAsync<Candidate>($"SELECT tenant, name, version {due}").ConfigureAwait(false);
         foreach (Candidate version in page)
             await database
                 .WriteAsync("sweep", transaction => CheckAsync(transaction, version, now, historyRetention))
@@ -86,7 +81,7 @@ internal static class VersionPruning
 
         // The lock waits for the creations and restores in flight, so the next statement sees their programs.
         transaction.Add<long>($"SELECT 1 FROM iridium_deployment WHERE {isVersion} {Db.Exclusive}");
-        var found = await transaction.QueryAsync(
+        var found = await transaction.QueryAsync<Usage>(
             $"""
             SELECT unused_since, awaited_at,
                 CASE WHEN EXISTS (SELECT 1 {Origins}) THEN 1 ELSE 0 END AS was_used,
@@ -98,14 +93,7 @@ internal static class VersionPruning
                         ORDER BY latest.version DESC LIMIT 1)
                         THEN 1 ELSE 0 END AS is_in_use
             FROM iridium_deployment d WHERE {isVersion} AND check_at IS NOT NULL
-            """,
-            row =>
-                (
-                    UnusedSince: row.TimeOrNull("unused_since"),
-                    AwaitedAt: row.TimeOrNull("awaited_at"),
-                    WasUsed: row.Bool("was_used"),
-                    IsInUse: row.Bool("is_in_use")
-                )
+            """
         );
         if (found is not [var state])
             return false;

@@ -39,12 +39,9 @@ internal sealed class WebhookTable(SqlDatabase database)
         database.WriteAsync("webhook", async transaction =>
         {
             long id = await TenantTable.CreateAndLockAsync(transaction, tenant).ConfigureAwait(false);
-            List<(string Name, string Host)> known = await transaction
-                .QueryAsync($"SELECT name, host FROM iridium_secret WHERE tenant = {id} AND {IsWebhook}", row =>
-                    (row.Text("name"), row.Text("host"))
-                )
-                .ConfigureAwait(false);
-            string? host = known.Find(one => one.Name == NamePrefix + name).Host;
+            SqlText all = $"{SecretTable.Select} WHERE s.tenant = {id} AND {IsWebhook}";
+            List<StoredSecret> known = await transaction.QueryAsync<StoredSecret>(all).ConfigureAwait(false);
+            string? host = known.Find(one => one.Name == NamePrefix + name)?.Host;
             if (host is null && known.Count >= MaxWebhooks)
                 throw new QuotaExceededException(
                     $"Tenant {tenant} has {MaxWebhooks} webhooks, which is the limit. Delete one first."
@@ -62,11 +59,11 @@ internal sealed class WebhookTable(SqlDatabase database)
         });
 
     public Task<StoredSecret?> FindAsync(string host) =>
-        database.FindAsync($"{SecretTable.Select} WHERE s.host = {host}", SecretTable.Read);
+        database.FindAsync<StoredSecret>($"{SecretTable.Select} WHERE s.host = {host}");
 
     public Task<IReadOnlyList<(StoredSecret Webhook, WebhookActivity Activity)>> ListAsync(string tenant) =>
         database.QueryAsync($"{SecretTable.Select} WHERE t.name = {tenant} AND {IsWebhook} ORDER BY s.name", row =>
-            (SecretTable.Read(row), ActivityOf(row))
+            (row.As<StoredSecret>(), ActivityOf(row))
         );
 
     public Task<bool> DeleteAsync(string tenant, string name) =>

@@ -292,6 +292,8 @@ internal sealed class PostgreSqlTransaction : SqlTransaction
 
         protected override bool IsNull(int column) => reader.IsDBNull(column);
 
+        protected override bool IsBytes(int column) => reader.GetFieldType(column) == typeof(byte[]);
+
         protected override long GetLong(int column) =>
             reader.GetFieldType(column) == typeof(int) ? reader.GetInt32(column) : reader.GetInt64(column);
 

@@ -92,16 +92,16 @@ internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IA
         await ReadAsync(transaction => ValueTask.FromResult(transaction.Add(sql, map).Rows), sql, operation)
             .ConfigureAwait(false);
 
-    /// <summary>Runs a query that has one column.</summary>
+    /// <summary>Runs a query whose rows <see cref="SqlRow.As"/> can read.</summary>
     public Task<IReadOnlyList<T>> QueryAsync<T>(SqlText sql, [CallerMemberName] string operation = "") =>
-        QueryAsync(sql, SqlRow.Scalar<T>, operation);
+        QueryAsync(sql, row => row.As<T>(), operation);
 
     /// <summary>Returns the first row of a query; the default if there is none.</summary>
     public async Task<T?> FindAsync<T>(SqlText sql, Func<SqlRow, T> map, [CallerMemberName] string operation = "") =>
         await QueryAsync(sql, map, operation).ConfigureAwait(false) is [var row, ..] ? row : default;
 
     public Task<T?> FindAsync<T>(SqlText sql, [CallerMemberName] string operation = "") =>
-        FindAsync(sql, SqlRow.Scalar<T>, operation);
+        FindAsync(sql, row => row.As<T>(), operation);
 
     /// <summary>Runs a write transaction, which is on disk when the task completes.</summary>
     /// <param name="operation">What the transaction is for, as a tag of the metrics.</param>

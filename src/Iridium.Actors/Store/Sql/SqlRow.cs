@@ -10,14 +10,16 @@ internal abstract class SqlRow
 
     protected abstract int ColumnCount { get; }
 
-    /// <summary>Reads a row that has one column: a number, a string or bytes.</summary>
-    public static T Scalar<T>(SqlRow row) =>
-        row.IsNull(0) ? default!
-        : typeof(T) == typeof(string) ? (T)(object)row.GetText(0)
-        : typeof(T) == typeof(byte[]) ? (T)(object)row.GetBytes(0)
-        : typeof(T) == typeof(bool) ? (T)(object)(row.GetLong(0) != 0)
-        : typeof(T) == typeof(int) ? (T)(object)checked((int)row.GetLong(0))
-        : (T)(object)row.GetLong(0);
+    /// <summary>Reads the only column as a number, a string or bytes, or else the whole row as a record.</summary>
+    public T As<T>() =>
+        !typeof(T).IsValueType && typeof(T) != typeof(string) && typeof(T) != typeof(byte[]) ? RowMapper<T>.Read(this)
+        : IsNull(0) ? default!
+        : (T)Value(0, typeof(T))!;
+
+    public bool Has(string column) => (Query.Columns ??= ReadColumns()).ContainsKey(column);
+
+    /// <returns>Null if the column is null, or if no column can hold that type.</returns>
+    public object? Value(string column, Type type) => Value(Find(column), type);
 
     public long Long(string column) => GetLong(Find(column));
 
@@ -48,11 +50,28 @@ internal abstract class SqlRow
 
     protected abstract bool IsNull(int column);
 
+    protected abstract bool IsBytes(int column);
+
     protected abstract long GetLong(int column);
 
     protected abstract string GetText(int column);
 
     protected abstract byte[] GetBytes(int column);
+
+    private object? Value(int column, Type type) =>
+        IsNull(column) ? null
+        : type == typeof(long) || type == typeof(long?) ? GetLong(column)
+        : type == typeof(int) || type == typeof(int?) ? checked((int)GetLong(column))
+        : type == typeof(bool) ? GetLong(column) != 0
+        : type == typeof(string) && IsBytes(column) ? ColumnCodec.DecodeText(GetBytes(column))
+        : type == typeof(string) ? GetText(column)
+        : type == typeof(byte[]) ? GetBytes(column)
+        : type == typeof(DateTimeOffset) || type == typeof(DateTimeOffset?)
+            ? DateTimeOffset.UnixEpoch.AddTicks(GetLong(column))
+        : type == typeof(BlobHash) ? new BlobHash(GetText(column))
+        : type == typeof(SourceLocation) ? StoredStatus.ReadPlace(GetBytes(column))
+        : type.IsEnum ? Enum.ToObject(type, GetLong(column))
+        : null;
 
     private int Find(string column) =>
         (Query.Columns ??= ReadColumns()).TryGetValue(column, out int position) && position != Ambiguous

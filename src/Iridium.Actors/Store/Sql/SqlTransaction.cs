@@ -24,8 +24,8 @@ internal abstract class SqlTransaction
     /// <summary>Adds a query.</summary>
     public SqlQuery<T> Add<T>(SqlText sql, Func<SqlRow, T> map) => Submit(new SqlQuery<T>(sql, map));
 
-    /// <summary>Adds a query that has one column.</summary>
-    public SqlQuery<T> Add<T>(SqlText sql) => Add(sql, SqlRow.Scalar<T>);
+    /// <summary>Adds a query whose rows <see cref="SqlRow.As"/> can read.</summary>
+    public SqlQuery<T> Add<T>(SqlText sql) => Add(sql, row => row.As<T>());
 
     /// <summary>Runs a statement now.</summary>
     /// <returns>The number of rows that it has changed.</returns>
@@ -44,9 +44,9 @@ internal abstract class SqlTransaction
         return query.Rows;
     }
 
-    public ValueTask<List<T>> QueryAsync<T>(SqlText sql) => QueryAsync(sql, SqlRow.Scalar<T>);
+    public ValueTask<List<T>> QueryAsync<T>(SqlText sql) => QueryAsync(sql, row => row.As<T>());
 
-    /// <summary>Returns the first value that a query with one column finds; the default if there is none.</summary>
+    /// <summary>Returns the first row that a query finds; the default if there is none.</summary>
     public async ValueTask<T?> FindAsync<T>(SqlText sql) =>
         (await QueryAsync<T>(sql).ConfigureAwait(false)).FirstOrDefault();
 
