@@ -353,7 +353,7 @@ internal sealed class Exporter(ProgramStore store, string tenant, ExportOptions 
         int start = await WriteCodeOfHistoryAsync(rows.Program, history, cancellationToken).ConfigureAwait(false);
         foreach ((PackedEntry row, bool isSnapshot) in history.Skip(start))
         {
-            ReadOnlyMemory<byte> data = row.Unpack(rows.Program.Instance)!.Value.Data;
+            ReadOnlyMemory<byte> data = row.Unpack().Data;
             var archived = new ArchivedEvent
             {
                 Sequence = row.SequenceNr,
@@ -383,7 +383,7 @@ internal sealed class Exporter(ProgramStore store, string tenant, ExportOptions 
             (PackedEntry row, bool isSnapshot) = history[index];
             if (!isSnapshot && row.SequenceNr != 1)
                 continue;
-            ReadOnlyMemory<byte> data = row.Unpack(program.Instance)!.Value.Data;
+            ReadOnlyMemory<byte> data = row.Unpack().Data;
             Identity? identity = isSnapshot ? HistoryHeaders.OfSnapshot(data) : HistoryHeaders.OfFirstEntry(data);
             var template = new BlobHash(identity?.Template ?? "");
             bool lacksVersion =

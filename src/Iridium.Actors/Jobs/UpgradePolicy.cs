@@ -23,7 +23,7 @@ internal static class UpgradePolicy
     {
         List<long> selected = [];
         string? after = null;
-        IEnumerable<ProgramRecord> merged = CatalogQueries.OrderByName(read.DistinctBy(one => one.Instance));
+        var merged = CatalogQueries.Sort(read.DistinctBy(one => one.Instance), ProgramOrder.Name);
         foreach (ProgramRecord program in merged.Take(pageSize))
         {
             after = program.Id.Name;

@@ -195,9 +195,7 @@ internal sealed class ProgramLister(string tenant, ClientContext context, bool r
         ProgramQuery[] next = stored;
         for (int limit = FirstPage; ; limit = Page)
         {
-            Task<IReadOnlyList<ProgramRecord>> reading = next is [var first, var second]
-                ? store.Catalog.ListUnionAsync(tenant, first, second, limit)
-                : store.Catalog.ListAsync(tenant, next[0], limit);
+            Task<IReadOnlyList<ProgramRecord>> reading = store.Catalog.ListUnionAsync(tenant, next, limit);
             IReadOnlyList<ProgramRecord> page = await reading.WaitAsync(cancellationToken).ConfigureAwait(false);
             if (page.Count == 0)
                 yield break;

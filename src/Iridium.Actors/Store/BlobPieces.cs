@@ -57,14 +57,10 @@ internal static class BlobPieces
                 """
             )
             .ConfigureAwait(false);
-        byte[] whole = new byte[pieces.Sum(piece => piece.Length)];
-        int length = 0;
+        var whole = new MemoryStream(pieces.Sum(piece => piece.Length));
         foreach (byte[] piece in pieces)
-        {
-            piece.CopyTo(whole, length);
-            length += piece.Length;
-        }
-        return whole;
+            whole.Write(piece);
+        return whole.GetBuffer();
     }
 
     /// <summary>

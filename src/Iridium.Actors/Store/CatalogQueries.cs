@@ -14,25 +14,18 @@ internal sealed class CatalogQueries(SqlDatabase database)
         (left, right) => left.AsSpan().SequenceCompareTo(right)
     );
 
-    /// <summary>Reads one page of the rows that either of two queries with the same order finds.</summary>
-    /// <remarks>Both read one snapshot, so a program that is activated or passivated meanwhile is not missed.</remarks>
-    public Task<IReadOnlyList<ProgramRecord>> ListUnionAsync(
-        string tenant,
-        ProgramQuery first,
-        ProgramQuery second,
-        int limit
-    )
+    /// <summary>Reads one page of the rows that any of some queries with the same order finds.</summary>
+    /// <remarks>All read one snapshot, so a program that is activated or passivated meanwhile is not missed.</remarks>
+    public Task<IReadOnlyList<ProgramRecord>> ListUnionAsync(string tenant, ProgramQuery[] queries, int limit)
     {
-        return database.ReadAsync(ReadAsync, subject: first);
+        return database.ReadAsync(ReadAsync, subject: queries[0]);
 
         async ValueTask<IReadOnlyList<ProgramRecord>> ReadAsync(SqlTransaction transaction)
         {
-            ProgramRecord[] all =
-            [
-                .. await ListAsync(transaction, tenant, first, limit),
-                .. await ListAsync(transaction, tenant, second, limit),
-            ];
-            return [.. all.DistinctBy(row => row.Id).Order(ComparerOf(first.Order)).Take(limit)];
+            List<ProgramRecord> all = [];
+            foreach (ProgramQuery query in queries)
+                all.AddRange(await ListAsync(transaction, tenant, query, limit));
+            return queries.Length == 1 ? all : [.. Sort(all.DistinctBy(row => row.Id), queries[0].Order).Take(limit)];
         }
     }
 
@@ -118,10 +111,7 @@ internal sealed class CatalogQueries(SqlDatabase database)
         if (pages is [var only])
             return only.Rows;
         IEnumerable<ProgramRecord> all = pages.SelectMany(page => page.Rows);
-        return
-        [
-            .. (query.Order == ProgramOrder.Name ? OrderByName(all) : all.Order(ComparerOf(query.Order))).Take(limit),
-        ];
+        return [.. Sort(all, query.Order).Take(limit)];
 
         CatalogFilter OfTenant() => new CatalogFilter(query).OfTenant(tenant).Where(CatalogTable.IsVisible);
 
@@ -193,20 +183,14 @@ internal sealed class CatalogQueries(SqlDatabase database)
     public static int CompareNames(string left, string right) =>
         ByteOrder.Compare(Encoding.UTF8.GetBytes(left), Encoding.UTF8.GetBytes(right));
 
-    /// <summary>Compares programs as the catalog does for an order.</summary>
-    private static Comparer<ProgramRecord> ComparerOf(ProgramOrder order) =>
-        Comparer<ProgramRecord>.Create(
-            (left, right) =>
-            {
-                int byTime = order == ProgramOrder.Name ? 0 : left.Origin.CreatedAt.CompareTo(right.Origin.CreatedAt);
-                int ascending = byTime != 0 ? byTime : CompareNames(left.Id.Name, right.Id.Name);
-                return order == ProgramOrder.Newest ? -ascending : ascending;
-            }
-        );
-
     /// <summary>Orders programs as the catalog does.</summary>
-    public static IEnumerable<ProgramRecord> OrderByName(IEnumerable<ProgramRecord> programs) =>
-        programs.OrderBy(program => Encoding.UTF8.GetBytes(program.Id.Name), ByteOrder);
+    public static IEnumerable<ProgramRecord> Sort(IEnumerable<ProgramRecord> programs, ProgramOrder order)
+    {
+        IEnumerable<ProgramRecord> ascending = programs
+            .OrderBy(program => order == ProgramOrder.Name ? default : program.Origin.CreatedAt)
+            .ThenBy(program => Encoding.UTF8.GetBytes(program.Id.Name), ByteOrder);
+        return order == ProgramOrder.Newest ? ascending.Reverse() : ascending;
+    }
 
     /// <summary>Returns the tenants that have due programs, without reading more than one program of each.</summary>
     /// <remarks>It steps from one tenant to the next in the index.</remarks>

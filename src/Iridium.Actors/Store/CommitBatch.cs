@@ -64,12 +64,8 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
         {
             transaction.Subject = creations;
             long limit = creations.Min(one => one.Commit.MaxPrograms);
-            TenantTable.RequireAtMost(
-                transaction,
-                creations[0].Tenant,
-                limit,
-                spare: creations.Any(one => one.HasEnded) ? 1 : 0
-            );
+            int spare = creations.Any(one => one.HasEnded) ? 1 : 0;
+            TenantTable.RequireAtMost(transaction, creations[0].Tenant, limit, spare);
         }
     }
 
@@ -135,13 +131,9 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
         {
             // The blobs can be large, so they are sent only for a new origin.
             await transaction.FlushAsync();
+            var owner = new BlobOwner(origin.Tenant, origin.Deployment);
             foreach (ReadOnlyMemory<byte> blob in insert.Changes > 0 ? blobs : [])
-                BlobTable.Put(
-                    transaction,
-                    BlobHash.Of(blob.Span),
-                    blob,
-                    new BlobOwner(origin.Tenant, origin.Deployment)
-                );
+                BlobTable.Put(transaction, BlobHash.Of(blob.Span), blob, owner);
         }
         return OriginTable.Hold(transaction, origin);
     }
@@ -155,13 +147,7 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
         {
             (CommitKind.Create, _) => CatalogTable.Insert(transaction, pending.Origin!, commit),
             (CommitKind.Append, { } entry) => HistoryTables.Append(transaction, pending.Instance, epoch, entry),
-            (_, { } entry) => HistoryTables.AppendAfterRecovery(
-                transaction,
-                pending.Instance,
-                epoch,
-                commit.PreviousFuel,
-                entry
-            ),
+            (_, { } entry) => HistoryTables.AppendAfterRecovery(transaction, commit, entry),
             _ => HistoryTables.CheckEnd(transaction, pending.Instance, epoch, commit.PreviousFuel, commit.JournalEnd),
         };
     }
@@ -277,7 +263,7 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
         long[] large = [.. commits.Where(commit => commit.IsLargeAppend).Select(commit => commit.Instance)];
         long[] created = [.. creations.Select(creation => creation.Instance)];
         transaction.Subject = commits;
-        TenantTable.AddUsage(transaction, tenant, usage, [.. checkpoints, .. large], created);
+        TenantTable.AddUsage(transaction, $"name = {tenant}", usage, [.. checkpoints, .. large], created);
         if (large.Length > 0)
             StoredBytes.MarkAsBilled(transaction, large);
         foreach (PendingCommit pending in commits)

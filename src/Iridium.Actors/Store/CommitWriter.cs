@@ -34,13 +34,7 @@ internal sealed class CommitWriter(SqlDatabase database, StoreOptions options, I
         try
         {
             // In this mode, one guard that fails rolls the whole transaction back.
-            return await database
-                .WriteAsync(
-                    "commit",
-                    transaction => new CommitBatch(transaction, options).WriteAsync(pending, CommitMode.Optimistic),
-                    subject: pending
-                )
-                .ConfigureAwait(false);
+            return await RunTransactionAsync(pending, CommitMode.Optimistic).ConfigureAwait(false);
         }
         catch (SqlConflictException)
         {
@@ -126,17 +120,14 @@ internal sealed class CommitWriter(SqlDatabase database, StoreOptions options, I
         StartBatches();
     }
 
+    private Task<bool> RunTransactionAsync(List<PendingCommit> commits, CommitMode mode) =>
+        database.WriteAsync("commit", write => new CommitBatch(write, options).WriteAsync(commits, mode), commits);
+
     private async Task WriteAsync(List<PendingCommit> commits, CommitMode mode)
     {
         try
         {
-            await database
-                .WriteAsync(
-                    "commit",
-                    transaction => new CommitBatch(transaction, options).WriteAsync(commits, mode),
-                    subject: commits
-                )
-                .ConfigureAwait(false);
+            await RunTransactionAsync(commits, mode).ConfigureAwait(false);
             foreach (PendingCommit commit in commits)
                 commit.SetResult(commit.Outcome);
         }

@@ -21,6 +21,8 @@ internal sealed class DeletionJobs(SqlDatabase database)
     private static SqlText HideOrigins(long job) =>
         $"UPDATE iridium_origin SET deleted_by = {job}, deployment = '/' || CAST(id AS TEXT)";
 
+    private static SqlText HiddenOrigins(JobRecord job) => $"SELECT id FROM iridium_origin WHERE deleted_by = {job.Id}";
+
     private readonly Deletions _deletions = new(database);
     private readonly BlobTable _blobs = new(database);
 
@@ -37,14 +39,9 @@ internal sealed class DeletionJobs(SqlDatabase database)
         int? maxJobs = null
     )
     {
-        long count = await database
-            .FindAsync<long>(
-                $"""
-                SELECT COUNT(*) FROM iridium_program WHERE origin IN (
-                    SELECT id FROM iridium_origin WHERE tenant = {TenantTable.IdOf(tenant)} AND deployment = {name})
-                """
-            )
-            .ConfigureAwait(false);
+        SqlText origins = $"SELECT o.id {DeploymentTable.Origins(tenant, name)}";
+        SqlText programs = $"SELECT COUNT(*) FROM iridium_program WHERE origin IN ({origins})";
+        long count = await database.FindAsync<long>(programs).ConfigureAwait(false);
         long id = database.Environment.NewAscendingId();
         JobRecord job = JobRecord.New(id, JobAction.DeleteDeployment, tenant, name, rate, count, now);
         while (true)
@@ -63,15 +60,9 @@ internal sealed class DeletionJobs(SqlDatabase database)
     public async Task<JobRecord?> DeleteTenantAsync(string tenant, int? rate, DateTimeOffset now)
     {
         TenantDescription? found = await new TenantTable(database).FindAsync(tenant).ConfigureAwait(false);
-        JobRecord job = JobRecord.New(
-            database.Environment.NewAscendingId(),
-            JobAction.DeleteTenant,
-            tenant,
-            deployment: null,
-            rate,
-            found?.Usage.Programs ?? 0,
-            now
-        );
+        long id = database.Environment.NewAscendingId();
+        long count = found?.Usage.Programs ?? 0;
+        JobRecord job = JobRecord.New(id, JobAction.DeleteTenant, tenant, deployment: null, rate, count, now);
         return await database.DeleteAsync(transaction => HideTenantAsync(transaction, job)).ConfigureAwait(false);
     }
 
@@ -80,10 +71,8 @@ internal sealed class DeletionJobs(SqlDatabase database)
     public async Task<int> StepAsync(JobRecord job, int maxPrograms, DateTimeOffset now)
     {
         // Those who wait for the programs must not wait for the job, which has a rate and can take hours.
-        if (
-            job.Description is { Action: JobAction.DeleteDeployment, Succeeded: 0 }
-            && await WatchTable.MakeDueForDeletionAsync(database, job).ConfigureAwait(false)
-        )
+        bool isFirstPage = job.Description is { Action: JobAction.DeleteDeployment, Succeeded: 0 };
+        if (isFirstPage && await new WatchTable(database).MakeDueForDeletionAsync(job).ConfigureAwait(false))
             return 0;
         int deleted = await database
             .DeleteAsync(transaction => DeleteProgramsAsync(transaction, job, maxPrograms))
@@ -162,12 +151,8 @@ internal sealed class DeletionJobs(SqlDatabase database)
 
     private static async ValueTask<int> DeleteProgramsAsync(SqlTransaction transaction, JobRecord job, int limit)
     {
-        List<long> page = await transaction.QueryAsync<long>(
-            $"""
-            SELECT instance FROM iridium_program
-            WHERE origin IN (SELECT id FROM iridium_origin WHERE deleted_by = {job.Id}) LIMIT {limit}
-            """
-        );
+        SqlText hidden = $"SELECT instance FROM iridium_program WHERE origin IN ({HiddenOrigins(job)}) LIMIT {limit}";
+        List<long> page = await transaction.QueryAsync<long>(hidden);
         if (page.Count == 0)
             return 0;
         List<LockedProgram> programs = await Deletions.LockAsync(transaction, page);
@@ -188,9 +173,7 @@ internal sealed class DeletionJobs(SqlDatabase database)
             return true;
         if (await BatchTable.PurgeAsync(transaction, job))
             return true;
-        List<long> origins = await transaction.QueryAsync<long>(
-            $"SELECT id FROM iridium_origin WHERE deleted_by = {job.Id} LIMIT {PageSize}"
-        );
+        List<long> origins = await transaction.QueryAsync<long>($"{HiddenOrigins(job)} LIMIT {PageSize}");
         OriginTable.DeleteUnused(transaction, [.. origins]);
         if (job.Description.Action != JobAction.DeleteTenant)
             return origins.Count == PageSize;

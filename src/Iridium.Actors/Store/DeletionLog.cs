@@ -11,7 +11,7 @@ namespace Iridium.Actors.Store;
 internal readonly record struct NameDeletions(long Latest, long LatestExceptReplacement);
 
 /// <summary>A row of the <see cref="DeletionLog"/>, without its tenant.</summary>
-internal readonly record struct Deletion(long Subject, long Number, bool IsReplacement);
+internal sealed record Deletion(long Subject, long Number, bool IsReplacement);
 
 /// <summary>
 /// Numbers deletions in the store's order, and remembers the latest for each name. What a program knows of the requests
@@ -57,6 +57,8 @@ internal static class DeletionLog
         ON CONFLICT (tenant, subject) DO UPDATE SET number = excluded.number, is_replacement = excluded.is_replacement
             WHERE excluded.number > iridium_deletion.number
         """;
+
+    private sealed record Expired(string Tenant, long Subject, long Number);
 
     /// <summary>Returns the subject for a program's name. The name itself can be personal data.</summary>
     public static long SubjectOf(string name) =>
@@ -144,17 +146,13 @@ internal static class DeletionLog
     /// </summary>
     public static async Task<List<Deletion>> ExportAsync(SqlDatabase database, string tenant)
     {
-        IReadOnlyList<Deletion> latest = await database
-            .QueryAsync(
-                $"""
-                SELECT CASE WHEN EXISTS (SELECT 1 FROM iridium_origin WHERE deleted_by = subject) THEN {WholeTenant}
-                    ELSE subject END AS subject, number, is_replacement FROM iridium_deletion WHERE tenant = {tenant}
-                UNION ALL SELECT {WholeTenant}, expired_deletion, 0 FROM iridium_tenant WHERE name = {tenant}
-                ORDER BY number DESC LIMIT {MaxExported}
-                """,
-                row => new Deletion(row.Long("subject"), row.Long("number"), row.Bool("is_replacement"))
-            )
-            .ConfigureAwait(false);
+        SqlText query = $"""
+            SELECT CASE WHEN EXISTS (SELECT 1 FROM iridium_origin WHERE deleted_by = subject) THEN {WholeTenant}
+                ELSE subject END AS subject, number, is_replacement FROM iridium_deletion WHERE tenant = {tenant}
+            UNION ALL SELECT {WholeTenant}, expired_deletion, 0 FROM iridium_tenant WHERE name = {tenant}
+            ORDER BY number DESC LIMIT {MaxExported}
+            """;
+        IReadOnlyList<Deletion> latest = await database.QueryAsync<Deletion>(query).ConfigureAwait(false);
         List<Deletion> named = [.. latest.Take(MaxExported - 1).Where(one => one.Subject != WholeTenant)];
         long rest = latest.Except(named).Select(one => one.Number).DefaultIfEmpty().Max();
         return rest == 0 ? named : [new Deletion(WholeTenant, rest, IsReplacement: false), .. named];
@@ -189,31 +187,21 @@ internal static class DeletionLog
     /// <returns>Whether there may be more.</returns>
     public static async Task<bool> SweepAsync(SqlDatabase database, DateTimeOffset cutoff)
     {
-        IReadOnlyList<(string Tenant, long Subject, long Number)> page = await database
-            .QueryAsync(
-                $"""
-                SELECT tenant, subject, number FROM iridium_deletion WHERE number < {cutoff} AND number < {Latest}
-                ORDER BY number LIMIT {PageSize}
-                """,
-                row => (row.Text("tenant"), row.Long("subject"), row.Long("number"))
-            )
-            .ConfigureAwait(false);
+        SqlText old = $"FROM iridium_deletion WHERE number < {cutoff} AND number < {Latest}";
+        SqlText query = $"SELECT tenant, subject, number {old} ORDER BY number LIMIT {PageSize}";
+        IReadOnlyList<Expired> page = await database.QueryAsync<Expired>(query).ConfigureAwait(false);
         // One transaction for each tenant, and no waiting for a row, because deletions lock both in other orders.
         foreach (var expired in page.GroupBy(row => row.Tenant))
-        {
-            long number = expired.Max(row => row.Number);
-            long[] subjects = [.. expired.Select(row => row.Subject)];
             await database
-                .WriteAsync("sweep", transaction =>
-                    ValueTask.FromResult(Expire(transaction, expired.Key, number, subjects))
-                )
+                .WriteAsync("sweep", write => ValueTask.FromResult(Expire(write, expired)))
                 .ConfigureAwait(false);
-        }
         return page.Count == PageSize;
     }
 
-    private static SqlStatement Expire(SqlTransaction transaction, string tenant, long number, long[] subjects)
+    private static SqlStatement Expire(SqlTransaction transaction, IGrouping<string, Expired> rows)
     {
+        (string tenant, long number) = (rows.Key, rows.Max(row => row.Number));
+        long[] subjects = [.. rows.Select(row => row.Subject)];
         transaction.Add(
             $"""
             UPDATE iridium_tenant SET expired_deletion = {number} WHERE name = {tenant} AND expired_deletion < {number}

@@ -44,6 +44,8 @@ internal sealed class Deletions(SqlDatabase database)
 
     private readonly BlobTable _blobs = new(database);
 
+    private sealed record Tombstone(long Tenant, bool HasOrphans);
+
     /// <summary>
     /// Frees a program's name, fences its activation, updates its tenant and makes its watches due, in one transaction.
     /// Its data is left for <see cref="PurgeProgramAsync"/> or the <see cref="Sweeper"/>. A durable script's deployment
@@ -77,25 +79,19 @@ internal sealed class Deletions(SqlDatabase database)
     /// <returns>Whether it has found such children.</returns>
     public async Task<bool> PurgeProgramAsync(long instance)
     {
-        IReadOnlyList<(long Tenant, bool HasOrphans)> found = await database
-            .QueryAsync(
-                $"""
-                SELECT tenant, CASE WHEN {HasOrphans} THEN 1 ELSE 0 END AS has_orphans
-                FROM iridium_tombstone WHERE instance = {instance}
-                """,
-                row => (row.Long("tenant"), row.Bool("has_orphans"))
-            )
-            .ConfigureAwait(false);
-        if (found is [(var ofFamily, HasOrphans: true)])
-            await PurgeTenantAsync(ofFamily).ConfigureAwait(false);
+        SqlText columns = $"tenant, CASE WHEN {HasOrphans} THEN 1 ELSE 0 END AS has_orphans";
+        SqlText query = $"SELECT {columns} FROM iridium_tombstone WHERE instance = {instance}";
+        Tombstone? found = await database.FindAsync<Tombstone>(query).ConfigureAwait(false);
+        if (found is { HasOrphans: true })
+            await PurgeTenantAsync(found.Tenant).ConfigureAwait(false);
         while (await PurgePageAsync($"instance = {instance}").ConfigureAwait(false))
             continue;
         // Without a tombstone, the sweep has come first, and goes on to remove the sources.
-        if (found is [var (tenant, _)])
-            await _blobs.SweepAllReleasedAsync(tenant).ConfigureAwait(false);
+        if (found is not null)
+            await _blobs.SweepAllReleasedAsync(found.Tenant).ConfigureAwait(false);
         // On a full disk the node may have no lease, and then nothing sweeps.
         await database.ReclaimSpaceAsync().ConfigureAwait(false);
-        return found is [(_, HasOrphans: true)];
+        return found is { HasOrphans: true };
     }
 
     /// <summary>Removes the data of all deleted programs of a tenant, and the sources that only they used.</summary>
@@ -201,16 +197,12 @@ internal sealed class Deletions(SqlDatabase database)
         OriginTable.DeleteUnused(transaction, [.. programs.Select(program => program.Origin).Distinct()]);
         foreach (IGrouping<long, LockedProgram> tenant in programs.GroupBy(program => program.Tenant))
         {
-            TenantTable.AddUsage(
-                transaction,
-                tenant.Key,
-                new TenantUsage
-                {
-                    Programs = -tenant.Count(),
-                    StoredBytes = -tenant.Sum(program => program.BilledBytes),
-                },
-                []
-            );
+            var freed = new TenantUsage
+            {
+                Programs = -tenant.Count(),
+                StoredBytes = -tenant.Sum(one => one.BilledBytes),
+            };
+            TenantTable.AddUsage(transaction, $"id = {tenant.Key}", freed);
         }
         foreach (LockedProgram program in programs)
             EndWatches(transaction, program);

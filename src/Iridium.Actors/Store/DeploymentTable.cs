@@ -25,10 +25,10 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
             FROM iridium_deployment d WHERE tenant = {TenantTable.IdOf(tenant)} AND {ImportTable.IsPublished("d")}
             """;
 
-    private static SqlText SelectVersions(string tenant, string name) =>
+    public static SqlText SelectVersions(string tenant, string name) =>
         $"{Select(tenant)} AND name = {name} ORDER BY version";
 
-    private static SqlText Origins(string tenant, string name) =>
+    public static SqlText Origins(string tenant, string name) =>
         $"FROM iridium_origin o WHERE o.tenant = {TenantTable.IdOf(tenant)} AND o.deployment = {name}";
 
     private static readonly SqlText NotEnded = $"""
@@ -121,12 +121,6 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
     public Task<IReadOnlyList<DeploymentRecord>> ListVersionsAsync(string tenant, string name) =>
         database.QueryAsync(SelectVersions(tenant, name), Read);
 
-    public static ValueTask<List<DeploymentRecord>> ListVersionsAsync(
-        SqlTransaction transaction,
-        string tenant,
-        string name
-    ) => transaction.QueryAsync(SelectVersions(tenant, name), Read);
-
     /// <summary>
     /// Returns the versions that programs which have not ended are on, in ascending order, without counting the
     /// programs.
@@ -194,7 +188,7 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
         return deletion;
     }
 
-    private static DeploymentRecord Read(SqlRow row) =>
+    public static DeploymentRecord Read(SqlRow row) =>
         row.As<DeploymentRecord>() with
         {
             Canary = new Canary(row.Int("canary_percent"), row.Int("stable_version")) is { Percent: > 0 } canary

@@ -155,7 +155,7 @@ internal sealed class EventTable(SqlDatabase database)
             long bytes = rows.Sum(one => one.Bytes) + claims.Sum(claim => claim.Changes * StoreTable.EventIdBytes);
             if (bytes == 0)
                 return rows;
-            TenantTable.AddUsage(transaction, tenant.Id, new TenantUsage { StoredBytes = bytes }, []);
+            TenantTable.AddUsage(transaction, $"id = {tenant.Id}", new TenantUsage { StoredBytes = bytes });
             await TenantTable
                 .RequireRoomAsync(transaction, tenant.Name, maxStoredBytes, "The event")
                 .ConfigureAwait(false);
@@ -269,16 +269,15 @@ internal sealed class EventTable(SqlDatabase database)
 
     /// <summary>Postpones the first event of an instance.</summary>
     /// <returns>False if the row has been woken, postponed or deleted since it was read.</returns>
-    public Task<bool> HoldAsync(DeliveryRow first, EventObstacle obstacle, string reason, TimeSpan delay) =>
-        database.WriteAsync("hold", async transaction =>
-        {
-            SqlText update = $"""
-                UPDATE iridium_delivery SET due_at = {Db.Now} + {delay.Ticks}, refusals = refusals + 1, lane = lane | 1,
-                    obstacle = {(int)obstacle}, reason = {reason:encoded}
-                WHERE number = {first.Number} AND key = {first.Route.Key} AND COALESCE(due_at, 0) = {first.DueAt}
-                """;
-            return await transaction.ExecuteAsync(update).ConfigureAwait(false) > 0;
-        });
+    public async Task<bool> HoldAsync(DeliveryRow first, EventObstacle obstacle, string reason, TimeSpan delay)
+    {
+        SqlText update = $"""
+            UPDATE iridium_delivery SET due_at = {Db.Now} + {delay.Ticks}, refusals = refusals + 1, lane = lane | 1,
+                obstacle = {(int)obstacle}, reason = {reason:encoded}
+            WHERE number = {first.Number} AND key = {first.Route.Key} AND COALESCE(due_at, 0) = {first.DueAt}
+            """;
+        return await database.ExecuteAsync("hold", update).ConfigureAwait(false) > 0;
+    }
 
     /// <summary>Returns the instances whose events have waited longest for room among a tenant's programs.</summary>
     public Task<IReadOnlyList<string>> ListWaitingForRoomAsync(string tenant, int limit) =>
@@ -333,7 +332,7 @@ internal sealed class EventTable(SqlDatabase database)
             UPDATE iridium_delivery SET due_at = NULL
             WHERE number IN {followers} AND EXISTS (SELECT 1 {Earlier} {Db.SkipLocked})
             """;
-        return (targets, await database.WriteAsync("hold", write => write.ExecuteAsync(update)).ConfigureAwait(false));
+        return (targets, await database.ExecuteAsync("hold", update).ConfigureAwait(false));
     }
 
     public Task<IReadOnlyList<WaitingEvent>> ListAsync(string tenant, EventQuery query, int limit) =>

@@ -32,11 +32,8 @@ internal sealed class FailureInbox(SqlDatabase database)
     /// <summary>Groups what a tenant's programs have committed so far. It writes only if there is something.</summary>
     public async Task DrainAsync(string tenant)
     {
-        IReadOnlyList<long> found = await database
-            .QueryAsync<long>(
-                $"SELECT tenant FROM iridium_occurrence WHERE tenant = {TenantTable.IdOf(tenant)} LIMIT 1"
-            )
-            .ConfigureAwait(false);
+        SqlText any = $"SELECT tenant FROM iridium_occurrence WHERE tenant = {TenantTable.IdOf(tenant)} LIMIT 1";
+        IReadOnlyList<long> found = await database.QueryAsync<long>(any).ConfigureAwait(false);
         try
         {
             bool hasMore = found.Count > 0;

@@ -27,25 +27,17 @@ internal sealed class HistoryReader(SqlDatabase database, ILogger logger)
         {
             SqlText earlier = $"AND sequence < {corrupt ?? long.MaxValue}";
             SqlText latest = $"SELECT MAX(sequence) FROM iridium_snapshot WHERE instance = {instance} {earlier}";
-            var found = await ReadAsync(
-                    instance,
-                    $"AND sequence = ({latest})",
-                    $"AND sequence > COALESCE(({latest}), 0)",
-                    corrupt ?? 0
-                )
-                .ConfigureAwait(false);
+            SqlText isLatest = $"AND sequence = ({latest})";
+            SqlText followsLatest = $"AND sequence > COALESCE(({latest}), 0)";
+            var found = await ReadAsync(instance, isLatest, followsLatest, corrupt ?? 0).ConfigureAwait(false);
             if (found is not var (check, outputEnd))
                 return new StoredProgram(null, [], 0);
             if (check.CorruptSnapshots is not [long sequenceNr])
             {
                 if (!check.IsRecoverable)
                     throw Unrecoverable(instance, check);
-                StoredEntry? snapshot = check.Snapshots.SingleOrDefault()?.Unpack(instance);
-                return new StoredProgram(
-                    snapshot,
-                    check.Entries.ConvertAll(entry => entry.Unpack(instance)!.Value),
-                    outputEnd
-                );
+                StoredEntry? snapshot = check.Snapshots.SingleOrDefault()?.Unpack();
+                return new StoredProgram(snapshot, check.Entries.ConvertAll(entry => entry.Unpack()), outputEnd);
             }
             logger.LogWarning(
                 "Snapshot {SequenceNr} of program instance {Instance} is corrupt. Recovering from earlier history.",
@@ -86,7 +78,7 @@ internal sealed class HistoryReader(SqlDatabase database, ILogger logger)
             Damage = damage,
         };
 
-        StoredEntry Unpack(PackedEntry intact) => intact.Unpack(instance)!.Value;
+        static StoredEntry Unpack(PackedEntry intact) => intact.Unpack();
     }
 
     /// <summary>

@@ -56,15 +56,14 @@ internal static class HistoryTables
     /// </summary>
     public static SqlStatement AppendAfterRecovery(
         SqlTransaction transaction,
-        long instance,
-        long epoch,
-        long fuel,
+        ProgramCommit commit,
         PackedEntry entry
     ) =>
         transaction.Add(
             $"""
-            {InsertIfEpoch(instance, epoch, entry)} AND {fuel} IN (-1, fuel)
-                AND NOT EXISTS (SELECT 1 FROM iridium_snapshot WHERE instance = {instance}
+            {InsertIfEpoch(commit.Program.Instance, commit.PreviousEpoch, entry)}
+                AND {commit.PreviousFuel} IN (-1, fuel)
+                AND NOT EXISTS (SELECT 1 FROM iridium_snapshot WHERE instance = {commit.Program.Instance}
                     AND sequence >= {entry.SequenceNr})
             {Db.Lock} ON CONFLICT DO NOTHING
             """

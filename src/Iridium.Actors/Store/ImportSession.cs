@@ -212,7 +212,7 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
         new($"A deployment was deleted during the import. {Unchanged} Import again.");
 
     private ValueTask<List<DeploymentRecord>> ReadVersionsAsync(SqlTransaction transaction, string deployment) =>
-        DeploymentTable.ListVersionsAsync(transaction, tenant, deployment);
+        transaction.QueryAsync(DeploymentTable.SelectVersions(tenant, deployment), DeploymentTable.Read);
 
     private SqlStatement Insert(SqlTransaction transaction, ImportBatch.Part part, long origin)
     {
@@ -292,7 +292,7 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
             StoredBytes = batch.Parts.Sum(part => part.StoredBytes),
         };
         long[] created = [.. batch.Parts.Where(part => part.IsFirst).Select(part => part.Program.Record.Instance)];
-        TenantTable.AddUsage(transaction, _tenantId, added, billed: [], created);
+        TenantTable.AddUsage(transaction, $"id = {_tenantId}", added, billed: [], created);
         if (quotas.MaxPrograms is { } limit)
         {
             long programs = await TenantTable.LockQuotaAsync(transaction, tenant, limit);

@@ -29,11 +29,9 @@ internal sealed record PackedEntry(
     public bool IsIntact(long instance) =>
         Checksum == ComputeChecksum(instance, SequenceNr, Timestamp, Size, Data.Span);
 
-    /// <returns>Null if the entry is corrupt.</returns>
-    public StoredEntry? Unpack(long instance)
+    /// <summary>Decompresses an entry that <see cref="IsIntact"/>.</summary>
+    public StoredEntry Unpack()
     {
-        if (!IsIntact(instance))
-            return null;
         if (Size == Data.Length)
             return new StoredEntry(SequenceNr, Timestamp, Data);
         byte[] data = GC.AllocateUninitializedArray<byte>((int)Size);

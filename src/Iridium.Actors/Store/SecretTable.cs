@@ -118,10 +118,7 @@ internal sealed class SecretTable(SqlDatabase database)
     public async Task<bool> DeleteAsync(string tenant, string name)
     {
         SqlText delete = $"DELETE FROM iridium_secret WHERE tenant = {TenantTable.IdOf(tenant)} AND name = {name}";
-        SqlStatement deletion = await database
-            .DeleteAsync(transaction => ValueTask.FromResult(transaction.Add(delete)))
-            .ConfigureAwait(false);
-        return deletion.Changes > 0;
+        return await database.DeleteAsync(delete).ConfigureAwait(false) > 0;
     }
 
     /// <summary>Encrypts the secrets that have another key with the current one, a page at a time.</summary>

@@ -418,13 +418,7 @@ internal sealed record WatchRecord(string Key, ProgramId Watched, string Target,
 
     /// <summary>Returns the watch that tells a program of closed failures. No host call has its number.</summary>
     public static WatchRecord OfClosedFailures(ProgramRecord program, long occasion) =>
-        new(
-            KeyOf(program.Id.Tenant, $"closed-{program.Instance:x}-{occasion:x}"),
-            program.Id,
-            program.Id.Name,
-            "",
-            new byte[sizeof(long)]
-        );
+        OfHostCall(program.Id, number: 0, $"closed-{program.Instance:x}-{occasion:x}");
 
     /// <summary>A key includes its tenant, because an imported program's watches can have twins in another.</summary>
     public static string KeyOf(string tenant, string idempotencyKey) => $"{tenant}/{idempotencyKey}";

@@ -53,7 +53,7 @@ internal static class StoredBytes
         foreach (IGrouping<long, LockedProgram> tenant in programs.GroupBy(program => program.Tenant))
         {
             long[] instances = [.. tenant.Select(program => program.Instance)];
-            TenantTable.AddUsage(transaction, tenant.Key, new TenantUsage(), instances);
+            TenantTable.AddUsage(transaction, $"id = {tenant.Key}", new TenantUsage(), instances);
             MarkAsBilled(transaction, instances);
         }
     }

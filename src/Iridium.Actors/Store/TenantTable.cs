@@ -165,32 +165,40 @@ internal sealed class TenantTable(SqlDatabase database)
     }
 
     /// <summary>Adds to a tenant's usage, without waiting for any other transaction.</summary>
+    /// <remarks>It takes a row that no other transaction holds, or else a new slot.</remarks>
+    /// <param name="tenant">A condition on the tenant's row.</param>
     /// <param name="billed">
     /// Programs whose <see cref="StoredBytes.Unbilled"/> are added too. The caller must then mark them as billed.
     /// </param>
     /// <param name="created">Programs whose new catalog rows are added too.</param>
     public static void AddUsage(
         SqlTransaction transaction,
-        long tenant,
+        SqlText tenant,
         TenantUsage usage,
-        long[] billed,
+        long[]? billed = null,
         long[]? created = null
-    ) => transaction.Add(InsertUsage($"id = {tenant}", usage, billed, created ?? []));
-
-    /// <inheritdoc cref="AddUsage(SqlTransaction, long, TenantUsage, long[], long[])"/>
-    public static void AddUsage(
-        SqlTransaction transaction,
-        string tenant,
-        TenantUsage usage,
-        long[] billed,
-        long[]? created = null
-    ) => transaction.Add(InsertUsage($"name = {tenant}", usage, billed, created ?? []));
+    ) =>
+        transaction.Add(
+            $"""
+            INSERT INTO iridium_usage (tenant, slot, programs, calls, fuel, stored_bytes)
+            SELECT id, COALESCE((SELECT u.slot {OfTenant} LIMIT 1 {Db.SkipLocked}), {Random.Shared.NextInt64()}),
+                {usage.Programs}, {usage.Calls}, {usage.Fuel}, {usage.StoredBytes}
+                + (SELECT COALESCE(SUM({StoredBytes.Unbilled}), 0) FROM iridium_program
+                WHERE instance IN {billed ?? []})
+                + (SELECT COALESCE(SUM({ProgramSize}), 0) FROM iridium_program p
+                WHERE p.instance IN {created ?? []})
+            FROM iridium_tenant WHERE {tenant}
+            ON CONFLICT (tenant, slot) DO UPDATE SET programs = iridium_usage.programs + excluded.programs,
+                calls = iridium_usage.calls + excluded.calls, fuel = iridium_usage.fuel + excluded.fuel,
+                stored_bytes = iridium_usage.stored_bytes + excluded.stored_bytes
+            """
+        );
 
     /// <summary>Adds the usage of an unnamed script.</summary>
     public Task AddUsageAsync(string tenant, long calls, long fuel) => database.WriteAsync("usage", transaction =>
         {
             Create(transaction, tenant);
-            AddUsage(transaction, tenant, new TenantUsage { Calls = calls, Fuel = fuel }, []);
+            AddUsage(transaction, $"name = {tenant}", new TenantUsage { Calls = calls, Fuel = fuel });
             return ValueTask.FromResult(true);
         });
 
@@ -228,20 +236,6 @@ internal sealed class TenantTable(SqlDatabase database)
             }
             return Revisions.Advance(transaction, tenant);
         });
-
-    /// <remarks>It takes a row that no other transaction holds, or else a new slot, so it never waits.</remarks>
-    private static SqlText InsertUsage(SqlText isTenant, TenantUsage usage, long[] billed, long[] created) =>
-        $"""
-            INSERT INTO iridium_usage (tenant, slot, programs, calls, fuel, stored_bytes)
-            SELECT id, COALESCE((SELECT u.slot {OfTenant} LIMIT 1 {Db.SkipLocked}), {Random.Shared.NextInt64()}),
-                {usage.Programs}, {usage.Calls}, {usage.Fuel}, {usage.StoredBytes}
-                + (SELECT COALESCE(SUM({StoredBytes.Unbilled}), 0) FROM iridium_program WHERE instance IN {billed})
-                + (SELECT COALESCE(SUM({ProgramSize}), 0) FROM iridium_program p WHERE p.instance IN {created})
-            FROM iridium_tenant WHERE {isTenant}
-            ON CONFLICT (tenant, slot) DO UPDATE SET programs = iridium_usage.programs + excluded.programs,
-                calls = iridium_usage.calls + excluded.calls, fuel = iridium_usage.fuel + excluded.fuel,
-                stored_bytes = iridium_usage.stored_bytes + excluded.stored_bytes
-            """;
 
     private static TenantDescription Read(SqlRow row) =>
         row.As<TenantDescription>() with

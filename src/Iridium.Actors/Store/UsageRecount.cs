@@ -68,17 +68,15 @@ internal sealed record UsageRecount(long Tenant, long Repairs, TenantUsage Count
     /// <summary>Adds the difference to the tenant's usage, unless another repair has done so.</summary>
     public Task RepairAsync(SqlDatabase database) => database.WriteAsync("repair", async transaction =>
         {
-            SqlStatement fence = transaction.Add(
-                $"UPDATE iridium_tenant SET recounts = recounts + 1 WHERE id = {Tenant} AND recounts = {Repairs}"
-            );
-            await transaction.FlushAsync();
+            SqlText fence =
+                $"UPDATE iridium_tenant SET recounts = recounts + 1 WHERE id = {Tenant} AND recounts = {Repairs}";
             var difference = new TenantUsage
             {
                 Programs = Actual.Programs - Counted.Programs,
                 StoredBytes = Actual.StoredBytes - Counted.StoredBytes,
             };
-            if (fence.Changes > 0)
-                TenantTable.AddUsage(transaction, Tenant, difference, []);
+            if (await transaction.ExecuteAsync(fence) > 0)
+                TenantTable.AddUsage(transaction, $"id = {Tenant}", difference);
             return true;
         });
 }

@@ -79,23 +79,19 @@ internal sealed class UsageSamples(SqlDatabase database)
         if (_due == endOfMinute)
             return false;
         long after = _after;
-        IReadOnlyList<long> changed = await database
-            .QueryAsync<long>($"SELECT t.id {Changed(after)} LIMIT 1")
+        SqlText anyChange = $"SELECT t.id {Changed(after)} LIMIT 1";
+        long[] sampled = [];
+        bool isFull = await database
+            .WriteIfAnyAsync("sweep", anyChange, async (transaction, _) =>
+            {
+                sampled = await SampleAsync(transaction, after, endOfMinute.AddMinutes(-1));
+                return sampled.Length == PageSize;
+            })
             .ConfigureAwait(false);
-        long[] sampled =
-            changed.Count == 0
-                ? []
-                : await database
-                    .WriteAsync("sweep", transaction => SampleAsync(transaction, after, endOfMinute.AddMinutes(-1)))
-                    .ConfigureAwait(false);
-        if (sampled.Length == PageSize)
-        {
-            _after = sampled[^1];
-            return true;
-        }
-        _after = 0;
-        _due = endOfMinute;
-        return false;
+        _after = isFull ? sampled[^1] : 0;
+        if (!isFull)
+            _due = endOfMinute;
+        return isFull;
     }
 
     public static IEnumerable<TenantActivity> Rank(IEnumerable<TenantActivity> tenants) =>

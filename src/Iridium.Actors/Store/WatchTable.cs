@@ -56,23 +56,19 @@ internal sealed class WatchTable(SqlDatabase database)
 
     /// <summary>Makes a page of the watches of the programs that a job will delete due.</summary>
     /// <returns>Whether there may be more.</returns>
-    public static Task<bool> MakeDueForDeletionAsync(SqlDatabase database, JobRecord job) =>
-        database.DeleteAsync(async transaction =>
-        {
-            const int PageSize = 10_000;
-            SqlStatement update = transaction.Add(
-                $"""
-                UPDATE iridium_watch SET is_due = 1 WHERE key IN (
-                    SELECT w.key FROM iridium_watch w WHERE w.tenant = {job.TenantId} AND w.is_due = 0 AND EXISTS (
-                        SELECT 1 FROM iridium_program p {Db.Index("iridium_program_name")}
-                            JOIN iridium_origin o ON o.id = p.origin
-                        WHERE p.tenant = {job.TenantId} AND p.name = w.watched AND o.deleted_by = {job.Id})
-                    LIMIT {PageSize})
-                """
-            );
-            await transaction.FlushAsync();
-            return update.Changes == PageSize;
-        });
+    public async Task<bool> MakeDueForDeletionAsync(JobRecord job)
+    {
+        const int PageSize = 10_000;
+        SqlText update = $"""
+            UPDATE iridium_watch SET is_due = 1 WHERE key IN (
+                SELECT w.key FROM iridium_watch w WHERE w.tenant = {job.TenantId} AND w.is_due = 0 AND EXISTS (
+                    SELECT 1 FROM iridium_program p {Db.Index("iridium_program_name")}
+                        JOIN iridium_origin o ON o.id = p.origin
+                    WHERE p.tenant = {job.TenantId} AND p.name = w.watched AND o.deleted_by = {job.Id})
+                LIMIT {PageSize})
+            """;
+        return await database.DeleteAsync(update).ConfigureAwait(false) == PageSize;
+    }
 
     /// <summary>Adds a watch, or changes whether it is due.</summary>
     /// <param name="condition">What follows the condition on <c>iridium_tenant</c>; null for nothing.</param>
@@ -98,15 +94,12 @@ internal sealed class WatchTable(SqlDatabase database)
         long import
     )
     {
-        (string, SqlValue)[] columns =
-        [
-            .. ColumnsOf(watch),
-            ("tenant", tenant),
-            ("is_due", isDue),
-            ("suspension", import),
-        ];
+        (string, SqlValue)[] columns = ColumnsOf(watch);
         transaction.Add(
-            $"INSERT INTO iridium_watch ({columns:names}) VALUES ({columns:values}) ON CONFLICT DO NOTHING"
+            $"""
+            INSERT INTO iridium_watch ({columns:names}, tenant, is_due, suspension)
+            VALUES ({columns:values}, {tenant}, {isDue}, {import}) ON CONFLICT DO NOTHING
+            """
         );
     }
 

@@ -176,8 +176,9 @@ internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IA
         }
     }
 
-    public Task ExecuteAsync(string operation, SqlText sql) =>
-        WriteAsync(operation, transaction => ValueTask.FromResult(transaction.Add(sql)));
+    /// <returns>The number of rows that the statement has changed.</returns>
+    public async Task<int> ExecuteAsync(string operation, SqlText sql) =>
+        (await WriteAsync(operation, write => ValueTask.FromResult(write.Add(sql))).ConfigureAwait(false)).Changes;
 
     /// <summary>Runs a write transaction that deletes data, and so must succeed on a full disk if it can.</summary>
     public Task<T> DeleteAsync<T>(Func<SqlTransaction, ValueTask<T>> body) => WriteAsync("delete", transaction =>
@@ -185,6 +186,9 @@ internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IA
             transaction.AllowReserve();
             return body(transaction);
         });
+
+    /// <returns>The number of rows that the statement has changed.</returns>
+    public Task<int> DeleteAsync(SqlText sql) => DeleteAsync(transaction => transaction.ExecuteAsync(sql));
 
     /// <summary>Looks for a page of work without taking a lock, and writes only if there is any.</summary>
     /// <param name="query">Selects the ids for the body.</param>
@@ -235,18 +239,12 @@ internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IA
 
     private async Task<string> OpenOnceAsync()
     {
-        int version = await TranslateErrorsAsync(RunAsync(ReadVersionAsync, isWrite: false)).ConfigureAwait(false);
+        int version = await InspectAsync(read => StoreSchema.ReadVersionAsync(read, location)).ConfigureAwait(false);
         await TranslateErrorsAsync(ConfigureAndMigrateAsync(version)).ConfigureAwait(false);
-        (string id, long generation) = await TranslateErrorsAsync(
-                RunAsync(StoreSchema.ReadIdentityAsync, isWrite: false)
-            )
-            .ConfigureAwait(false);
+        (string id, long generation) = await InspectAsync(StoreSchema.ReadIdentityAsync).ConfigureAwait(false);
         _receipts.Restart(generation);
         return id;
     }
-
-    private ValueTask<int> ReadVersionAsync(SqlTransaction transaction) =>
-        StoreSchema.ReadVersionAsync(transaction, location);
 
     private async Task<bool> ConfigureAndMigrateAsync(int version)
     {
