@@ -67,17 +67,10 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
         if (SynchronizationContext.Current is not null || TaskScheduler.Current != TaskScheduler.Default)
             await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         using var timeout = new CancellationTokenSource(Timeout);
-        if (!isWrite)
-            await _readers.WaitAsync(timeout.Token).ConfigureAwait(false);
-        try
-        {
-            return await RunUntilCommittedAsync(body, isWrite, timeout).ConfigureAwait(false);
-        }
-        finally
-        {
-            if (!isWrite)
-                _readers.Release();
-        }
+        using IDisposable? turn = isWrite
+            ? null
+            : await SemaphoreTurn.TakeAsync(_readers, timeout.Token).ConfigureAwait(false);
+        return await RunUntilCommittedAsync(body, isWrite, timeout).ConfigureAwait(false);
     }
 
     /// <summary>
@@ -114,25 +107,18 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
     }
 
     protected internal override string? Advise(Exception error) =>
-        error switch
+        (error as PostgresException)?.SqlState switch
         {
-            PostgresException
-            {
-                SqlState: PostgresErrorCodes.InsufficientPrivilege or PostgresErrorCodes.InvalidSchemaName
-            } => "Run 'iridium store migrate' as a role that can create tables in the schema, and grant this "
-                + "role SELECT, INSERT, UPDATE and DELETE on them.",
-            PostgresException
-            {
-                SqlState: PostgresErrorCodes.InvalidPassword or PostgresErrorCodes.InvalidAuthorizationSpecification
-            } => "Check the user name and the password.",
-            PostgresException { SqlState: PostgresErrorCodes.InvalidCatalogName } =>
-                "Create the database, or correct its name.",
-            PostgresException { SqlState: PostgresErrorCodes.DiskFull } => "Free some space on the server's disk.",
-            PostgresException { SqlState: PostgresErrorCodes.ReadOnlySqlTransaction } =>
-                "Connect to the primary server.",
-            PostgresException { SqlState: PostgresErrorCodes.UndefinedTable or PostgresErrorCodes.UndefinedColumn } =>
-                SchemaAdvice,
-            NpgsqlException and not PostgresException => "Check that the server is running and can be reached.",
+            PostgresErrorCodes.InsufficientPrivilege or PostgresErrorCodes.InvalidSchemaName =>
+                "Run 'iridium store migrate' as a role that can create tables in the schema, and grant this "
+                    + "role SELECT, INSERT, UPDATE and DELETE on them.",
+            PostgresErrorCodes.InvalidPassword or PostgresErrorCodes.InvalidAuthorizationSpecification =>
+                "Check the user name and the password.",
+            PostgresErrorCodes.InvalidCatalogName => "Create the database, or correct its name.",
+            PostgresErrorCodes.DiskFull => "Free some space on the server's disk.",
+            PostgresErrorCodes.ReadOnlySqlTransaction => "Connect to the primary server.",
+            PostgresErrorCodes.UndefinedTable or PostgresErrorCodes.UndefinedColumn => SchemaAdvice,
+            null when error is NpgsqlException => "Check that the server is running and can be reached.",
             _ => null,
         };
 
@@ -170,11 +156,7 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
             }
             catch (PostgresException error) when (PostgreSqlTransaction.IsBlocked(error))
             {
-                Logger.LogDebug(
-                    "Repeating a transaction on {Store} that waited for a lock: {Reason}",
-                    Location,
-                    error.Message
-                );
+                LogRepetition("waited for a lock", error);
             }
             catch (NpgsqlException error) when (transaction.HasLostServer(error))
             {
@@ -185,11 +167,7 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
                 lostConnections++;
                 if (lostConnections == MaxAttempts)
                     throw;
-                Logger.LogDebug(
-                    "Repeating a transaction on {Store} that lost its connection: {Reason}",
-                    Location,
-                    error.Message
-                );
+                LogRepetition("lost its connection", error);
                 continue;
             }
             finally
@@ -212,6 +190,9 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
         NpgsqlDataSource unused = Interlocked.CompareExchange(ref _source, created, old) == old ? old : created;
         _ = Task.Run(unused.Dispose);
     }
+
+    private void LogRepetition(string cause, Exception error) =>
+        Logger.LogDebug("Repeating a transaction on {Store} that {Cause}: {Reason}", Location, cause, error.Message);
 
     private NpgsqlDataSource CreateSource(NpgsqlConnectionStringBuilder settings) =>
         new NpgsqlSlimDataSourceBuilder(settings.ConnectionString) { Name = Location.ToString() }

@@ -59,11 +59,7 @@ internal sealed class PostgreSqlTransaction : SqlTransaction
         _isWrite = isWrite;
         _searchPath = searchPath;
         _timeout = timeout;
-        Add(
-            SqlText.Raw(
-                isWrite ? "BEGIN ISOLATION LEVEL READ COMMITTED" : "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY"
-            )
-        );
+        Add($"BEGIN ISOLATION LEVEL {SqlText.Raw(isWrite ? "READ COMMITTED" : "REPEATABLE READ READ ONLY")}");
         Enqueue(LocalSettings(lockTimeout: "1s"));
     }
 
@@ -268,21 +264,16 @@ internal sealed class PostgreSqlTransaction : SqlTransaction
     private static NpgsqlParameter ToParameter(SqlValue value) =>
         value switch
         {
-            { Type: SqlType.Integer, IsNull: true } => new NpgsqlParameter
-            {
-                NpgsqlDbType = NpgsqlDbType.Bigint,
-                Value = DBNull.Value,
-            },
+            { Type: SqlType.Integer, IsNull: true } => Typed(NpgsqlDbType.Bigint, null),
             { Type: SqlType.Integer } => new NpgsqlParameter<long> { TypedValue = value.Integer },
-            { Type: SqlType.Text } => new NpgsqlParameter
-            {
-                NpgsqlDbType = NpgsqlDbType.Text,
-                Value = (object?)value.Text ?? DBNull.Value,
-            },
+            { Type: SqlType.Text } => Typed(NpgsqlDbType.Text, value.Text),
             { Type: SqlType.Integers } => new NpgsqlParameter<long[]> { TypedValue = value.Integers },
-            { IsNull: true } => new NpgsqlParameter { NpgsqlDbType = NpgsqlDbType.Bytea, Value = DBNull.Value },
+            { IsNull: true } => Typed(NpgsqlDbType.Bytea, null),
             _ => new NpgsqlParameter<ReadOnlyMemory<byte>> { TypedValue = value.Bytes },
         };
+
+    private static NpgsqlParameter Typed(NpgsqlDbType type, object? value) =>
+        new() { NpgsqlDbType = type, Value = value ?? DBNull.Value };
 
     private sealed class Row(NpgsqlDataReader reader) : SqlRow
     {

@@ -25,8 +25,8 @@ internal sealed class SqliteDatabase : SqlDatabase
         : base(location, logger)
     {
         _reserve = location.IsInMemory ? null : new DiskReserve(location.Target);
-        _writer = new SqliteWorkers(1, Connect, canReconnect: !location.IsInMemory);
-        _readers = location.IsInMemory ? _writer : new SqliteWorkers(Readers, Connect, canReconnect: true);
+        _writer = new SqliteWorkers(this, 1, Connect);
+        _readers = location.IsInMemory ? _writer : new SqliteWorkers(this, Readers, Connect);
     }
 
     public override bool IsRejection(Exception? cause) =>
@@ -51,54 +51,45 @@ internal sealed class SqliteDatabase : SqlDatabase
     }
 
     protected internal override Task<T> RunAsync<T>(Func<SqlTransaction, ValueTask<T>> body, bool isWrite) =>
-        (isWrite ? _writer : _readers).RunAsync(
-            session =>
+        (isWrite ? _writer : _readers).RunAsync(session =>
+        {
+            // An open connection would keep acknowledging writes to a deleted file.
+            if (isWrite)
+                ThrowIfMissing();
+            try
             {
-                // An open connection would keep acknowledging writes to a deleted file.
-                if (isWrite)
-                    ThrowIfMissing();
-                try
-                {
-                    return session.InTransaction(body, isWrite);
-                }
-                catch (SqliteException error) when (session.IsReserveAllowed && MayBeFull(error))
-                {
-                    return WithReserve(session, () => session.InTransaction(body, isWrite));
-                }
-            },
-            Timeout
-        );
+                return session.InTransaction(body, isWrite);
+            }
+            catch (SqliteException error) when (session.IsReserveAllowed && MayBeFull(error))
+            {
+                return WithReserve(session, () => session.InTransaction(body, isWrite));
+            }
+        });
 
     protected internal override Task ConfigureAsync() =>
-        _writer.RunAsync(
-            session =>
-            {
-                // It can be chosen only before the first page is written.
-                if (session.ReadPragma("page_count") == 0)
-                    session.Add($"PRAGMA auto_vacuum = INCREMENTAL");
-                session.Add($"PRAGMA journal_mode = WAL");
-                _reserve?.Grow();
-                return _hasExisted = true;
-            },
-            Timeout
-        );
+        _writer.RunAsync(session =>
+        {
+            // It can be chosen only before the first page is written.
+            if (session.ReadPragma("page_count") == 0)
+                session.Add($"PRAGMA auto_vacuum = INCREMENTAL");
+            session.Add($"PRAGMA journal_mode = WAL");
+            _reserve?.Grow();
+            return _hasExisted = true;
+        });
 
     protected internal override Task<bool> VacuumAsync() =>
-        _writer.RunAsync(
-            session =>
+        _writer.RunAsync(session =>
+        {
+            _reserve?.Grow();
+            try
             {
-                _reserve?.Grow();
-                try
-                {
-                    return Shrink(session);
-                }
-                catch (SqliteException error) when (MayBeFull(error))
-                {
-                    return WithReserve(session, () => Shrink(session));
-                }
-            },
-            Timeout
-        );
+                return Shrink(session);
+            }
+            catch (SqliteException error) when (MayBeFull(error))
+            {
+                return WithReserve(session, () => Shrink(session));
+            }
+        });
 
     protected internal override string? Advise(Exception error) =>
         error switch

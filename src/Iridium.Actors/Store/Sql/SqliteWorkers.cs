@@ -11,43 +11,27 @@ internal sealed class SqliteWorkers
 {
     private readonly BlockingCollection<Job> _jobs = [];
     private readonly Func<SqliteSession> _connect;
-    private readonly bool _canReconnect;
+    private readonly SqlDatabase _database;
     private readonly Task[] _threads;
 
-    /// <param name="canReconnect">False if the data lives only as long as the connection.</param>
-    public SqliteWorkers(int count, Func<SqliteSession> connect, bool canReconnect)
+    public SqliteWorkers(SqlDatabase database, int count, Func<SqliteSession> connect)
     {
         _connect = connect;
-        _canReconnect = canReconnect;
+        _database = database;
         using (ExecutionContext.SuppressFlow())
-        {
-            _threads =
-            [
-                .. Enumerable
-                    .Range(0, count)
-                    .Select(_ =>
-                        Task.Factory.StartNew(
-                            Work,
-                            CancellationToken.None,
-                            TaskCreationOptions.LongRunning,
-                            TaskScheduler.Default
-                        )
-                    ),
-            ];
-        }
+            _threads = [.. Enumerable.Range(0, count).Select(_ => StartThread())];
+
+        Task StartThread() =>
+            Task.Factory.StartNew(Work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
     }
 
-    public async Task<T> RunAsync<T>(Func<SqliteSession, T> work, TimeSpan timeout)
+    public async Task<T> RunAsync<T>(Func<SqliteSession, T> work)
     {
-        using var deadline = new CancellationTokenSource(timeout);
-        var job = new Job<T>(session =>
-        {
-            session.RenewDeadline = () => deadline.CancelAfter(timeout);
-            return work(session);
-        });
+        using var deadline = new CancellationTokenSource(_database.Timeout);
+        var result = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
         try
         {
-            _jobs.Add(job);
+            _jobs.Add(new Job(result.Task, Run, result.TrySetException));
         }
         catch (InvalidOperationException)
         {
@@ -55,7 +39,7 @@ internal sealed class SqliteWorkers
         }
         try
         {
-            return await job.Task.WaitAsync(deadline.Token).ConfigureAwait(false);
+            return await result.Task.WaitAsync(deadline.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (deadline.IsCancellationRequested)
         {
@@ -63,7 +47,13 @@ internal sealed class SqliteWorkers
         }
         finally
         {
-            job.Abandon();
+            result.TrySetCanceled();
+        }
+
+        void Run(SqliteSession session)
+        {
+            session.RenewDeadline = () => deadline.CancelAfter(_database.Timeout);
+            result.TrySetResult(work(session));
         }
     }
 
@@ -82,7 +72,7 @@ internal sealed class SqliteWorkers
         {
             try
             {
-                if (!job.IsAbandoned)
+                if (!job.Result.IsCanceled)
                     job.Run(session ??= _connect());
             }
             catch (Exception error)
@@ -90,9 +80,9 @@ internal sealed class SqliteWorkers
                 job.Fail(error);
 
                 // A connection keeps its file descriptor and its read-only mode, so only a new one notices that the
-                // disk is back.
+                // disk is back. A database in memory lives only as long as its connection.
                 bool needsNewConnection =
-                    _canReconnect
+                    !_database.Location.IsInMemory
                     && error is IOException or SqliteException { SqliteErrorCode: not raw.SQLITE_CONSTRAINT };
                 if (needsNewConnection)
                 {
@@ -104,27 +94,6 @@ internal sealed class SqliteWorkers
         session?.Dispose();
     }
 
-    private abstract class Job
-    {
-        public abstract bool IsAbandoned { get; }
-
-        public abstract void Run(SqliteSession session);
-
-        public abstract void Fail(Exception error);
-    }
-
-    private sealed class Job<T>(Func<SqliteSession, T> work) : Job
-    {
-        private readonly TaskCompletionSource<T> _result = new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-        public Task<T> Task => _result.Task;
-
-        public override bool IsAbandoned => Task.IsCanceled;
-
-        public void Abandon() => _result.TrySetCanceled();
-
-        public override void Run(SqliteSession session) => _result.TrySetResult(work(session));
-
-        public override void Fail(Exception error) => _result.TrySetException(error);
-    }
+    /// <param name="Result">Cancelled when its caller has stopped waiting.</param>
+    private sealed record Job(Task Result, Action<SqliteSession> Run, Func<Exception, bool> Fail);
 }

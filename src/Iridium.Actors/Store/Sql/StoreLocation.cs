@@ -5,7 +5,7 @@ namespace Iridium.Actors.Store.Sql;
 /// <summary>
 /// A parsed <see cref="StoreOptions.Location"/>. Its string form and its errors never contain credentials.
 /// </summary>
-internal sealed class StoreLocation
+internal sealed class StoreLocation(SqlDialect dialect, string target, string description)
 {
     private const string Memory = ":memory:";
 
@@ -21,19 +21,10 @@ internal sealed class StoreLocation
         ["target_session_attrs"] = "Target Session Attributes",
     };
 
-    private readonly string _description;
-
-    private StoreLocation(SqlDialect dialect, string target, string description)
-    {
-        Dialect = dialect;
-        Target = target;
-        _description = description;
-    }
-
-    public SqlDialect Dialect { get; }
+    public SqlDialect Dialect => dialect;
 
     /// <summary>The full path, or the connection string with its password.</summary>
-    public string Target { get; }
+    public string Target => target;
 
     public bool IsInMemory => Target == Memory;
 
@@ -74,7 +65,7 @@ internal sealed class StoreLocation
         }
     }
 
-    public override string ToString() => _description;
+    public override string ToString() => description;
 
     // A path may contain an equals sign, but not before its first separator, and not as part of a list of settings.
     private static bool IsConnectionString(string location) =>
