@@ -83,7 +83,7 @@ internal static class IridiumArchive
     {
         ArgumentNullException.ThrowIfNull(archive);
         return archive.CanSeek
-            ? new ArchivedHistory().OpenAsync(archive, program, cancellationToken)
+            ? new ArchivedHistory(archive, cancellationToken).OpenAsync(program)
             : throw new ArgumentException("The archive must be seekable. Save it to a file first.", nameof(archive));
     }
 }

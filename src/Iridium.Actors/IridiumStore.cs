@@ -112,8 +112,8 @@ public static class IridiumStore
         ProgramStore store = await OpenExistingAsync(location, cancellationToken).ConfigureAwait(false);
         await using (store.ConfigureAwait(false))
         {
-            return await new Exporter(store, tenant, options ?? new ExportOptions(), destination)
-                .RunAsync(TimeProvider.System.GetUtcNow(), _ => Task.CompletedTask, cancellationToken)
+            return await new Exporter(store, tenant, options ?? new ExportOptions(), destination, cancellationToken)
+                .RunAsync(TimeProvider.System.GetUtcNow(), _ => Task.CompletedTask)
                 .ConfigureAwait(false);
         }
     }

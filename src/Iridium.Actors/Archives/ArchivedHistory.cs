@@ -8,7 +8,7 @@ namespace Iridium.Actors.Archives;
 /// The archive is read twice, first for the history and then for the code that it names, so that only this program's
 /// data is kept in memory.
 /// </remarks>
-internal sealed class ArchivedHistory
+internal sealed class ArchivedHistory(Stream archive, CancellationToken cancellationToken)
 {
     private const int SuggestedNames = 5;
 
@@ -19,27 +19,18 @@ internal sealed class ArchivedHistory
     private ArchivedProgram? _program;
 
     /// <param name="name">Null for the archive's only program.</param>
-    public async Task<IProgramHistory> OpenAsync(Stream archive, string? name, CancellationToken cancellationToken)
+    public async Task<IProgramHistory> OpenAsync(string? name)
     {
         long start = archive.Position;
-        ProgramId id = await ReadHistoryAsync(new ArchiveReader(archive), name, cancellationToken)
-            .ConfigureAwait(false);
+        ProgramId id = await ReadHistoryAsync(name).ConfigureAwait(false);
         archive.Position = start;
         try
         {
-            Dictionary<string, StoredVersion> versions = await ReadCodeAsync(
-                    new ArchiveReader(archive),
-                    cancellationToken
-                )
-                .ConfigureAwait(false);
+            Dictionary<string, StoredVersion> versions = await ReadCodeAsync().ConfigureAwait(false);
             StoredVersion current = versions[_program!.Template];
             versions.Remove(_program.Template);
-            var history = new RecordedHistory(
-                id,
-                [current, .. versions.Values],
-                new StoredHistory(_snapshots, _entries),
-                RuntimeOptions.Default
-            );
+            var stored = new StoredHistory(_snapshots, _entries);
+            var history = new RecordedHistory(id, [current, .. versions.Values], stored, RuntimeOptions.Default);
             return HistorySessions.OpenHere(history, _program.Fuel);
         }
         catch (Exception unreadable)
@@ -49,12 +40,9 @@ internal sealed class ArchivedHistory
         }
     }
 
-    private async Task<ProgramId> ReadHistoryAsync(
-        ArchiveReader reader,
-        string? name,
-        CancellationToken cancellationToken
-    )
+    private async Task<ProgramId> ReadHistoryAsync(string? name)
     {
+        var reader = new ArchiveReader(archive);
         ArchiveHeader header = await reader.ReadHeaderAsync(cancellationToken).ConfigureAwait(false);
         List<string> names = [];
         bool isWanted = false;
@@ -94,11 +82,9 @@ internal sealed class ArchivedHistory
         _images.Add(rules.OriginOf(template).Image.Hex);
     }
 
-    private async Task<Dictionary<string, StoredVersion>> ReadCodeAsync(
-        ArchiveReader reader,
-        CancellationToken cancellationToken
-    )
+    private async Task<Dictionary<string, StoredVersion>> ReadCodeAsync()
     {
+        var reader = new ArchiveReader(archive);
         await reader.ReadHeaderAsync(cancellationToken).ConfigureAwait(false);
         Dictionary<string, Blob> images = [];
         Dictionary<string, StoredVersion> versions = [];
@@ -118,6 +104,6 @@ internal sealed class ArchivedHistory
         return versions;
     }
 
-    private static StoredEntry ItemOf(ArchivedEvent archived) =>
+    public static StoredEntry ItemOf(ArchivedEvent archived) =>
         new(archived.Sequence, ArchiveFormat.ToTime(archived.At), archived.Data.Memory);
 }

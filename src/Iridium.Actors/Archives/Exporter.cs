@@ -4,7 +4,13 @@ using Iridium.Actors.Store;
 namespace Iridium.Actors.Archives;
 
 /// <summary>Writes a program, a deployment or a tenant to an archive. It needs only the store.</summary>
-internal sealed class Exporter(ProgramStore store, string tenant, ExportOptions options, Stream destination)
+internal sealed class Exporter(
+    ProgramStore store,
+    string tenant,
+    ExportOptions options,
+    Stream destination,
+    CancellationToken cancellationToken
+)
 {
     private const int Page = 500;
 
@@ -20,24 +26,20 @@ internal sealed class Exporter(ProgramStore store, string tenant, ExportOptions 
     /// <param name="announce">
     /// Tells the nodes that a move has suspended deployments, or has taken the given programs from their owners.
     /// </param>
-    public async Task<ArchiveSummary> RunAsync(
-        DateTimeOffset now,
-        Func<IReadOnlyList<ProgramRecord>, Task> announce,
-        CancellationToken cancellationToken
-    )
+    public async Task<ArchiveSummary> RunAsync(DateTimeOffset now, Func<IReadOnlyList<ProgramRecord>, Task> announce)
     {
         await store.OpenAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
         long generation = store.Database.Generation;
         long total = await CountAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
         if (options.Move)
-            await SuspendAsync(now, announce, cancellationToken).ConfigureAwait(false);
+            await SuspendAsync(now, announce).ConfigureAwait(false);
         try
         {
-            await WriteAllAsync(now, total, cancellationToken).ConfigureAwait(false);
+            await WriteAllAsync(now, total).ConfigureAwait(false);
             if (store.Database.HasGoneBack || store.Database.Generation != generation)
                 throw new StoreUnavailableException("The store has gone back in time during the export. Export again.");
             var end = new ArchiveEnd { Programs = _rules.Programs };
-            await WriteAsync(new() { End = end }, cancellationToken).ConfigureAwait(false);
+            await WriteAsync(new() { End = end }).ConfigureAwait(false);
             await _writer.FlushAsync(cancellationToken).ConfigureAwait(false);
             return _rules.Summary;
         }
@@ -67,9 +69,8 @@ internal sealed class Exporter(ProgramStore store, string tenant, ExportOptions 
             Names.ValidateDeployment(deployment, nameof(options));
             if (await store.Deployments.FindAsync(tenant, deployment).ConfigureAwait(false) is null)
                 throw new ProgramNotFoundException($"There is no deployment '{deployment}' in the tenant {tenant}.");
-            return (await store.Deployments.CountInstancesAsync(tenant, deployment, 0).ConfigureAwait(false)).Sum(
-                version => version.Instances
-            );
+            var versions = await store.Deployments.CountInstancesAsync(tenant, deployment, 0).ConfigureAwait(false);
+            return versions.Sum(version => version.Instances);
         }
         return (await store.Tenants.FindAsync(tenant).ConfigureAwait(false))?.Usage.Programs
             ?? throw new ProgramNotFoundException($"There is no tenant '{tenant}'.");
@@ -79,11 +80,7 @@ internal sealed class Exporter(ProgramStore store, string tenant, ExportOptions 
     /// Stops the creation of instances, and then suspends the programs. A message between two of them is then either in
     /// the sender's history, which sends it again, or in both, where the recipient recognizes it.
     /// </summary>
-    private async Task SuspendAsync(
-        DateTimeOffset now,
-        Func<IReadOnlyList<ProgramRecord>, Task> announce,
-        CancellationToken cancellationToken
-    )
+    private async Task SuspendAsync(DateTimeOffset now, Func<IReadOnlyList<ProgramRecord>, Task> announce)
     {
         long suspension = Suspensions.NewId();
         if (options.Program is null)
@@ -98,9 +95,7 @@ internal sealed class Exporter(ProgramStore store, string tenant, ExportOptions 
         for (bool hasFound = true; hasFound; )
         {
             hasFound = false;
-            await foreach (
-                ProgramRecord[] page in ListAsync(cancellationToken).Where(CanRun).Chunk(Page).ConfigureAwait(false)
-            )
+            await foreach (ProgramRecord[] page in ListAsync().Where(CanRun).Chunk(Page).ConfigureAwait(false))
             {
                 hasFound = true;
                 List<ProgramRecord> active = await store
@@ -114,7 +109,7 @@ internal sealed class Exporter(ProgramStore store, string tenant, ExportOptions 
 
     private static bool CanRun(ProgramRecord program) => program.Suspension is null;
 
-    private async Task WriteAllAsync(DateTimeOffset now, long total, CancellationToken cancellationToken)
+    private async Task WriteAllAsync(DateTimeOffset now, long total)
     {
         var header = new ArchiveHeader
         {
@@ -126,23 +121,21 @@ internal sealed class Exporter(ProgramStore store, string tenant, ExportOptions 
             IsMove = options.Move,
             ExpectedPrograms = total,
         };
-        await WriteAsync(new() { Header = header }, cancellationToken).ConfigureAwait(false);
-        await WriteDeploymentsAsync(cancellationToken).ConfigureAwait(false);
-        await WriteEventsAsync(header, cancellationToken).ConfigureAwait(false);
-        await foreach (ProgramRecord[] page in ListAsync(cancellationToken).Chunk(Page).ConfigureAwait(false))
+        await WriteAsync(new() { Header = header }).ConfigureAwait(false);
+        await WriteDeploymentsAsync().ConfigureAwait(false);
+        await WriteEventsAsync(header).ConfigureAwait(false);
+        await foreach (ProgramRecord[] page in ListAsync().Chunk(Page).ConfigureAwait(false))
         {
             long[] instances = [.. page.Select(program => program.Instance)];
             await foreach (ProgramRows rows in _scanner.ReadAsync(instances, cancellationToken).ConfigureAwait(false))
-                await WriteProgramAsync(rows, now, cancellationToken).ConfigureAwait(false);
+                await WriteProgramAsync(rows, now).ConfigureAwait(false);
             options.Progress?.Report(new OperationProgress(_rules.Programs, Math.Max(total, _rules.Programs)));
         }
         if (_mayRepeatRequests)
-            await WriteDeletionsAsync(cancellationToken).ConfigureAwait(false);
+            await WriteDeletionsAsync().ConfigureAwait(false);
         if (!options.Move)
             return;
-        var late = await ListAsync(cancellationToken)
-            .FirstOrDefaultAsync(CanRun, cancellationToken)
-            .ConfigureAwait(false);
+        var late = await ListAsync().FirstOrDefaultAsync(CanRun, cancellationToken).ConfigureAwait(false);
         if (late is not null)
             throw new ProgramRejectedException(
                 $"'{late.Id}' was created or resumed during the move, so two copies could act. Export again."
@@ -153,20 +146,16 @@ internal sealed class Exporter(ProgramStore store, string tenant, ExportOptions 
     /// Ids come before events, and events before programs. An event that moves on meanwhile is then in both places,
     /// where its instance recognizes it, and never in neither.
     /// </remarks>
-    private async Task WriteEventsAsync(ArchiveHeader header, CancellationToken cancellationToken)
+    private async Task WriteEventsAsync(ArchiveHeader header)
     {
-        string after = "";
-        while (
-            header is { Deployment: "", Program: "" }
-            && await store.Events.ExportIdsAsync(tenant, after, Page).ConfigureAwait(false) is [_, ..] ids
-        )
+        if (header is { Deployment: "", Program: "" })
         {
-            foreach ((string key, DateTimeOffset expiresAt) in ids)
+            var ids = ReadAllAsync<RecentEvent>(last => store.Events.ExportIdsAsync(tenant, last?.Key ?? "", Page));
+            await foreach ((string key, DateTimeOffset expiresAt) in ids.ConfigureAwait(false))
             {
                 var id = new ArchivedEventId { Key = key, ExpiresAt = ArchiveFormat.TimeOf(expiresAt) };
-                await WriteAsync(new() { EventId = id }, cancellationToken).ConfigureAwait(false);
+                await WriteAsync(new() { EventId = id }).ConfigureAwait(false);
             }
-            after = ids[^1].Key;
         }
         var query = new EventQuery
         {
@@ -178,7 +167,7 @@ internal sealed class Exporter(ProgramStore store, string tenant, ExportOptions 
             foreach ((_, EventRoute route, byte[]? whole, _, _, _) in page)
             {
                 if (!_latestVersions.ContainsKey(route.Deployment))
-                    await WriteVersionsAsync(route.Deployment, cancellationToken).ConfigureAwait(false);
+                    await WriteVersionsAsync(route.Deployment).ConfigureAwait(false);
                 var delivery = new ArchivedDelivery
                 {
                     Target = route.Target,
@@ -187,14 +176,14 @@ internal sealed class Exporter(ProgramStore store, string tenant, ExportOptions 
                     Key = route.Key,
                     Event = whole!.ToByteString(),
                 };
-                await WriteAsync(new() { Delivery = delivery }, cancellationToken).ConfigureAwait(false);
+                await WriteAsync(new() { Delivery = delivery }).ConfigureAwait(false);
             }
             query = query with { After = page[^1].Number };
         }
     }
 
     /// <remarks>They come last, so that they include a callee that was deleted before its turn.</remarks>
-    private async Task WriteDeletionsAsync(CancellationToken cancellationToken)
+    private async Task WriteDeletionsAsync()
     {
         var deletions = new ArchivedDeletions();
         foreach (Deletion one in await DeletionLog.ExportAsync(store.Database, tenant).ConfigureAwait(false))
@@ -207,40 +196,34 @@ internal sealed class Exporter(ProgramStore store, string tenant, ExportOptions 
                 }
             );
         if (deletions.Items.Count > 0)
-            await WriteAsync(new() { Deletions = deletions }, cancellationToken).ConfigureAwait(false);
+            await WriteAsync(new() { Deletions = deletions }).ConfigureAwait(false);
     }
 
-    private IAsyncEnumerable<ProgramRecord> ListAsync(CancellationToken cancellationToken) =>
-        options.Program is { } name
-            ? AsyncEnumerable
-                .Repeat(ProgramId.Parse(tenant, name), 1)
-                .Select(
-                    async (ProgramId id, CancellationToken _) => await store.FindProgramAsync(id).ConfigureAwait(false)
-                )
-                .OfType<ProgramRecord>()
-            : store.Catalog.ReadAllAsync(
-                tenant,
-                new ProgramQuery { Deployment = options.Deployment },
-                cancellationToken
-            );
+    private IAsyncEnumerable<T> ReadAllAsync<T>(Func<T?, Task<IReadOnlyList<T>>> readAfter)
+        where T : class => Paging.ReadAllAsync(Page, readAfter, cancellationToken);
 
-    private async Task WriteDeploymentsAsync(CancellationToken cancellationToken)
+    private IAsyncEnumerable<ProgramRecord> ListAsync() =>
+        options.Program is { } name
+            ? ReadAllAsync<ProgramRecord>(async _ =>
+                await store.FindProgramAsync(ProgramId.Parse(tenant, name)).ConfigureAwait(false) is { } only
+                    ? [only]
+                    : []
+            )
+            : store.Catalog.ReadAllAsync(tenant, new() { Deployment = options.Deployment }, cancellationToken);
+
+    private async Task WriteDeploymentsAsync()
     {
         if (options.Deployment is { } only)
-            await WriteVersionsAsync(only, cancellationToken).ConfigureAwait(false);
+            await WriteVersionsAsync(only).ConfigureAwait(false);
         if (options.Deployment is not null || options.Program is not null)
             return;
-        string? after = null;
-        while (await store.Deployments.ListAsync(tenant, after, Page).ConfigureAwait(false) is [.., var last] page)
-        {
-            foreach (DeploymentRecord deployment in page)
-                await WriteVersionsAsync(deployment.Name, cancellationToken).ConfigureAwait(false);
-            after = last.Name;
-        }
+        var deployments = ReadAllAsync<DeploymentRecord>(last => store.Deployments.ListAsync(tenant, last?.Name, Page));
+        await foreach (DeploymentRecord deployment in deployments.ConfigureAwait(false))
+            await WriteVersionsAsync(deployment.Name).ConfigureAwait(false);
     }
 
     /// <summary>Writes the versions of a deployment that the archive does not have yet.</summary>
-    private async Task WriteVersionsAsync(string deployment, CancellationToken cancellationToken)
+    private async Task WriteVersionsAsync(string deployment)
     {
         IReadOnlyList<DeploymentRecord> versions = await store
             .Deployments.ListVersionsAsync(tenant, deployment)
@@ -249,7 +232,7 @@ internal sealed class Exporter(ProgramStore store, string tenant, ExportOptions 
         {
             if (version.Version <= _latestVersions.GetValueOrDefault(deployment))
                 continue;
-            await WriteCodeAsync(version.Template, cancellationToken).ConfigureAwait(false);
+            await WriteCodeAsync(version.Template).ConfigureAwait(false);
             // The stable version of a canary that has been superseded may have been pruned.
             Canary? canary = versions.Any(other => other.Version == version.Canary?.StableVersion)
                 ? version.Canary
@@ -261,12 +244,12 @@ internal sealed class Exporter(ProgramStore store, string tenant, ExportOptions 
                 CanaryPercent = canary?.Percent ?? 0,
                 StableVersion = canary?.StableVersion ?? 0,
             };
-            await WriteAsync(new() { Version = record }, cancellationToken).ConfigureAwait(false);
+            await WriteAsync(new() { Version = record }).ConfigureAwait(false);
             _latestVersions[deployment] = version.Version;
         }
     }
 
-    private async ValueTask WriteCodeAsync(BlobHash template, CancellationToken cancellationToken)
+    private async ValueTask WriteCodeAsync(BlobHash template)
     {
         if (!_blobs.Add(template))
             return;
@@ -275,12 +258,12 @@ internal sealed class Exporter(ProgramStore store, string tenant, ExportOptions 
         if (_blobs.Add(image))
         {
             byte[] code = await store.Blobs.GetAsync(image).ConfigureAwait(false);
-            await WriteAsync(new() { Image = code.ToByteString() }, cancellationToken).ConfigureAwait(false);
+            await WriteAsync(new() { Image = code.ToByteString() }).ConfigureAwait(false);
         }
-        await WriteAsync(new() { Template = bytes.ToByteString() }, cancellationToken).ConfigureAwait(false);
+        await WriteAsync(new() { Template = bytes.ToByteString() }).ConfigureAwait(false);
     }
 
-    private async Task WriteProgramAsync(ProgramRows rows, DateTimeOffset now, CancellationToken cancellationToken)
+    private async Task WriteProgramAsync(ProgramRows rows, DateTimeOffset now)
     {
         ProgramRecord program = rows.Program;
         var history = new HistoryCheck(program.Instance, rows.Snapshots, rows.Entries, rows.ProvenSequence);
@@ -288,8 +271,8 @@ internal sealed class Exporter(ProgramStore store, string tenant, ExportOptions 
             throw Damaged(program, problem);
         ProgramOrigin origin = program.Origin;
         if (origin.Version > _latestVersions.GetValueOrDefault(origin.Deployment))
-            await WriteVersionsAsync(origin.Deployment, cancellationToken).ConfigureAwait(false);
-        await WriteCodeAsync(origin.Template, cancellationToken).ConfigureAwait(false);
+            await WriteVersionsAsync(origin.Deployment).ConfigureAwait(false);
+        await WriteCodeAsync(origin.Template).ConfigureAwait(false);
         var record = ArchivedProgram.Of(program, history.LastSequence, rows.OutputEnd, now);
         // An archive has no pending calls and no decisions. The program is woken, so that it asks for them again.
         if (rows.HasPendingCalls && program.State.Status.CanRun)
@@ -298,8 +281,8 @@ internal sealed class Exporter(ProgramStore store, string tenant, ExportOptions 
         _mayRepeatRequests |= record.HasWakeAt || record.HasDetail || program.State.Status == ProgramStatus.Faulted;
         foreach (HostCallRow started in rows.StartedHostCalls.OrderBy(row => row.Number))
             record.StartedHostCalls[started.Id] = started.Number;
-        await WriteAsync(new() { Program = record }, cancellationToken).ConfigureAwait(false);
-        await WriteHistoryAsync(rows, cancellationToken).ConfigureAwait(false);
+        await WriteAsync(new() { Program = record }).ConfigureAwait(false);
+        await WriteHistoryAsync(rows).ConfigureAwait(false);
         foreach (OutputRow chunk in rows.Output)
         {
             if (!chunk.IsIntact(program.Instance))
@@ -311,7 +294,7 @@ internal sealed class Exporter(ProgramStore store, string tenant, ExportOptions 
                 IsError = chunk.IsError,
                 Text = chunk.Text.ToByteString(),
             };
-            await WriteAsync(new() { Output = output }, cancellationToken).ConfigureAwait(false);
+            await WriteAsync(new() { Output = output }).ConfigureAwait(false);
         }
         await foreach (ResultRow row in _scanner.ReadResultsAsync(rows, cancellationToken).ConfigureAwait(false))
         {
@@ -323,7 +306,7 @@ internal sealed class Exporter(ProgramStore store, string tenant, ExportOptions 
                 ExpiresAt = Math.Min(ArchiveFormat.TimeOf(row.ExpiresAt), ArchiveFormat.MaxTime),
                 Data = UnsafeByteOperations.UnsafeWrap(row.Data),
             };
-            await WriteAsync(new() { Result = result }, cancellationToken).ConfigureAwait(false);
+            await WriteAsync(new() { Result = result }).ConfigureAwait(false);
         }
         foreach ((WatchRecord row, bool isDue) in rows.Watches.OrderBy(one => one.Watch.Key, StringComparer.Ordinal))
         {
@@ -336,11 +319,11 @@ internal sealed class Exporter(ProgramStore store, string tenant, ExportOptions 
                 // An awaited call can end between the export of its caller and that of its callee.
                 IsDue = isDue || row.Notice is not null,
             };
-            await WriteAsync(new() { Watch = watch }, cancellationToken).ConfigureAwait(false);
+            await WriteAsync(new() { Watch = watch }).ConfigureAwait(false);
         }
     }
 
-    private async Task WriteHistoryAsync(ProgramRows rows, CancellationToken cancellationToken)
+    private async Task WriteHistoryAsync(ProgramRows rows)
     {
         // The sort is stable, so a snapshot follows the entry of its sequence number.
         List<(PackedEntry Row, bool IsSnapshot)> history =
@@ -350,7 +333,7 @@ internal sealed class Exporter(ProgramStore store, string tenant, ExportOptions 
                 .Concat(rows.Snapshots.Select(row => (Row: row, IsSnapshot: true)))
                 .OrderBy(one => one.Row.SequenceNr),
         ];
-        int start = await WriteCodeOfHistoryAsync(rows.Program, history, cancellationToken).ConfigureAwait(false);
+        int start = await WriteCodeOfHistoryAsync(rows.Program, history).ConfigureAwait(false);
         foreach ((PackedEntry row, bool isSnapshot) in history.Skip(start))
         {
             ReadOnlyMemory<byte> data = row.Unpack().Data;
@@ -363,7 +346,7 @@ internal sealed class Exporter(ProgramStore store, string tenant, ExportOptions 
             if (row.PinnedAfter is { } pin)
                 archived.PinnedAfter = pin;
             ArchiveRecord record = isSnapshot ? new() { Snapshot = archived } : new() { Entry = archived };
-            await WriteAsync(record, cancellationToken).ConfigureAwait(false);
+            await WriteAsync(record).ConfigureAwait(false);
         }
     }
 
@@ -373,8 +356,7 @@ internal sealed class Exporter(ProgramStore store, string tenant, ExportOptions 
     /// <returns>The index from which the history can be replayed.</returns>
     private async Task<int> WriteCodeOfHistoryAsync(
         ProgramRecord program,
-        List<(PackedEntry Row, bool IsSnapshot)> history,
-        CancellationToken cancellationToken
+        List<(PackedEntry Row, bool IsSnapshot)> history
     )
     {
         int start = history.Count;
@@ -391,7 +373,7 @@ internal sealed class Exporter(ProgramStore store, string tenant, ExportOptions 
                 && !await store.Blobs.HasVersionAsync(program.Id.Tenant, template).ConfigureAwait(false);
             if (lacksVersion)
                 break;
-            await WriteCodeAsync(template, cancellationToken).ConfigureAwait(false);
+            await WriteCodeAsync(template).ConfigureAwait(false);
             start = index;
         }
         return start;
@@ -400,7 +382,7 @@ internal sealed class Exporter(ProgramStore store, string tenant, ExportOptions 
     /// <summary>
     /// The rules are checked here too, so an export never succeeds with a file that no import accepts.
     /// </summary>
-    private ValueTask WriteAsync(ArchiveRecord record, CancellationToken cancellationToken)
+    private ValueTask WriteAsync(ArchiveRecord record)
     {
         try
         {

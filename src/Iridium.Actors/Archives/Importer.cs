@@ -1,4 +1,5 @@
 using Iridium.Actors.Store;
+using Iridium.Actors.Store.Sql;
 
 namespace Iridium.Actors.Archives;
 
@@ -47,15 +48,9 @@ internal sealed class Importer(ProgramStore store, string tenant, TenantLimits q
     )
     {
         long maxImageBytes = Vm.Image.ImageFormat.MaxBytes + MaxEnvelopeBytes;
-        long affordable = Math.Clamp(
-            MemoryBytes / CopiesPerRecord,
-            LargeRecordGate.MinBytes,
-            ArchiveFormat.MaxRecordBytes
-        );
-        var reader = new ArchiveReader(source)
-        {
-            MaxRecordBytes = (int)Math.Min(Math.Max(MaxSnapshotBytes, maxImageBytes), affordable),
-        };
+        long affordable = Math.Max(MemoryBytes / CopiesPerRecord, LargeRecordGate.MinBytes);
+        long needed = Math.Min(Math.Max(MaxSnapshotBytes, maxImageBytes), ArchiveFormat.MaxRecordBytes);
+        var reader = new ArchiveReader(source) { MaxRecordBytes = (int)Math.Min(needed, affordable) };
         ArchiveRules rules = reader.Rules;
         await using (_session.ConfigureAwait(false))
         {
@@ -170,24 +165,16 @@ internal sealed class Importer(ProgramStore store, string tenant, TenantLimits q
                 _batch.AddBlob(record.Template.Memory);
                 break;
             case ArchiveRecord.KindOneofCase.Version:
-                AddVersion(
-                    record.Version,
-                    rules.OriginOf(record.Version.Template),
-                    rules.HandlersOf(record.Version.Template)
-                );
+                AddVersion(record.Version, rules);
                 break;
             case ArchiveRecord.KindOneofCase.Program:
                 AddProgram(record.Program, rules.OriginOf(record.Program.Template));
                 break;
             case ArchiveRecord.KindOneofCase.Entry:
-                PackedEntry entry = Pack(record.Entry, compress: false);
-                _batch.AddEntry(_program!, entry);
-                _historyBytes += entry.Data.Length;
+                AddHistory(record.Entry, isSnapshot: false);
                 break;
             case ArchiveRecord.KindOneofCase.Snapshot:
-                PackedEntry snapshot = Pack(record.Snapshot, compress: true);
-                _batch.AddSnapshot(_program!, snapshot, _historyBytes);
-                _historyBytes += snapshot.Data.Length;
+                AddHistory(record.Snapshot, isSnapshot: true);
                 break;
             case ArchiveRecord.KindOneofCase.Output:
                 AddOutput(record.Output);
@@ -200,7 +187,7 @@ internal sealed class Importer(ProgramStore store, string tenant, TenantLimits q
                 break;
             case ArchiveRecord.KindOneofCase.EventId:
                 var id = new RecentEvent(record.EventId.Key, ArchiveFormat.ToTime(record.EventId.ExpiresAt));
-                _batch.AddRow(0, (transaction, owner, import) => EventTable.InsertId(transaction, owner, id, import));
+                _batch.AddRow(0, write => EventTable.InsertId(write, _session.TenantId, id, _session.Id));
                 break;
             case ArchiveRecord.KindOneofCase.Watch:
                 AddWatch(record.Watch);
@@ -208,38 +195,24 @@ internal sealed class Importer(ProgramStore store, string tenant, TenantLimits q
         }
     }
 
-    private void AddVersion(ArchivedVersion version, ProgramOrigin origin, string? handlers) =>
-        _batch.AddVersion(
-            new DeploymentRecord(
-                tenant,
-                origin.Deployment,
-                origin.Version,
-                origin.Template,
-                origin.Image,
-                ArchiveFormat.ToTime(version.DeployedAt)
-            )
-            {
-                Handlers = handlers,
-                Canary = version.CanaryPercent > 0 ? new Canary(version.CanaryPercent, version.StableVersion) : null,
-            }
-        );
+    private void AddVersion(ArchivedVersion archived, ArchiveRules rules)
+    {
+        (string name, int number, BlobHash template, BlobHash image, _, _) = rules.OriginOf(archived.Template);
+        DateTimeOffset deployedAt = ArchiveFormat.ToTime(archived.DeployedAt);
+        var version = new DeploymentRecord(tenant, name, number, template, image, deployedAt)
+        {
+            Handlers = rules.HandlersOf(archived.Template),
+            Canary = archived.CanaryPercent > 0 ? new Canary(archived.CanaryPercent, archived.StableVersion) : null,
+        };
+        _batch.AddVersion(version);
+    }
 
     private void AddProgram(ArchivedProgram program, ProgramOrigin origin)
     {
-        var record = new ProgramRecord(
-            _nextInstance++,
-            new ProgramId(tenant, program.Name),
-            origin with
-            {
-                CreatedAt = ArchiveFormat.ToTime(program.CreatedAt),
-            },
-            Epoch: Suspensions.NewId(),
-            program.ToState() with
-            {
-                MemoryBytes = Math.Min(program.MemoryBytes, programLimits.HeapBytes),
-            },
-            PreferredNode: null
-        )
+        var name = new ProgramId(tenant, program.Name);
+        origin = origin with { CreatedAt = ArchiveFormat.ToTime(program.CreatedAt) };
+        var state = program.ToState() with { MemoryBytes = Math.Min(program.MemoryBytes, programLimits.HeapBytes) };
+        var record = new ProgramRecord(_nextInstance++, name, origin, Suspensions.NewId(), state, PreferredNode: null)
         {
             ImportedSender = program.Sender,
             PreviousDeletion = program.PreviousDeletion,
@@ -251,8 +224,10 @@ internal sealed class Importer(ProgramStore store, string tenant, TenantLimits q
         _program = new StagedProgram(record, program.LastSequence, program.OutputEnd);
         _historyBytes = 0;
         _batch.AddProgram(_program, program.CalculateSize());
+
+        // A trigger bills these rows.
         foreach ((string id, long number) in program.StartedHostCalls)
-            _batch.AddStartedHostCall(_program, number, id);
+            _batch.AddRow(0, write => PendingCallTable.InsertStart(write, new(record.Instance, number, id)));
     }
 
     /// <summary>
@@ -298,32 +273,35 @@ internal sealed class Importer(ProgramStore store, string tenant, TenantLimits q
             };
     }
 
-    private PackedEntry Pack(ArchivedEvent archived, bool compress)
+    private void AddHistory(ArchivedEvent archived, bool isSnapshot)
     {
-        var stored = new StoredEntry(archived.Sequence, ArchiveFormat.ToTime(archived.At), archived.Data.Memory);
-        return PackedEntry.Pack(_program!.Record.Instance, stored, compress) with
-        {
-            PinnedAfter = archived.HasPinnedAfter ? archived.PinnedAfter : null,
-        };
+        (long instance, long bytesBefore) = (_program!.Record.Instance, _historyBytes);
+        var row = PackedEntry.Pack(instance, ArchivedHistory.ItemOf(archived), compress: isSnapshot);
+        row = row with { PinnedAfter = archived.HasPinnedAfter ? archived.PinnedAfter : null };
+        Action<SqlTransaction> insert = isSnapshot
+            ? write => HistoryTables.InsertSnapshot(write, instance, row, $"{bytesBefore}")
+            : write => HistoryTables.Insert(write, instance, row);
+        _batch.AddData(_program, StoredBytes.Of(row.Data.Length), insert, canExpire: isSnapshot);
+        _historyBytes += row.Data.Length;
     }
 
     private void AddOutput(ArchivedOutput output)
     {
         string text = ColumnCodec.DecodeText(output.Text.ToArrayWithoutCopy());
         var chunk = new OutputChunk(output.Offset, ArchiveFormat.ToTime(output.At), text, output.IsError);
-        _batch.AddOutput(_program!, OutputRow.Of(_program!.Record.Instance, chunk));
+        long instance = _program!.Record.Instance;
+        var row = OutputRow.Of(instance, chunk);
+        int bytes = StoredBytes.Of(row.Text.Length);
+        _batch.AddData(_program, bytes, write => OutputTable.Insert(write, instance, row), canExpire: true);
     }
 
-    private void AddResult(ArchivedResult result) =>
-        _batch.AddResult(
-            _program!,
-            ResultRow.Of(
-                _program!.Record.Instance,
-                result.Key.ToArrayWithoutCopy(),
-                ArchiveFormat.ToTime(result.ExpiresAt),
-                result.Data.Memory
-            )
-        );
+    private void AddResult(ArchivedResult result)
+    {
+        (long instance, byte[] key) = (_program!.Record.Instance, result.Key.ToArrayWithoutCopy());
+        var row = ResultRow.Of(instance, key, ArchiveFormat.ToTime(result.ExpiresAt), result.Data.Memory);
+        SqlText insert = ResultTable.Insert(instance, row, $"{_program.LastSequence}");
+        _batch.AddData(_program, StoredBytes.Of(row.Data.Length, key), write => write.Add(insert));
+    }
 
     private void AddDelivery(ArchivedDelivery delivery)
     {
@@ -332,8 +310,8 @@ internal sealed class Importer(ProgramStore store, string tenant, TenantLimits q
             throw TooLarge($"an event of {whole.Length:N0} bytes", "iridium.limits.max-payload-bytes", delivery.Target);
         StoredEvent header = StoredEvent.Parser.WithDiscardUnknownFields(true).ParseFrom(whole).ToHeader();
         var route = new EventRoute(delivery.Target, delivery.Function, delivery.IsSerial, delivery.Key);
-        _batch.AddRow(whole.Length, (transaction, owner, import) =>
-            EventTable.Insert(transaction, owner, header, whole, route, import)
+        _batch.AddRow(whole.Length, write =>
+            EventTable.Insert(write, _session.TenantId, header, whole, route, _session.Id)
         );
     }
 
@@ -346,8 +324,8 @@ internal sealed class Importer(ProgramStore store, string tenant, TenantLimits q
             archived.Function,
             archived.Arguments.ToArrayWithoutCopy()
         );
-        _batch.AddRow(watch.Arguments.Length, (transaction, owner, import) =>
-            WatchTable.InsertSuspended(transaction, owner, watch, archived.IsDue, import)
+        _batch.AddRow(watch.Arguments.Length, write =>
+            WatchTable.InsertSuspended(write, _session.TenantId, watch, archived.IsDue, _session.Id)
         );
     }
 }

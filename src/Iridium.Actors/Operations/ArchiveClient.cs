@@ -18,8 +18,8 @@ internal sealed class ArchiveClient(string tenant, ClientContext context)
     )
     {
         (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        var exporter = new Exporter(store, tenant, options, destination);
-        return await exporter.RunAsync(node.Clock.Now, AnnounceAsync, cancellationToken).ConfigureAwait(false);
+        var exporter = new Exporter(store, tenant, options, destination, cancellationToken);
+        return await exporter.RunAsync(node.Clock.Now, AnnounceAsync).ConfigureAwait(false);
     }
 
     public async Task<ImportSummary> ImportAsync(

@@ -27,8 +27,6 @@ internal sealed class ImportBatch
 
         /// <summary>Whether it has a snapshot or output, which the age limit can remove.</summary>
         public bool CanExpire { get; set; }
-
-        public List<Action<SqlTransaction>> Inserts { get; } = [];
     }
 
     public bool IsFull => _rows >= MaxRows || _bytes >= MaxBytes;
@@ -46,13 +44,13 @@ internal sealed class ImportBatch
 
     public List<Deletion> Deletions { get; } = [];
 
-    /// <summary>Inserts watches and events, given the ids of the tenant and the import.</summary>
-    public List<Action<SqlTransaction, long, long>> Rows { get; } = [];
+    /// <summary>Inserts the other rows, after those of the catalog.</summary>
+    public List<Action<SqlTransaction>> Inserts { get; } = [];
 
-    public void AddRow(int bytes, Action<SqlTransaction, long, long> insert)
+    public void AddRow(int bytes, Action<SqlTransaction> insert)
     {
         Count(bytes);
-        Rows.Add(insert);
+        Inserts.Add(insert);
     }
 
     public void AddDeletion(Deletion deletion)
@@ -81,46 +79,14 @@ internal sealed class ImportBatch
         Parts.Add(new Part(program, isFirst: true));
     }
 
-    public void AddEntry(StagedProgram program, PackedEntry entry) =>
-        AddData(program, StoredBytes.Of(entry.Data.Length), transaction =>
-            HistoryTables.Insert(transaction, program.Record.Instance, entry)
-        );
-
-    /// <param name="bytesBefore">The size of the history that precedes the snapshot.</param>
-    public void AddSnapshot(StagedProgram program, PackedEntry snapshot, long bytesBefore)
+    /// <summary>Adds a row of the latest program, and bills it to that program.</summary>
+    public void AddData(StagedProgram program, int bytes, Action<SqlTransaction> insert, bool canExpire = false)
     {
-        AddData(program, StoredBytes.Of(snapshot.Data.Length), transaction =>
-            HistoryTables.InsertSnapshot(transaction, program.Record.Instance, snapshot, $"{bytesBefore}")
-        );
-        Parts[^1].CanExpire = true;
-    }
-
-    public void AddOutput(StagedProgram program, OutputRow output)
-    {
-        AddData(program, StoredBytes.Of(output.Text.Length), transaction =>
-            OutputTable.Insert(transaction, program.Record.Instance, output)
-        );
-        Parts[^1].CanExpire = true;
-    }
-
-    public void AddResult(StagedProgram program, ResultRow result) =>
-        AddData(program, StoredBytes.Of(result.Data.Length, result.Key), transaction =>
-            transaction.Add(ResultTable.Insert(program.Record.Instance, result, $"{program.LastSequence}"))
-        );
-
-    /// <remarks>A trigger bills the row.</remarks>
-    public void AddStartedHostCall(StagedProgram program, long number, string id) =>
-        AddData(program, 0, transaction =>
-            PendingCallTable.InsertStart(transaction, new HostCallRow(program.Record.Instance, number, id))
-        );
-
-    private void AddData(StagedProgram program, int bytes, Action<SqlTransaction> insert)
-    {
-        Count(bytes);
+        AddRow(bytes, insert);
         if (Parts.Count == 0)
             Parts.Add(new Part(program, isFirst: false));
         Parts[^1].StoredBytes += bytes;
-        Parts[^1].Inserts.Add(insert);
+        Parts[^1].CanExpire |= canExpire;
     }
 
     private void Count(int bytes)

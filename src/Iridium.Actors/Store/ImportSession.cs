@@ -14,12 +14,13 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
 
     private readonly CancellationTokenSource _disposed = new();
     private Task? _renewing;
-    private long _tenantId;
     private long _stagedVersions;
     private long _stagedBatches;
     private DeploymentRecord? _joined;
 
     public long Id { get; } = Suspensions.NewId();
+
+    public long TenantId { get; private set; }
 
     /// <summary>
     /// Whether the programs may join a deployment that exists, provided that it has the same code in each version.
@@ -30,7 +31,7 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
     /// <exception cref="ProgramRejectedException">Another import into the tenant is running.</exception>
     public async Task BeginAsync(CancellationToken cancellationToken)
     {
-        _tenantId = await ImportTable.BeginAsync(database, Id, tenant, cancellationToken).ConfigureAwait(false);
+        TenantId = await ImportTable.BeginAsync(database, Id, tenant, cancellationToken).ConfigureAwait(false);
         _renewing = ImportTable.KeepRenewingAsync(database, Id, _disposed.Token);
     }
 
@@ -72,7 +73,7 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
         await _renewing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         try
         {
-            await ImportTable.AbandonAsync(database, Id, _tenantId).ConfigureAwait(false);
+            await ImportTable.AbandonAsync(database, Id, TenantId).ConfigureAwait(false);
         }
         catch (StoreUnavailableException)
         {
@@ -94,12 +95,12 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
         }
         if (hasLostVersions)
             throw DeploymentDeleted();
-        if (await DeploymentNames.FindConflictAsync(transaction, _tenantId, Id) is { } name)
+        if (await DeploymentNames.FindConflictAsync(transaction, TenantId, Id) is { } name)
             throw new ProgramRejectedException(
                 $"The name '{name}' would belong to both a deployment and a program that another one started. "
                     + $"{Unchanged} Delete one of them, or import under another tenant."
             );
-        ImportTable.Delete(transaction, Id, _tenantId);
+        ImportTable.Delete(transaction, Id, TenantId);
         Revisions.Advance(transaction, tenant);
         return true;
     }
@@ -107,14 +108,16 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
     private async ValueTask LockAsync(SqlTransaction transaction)
     {
         long? tenantId = await TenantTable.LockAsync(transaction, tenant);
-        if (tenantId != _tenantId)
+        if (tenantId != TenantId)
             throw new ProgramRejectedException($"The tenant {tenant} was deleted during the import. {Unchanged}");
         if (!await ImportTable.TryRenewAsync(transaction, Id))
             throw new ProgramRejectedException(
                 $"The import was abandoned, because this node did not reach the store for too long. {Unchanged} "
                     + "Import again."
             );
-        if (!await ImportTable.TryStepAsync(transaction, Id, _stagedBatches))
+        // Each transaction of the import is counted, which shows whether the store has lost an earlier one.
+        SqlText count = $"UPDATE iridium_import SET steps = steps + 1 WHERE id = {Id} AND steps = {_stagedBatches}";
+        if (await transaction.ExecuteAsync(count) == 0)
             throw new ProgramRejectedException(
                 $"The store has gone back in time, and has lost a part of the import. {Unchanged} Import again."
             );
@@ -127,19 +130,20 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
         await LockAsync(transaction);
         (int, DeploymentRecord? Joined) versions = await WriteVersionsAsync(transaction, batch);
         await CheckOriginsAsync(transaction, batch, _joined ?? versions.Joined);
-        Dictionary<OriginKey, long> origins = await WriteOriginsAsync(transaction, batch);
+        var origins = batch.Origins.ToDictionary(key => key, key => OriginTable.AddAndHold(transaction, key));
+        await transaction.FlushAsync();
+        if (origins.Values.Any(held => held.Count == 0))
+            throw DeploymentDeleted();
         List<SqlStatement> rows = batch.Parts.ConvertAll(part =>
             part.IsFirst
-                ? Insert(transaction, part, origins[OriginKey.Of(part.Program.Record)])
+                ? Insert(transaction, part, origins[OriginKey.Of(part.Program.Record)].Rows[0])
                 : Extend(transaction, part)
         );
         await transaction.FlushAsync();
         if (rows.FindIndex(row => row.Changes == 0) is >= 0 and var conflict)
             throw await ExplainAsync(transaction, batch.Parts[conflict]);
-        foreach (Action<SqlTransaction> insert in batch.Parts.SelectMany(part => part.Inserts))
+        foreach (Action<SqlTransaction> insert in batch.Inserts)
             insert(transaction);
-        foreach (Action<SqlTransaction, long, long> insert in batch.Rows)
-            insert(transaction, _tenantId, Id);
         // These stay if the import fails. Until they expire, they can only fail a request that is older.
         if (batch.Deletions.Count > 0)
             await DeletionLog.ImportAsync(transaction, tenant, batch.Deletions);
@@ -170,7 +174,7 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
                     );
                 if (same is not null)
                     continue;
-                transaction.Add(DeploymentTable.Insert(_tenantId, version, $"{Id}"));
+                transaction.Add(DeploymentTable.Insert(TenantId, version, $"{Id}"));
                 inserted++;
             }
         }
@@ -196,18 +200,6 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
                 + "Delete it first, import under another tenant, or export single programs."
         );
 
-    private static async ValueTask<Dictionary<OriginKey, long>> WriteOriginsAsync(
-        SqlTransaction transaction,
-        ImportBatch batch
-    )
-    {
-        Dictionary<OriginKey, SqlQuery<long>> held = [];
-        foreach (OriginKey key in batch.Origins)
-            held[key] = OriginTable.AddAndHold(transaction, key);
-        await transaction.FlushAsync();
-        return held.ToDictionary(one => one.Key, one => one.Value.Rows is [long id] ? id : throw DeploymentDeleted());
-    }
-
     private static ProgramRejectedException DeploymentDeleted() =>
         new($"A deployment was deleted during the import. {Unchanged} Import again.");
 
@@ -220,7 +212,7 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
         (string, SqlValue)[] columns =
         [
             .. CatalogTable.ColumnsOfNew(program, program.State),
-            ("tenant", _tenantId),
+            ("tenant", TenantId),
             ("origin", origin),
             ("sender", program.Sender),
             ("suspension", Id),
@@ -235,7 +227,7 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
             $"""
             INSERT INTO iridium_program ({columns:names}, previous_deletion)
             SELECT {columns:values}, {DeletionLog.Imported(program.PreviousDeletion)}
-            WHERE NOT EXISTS (SELECT 1 FROM iridium_program WHERE instance = {program.Sender} AND tenant = {_tenantId})
+            WHERE NOT EXISTS (SELECT 1 FROM iridium_program WHERE instance = {program.Sender} AND tenant = {TenantId})
             ON CONFLICT DO NOTHING
             """
         );
@@ -260,7 +252,7 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
     {
         ProgramRecord program = part.Program.Record;
         SqlText select =
-            $"SELECT name, suspension FROM iridium_program WHERE {CatalogTable.IsVisible} AND tenant = {_tenantId}";
+            $"SELECT name, suspension FROM iridium_program WHERE {CatalogTable.IsVisible} AND tenant = {TenantId}";
         List<(string Name, long? Suspension)> rivals = await transaction.QueryAsync(
             $"""
             {select} AND name = {program.Id.Name} UNION ALL {select} AND sender = {program.Sender}
@@ -292,14 +284,10 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
             StoredBytes = batch.Parts.Sum(part => part.StoredBytes),
         };
         long[] created = [.. batch.Parts.Where(part => part.IsFirst).Select(part => part.Program.Record.Instance)];
-        TenantTable.AddUsage(transaction, $"id = {_tenantId}", added, billed: [], created);
-        if (quotas.MaxPrograms is { } limit)
-        {
-            long programs = await TenantTable.LockQuotaAsync(transaction, tenant, limit);
-            if (programs > limit)
-                throw Exceeded($"{limit:N0} programs (max-programs)");
-        }
-        TenantUsage usage = await TenantTable.ReadUsageAsync(transaction, _tenantId);
+        TenantTable.AddUsage(transaction, $"id = {TenantId}", added, billed: [], created);
+        if (quotas.MaxPrograms is { } limit && await TenantTable.LockQuotaAsync(transaction, tenant, limit) > limit)
+            throw Exceeded($"{limit:N0} programs (max-programs)");
+        TenantUsage usage = await TenantTable.ReadUsageAsync(transaction, TenantId);
         if (usage.StoredBytes > quotas.MaxStoredBytes)
             throw Exceeded($"{quotas.MaxStoredBytes:N0} stored bytes (max-stored-bytes)");
     }

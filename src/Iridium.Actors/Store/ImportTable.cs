@@ -37,12 +37,8 @@ internal static class ImportTable
         {
             while (await SweepAsync(database).ConfigureAwait(false))
                 cancellationToken.ThrowIfCancellationRequested();
-            if (
-                await database
-                    .WriteAsync("import", transaction => TryInsertAsync(transaction, id, tenant))
-                    .ConfigureAwait(false) is
-                { } tenantId
-            )
+            Task<long?> insert = database.WriteAsync("import", transaction => TryInsertAsync(transaction, id, tenant));
+            if (await insert.ConfigureAwait(false) is { } tenantId)
                 return tenantId;
             await Task.Delay(PollInterval, cancellationToken).ConfigureAwait(false);
         }
@@ -66,12 +62,6 @@ internal static class ImportTable
     public static async ValueTask<bool> TryRenewAsync(SqlTransaction transaction, long id) =>
         await transaction.ExecuteAsync(
             $"UPDATE iridium_import SET renewed_at = {Db.Now} WHERE id = {id} AND renewed_at > 0"
-        ) > 0;
-
-    /// <summary>Counts a transaction of the import, unless the store has lost an earlier one.</summary>
-    public static async ValueTask<bool> TryStepAsync(SqlTransaction transaction, long id, long earlierSteps) =>
-        await transaction.ExecuteAsync(
-            $"UPDATE iridium_import SET steps = steps + 1 WHERE id = {id} AND steps = {earlierSteps}"
         ) > 0;
 
     /// <summary>Keeps an import alive while its archive arrives slowly.</summary>

@@ -126,20 +126,9 @@ internal sealed class SecretTable(SqlDatabase database)
     {
         long rotated = 0;
         long unreadable = 0;
-        (string Tenant, string Name) after = ("", "");
-        while (true)
+        var outdated = Paging.ReadAllAsync<StoredSecret>(PageSize, ReadAfter, cancellationToken);
+        await foreach (StoredSecret[] page in outdated.Chunk(PageSize).ConfigureAwait(false))
         {
-            cancellationToken.ThrowIfCancellationRequested();
-            IReadOnlyList<StoredSecret> page = await database
-                .QueryAsync<StoredSecret>(
-                    $"""
-                    {Select} WHERE s.key_id <> {keys.CurrentId} AND (t.name, s.name) > ({after.Tenant}, {after.Name})
-                        AND length(s.ciphertext) > 0 ORDER BY t.name, s.name LIMIT {PageSize}
-                    """
-                )
-                .ConfigureAwait(false);
-            if (page.Count == 0)
-                return new SecretRotation { Rotated = rotated, Unreadable = unreadable };
             List<(StoredSecret Old, StoredSecret New)> changes = [];
             foreach (StoredSecret old in page)
             {
@@ -152,9 +141,18 @@ internal sealed class SecretTable(SqlDatabase database)
                 )
                 .ConfigureAwait(false);
             rotated += updates.Sum(update => update.Changes);
-            unreadable += page.Count - changes.Count;
-            after = (page[^1].Tenant, page[^1].Name);
+            unreadable += page.Length - changes.Count;
         }
+        return new SecretRotation { Rotated = rotated, Unreadable = unreadable };
+
+        Task<IReadOnlyList<StoredSecret>> ReadAfter(StoredSecret? last) =>
+            database.QueryAsync<StoredSecret>(
+                $"""
+                {Select} WHERE (t.name, s.name) > ({last?.Tenant ?? ""}, {last?.Name ?? ""})
+                    AND s.key_id <> {keys.CurrentId} AND length(s.ciphertext) > 0
+                ORDER BY t.name, s.name LIMIT {PageSize}
+                """
+            );
     }
 
     /// <remarks>A secret that has been set again since it was read keeps its new value.</remarks>

@@ -26,6 +26,8 @@ internal sealed class StoreVerifier(SqlDatabase database, VerifyOptions options,
     /// <param name="Problem">What it refers to that does not exist; null if nothing.</param>
     private sealed record CatalogEntry(long Instance, string Name, bool IsVisible, string? Problem);
 
+    private sealed record Code(string Name, long Version, BlobHash Template, BlobHash Image);
+
     public async Task<StoreVerification> RunAsync()
     {
         if (options.Tenant is { } only)
@@ -38,13 +40,9 @@ internal sealed class StoreVerifier(SqlDatabase database, VerifyOptions options,
         }
         else
         {
-            await foreach (
-                TenantDescription tenant in _tenants.ReadAllAsync(Page, cancellationToken).ConfigureAwait(false)
-            )
-                _total += tenant.Usage.Programs;
-            await foreach (
-                TenantDescription tenant in _tenants.ReadAllAsync(Page, cancellationToken).ConfigureAwait(false)
-            )
+            IAsyncEnumerable<TenantDescription> tenants = _tenants.ReadAllAsync(Page, cancellationToken);
+            _total = await tenants.Select(one => one.Usage.Programs).SumAsync(cancellationToken).ConfigureAwait(false);
+            await foreach (TenantDescription tenant in tenants.ConfigureAwait(false))
                 await VerifyTenantAsync(tenant.Name).ConfigureAwait(false);
             await VerifyTenantReferencesAsync().ConfigureAwait(false);
             foreach (StoreTable table in StoreTable.All.Except(StoreTable.Billed))
@@ -134,43 +132,29 @@ internal sealed class StoreVerifier(SqlDatabase database, VerifyOptions options,
             UNION SELECT deployment, version, template, image FROM iridium_origin
             WHERE tenant = {TenantTable.IdOf(tenant)}) code
             """;
-        HashSet<string> intact = [];
-        (string Name, long Version, string Template, string Image) after = ("", -1, "", "");
-        while (true)
+        HashSet<BlobHash> intact = [];
+        await foreach (Code code in Paging.ReadAllAsync<Code>(Page, ReadAfter, cancellationToken).ConfigureAwait(false))
         {
-            var page = await database
-                .QueryAsync(
-                    $"""
-                    SELECT name, version, template, image FROM {versions}
-                    WHERE (name, version, template) > ({after.Name}, {after.Version}, {after.Template})
-                    ORDER BY name, version, template LIMIT {Page}
-                    """,
-                    row =>
-                        (
-                            Name: row.Text("name"),
-                            Version: row.Long("version"),
-                            Template: row.Text("template"),
-                            Image: row.Text("image")
-                        )
-                )
-                .ConfigureAwait(false);
-            foreach (var code in page)
+            foreach ((string part, BlobHash hash) in new[] { ("template", code.Template), ("image", code.Image) })
             {
-                foreach ((string part, string hash) in new[] { ("template", code.Template), ("image", code.Image) })
-                {
-                    ReportProgress();
-                    if (intact.Contains(hash))
-                        continue;
-                    if (await _blobs.FindDamageAsync(new BlobHash(hash)).ConfigureAwait(false) is { } state)
-                        Add(DamagedCode(tenant, code.Name, code.Version, $"{part} {hash} is {state}"));
-                    else
-                        intact.Add(hash);
-                }
+                ReportProgress();
+                if (intact.Contains(hash))
+                    continue;
+                if (await _blobs.FindDamageAsync(hash).ConfigureAwait(false) is { } state)
+                    Add(DamagedCode(tenant, code.Name, code.Version, $"{part} {hash.Hex} is {state}"));
+                else
+                    intact.Add(hash);
             }
-            if (page.Count < Page)
-                return;
-            after = page[^1];
         }
+
+        Task<IReadOnlyList<Code>> ReadAfter(Code? last) =>
+            database.QueryAsync<Code>(
+                $"""
+                SELECT name, version, template, image FROM {versions} WHERE (name, version, template)
+                    > ({last?.Name ?? ""}, {last?.Version ?? -1}, {last?.Template.Hex ?? ""})
+                ORDER BY name, version, template LIMIT {Page}
+                """
+            );
     }
 
     private async Task VerifyUsageAsync(string tenant)
@@ -192,25 +176,15 @@ internal sealed class StoreVerifier(SqlDatabase database, VerifyOptions options,
     /// <summary>Finds the programs and deployments that the passes by tenant cannot reach.</summary>
     private async Task VerifyTenantReferencesAsync()
     {
-        IReadOnlyList<long> missing = await database
-            .QueryAsync<long>(
-                $"""
-                SELECT tenant FROM (SELECT tenant FROM iridium_origin UNION SELECT tenant FROM iridium_deployment) used
-                WHERE NOT EXISTS (SELECT 1 FROM iridium_tenant t WHERE t.id = used.tenant) LIMIT {MaxListedFindings}
-                """
-            )
-            .ConfigureAwait(false);
-        foreach (long tenant in missing)
+        SqlText missing = $"""
+            SELECT tenant FROM (SELECT tenant FROM iridium_origin UNION SELECT tenant FROM iridium_deployment) used
+            WHERE NOT EXISTS (SELECT 1 FROM iridium_tenant t WHERE t.id = used.tenant) LIMIT {MaxListedFindings}
+            """;
+        foreach (long tenant in await database.QueryAsync<long>(missing).ConfigureAwait(false))
         {
-            Add(
-                new(
-                    StoreFindingKind.Reference,
-                    Tenant: null,
-                    "",
-                    $"The tenant with the id {tenant} has deployments or programs, but no row in iridium_tenant.",
-                    "Copy that row from a backup."
-                )
-            );
+            string problem =
+                $"The tenant with the id {tenant} has deployments or programs, but no row in iridium_tenant.";
+            Add(new(StoreFindingKind.Reference, Tenant: null, "", problem, "Copy that row from a backup."));
         }
     }
 
