@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Text.Json;
 using Iridium.Actors.Activations;
 using Iridium.Actors.HostModules;
 using Iridium.Actors.Membership;
@@ -16,6 +17,9 @@ namespace Iridium.Actors.Operations;
 /// <summary>What all clients and handles of one node share.</summary>
 internal sealed class ClientContext(NodeAccessor accessor, IridiumOptions options, HostFunctions host, ToolModule tools)
 {
+    /// <summary>The rows of a page of <see cref="ReadAllAsync"/>, which a slow reader keeps in memory.</summary>
+    public const int Page = 200;
+
     /// <summary>
     /// Callers can name any number of tenants, so idle admissions are dropped each time that this many have been added.
     /// </summary>
@@ -36,6 +40,9 @@ internal sealed class ClientContext(NodeAccessor accessor, IridiumOptions option
 
     /// <summary>Times the waits of clients.</summary>
     public TimeProvider Time => accessor.Environment.Time;
+
+    /// <summary>The programs' time. The node must have started.</summary>
+    public DateTimeOffset Now => accessor.Current!.Clock.Now;
 
     public ToolModule Tools => tools;
 
@@ -77,12 +84,27 @@ internal sealed class ClientContext(NodeAccessor accessor, IridiumOptions option
     public async ValueTask<(NodeServices Node, ProgramStore Store)> GetStoreAsync(CancellationToken cancellationToken)
     {
         NodeServices node = await accessor.GetAsync(cancellationToken).ConfigureAwait(false);
-        return (
-            node,
-            node.Session.Store
-                ?? await node.Session.GetAsync().AsTask().WaitAsync(cancellationToken).ConfigureAwait(false)
-        );
+        return (node, await node.Session.GetAsync().AsTask().WaitAsync(cancellationToken).ConfigureAwait(false));
     }
+
+    /// <summary>Runs an operation on the store. The token ends the wait, but not the operation.</summary>
+    public async Task<T> UseStoreAsync<T>(Func<ProgramStore, Task<T>> operation, CancellationToken cancellationToken)
+    {
+        (_, ProgramStore store) = await GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        return await operation(store).WaitAsync(cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <inheritdoc cref="Paging.ReadAllAsync"/>
+    public IAsyncEnumerable<T> ReadAllAsync<T>(
+        Func<ProgramStore, T?, Task<IReadOnlyList<T>>> readAfter,
+        CancellationToken cancellationToken
+    )
+        where T : class =>
+        Paging.ReadAllAsync<T>(
+            Page,
+            last => UseStoreAsync(store => readAfter(store, last), cancellationToken),
+            cancellationToken
+        );
 
     /// <summary>Sends a request that changes nothing or can be repeated, and throws if it fails.</summary>
     public async Task<T> RequestAsync<T>(ProgramId program, IRequest request, CancellationToken cancellationToken)
@@ -151,17 +173,16 @@ internal sealed class ClientContext(NodeAccessor accessor, IridiumOptions option
 
         async Task<bool> TellAsync(Peer peer)
         {
-            while (
-                await AskAsync(peer, tenant, request, timeout: null, cancellationToken).ConfigureAwait(false)
-                    is not Done
-                && node.Membership.View.HasLease(peer)
-            )
+            while (true)
             {
+                var response = await AskAsync(peer, tenant, request, timeout: null, cancellationToken)
+                    .ConfigureAwait(false);
+                if (response is Done || !node.Membership.View.HasLease(peer))
+                    return true;
                 if (node.HasStopped)
                     return false;
                 await node.Session.PauseAsync(cancellationToken).ConfigureAwait(false);
             }
-            return true;
         }
     }
 
@@ -186,12 +207,7 @@ internal sealed class ClientContext(NodeAccessor accessor, IridiumOptions option
             return bytes;
         }
         catch (Exception unsendable)
-            when (unsendable
-                    is ProgramError
-                        or NotSupportedException
-                        or InvalidOperationException
-                        or System.Text.Json.JsonException
-            )
+            when (unsendable is ProgramError or NotSupportedException or InvalidOperationException or JsonException)
         {
             string reason = unsendable is ProgramError rejected ? DataWriter.ReasonOf(rejected) : unsendable.Message;
             throw new ArgumentException($"An argument cannot be sent: {reason}", nameof(arguments), unsendable);

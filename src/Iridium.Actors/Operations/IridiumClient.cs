@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Google.Protobuf;
 using Iridium.Actors.Activations;
@@ -16,8 +15,6 @@ namespace Iridium.Actors.Operations;
 /// <inheritdoc cref="IIridiumAdmin"/>
 internal sealed class IridiumClient(string tenant, ClientContext context) : IIridiumAdmin
 {
-    private const int Page = 200;
-
     public string Tenant => tenant;
 
     public ClientContext Context => context;
@@ -40,6 +37,8 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
 
     public IIridiumNotebooks Notebooks => new IridiumNotebooks(this, context);
 
+    private IridiumEvents Events => new(tenant, context);
+
     public RunLister Runs => new(tenant, context);
 
     public IridiumClient ForTenant(string tenant)
@@ -52,9 +51,7 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
     {
         try
         {
-            return await new IridiumEvents(tenant, context)
-                .PublishAsync(published, cancellationToken)
-                .ConfigureAwait(false);
+            return await Events.PublishAsync(published, cancellationToken).ConfigureAwait(false);
         }
         catch (Exception error)
         {
@@ -66,10 +63,10 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
     public IAsyncEnumerable<WaitingEvent> ListEventsAsync(
         EventQuery? query = null,
         CancellationToken cancellationToken = default
-    ) => new IridiumEvents(tenant, context).ListAsync(query ?? new EventQuery(), cancellationToken);
+    ) => Events.ListAsync(query ?? new EventQuery(), cancellationToken);
 
     public Task<long> DiscardEventsAsync(EventQuery query, CancellationToken cancellationToken = default) =>
-        new IridiumEvents(tenant, context).DiscardAsync(query, cancellationToken);
+        Events.DiscardAsync(query, cancellationToken);
 
     public async Task<IReadOnlyList<PythonModule>> GetStubsAsync(CancellationToken cancellationToken = default) =>
         [.. (await GetGrantedAsync(new Grants(), cancellationToken).ConfigureAwait(false)).GetStubs()];
@@ -167,26 +164,20 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         return new DeploymentHandle(tenant, name, context);
     }
 
-    public async IAsyncEnumerable<Deployment> ListDeploymentsAsync(
-        [EnumeratorCancellation] CancellationToken cancellationToken = default
-    )
-    {
-        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        var records = Paging.ReadAllAsync<DeploymentRecord>(
-            Page,
-            last => store.Deployments.ListAsync(tenant, last?.Name, Page),
-            cancellationToken
-        );
-        await foreach (DeploymentRecord record in records.ConfigureAwait(false))
-            yield return await node.Catalog.DescribeAsync(record).ConfigureAwait(false);
-    }
+    public IAsyncEnumerable<Deployment> ListDeploymentsAsync(CancellationToken cancellationToken = default) =>
+        context
+            .ReadAllAsync<DeploymentRecord>(
+                (store, last) => store.Deployments.ListAsync(tenant, last?.Name, ClientContext.Page),
+                cancellationToken
+            )
+            .Select(
+                async (record, _, _) => await context.Node.Current!.Catalog.DescribeAsync(record).ConfigureAwait(false)
+            );
 
     public async Task<bool> DeleteDeploymentAsync(string name, CancellationToken cancellationToken = default)
     {
         JobDescription? job = await StartDeleteDeploymentAsync(name, null, cancellationToken).ConfigureAwait(false);
-        return await new IridiumJobs(tenant, context)
-            .WaitForDeletionAsync(job, cancellationToken)
-            .ConfigureAwait(false);
+        return await Jobs.WaitForDeletionAsync(job, cancellationToken).ConfigureAwait(false);
     }
 
     public async Task<JobDescription?> StartDeleteDeploymentAsync(

@@ -9,27 +9,20 @@ using Iridium.Actors.Store;
 namespace Iridium.Actors.Operations;
 
 /// <inheritdoc cref="IIridiumCluster"/>
-internal sealed class IridiumCluster : IIridiumCluster
+internal sealed class IridiumCluster(ClientContext context) : IIridiumCluster
 {
     private static readonly TimeSpan ReadinessInterval = TimeSpan.FromMilliseconds(10);
 
-    private readonly ClientContext _context;
-    private readonly Lazy<Task> _warmUp;
+    private readonly Lazy<Task> _warmUp = new(() => Task.Run(() => WarmUp.RunAsync(context)));
     private readonly SemaphoreSlim _joining = new(1);
 
-    public IridiumCluster(ClientContext context)
-    {
-        _context = context;
-        _warmUp = new Lazy<Task>(() => Task.Run(() => WarmUp.RunAsync(context)));
-    }
-
-    public string Alias => _context.Node.Current?.Alias ?? _context.Options.Node.Alias;
+    public string Alias => context.Node.Current?.Alias ?? context.Options.Node.Alias;
 
     public NodeStatus Status
     {
         get
         {
-            if (_context.Node.Current is not { } node)
+            if (context.Node.Current is not { } node)
                 return new NodeStatus
                 {
                     IsReady = false,
@@ -84,7 +77,7 @@ internal sealed class IridiumCluster : IIridiumCluster
 
     public async Task WaitUntilReadyAsync(CancellationToken cancellationToken = default)
     {
-        NodeServices node = await _context.Node.Started.WaitAsync(cancellationToken).ConfigureAwait(false);
+        NodeServices node = await context.Node.Started.WaitAsync(cancellationToken).ConfigureAwait(false);
         // Readiness depends on several components, and a short poll is simpler than a notification from each.
         while (!Status.IsReady)
         {
@@ -95,7 +88,7 @@ internal sealed class IridiumCluster : IIridiumCluster
     }
 
     public async Task<ImmutableArray<ClusterMember>> GetMembersAsync(CancellationToken cancellationToken = default) =>
-        await (await _context.Node.GetAsync(cancellationToken).ConfigureAwait(false))
+        await (await context.Node.GetAsync(cancellationToken).ConfigureAwait(false))
             .Membership.GetMembersAsync(cancellationToken)
             .ConfigureAwait(false);
 
@@ -106,7 +99,7 @@ internal sealed class IridiumCluster : IIridiumCluster
     /// </summary>
     /// <param name="cancellationToken">Ends the subscription.</param>
     public IAsyncEnumerable<NodeEvent> SubscribeAsync(CancellationToken cancellationToken = default) =>
-        _context.Node.Current?.Membership.SubscribeAsync(cancellationToken)
+        context.Node.Current?.Membership.SubscribeAsync(cancellationToken)
         ?? SubscribeWhenStartedAsync(cancellationToken);
 
     /// <summary>
@@ -118,7 +111,7 @@ internal sealed class IridiumCluster : IIridiumCluster
     /// </exception>
     public Task<JoinResult> StartClusterAsync(CancellationToken cancellationToken = default) =>
         EnterClusterAsync(
-            node => new ClusterStarter(node, _context.Options.Node.JoinTimeout).StartAsync(cancellationToken),
+            node => new ClusterStarter(node, context.Options.Node.JoinTimeout).StartAsync(cancellationToken),
             cancellationToken
         );
 
@@ -137,11 +130,11 @@ internal sealed class IridiumCluster : IIridiumCluster
     public async Task DrainAsync(string node, CancellationToken cancellationToken = default)
     {
         NodeAlias.Validate(node, nameof(node));
-        ClusterView view = (await _context.Node.GetAsync(cancellationToken).ConfigureAwait(false)).Membership.View;
+        ClusterView view = (await context.Node.GetAsync(cancellationToken).ConfigureAwait(false)).Membership.View;
         bool hasSuccessor = view.Hosts.Any(peer => peer.Profile.Alias != node);
         if (view.Find(node) is not null && !hasSuccessor)
             throw new NodeUnavailableException($"No other node can take the programs of {node}.");
-        await _context
+        await context
             .RequestAsync<IResponse>(new ProgramId(ProgramId.DefaultTenant, "", node), new Drain(), cancellationToken)
             .ConfigureAwait(false);
     }
@@ -156,7 +149,7 @@ internal sealed class IridiumCluster : IIridiumCluster
         CancellationToken cancellationToken = default
     )
     {
-        (_, ProgramStore store) = await _context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         return await new StoreVerifier(store.Database, options ?? new VerifyOptions(), cancellationToken)
             .RunAsync()
             .ConfigureAwait(false);
@@ -169,15 +162,15 @@ internal sealed class IridiumCluster : IIridiumCluster
     )
     {
         var parsed = HostContract.Parse(contract);
-        (NodeServices node, _) = await _context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        return await new ContractCheck(_context, node, parsed).RunAsync(cancellationToken).ConfigureAwait(false);
+        (NodeServices node, _) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        return await new ContractCheck(context, node, parsed).RunAsync(cancellationToken).ConfigureAwait(false);
     }
 
     private async IAsyncEnumerable<NodeEvent> SubscribeWhenStartedAsync(
         [EnumeratorCancellation] CancellationToken cancellationToken
     )
     {
-        NodeServices node = await _context.Node.Started.WaitAsync(cancellationToken).ConfigureAwait(false);
+        NodeServices node = await context.Node.Started.WaitAsync(cancellationToken).ConfigureAwait(false);
         await foreach (NodeEvent happened in node.Membership.SubscribeAsync(cancellationToken).ConfigureAwait(false))
             yield return happened;
     }
@@ -191,7 +184,7 @@ internal sealed class IridiumCluster : IIridiumCluster
         CancellationToken cancellationToken
     )
     {
-        NodeServices node = await _context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
+        NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
         if (!await _joining.WaitAsync(0, cancellationToken).ConfigureAwait(false))
             throw new JoinFailedException(JoinFailure.Busy, node.Alias);
         bool wasStandalone = node.Membership.HasClustering && node.Session.IsStandalone;

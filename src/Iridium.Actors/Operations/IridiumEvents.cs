@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Iridium.Actors.Node;
@@ -11,8 +10,6 @@ namespace Iridium.Actors.Operations;
 /// <summary>Publishes, lists and discards the events of one tenant.</summary>
 internal sealed class IridiumEvents(string tenant, ClientContext context)
 {
-    private const int Page = 200;
-
     /// <summary>Accepts only JSON from which a declared type loses nothing, and to which it adds nothing.</summary>
     private static readonly JsonSerializerOptions Exact = new(PythonJson.Default)
     {
@@ -50,22 +47,13 @@ internal sealed class IridiumEvents(string tenant, ClientContext context)
         return stored;
     }
 
-    public async IAsyncEnumerable<WaitingEvent> ListAsync(
-        EventQuery query,
-        [EnumeratorCancellation] CancellationToken cancellationToken
-    )
+    public IAsyncEnumerable<WaitingEvent> ListAsync(EventQuery query, CancellationToken cancellationToken)
     {
         query = Validate(query);
-        (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        while (
-            await store.Events.ListAsync(tenant, query, Page).WaitAsync(cancellationToken).ConfigureAwait(false)
-                is [.., var last] page
-        )
-        {
-            foreach (WaitingEvent waiting in page)
-                yield return waiting;
-            query = query with { After = last.Number };
-        }
+        return context.ReadAllAsync<WaitingEvent>(ReadAfter, cancellationToken);
+
+        Task<IReadOnlyList<WaitingEvent>> ReadAfter(ProgramStore store, WaitingEvent? last) =>
+            store.Events.ListAsync(tenant, query with { After = last?.Number ?? query.After }, ClientContext.Page);
     }
 
     public async Task<long> DiscardAsync(EventQuery query, CancellationToken cancellationToken)

@@ -8,8 +8,6 @@ namespace Iridium.Actors.Operations;
 /// <param name="owner">The <see cref="JobRecord.Owner"/> of the jobs that it sees.</param>
 internal sealed class IridiumJobs(string? owner, ClientContext context) : IIridiumJobs
 {
-    private const int OutcomePage = 500;
-
     private static readonly TimeSpan MinPoll = TimeSpan.FromMilliseconds(5);
     private static readonly TimeSpan MaxPoll = TimeSpan.FromMilliseconds(200);
 
@@ -50,10 +48,9 @@ internal sealed class IridiumJobs(string? owner, ClientContext context) : IIridi
         if (after?.Any(char.IsControl) == true)
             throw new ArgumentException("Names do not contain control characters.", nameof(after));
         JobRecord job = await FindAsync(id, cancellationToken).ConfigureAwait(false) ?? throw NotFound(id);
-        (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        var outcomes = Paging.ReadAllAsync<JobOutcome>(
-            OutcomePage,
-            last => store.Batches.ListOutcomesAsync(job, status, last?.Program ?? after ?? "", OutcomePage),
+        var outcomes = context.ReadAllAsync<JobOutcome>(
+            (store, last) =>
+                store.Batches.ListOutcomesAsync(job, status, last?.Program ?? after ?? "", ClientContext.Page),
             cancellationToken
         );
         await foreach (JobOutcome outcome in outcomes.ConfigureAwait(false))
@@ -62,10 +59,8 @@ internal sealed class IridiumJobs(string? owner, ClientContext context) : IIridi
 
     public async Task<IReadOnlyList<JobDescription>> ListAsync(CancellationToken cancellationToken = default)
     {
-        (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        IReadOnlyList<JobRecord> jobs = await store
-            .Jobs.ListAsync(owner)
-            .WaitAsync(cancellationToken)
+        var jobs = await context
+            .UseStoreAsync(store => store.Jobs.ListAsync(owner), cancellationToken)
             .ConfigureAwait(false);
         return [.. jobs.Select(job => job.Description)];
     }

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Runtime.CompilerServices;
 using System.Text.Json;
 using Iridium.Actors.Node;
 using Iridium.Actors.Store;
@@ -12,7 +11,6 @@ namespace Iridium.Actors.Operations;
 /// <inheritdoc cref="IIridiumPendingCalls"/>
 internal sealed class IridiumPendingCalls(IridiumClient client, ClientContext context) : IIridiumPendingCalls
 {
-    private const int Page = 200;
     private const int MaxTextLength = 2000;
 
     private static readonly TimeSpan MinPollInterval = TimeSpan.FromMilliseconds(5);
@@ -121,11 +119,8 @@ internal sealed class IridiumPendingCalls(IridiumClient client, ClientContext co
 
     private static Task PauseAsync(long began, CancellationToken cancellationToken)
     {
-        long ticks = Math.Clamp(
-            Stopwatch.GetElapsedTime(began).Ticks / 4,
-            MinPollInterval.Ticks,
-            MaxPollInterval.Ticks
-        );
+        long quarter = Stopwatch.GetElapsedTime(began).Ticks / 4;
+        long ticks = Math.Clamp(quarter, MinPollInterval.Ticks, MaxPollInterval.Ticks);
         return Task.Delay(TimeSpan.FromTicks(ticks), cancellationToken);
     }
 
@@ -142,29 +137,15 @@ internal sealed class IridiumPendingCalls(IridiumClient client, ClientContext co
         return new PendingCallClosedException($"The pending call {call.Id} {fate}. Nothing was changed.", call);
     }
 
-    private async IAsyncEnumerable<StoredPendingCall> ReadAsync(
-        PendingCallQuery query,
-        [EnumeratorCancellation] CancellationToken cancellationToken
-    )
+    private IAsyncEnumerable<StoredPendingCall> ReadAsync(PendingCallQuery query, CancellationToken cancellationToken)
     {
-        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        await foreach (
-            var stored in Paging
-                .ReadAllAsync<StoredPendingCall>(Page, ReadAfter, cancellationToken)
-                .ConfigureAwait(false)
-        )
-            yield return stored;
+        return context.ReadAllAsync<StoredPendingCall>(ReadAfter, cancellationToken);
 
-        Task<IReadOnlyList<StoredPendingCall>> ReadAfter(StoredPendingCall? last) =>
-            store.PendingCalls.ListAsync(
-                Tenant,
-                query with
-                {
-                    After = last?.Row.Id ?? query.After,
-                },
-                node.Clock.Now,
-                Page
-            );
+        Task<IReadOnlyList<StoredPendingCall>> ReadAfter(ProgramStore store, StoredPendingCall? last)
+        {
+            PendingCallQuery page = query with { After = last?.Row.Id ?? query.After };
+            return store.PendingCalls.ListAsync(Tenant, page, context.Now, ClientContext.Page);
+        }
     }
 
     private async Task WaitForRestAsync(ProgramId id, CancellationToken cancellationToken)
@@ -187,16 +168,12 @@ internal sealed class IridiumPendingCalls(IridiumClient client, ClientContext co
         }
     }
 
-    private async Task<StoredPendingCall?> FindAsync(string id, CancellationToken cancellationToken)
+    private Task<StoredPendingCall?> FindAsync(string id, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(id);
-        if (!PendingCallId.IsValid(id))
-            return null;
-        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        return await store
-            .PendingCalls.FindAsync(Tenant, id, node.Clock.Now)
-            .WaitAsync(cancellationToken)
-            .ConfigureAwait(false);
+        return PendingCallId.IsValid(id)
+            ? context.UseStoreAsync(store => store.PendingCalls.FindAsync(Tenant, id, context.Now), cancellationToken)
+            : Task.FromResult<StoredPendingCall?>(null);
     }
 
     private async Task<StoredPendingCall> RequireAsync(string id, CancellationToken cancellationToken) =>
@@ -256,10 +233,8 @@ internal sealed class IridiumPendingCalls(IridiumClient client, ClientContext co
         (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         Tenant tenant = await node.Tenants.GetAsync(Tenant).ConfigureAwait(false);
         DateTimeOffset now = node.Clock.Now;
-        decision = decision with
-        {
-            DecidedBy = decision.DecidedBy[..Math.Min(decision.DecidedBy.Length, MaxTextLength)],
-        };
+        if (decision.DecidedBy.Length > MaxTextLength)
+            decision = decision with { DecidedBy = decision.DecidedBy[..MaxTextLength] };
         bool isStored = await store
             .PendingCalls.DecideAsync(pending, decision, now, tenant.Limits.MaxStoredBytes)
             .WaitAsync(cancellationToken)

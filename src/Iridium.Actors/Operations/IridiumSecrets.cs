@@ -19,21 +19,15 @@ internal sealed class IridiumSecrets(string tenant, ClientContext context) : IIr
         Tenant owner = await node.Tenants.GetAsync(tenant).ConfigureAwait(false);
         if (owner.SharesWorker)
             throw SecretTable.SharedWorker(tenant);
-        StoredSecret secret = keys.Encrypt(
-            new StoredSecret(tenant, name, use.Host, use.ToStored(), node.Clock.Now),
-            value
-        );
+        var secret = new StoredSecret(tenant, name, use.Host, use.ToStored(), node.Clock.Now);
         await store
-            .Secrets.SetAsync(secret, owner.Limits.MaxStoredBytes)
+            .Secrets.SetAsync(keys.Encrypt(secret, value), owner.Limits.MaxStoredBytes)
             .WaitAsync(cancellationToken)
             .ConfigureAwait(false);
     }
 
-    public async Task<IReadOnlyList<SecretDescription>> ListAsync(CancellationToken cancellationToken = default)
-    {
-        (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        return await store.Secrets.ListAsync(tenant).WaitAsync(cancellationToken).ConfigureAwait(false);
-    }
+    public Task<IReadOnlyList<SecretDescription>> ListAsync(CancellationToken cancellationToken = default) =>
+        context.UseStoreAsync(store => store.Secrets.ListAsync(tenant), cancellationToken);
 
     public async Task<bool> DeleteAsync(string name, CancellationToken cancellationToken = default)
     {

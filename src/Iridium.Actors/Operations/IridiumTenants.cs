@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Iridium.Actors.Node;
 using Iridium.Actors.Protocol;
 using Iridium.Actors.Store;
@@ -9,8 +8,6 @@ namespace Iridium.Actors.Operations;
 /// <inheritdoc cref="IIridiumTenants"/>
 internal sealed class IridiumTenants(ClientContext context) : IIridiumTenants
 {
-    private const int Page = 200;
-
     /// <summary>A chart should not wait long for a node that has failed.</summary>
     private static readonly TimeSpan HistoryTimeout = TimeSpan.FromSeconds(1);
 
@@ -74,18 +71,15 @@ internal sealed class IridiumTenants(ClientContext context) : IIridiumTenants
         };
     }
 
-    public async IAsyncEnumerable<TenantDescription> ListAsync(
-        [EnumeratorCancellation] CancellationToken cancellationToken = default
-    )
+    public IAsyncEnumerable<TenantDescription> ListAsync(CancellationToken cancellationToken = default)
     {
-        (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        await foreach (
-            var page in store.Tenants.ReadAllAsync(Page, cancellationToken).Chunk(Page).ConfigureAwait(false)
-        )
+        return context.ReadAllAsync<TenantDescription>(ReadAfterAsync, cancellationToken);
+
+        async Task<IReadOnlyList<TenantDescription>> ReadAfterAsync(ProgramStore store, TenantDescription? last)
         {
-            var described = Task.WhenAll(page.Select(stored => WithLiveUsageAsync(stored, cancellationToken)));
-            foreach (TenantDescription tenant in await described.ConfigureAwait(false))
-                yield return tenant;
+            var page = await store.Tenants.ListAsync(last?.Name, ClientContext.Page).ConfigureAwait(false);
+            return await Task.WhenAll(page.Select(stored => WithLiveUsageAsync(stored, cancellationToken)))
+                .ConfigureAwait(false);
         }
     }
 

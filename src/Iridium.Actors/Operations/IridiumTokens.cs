@@ -69,17 +69,11 @@ internal sealed class IridiumTokens(ProgramStore? store, TimeProvider time, Node
         ArgumentNullException.ThrowIfNull(secret);
         if (secret.Length != IssuedToken.SecretPrefix.Length + IdLength + 1 + KeyLength)
             return null;
-        TokenRecord? record = await FindAsync(
-                secret.Substring(IssuedToken.SecretPrefix.Length, IdLength),
-                cancellationToken
-            )
-            .ConfigureAwait(false);
-        return
-            record is { Token: { IsRevoked: false } token }
-            && !(token.ExpiresAt <= time.GetUtcNow())
-            && CryptographicOperations.FixedTimeEquals(record.SecretHash, Hash(secret))
-            ? token
-            : null;
+        string id = secret.Substring(IssuedToken.SecretPrefix.Length, IdLength);
+        TokenRecord? record = await FindAsync(id, cancellationToken).ConfigureAwait(false);
+        if (record is not { Token: { IsRevoked: false } token } || token.ExpiresAt <= time.GetUtcNow())
+            return null;
+        return CryptographicOperations.FixedTimeEquals(record.SecretHash, Hash(secret)) ? token : null;
     }
 
     public IAsyncEnumerable<AccessToken> ListAsync(CancellationToken cancellationToken = default)

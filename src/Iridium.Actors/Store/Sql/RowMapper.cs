@@ -5,8 +5,9 @@ namespace Iridium.Actors.Store.Sql;
 
 /// <summary>Fills a record from the columns that have its members' names in snake case.</summary>
 /// <remarks>
-/// Each parameter of its constructor needs a column. A property keeps its default if it has no column, or a type that
-/// no column can hold. This uses reflection, so the queries of commits, activations and events map their rows by hand.
+/// Each parameter of its constructor needs a column, whereas a property without one keeps its default. So does a member
+/// whose type no column can hold, which the caller then sets. This uses reflection, so the queries of commits and
+/// events map their rows by hand.
 /// </remarks>
 internal static class RowMapper<T>
 {
