@@ -214,27 +214,17 @@ internal sealed class BatchStarter(string tenant, ClientContext context, Cancell
             (JobOutcomeStatus status, string detail) = await BatchActions.OutcomeOfAsync(retry).ConfigureAwait(false);
             return Outcome(status, detail);
         }
-        var copies = new TenantCopies(tenant, context, () =>
-            new NodeUnavailableException("The dry run got no memory for its copies. Try again later.")
-        );
+        var copies = new TenantCopies(tenant, context, cancellationToken);
         try
         {
             // The second heap is the one by which a call is undone.
             CallTried tried = await copies
-                .AskAsync<CallTried>(2 * program.State.MemoryBytes, PrepareAsync, cancellationToken)
+                .AskAsync<CallTried>(2 * program.State.MemoryBytes, PrepareAsync)
                 .ConfigureAwait(false);
-            return Outcome(
-                tried.Result.Error is null ? JobOutcomeStatus.Succeeded : JobOutcomeStatus.Failed,
-                Describe(tried)
-            );
+            var status = tried.Result.Error is null ? JobOutcomeStatus.Succeeded : JobOutcomeStatus.Failed;
+            return Outcome(status, Describe(tried));
         }
-        catch (Exception failure)
-            when (failure
-                    is ProgramRejectedException
-                        or InvalidDataException
-                        or StoreDamagedException
-                        or ReplayDivergenceException
-            )
+        catch (Exception failure) when (failure is ProgramRejectedException || HistoryLoader.IsDamage(failure))
         {
             return Outcome(JobOutcomeStatus.Failed, failure.Message);
         }
@@ -242,9 +232,9 @@ internal sealed class BatchStarter(string tenant, ClientContext context, Cancell
         JobOutcome Outcome(JobOutcomeStatus status, string detail) =>
             new(program.Id.Name, status, BatchActions.Shorten(detail));
 
-        async Task<WorkerRequest> PrepareAsync(Tenant owner)
+        async Task<WorkerRequest> PrepareAsync(RecordedLimits limits)
         {
-            RecordedHistory history = await HistoryLoader.LoadLatestAsync(node, store, program).ConfigureAwait(false);
+            RecordedHistory history = await new HistoryLoader(node, program).LoadLatestAsync().ConfigureAwait(false);
             int version = Math.Max(program.Origin.Version, program.State.HeldVersion);
             OfferedVersion? offer = await node
                 .Upgrades.FindAsync(program.Id, program.Origin.Deployment, version)
@@ -253,7 +243,7 @@ internal sealed class BatchStarter(string tenant, ClientContext context, Cancell
                 program.Id,
                 history,
                 offer,
-                owner.ProgramLimits,
+                limits,
                 node.RuntimeOptions,
                 definition.Function,
                 definition.Arguments,

@@ -1,5 +1,3 @@
-using System.Collections.Immutable;
-using System.Diagnostics;
 using Google.Protobuf;
 using Iridium.Actors.Node;
 using Iridium.Actors.Protocol;
@@ -56,21 +54,9 @@ internal sealed class Deployer(
 
     private string TakenByProgram => $"The name '{name}' is taken by a program that another one started. {Advice}";
 
-    public static async Task<Deployer> OpenAsync(
-        string tenant,
-        string name,
-        DeployOptions? options,
-        ClientContext context,
-        CancellationToken cancellationToken
-    )
-    {
-        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        return new Deployer(tenant, name, options ?? new DeployOptions(), context, node, store, cancellationToken);
-    }
-
     /// <exception cref="ProgramNotFoundException">There is no such deployment.</exception>
     public async Task<Rollout> ReadAsync() =>
-        await Rollout.ReadAsync(store, tenant, name).WaitAsync(cancellationToken).ConfigureAwait(false)
+        await FindAsync().ConfigureAwait(false)
         ?? throw new ProgramNotFoundException($"There is no deployment '{name}'.");
 
     /// <param name="script">
@@ -78,22 +64,25 @@ internal sealed class Deployer(
     /// </param>
     public async Task<Candidate> PrepareAsync(ProgramImage image, Template? script = null)
     {
-        Rollout? current = await Rollout
-            .ReadAsync(store, tenant, name)
-            .WaitAsync(cancellationToken)
-            .ConfigureAwait(false);
+        Rollout? current = await FindAsync().ConfigureAwait(false);
         return await PrepareAsync(image, script, current, rolledBackTo: 0).ConfigureAwait(false);
+    }
+
+    public async Task<Candidate> CompileAsync(ProgramSource source)
+    {
+        var client = new IridiumClient(tenant, context);
+        var compiled = await client.CompileAsync(name, source, options, cancellationToken).ConfigureAwait(false);
+        return await PrepareAsync(compiled.GetImage()).ConfigureAwait(false);
     }
 
     public async Task<Candidate> PrepareRollbackAsync()
     {
         Rollout current = await ReadAsync().ConfigureAwait(false);
-        DeploymentRecord earlier = (
-            current.Latest.Canary is null
-                ? await store.Deployments.FindAsync(tenant, name, current.Latest.Version - 1).ConfigureAwait(false)
-                : current.Stable
-        )
-            ?? throw new DeploymentRejectedException(
+        DeploymentRecord? earlier = current.Latest.Canary is null
+            ? await store.Deployments.FindAsync(tenant, name, current.Latest.Version - 1).ConfigureAwait(false)
+            : current.Stable;
+        if (earlier is null)
+            throw new DeploymentRejectedException(
                 $"'{name}' has only one version, so there is nothing to roll back to."
             );
         Template template = await node.Catalog.GetTemplateAsync(tenant, earlier.Template.Hex).ConfigureAwait(false);
@@ -103,18 +92,12 @@ internal sealed class Deployer(
 
     public async Task<DeploymentPlan> PlanAsync(Candidate candidate)
     {
-        int from = candidate.Current?.Latest.Version ?? 0;
         if (candidate.IsUnchanged)
-            return new DeploymentPlan
-            {
-                Deployment = name,
-                FromVersion = from,
-                ToVersion = from,
-            };
+            return EmptyPlan(candidate);
         await CheckMigrationsAsync(candidate).ConfigureAwait(false);
         var planner = new Planner(tenant, context, node, store, candidate, options, cancellationToken);
         DeploymentPlan plan = await planner.RunAsync().ConfigureAwait(false);
-        return plan with { UndefinedNames = await FindUndefinedNamesAsync(candidate).ConfigureAwait(false) };
+        return await AddUndefinedNamesAsync(plan, candidate).ConfigureAwait(false);
     }
 
     public async Task<Deployment> DeployAsync(Candidate candidate)
@@ -126,7 +109,12 @@ internal sealed class Deployer(
             await CheckMigrationsAsync(candidate).ConfigureAwait(false);
         else
             plan = await PlanAsync(candidate).ConfigureAwait(false);
-        PlanGate.Check(plan ?? await PlanWithoutCopiesAsync(candidate).ConfigureAwait(false), options);
+
+        // Undefined names are found without trying anything, so they count even if the plan is skipped.
+        PlanGate.Check(
+            plan ?? await AddUndefinedNamesAsync(EmptyPlan(candidate), candidate).ConfigureAwait(false),
+            options
+        );
         (Template template, Blob? image) = await AddBaseAsync(candidate.Code).ConfigureAwait(false);
         var record = new DeploymentRecord(
             tenant,
@@ -165,10 +153,8 @@ internal sealed class Deployer(
                 $"Version {latest.Version} of '{name}' has this source, and all keys have it already, so it "
                     + $"cannot be a canary."
             );
-        if (
-            latest.Canary?.Percent != percent
-            && !await store.Deployments.SetCanaryAsync(latest, percent).ConfigureAwait(false)
-        )
+        bool isChange = latest.Canary?.Percent != percent;
+        if (isChange && !await store.Deployments.SetCanaryAsync(latest, percent).ConfigureAwait(false))
             throw Overtaken();
         if (latest.Version > 1)
             await AnnounceAsync().ConfigureAwait(false);
@@ -217,32 +203,29 @@ internal sealed class Deployer(
         template.Note = options.Note ?? "";
     }
 
-    /// <summary>Undefined names are found without trying anything, so they count even if the plan is skipped.</summary>
-    private async Task<DeploymentPlan> PlanWithoutCopiesAsync(Candidate candidate) =>
+    private Task<Rollout?> FindAsync() => Rollout.ReadAsync(store, tenant, name).WaitAsync(cancellationToken);
+
+    private DeploymentPlan EmptyPlan(Candidate candidate) =>
         new()
         {
             Deployment = name,
             FromVersion = candidate.Template.Version - 1,
-            ToVersion = candidate.Template.Version,
-            UndefinedNames = await FindUndefinedNamesAsync(candidate).ConfigureAwait(false),
+            ToVersion = candidate.Template.Version - (candidate.IsUnchanged ? 1 : 0),
         };
 
     /// <inheritdoc cref="DeploymentPlan.UndefinedNames"/>
     /// <remarks>The first version of a script is run as any script is, and fails when it reaches such a name.</remarks>
-    private async Task<ImmutableArray<string>> FindUndefinedNamesAsync(Candidate candidate)
+    private async Task<DeploymentPlan> AddUndefinedNamesAsync(DeploymentPlan plan, Candidate candidate)
     {
         if (candidate.Previous is null && candidate.Template.ProgramKind != ProgramKind.Service)
-            return [];
+            return plan;
         TenantTools tools = await node.ToolsOfAsync(tenant).ConfigureAwait(false);
         var request = new FindUndefinedNames(candidate.Image, candidate.Previous?.Image);
         NamesFound found = await tools.AskAsync<NamesFound>(request, cancellationToken).ConfigureAwait(false);
-        return
-        [
-            .. found.Errors.Select(error =>
-                $"{error.File}:{error.Line}  {error.Kind}: {error.Message}"
-                + (error.Hint is null ? "" : $"; {error.Hint}")
-            ),
-        ];
+        IEnumerable<string> names = found.Errors.Select(error =>
+            $"{error.File}:{error.Line}  {error.Kind}: {error.Message}" + (error.Hint is null ? "" : $"; {error.Hint}")
+        );
+        return plan with { UndefinedNames = [.. names] };
     }
 
     /// <summary>
@@ -254,12 +237,9 @@ internal sealed class Deployer(
         if (code.Template.ProgramKind != ProgramKind.Service)
             return code;
         var id = new ProgramId(tenant, name);
-        BaseComputed answer = await new TenantCopies(tenant, context, static () => new UnreachableException())
-            .AskAsync<BaseComputed>(
-                bytes: null,
-                owner => Task.FromResult<WorkerRequest>(new ComputeBase(id, code, owner.ProgramLimits)),
-                cancellationToken
-            )
+        var copies = new TenantCopies(tenant, context, cancellationToken);
+        var answer = await copies
+            .AskAsync<BaseComputed>(limits => new ComputeBase(id, code, limits))
             .ConfigureAwait(false);
         if (answer.Base.Length is 0 or > ImageFormat.MaxBaseBytes)
             return code;
@@ -324,9 +304,7 @@ internal sealed class Deployer(
         if (candidate.IsUnchanged)
             return candidate;
         string? obstacle = await FindObstacleAsync(candidate, summary).ConfigureAwait(false);
-        if (obstacle is not null)
-            throw new DeploymentRejectedException(obstacle);
-        return candidate;
+        return obstacle is null ? candidate : throw new DeploymentRejectedException(obstacle);
     }
 
     private async Task<bool> HasObstacleAsync(Template version) =>
@@ -386,13 +364,11 @@ internal sealed class Deployer(
     {
         if (candidate.Previous is not (var previous, var image))
         {
-            return options.CanaryPercent is not null
-                    ? $"'{name}' has no version yet that the other keys could stay on. "
-                        + $"Deploy the first version without a canary."
-                : await store.FindProgramAsync(new ProgramId(tenant, name)).ConfigureAwait(false) is { } namesake
-                && namesake.Origin.Deployment != name
-                    ? TakenByProgram
-                : null;
+            if (options.CanaryPercent is not null)
+                return $"'{name}' has no version yet that the other keys could stay on. "
+                    + $"Deploy the first version without a canary.";
+            ProgramRecord? namesake = await store.FindProgramAsync(new ProgramId(tenant, name)).ConfigureAwait(false);
+            return namesake is not null && namesake.Origin.Deployment != name ? TakenByProgram : null;
         }
         bool arePython = summary.IsPython && (await ExamineAsync(image!).ConfigureAwait(false)).IsPython;
         return previous.ProgramKind != candidate.Template.ProgramKind
@@ -454,14 +430,8 @@ internal sealed class Deployer(
             Version = version,
             IsAlive = true,
         };
-        IReadOnlyList<ProgramRecord> active = await ListAsync(
-                query with
-                {
-                    Status = ProgramStatus.Running,
-                },
-                MaxAwaitedInstances
-            )
-            .ConfigureAwait(false);
+        ProgramQuery running = query with { Status = ProgramStatus.Running };
+        IReadOnlyList<ProgramRecord> active = await ListAsync(running, MaxAwaitedInstances).ConfigureAwait(false);
         TimeSpan timeout = context.Options.Node.ListTimeout;
         IEnumerable<Task> upgrades = active
             .Where(program => program.State.HeldVersion == 0)

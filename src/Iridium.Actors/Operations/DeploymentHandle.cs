@@ -70,13 +70,8 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
     )
     {
         ArgumentNullException.ThrowIfNull(template);
-        OpenApiWritten written = await AskAsync<OpenApiWritten>(
-                version,
-                image => new WriteOpenApi(image, template),
-                cancellationToken
-            )
-            .ConfigureAwait(false);
-        return written.Document;
+        var writing = AskAsync<OpenApiWritten>(version, image => new WriteOpenApi(image, template), cancellationToken);
+        return (await writing.ConfigureAwait(false)).Document;
     }
 
     /// <summary>Returns a version's own source files, the main module first. Assembly has none.</summary>
@@ -86,12 +81,12 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
         CancellationToken cancellationToken = default
     )
     {
-        SourceRead read = await AskAsync<SourceRead>(
-                version,
-                image => new ReadSource(image, IncludesFiles: false),
-                cancellationToken
-            )
-            .ConfigureAwait(false);
+        var reading = AskAsync<SourceRead>(
+            version,
+            image => new ReadSource(image, IncludesFiles: false),
+            cancellationToken
+        );
+        SourceRead read = await reading.ConfigureAwait(false);
         return [.. read.Modules.Select(one => one.Module)];
     }
 
@@ -120,22 +115,16 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
             .Deployments.CountInstancesAsync(tenant, name, latest.Version)
             .WaitAsync(cancellationToken)
             .ConfigureAwait(false);
+        var rejecting = new ProgramQuery { Deployment = name, HasRejectedUpgrade = true };
         UpgradeRejection[] rejections = await store
-            .Catalog.ReadAllAsync(
-                tenant,
-                new ProgramQuery { Deployment = name, HasRejectedUpgrade = true },
-                cancellationToken
-            )
+            .Catalog.ReadAllAsync(tenant, rejecting, cancellationToken)
             .Where(program => program.State.HeldVersion == latest.Version && !program.State.Status.IsFinal)
             .Take((int)Math.Min(MaxRejections, versions.Sum(version => version.Rejected)))
             .Select(program => Activation.RejectionOf(program)!)
             .ToArrayAsync(cancellationToken)
             .ConfigureAwait(false);
-        return new RolloutStatus(
-            await node.Catalog.DescribeAsync(latest).ConfigureAwait(false),
-            [.. versions],
-            [.. rejections]
-        );
+        Deployment deployment = await node.Catalog.DescribeAsync(latest).ConfigureAwait(false);
+        return new RolloutStatus(deployment, [.. versions], [.. rejections]);
     }
 
     /// <summary>Compiles source as a deploy would, with the deployment's own grants.</summary>
@@ -188,12 +177,8 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
         CancellationToken cancellationToken = default
     )
     {
-        var client = new IridiumClient(tenant, context);
-        ProgramImage image = (
-            await client.CompileAsync(name, source, options, cancellationToken).ConfigureAwait(false)
-        ).GetImage();
         Deployer deployer = await OpenAsync(options, cancellationToken).ConfigureAwait(false);
-        Candidate candidate = await deployer.PrepareAsync(image).ConfigureAwait(false);
+        Candidate candidate = await deployer.CompileAsync(source).ConfigureAwait(false);
         return await deployer.PlanAsync(candidate).ConfigureAwait(false);
     }
 
@@ -298,8 +283,11 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
         }
     }
 
-    private Task<Deployer> OpenAsync(DeployOptions? options, CancellationToken cancellationToken) =>
-        Deployer.OpenAsync(tenant, name, options, context, cancellationToken);
+    public async Task<Deployer> OpenAsync(DeployOptions? options, CancellationToken cancellationToken)
+    {
+        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        return new Deployer(tenant, name, options ?? new DeployOptions(), context, node, store, cancellationToken);
+    }
 
     /// <param name="version">Null for the latest.</param>
     private async Task<DeploymentRecord> RequireAsync(ProgramStore store, int? version) =>

@@ -20,19 +20,24 @@ internal sealed class DraftRunner(
     /// <summary>The heaps that an upgrade holds at once: the copy, the merged one and the upgraded one.</summary>
     private const int CopiesPerTrial = 3;
 
-    private readonly TenantCopies _copies = new(tenant, context, () =>
-        new QuotaExceededException("There was no memory for a copy of the instance. Try again later.")
-        {
-            Limit = nameof(TenantLimits.MaxMemoryBytes),
-        }
-    );
+    private readonly TenantCopies _copies = new(tenant, context, cancellationToken)
+    {
+        NoMemory = () =>
+            new QuotaExceededException("There was no memory for a copy of the instance. Try again later.")
+            {
+                Limit = nameof(TenantLimits.MaxMemoryBytes),
+            },
+    };
 
     public async Task<DraftResult> TryCallAsync(string key, string function, JsonElement arguments)
     {
         ArgumentNullException.ThrowIfNull(function);
         var id = ProgramId.Create(tenant, name, key);
         (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        Candidate candidate = await CompileAsync().ConfigureAwait(false);
+        var deployer = new Deployer(tenant, name, new DeployOptions(), context, node, store, cancellationToken);
+        Candidate candidate = await deployer.CompileAsync(source).ConfigureAwait(false);
+        if (candidate.Template.ProgramKind != ProgramKind.Service)
+            throw new ProgramRejectedException($"'{name}' is a script, so it has no functions to call.");
         Handler? handler = Handler.Parse(candidate.Template.Handlers).FirstOrDefault(one => one.Function == function);
         byte[] bound = handler is null
             ? await context
@@ -45,34 +50,20 @@ internal sealed class DraftRunner(
         if (program is { State.Status.IsFinal: true })
             throw new ProgramEndedException($"'{id.Name}' has ended, so it has no state to copy. Choose another key.");
         long? bytes = CopiesPerTrial * program?.State.MemoryBytes;
-        CallTried tried = await _copies
-            .AskAsync<CallTried>(bytes, PrepareAsync, cancellationToken)
-            .ConfigureAwait(false);
+        CallTried tried = await _copies.AskAsync<CallTried>(bytes, PrepareAsync).ConfigureAwait(false);
         DraftResult result = tried.IsOutOfFuel
             ? new() { Error = $"The call was stopped after {tried.Fuel:N0} instructions." }
             : tried.Result;
         return result with { IsNewInstance = program is null };
 
-        async Task<WorkerRequest> PrepareAsync(Tenant owner)
+        async Task<WorkerRequest> PrepareAsync(RecordedLimits limits)
         {
             RecordedHistory? history = program is null
                 ? null
-                : await HistoryLoader.LoadAsync(node, store, program).ConfigureAwait(false);
+                : await new HistoryLoader(node, program).LoadAsync().ConfigureAwait(false);
             OfferedVersion offer = await node.Upgrades.OfferAsync(id, candidate.Code).ConfigureAwait(false);
-            return new TryCall(
-                id,
-                history,
-                offer,
-                owner.ProgramLimits,
-                node.RuntimeOptions,
-                function,
-                bound,
-                node.Clock.Now
-            )
-            {
-                IsDraft = true,
-                IsEvent = handler is not null,
-            };
+            var call = new TryCall(id, history, offer, limits, node.RuntimeOptions, function, bound, node.Clock.Now);
+            return call with { IsDraft = true, IsEvent = handler is not null };
         }
     }
 
@@ -85,11 +76,10 @@ internal sealed class DraftRunner(
             .GetGrantedAsync(current?.Grants ?? new Grants(), cancellationToken)
             .ConfigureAwait(false);
         Compile code = TenantTools.CompilationOf(source, host);
-        TestsRun run = await _copies.AskAsync<TestsRun>(bytes: null, Prepare, cancellationToken).ConfigureAwait(false);
+        TestsRun run = await _copies
+            .AskAsync<TestsRun>(limits => new RunTests(code.Source, code.Host, limits))
+            .ConfigureAwait(false);
         return run.Outcomes;
-
-        Task<WorkerRequest> Prepare(Tenant owner) =>
-            Task.FromResult<WorkerRequest>(new RunTests(code.Source, code.Host, owner.ProgramLimits));
     }
 
     /// <summary>Makes up an event for a handler. Its data, or the body of a webhook, is the only argument.</summary>
@@ -113,19 +103,5 @@ internal sealed class DraftRunner(
         StoredEvent stored = new IridiumEvents(tenant, context).ToStored(example);
         stored.At = now;
         return stored;
-    }
-
-    private async Task<Candidate> CompileAsync()
-    {
-        CompilationResult compiled = await new IridiumClient(tenant, context)
-            .CompileAsync(name, source, null, cancellationToken)
-            .ConfigureAwait(false);
-        Deployer deployer = await Deployer
-            .OpenAsync(tenant, name, null, context, cancellationToken)
-            .ConfigureAwait(false);
-        Candidate candidate = await deployer.PrepareAsync(compiled.GetImage()).ConfigureAwait(false);
-        return candidate.Template.ProgramKind == ProgramKind.Service
-            ? candidate
-            : throw new ProgramRejectedException($"'{name}' is a script, so it has no functions to call.");
     }
 }

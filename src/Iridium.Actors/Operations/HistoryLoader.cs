@@ -7,39 +7,32 @@ namespace Iridium.Actors.Operations;
 /// <summary>
 /// Gathers a program's retained history and the code of every version that it ran on, for a worker to replay.
 /// </summary>
-internal static class HistoryLoader
+internal sealed class HistoryLoader(NodeServices node, ProgramRecord program)
 {
     /// <summary>When the images of earlier versions have this size together, the history begins with those.</summary>
     private const long MaxEarlierImageBytes = 64 << 20;
 
-    public static async Task<RecordedHistory> LoadAsync(
-        NodeServices node,
-        ProgramStore store,
-        ProgramRecord program,
-        bool allowsDamage = false
-    )
+    /// <summary>Returns whether a failure means that a history cannot be read or replayed.</summary>
+    public static bool IsDamage(Exception failure) =>
+        failure is InvalidDataException or StoreDamagedException or ReplayDivergenceException;
+
+    public async Task<RecordedHistory> LoadAsync(bool allowsDamage = false)
     {
+        ProgramStore store = await node.Session.GetAsync().ConfigureAwait(false);
         StoredHistory stored = await store.History.LoadAllAsync(program.Instance, allowsDamage).ConfigureAwait(false);
-        return await AddCodeAsync(node, program, stored).ConfigureAwait(false);
+        return await AddCodeAsync(stored).ConfigureAwait(false);
     }
 
     /// <summary>Loads only what a recovery would read.</summary>
-    public static async Task<RecordedHistory> LoadLatestAsync(
-        NodeServices node,
-        ProgramStore store,
-        ProgramRecord program
-    )
+    public async Task<RecordedHistory> LoadLatestAsync()
     {
+        ProgramStore store = await node.Session.GetAsync().ConfigureAwait(false);
         StoredProgram stored = await store.History.LoadAsync(program.Instance).ConfigureAwait(false);
         var history = new StoredHistory(stored.Snapshot is { } snapshot ? [snapshot] : [], stored.Entries);
-        return await AddCodeAsync(node, program, history).ConfigureAwait(false);
+        return await AddCodeAsync(history).ConfigureAwait(false);
     }
 
-    public static async Task<RecordedHistory> AddCodeAsync(
-        NodeServices node,
-        ProgramRecord program,
-        StoredHistory stored
-    )
+    public async Task<RecordedHistory> AddCodeAsync(StoredHistory stored)
     {
         string current = program.Origin.Template.Hex;
         OrderedDictionary<string, StoredVersion> versions = new()
@@ -54,7 +47,7 @@ internal static class HistoryLoader
             try
             {
                 if (!versions.ContainsKey(template) && !isFull)
-                    versions.Add(template, await LoadEarlierAsync(node, program, template).ConfigureAwait(false));
+                    versions.Add(template, await LoadEarlierAsync(template).ConfigureAwait(false));
             }
             catch (Exception lost) when (start is not null && lost is InvalidDataException or StoreDamagedException)
             {
@@ -77,7 +70,7 @@ internal static class HistoryLoader
     /// <summary>
     /// Loads a version that the history names. A worker has written that name, so it may be anyone's.
     /// </summary>
-    private static async Task<StoredVersion> LoadEarlierAsync(NodeServices node, ProgramRecord program, string hash)
+    private async Task<StoredVersion> LoadEarlierAsync(string hash)
     {
         bool isHash = hash.Length == program.Origin.Template.Hex.Length && hash.All(char.IsAsciiHexDigitLower);
         ProgramStore store = await node.Session.GetAsync().ConfigureAwait(false);

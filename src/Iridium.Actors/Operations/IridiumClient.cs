@@ -129,10 +129,12 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         CancellationToken cancellationToken = default
     )
     {
-        Names.ValidateDeployment(name, nameof(name));
+        DeploymentHandle handle = GetDeploymentHandle(name);
         CompilationResult compiled = await CompileAsync(name, source, options, cancellationToken).ConfigureAwait(false);
-        Deployment deployed = await DeployAsync(name, compiled.GetImage(), options, null, cancellationToken)
-            .ConfigureAwait(false);
+        ProgramImage image = compiled.GetImage();
+        Deployer deployer = await handle.OpenAsync(options, cancellationToken).ConfigureAwait(false);
+        Candidate candidate = await deployer.PrepareAsync(image).ConfigureAwait(false);
+        Deployment deployed = await deployer.DeployAsync(candidate).ConfigureAwait(false);
         return deployed with { Warnings = compiled.Warnings };
     }
 
@@ -250,7 +252,11 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         if (options.Name is { } name)
         {
             ProgramHandle durable = GetProgram(name);
-            await DeployAsync(name, image, options: null, settings, cancellationToken).ConfigureAwait(false);
+            Deployer deployer = await GetDeploymentHandle(name)
+                .OpenAsync(null, cancellationToken)
+                .ConfigureAwait(false);
+            Candidate candidate = await deployer.PrepareAsync(image, settings).ConfigureAwait(false);
+            await deployer.DeployAsync(candidate).ConfigureAwait(false);
             await durable.StartAsync(options.Node, cancellationToken).ConfigureAwait(false);
             return durable;
         }
@@ -529,21 +535,5 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
                 .ConfigureAwait(false);
             return stored is null ? null : CallResult.Parser.ParseFrom(stored.Data.Span).ToResponse();
         }
-    }
-
-    /// <param name="script">The settings of a durable script; otherwise null.</param>
-    private async Task<Deployment> DeployAsync(
-        string name,
-        ProgramImage image,
-        DeployOptions? options,
-        Template? script,
-        CancellationToken cancellationToken
-    )
-    {
-        Deployer deployer = await Deployer
-            .OpenAsync(tenant, name, options, context, cancellationToken)
-            .ConfigureAwait(false);
-        Candidate candidate = await deployer.PrepareAsync(image, script).ConfigureAwait(false);
-        return await deployer.DeployAsync(candidate).ConfigureAwait(false);
     }
 }

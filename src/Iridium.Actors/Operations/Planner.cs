@@ -33,13 +33,13 @@ internal sealed class Planner(
     /// </summary>
     private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(20);
 
-    private readonly TenantCopies _copies = new(tenant, context, () =>
-        new DeploymentRejectedException(
-            $"The plan for '{candidate.Template.Deployment}' got no memory for its copies, so nothing was deployed. "
-                + $"Raise the tenant's or the node's limit, or skip the plan."
-        )
-    )
+    private readonly TenantCopies _copies = new(tenant, context, cancellationToken)
     {
+        NoMemory = () =>
+            new DeploymentRejectedException(
+                $"The plan for '{candidate.Template.Deployment}' got no memory for its copies, so nothing was "
+                    + "deployed. Raise the tenant's or the node's limit, or skip the plan."
+            ),
         DefersUsage = true,
     };
 
@@ -66,12 +66,7 @@ internal sealed class Planner(
                     await TryAsync(program, plan).ConfigureAwait(false);
                 }
                 catch (Exception unreadable)
-                    when (unreadable
-                            is InvalidDataException
-                                or StoreDamagedException
-                                or ReplayDivergenceException
-                                or IridiumTimeoutException
-                    )
+                    when (HistoryLoader.IsDamage(unreadable) || unreadable is IridiumTimeoutException)
                 {
                     plan.Skip(program.Id, unreadable.Message);
                 }
@@ -87,7 +82,7 @@ internal sealed class Planner(
                 }
             }
             if (plan.Rejected == 0 && candidate.Template.ProgramKind == ProgramKind.Service)
-                plan.Add(await TryNewInstanceAsync(limits).ConfigureAwait(false));
+                plan.Add(await TryNewInstanceAsync().ConfigureAwait(false));
         }
         finally
         {
@@ -97,17 +92,14 @@ internal sealed class Planner(
     }
 
     /// <remarks>It reserves no memory, so that a deploy does not wait for the memory that programs hold.</remarks>
-    private Task<StartTried> TryNewInstanceAsync(RecordedLimits limits)
-    {
-        WorkerRequest request = new TryStart(
+    private Task<StartTried> TryNewInstanceAsync() =>
+        _copies.AskAsync<StartTried>(limits => new TryStart(
             new(tenant, Name),
             candidate.Code,
             limits,
             node.RuntimeOptions,
             node.Clock.Now
-        );
-        return _copies.AskAsync<StartTried>(bytes: null, _ => Task.FromResult(request), cancellationToken);
-    }
+        ));
 
     /// <summary>A canary is planned for all keys, because its promotion has no plan of its own.</summary>
     private IAsyncEnumerable<ProgramRecord> PickAsync(IReadOnlyList<VersionUsage> versions)
@@ -144,16 +136,16 @@ internal sealed class Planner(
     {
         bool hasHistory = false;
         UpgradeTried tried = await _copies
-            .AskAsync<UpgradeTried>(CopiesPerTrial * program.State.MemoryBytes, PrepareAsync, cancellationToken)
+            .AskAsync<UpgradeTried>(CopiesPerTrial * program.State.MemoryBytes, PrepareAsync)
             .ConfigureAwait(false);
         // A program that has been deleted meanwhile is not worth a warning.
         if (hasHistory)
             plan.Add(program.Id, tried);
 
-        async Task<WorkerRequest> PrepareAsync(Tenant _)
+        async Task<WorkerRequest> PrepareAsync(RecordedLimits _)
         {
-            RecordedHistory history = await HistoryLoader
-                .LoadAsync(node, store, program)
+            RecordedHistory history = await new HistoryLoader(node, program)
+                .LoadAsync()
                 .WaitAsync(cancellationToken)
                 .ConfigureAwait(false);
             hasHistory = history.Stored.Entries.Count + history.Stored.Snapshots.Count > 0;

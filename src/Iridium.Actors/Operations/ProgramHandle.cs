@@ -66,12 +66,12 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
             cancellationToken
         );
 
-    public static void CheckExpression(string expression)
+    public static void CheckExpression(string expression, string kind = "query")
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(expression);
         if (expression.Length > QueryCompiler.MaxCharacters)
             throw new PayloadTooLargeException(
-                $"The query has {expression.Length:N0} characters; the limit is "
+                $"The {kind} has {expression.Length:N0} characters; the limit is "
                     + $"{QueryCompiler.MaxCharacters:N0}. Move it into a function of the program."
             )
             {
@@ -228,12 +228,12 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
     public async Task<IProgramHistory> OpenHistoryAsync(CancellationToken cancellationToken = default)
     {
         ProgramRecord record = await FindNamedAsync("have a history", cancellationToken).ConfigureAwait(false);
-        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
         long reached = (await DescribeAsync(cancellationToken).ConfigureAwait(false)).Fuel;
         try
         {
             Tenant tenant = await node.Tenants.GetAsync(id.Tenant).ConfigureAwait(false);
-            var history = new RemoteHistory(node, store, tenant, record, reached);
+            var history = new RemoteHistory(node, tenant, record, reached);
             await history.OpenAsync(cancellationToken).ConfigureAwait(false);
             return history;
         }

@@ -29,15 +29,6 @@ internal sealed class ProgramSearch(string tenant, ClientContext context, string
     /// <summary>The heaps that the worker holds at once: the copy, and the query's copy of that.</summary>
     private const int CopiesPerProgram = 2;
 
-    /// <summary>The values of the matches of the current batch.</summary>
-    private readonly ImmutableArray<ImmutableArray<string>>.Builder _values = ImmutableArray.CreateBuilder<
-        ImmutableArray<string>
-    >();
-
-    private readonly TenantCopies _copies = new(tenant, context, () =>
-        new NodeUnavailableException("The search got no memory for its copies. Try again later.")
-    );
-
     private SearchProgress _progress = new();
     private ProgramQuery _query = new();
 
@@ -47,14 +38,7 @@ internal sealed class ProgramSearch(string tenant, ClientContext context, string
     {
         if (string.IsNullOrWhiteSpace(filter))
             throw new ArgumentException("The filter must be a Python expression, such as cents > 100.", parameter);
-        if (filter.Length > QueryCompiler.MaxCharacters)
-            throw new PayloadTooLargeException(
-                $"The filter has {filter.Length:N0} characters; the limit is {QueryCompiler.MaxCharacters:N0}. "
-                    + "Move it into a function of the program."
-            )
-            {
-                Limit = "MaxQueryCharacters",
-            };
+        ProgramHandle.CheckExpression(filter, "filter");
     }
 
     /// <summary>
@@ -66,12 +50,8 @@ internal sealed class ProgramSearch(string tenant, ClientContext context, string
         HashSet<ProgramId> matches = [];
         while (waiting.Count > 0 && _progress.Status == SearchStatus.Running)
         {
-            if (_progress.Bytes >= options.MaxBytes)
-                _progress = _progress with { Status = SearchStatus.OutOfBytes };
-            else
-                matches.UnionWith(
-                    (await ExamineAsync(waiting, cancellationToken).ConfigureAwait(false)).Select(match => match.Id)
-                );
+            SearchUpdate update = await ExamineAsync(waiting, cancellationToken).ConfigureAwait(false);
+            matches.UnionWith(update.Matches.Select(match => match.Id));
         }
         return [.. programs.Where(program => matches.Contains(program.Record.Id))];
     }
@@ -97,15 +77,8 @@ internal sealed class ProgramSearch(string tenant, ClientContext context, string
         {
             while (waiting.Count < batch && await programs.MoveNextAsync().ConfigureAwait(false))
                 waiting.Add(programs.Current);
-            ImmutableArray<ProgramDescription> matches = [];
-            if (waiting.Count == 0)
-                _progress = _progress with { Status = SearchStatus.Completed };
-            else if (_progress.Bytes >= options.MaxBytes)
-                _progress = _progress with { Status = SearchStatus.OutOfBytes };
-            else
-                matches = await ExamineAsync(waiting, cancellationToken).ConfigureAwait(false);
             batch = Math.Min(2 * batch, MaxBatch);
-            yield return new SearchUpdate(matches, _progress) { Values = _values.DrainToImmutable() };
+            yield return await ExamineAsync(waiting, cancellationToken).ConfigureAwait(false);
         }
     }
 
@@ -121,18 +94,22 @@ internal sealed class ProgramSearch(string tenant, ClientContext context, string
             && outcome.Values.All(value => value.Length <= SearchOutcome.MaxReasonLength)
         );
 
-    /// <summary>Examines at least the first of some programs, and removes those that it has examined.</summary>
-    private async Task<ImmutableArray<ProgramDescription>> ExamineAsync(
-        List<ListedProgram> waiting,
-        CancellationToken cancellationToken
-    )
+    /// <summary>Examines and removes at least the first of some programs, or else ends the search.</summary>
+    private async Task<SearchUpdate> ExamineAsync(List<ListedProgram> waiting, CancellationToken cancellationToken)
     {
-        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        if (waiting.Count == 0 || _progress.Bytes >= options.MaxBytes)
+        {
+            _progress = _progress with
+            {
+                Status = waiting.Count == 0 ? SearchStatus.Completed : SearchStatus.OutOfBytes,
+            };
+            return new SearchUpdate([], _progress);
+        }
+        NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
+        var worker = new TenantCopies(tenant, context, cancellationToken);
         long memory = CopiesPerProgram * waiting.Max(program => program.Record.State.MemoryBytes);
         List<Copy> copies = [];
-        Searched answer = await _copies
-            .AskAsync<Searched>(memory, PrepareAsync, cancellationToken)
-            .ConfigureAwait(false);
+        Searched answer = await worker.AskAsync<Searched>(memory, PrepareAsync).ConfigureAwait(false);
         _progress = _progress with { Fuel = _progress.Fuel + answer.Fuel };
         if (!answer.Errors.IsEmpty)
             throw new InvalidScriptException(answer.Errors);
@@ -140,42 +117,36 @@ internal sealed class ProgramSearch(string tenant, ClientContext context, string
             ? Record(waiting, copies, answer.Outcomes)
             : throw TenantCopies.Impossible("its outcomes do not fit the search");
 
-        async Task<WorkerRequest> PrepareAsync(Tenant owner)
+        async Task<WorkerRequest> PrepareAsync(RecordedLimits _)
         {
             long end = Math.Min(options.MaxBytes, _progress.Bytes + MaxBatchBytes);
             // Large programs are read one at a time, because only so much memory has been reserved.
             foreach (ListedProgram[] some in waiting.Chunk(memory > MaxBatchBytes ? 1 : ConcurrentReads))
             {
-                Copy[] read = await Task.WhenAll(some.Select(program => CopyAsync(node, store, program.Record)))
+                Copy[] read = await Task.WhenAll(some.Select(program => CopyAsync(node, program.Record)))
                     .WaitAsync(cancellationToken)
                     .ConfigureAwait(false);
                 copies.AddRange(read);
                 long bytes = read.Sum(copy => BytesOf(copy.History));
                 _progress = _progress with { Bytes = _progress.Bytes + bytes, Fuel = _progress.Fuel + bytes };
-                _copies.Charge(owner, bytes);
+                worker.Charge(node.Tenants[tenant], bytes);
                 if (_progress.Bytes >= end)
                     break;
             }
-            return new Search(
-                filter,
-                [.. copies.Select(copy => copy.History).OfType<RecordedHistory>()],
-                options.MaxFuel - _progress.Fuel,
-                node.Clock.Now
-            )
-            {
-                Variables = [.. options.Variables],
-            };
+            ImmutableArray<RecordedHistory> histories =
+            [
+                .. copies.Select(copy => copy.History).OfType<RecordedHistory>(),
+            ];
+            var search = new Search(filter, histories, options.MaxFuel - _progress.Fuel, node.Clock.Now);
+            return search with { Variables = [.. options.Variables] };
         }
     }
 
     /// <param name="outcomes">Those of the first copies that could be read, in order.</param>
-    private ImmutableArray<ProgramDescription> Record(
-        List<ListedProgram> waiting,
-        List<Copy> copies,
-        ImmutableArray<SearchOutcome> outcomes
-    )
+    private SearchUpdate Record(List<ListedProgram> waiting, List<Copy> copies, ImmutableArray<SearchOutcome> outcomes)
     {
-        ImmutableArray<ProgramDescription>.Builder matches = ImmutableArray.CreateBuilder<ProgramDescription>();
+        List<ProgramDescription> matches = [];
+        List<ImmutableArray<string>> values = [];
         var answered = new Queue<SearchOutcome>(outcomes);
         int examined = 0;
         foreach (Copy copy in copies.TakeWhile(copy => copy.History is null || answered.Count > 0))
@@ -192,7 +163,7 @@ internal sealed class ProgramSearch(string tenant, ClientContext context, string
             if (outcome.Verdict == SearchVerdict.Match)
             {
                 matches.Add(program);
-                _values.Add(outcome.Values);
+                values.Add(outcome.Values);
             }
             if (outcome.Verdict == SearchVerdict.Error)
             {
@@ -206,14 +177,14 @@ internal sealed class ProgramSearch(string tenant, ClientContext context, string
             Examined = _progress.Examined + examined,
             Matched = _progress.Matched + matches.Count,
         };
-        return matches.DrainToImmutable();
+        return new SearchUpdate([.. matches], _progress) { Values = [.. values] };
     }
 
-    private static async Task<Copy> CopyAsync(NodeServices node, ProgramStore store, ProgramRecord program)
+    private static async Task<Copy> CopyAsync(NodeServices node, ProgramRecord program)
     {
         try
         {
-            return new Copy(await HistoryLoader.LoadLatestAsync(node, store, program).ConfigureAwait(false), "");
+            return new Copy(await new HistoryLoader(node, program).LoadLatestAsync().ConfigureAwait(false), "");
         }
         catch (Exception unreadable) when (unreadable is InvalidDataException or StoreDamagedException)
         {

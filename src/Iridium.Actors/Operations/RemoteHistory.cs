@@ -11,13 +11,8 @@ namespace Iridium.Actors.Operations;
 /// many megabytes. If the worker has dropped the history, it is read again, so this needs no disposing.
 /// </summary>
 /// <param name="reached">The fuel that the program is known to have used.</param>
-internal sealed class RemoteHistory(
-    NodeServices node,
-    ProgramStore store,
-    Tenant tenant,
-    ProgramRecord program,
-    long reached
-) : IProgramHistory
+internal sealed class RemoteHistory(NodeServices node, Tenant tenant, ProgramRecord program, long reached)
+    : IProgramHistory
 {
     /// <summary>Many readers want only the latest entries, and each further one can need a replay.</summary>
     private const int FirstPage = 4;
@@ -43,15 +38,7 @@ internal sealed class RemoteHistory(
 
     public AssemblyState? Assembly => _state.Assembly;
 
-    public ImmutableArray<ProgramFrame> Frames =>
-        [
-            .. _state.Frames.Select(one =>
-                one.Frame with
-                {
-                    Source = _state.Sources.ElementAtOrDefault(one.Source) ?? "",
-                }
-            ),
-        ];
+    public ImmutableArray<ProgramFrame> Frames => [.. _state.Frames.Select(one => WithSource(one.Frame, one.Source))];
 
     public ImmutableArray<ProgramTimer> Timers => _state.Timers;
 
@@ -106,10 +93,8 @@ internal sealed class RemoteHistory(
         int read = 0;
         for (int size = FirstPage; ; size = Math.Min(2 * size, MaxPage))
         {
-            ImmutableArray<TimelineEntry> page = Run<TimelineRead>(
-                new HistoryCommand.ReadTimeline(read, size),
-                cancellationToken
-            ).Entries;
+            var command = new HistoryCommand.ReadTimeline(read, size);
+            ImmutableArray<TimelineEntry> page = Run<TimelineRead>(command, cancellationToken).Entries;
             foreach (TimelineEntry entry in page)
                 yield return entry;
             if (page.Length < size)
@@ -118,11 +103,14 @@ internal sealed class RemoteHistory(
         }
     }
 
-    private HistoryMoved Move(HistoryCommand command, CancellationToken cancellationToken)
-    {
+    private ProgramFrame WithSource(ProgramFrame frame, int source) =>
+        frame with
+        {
+            Source = _state.Sources.ElementAtOrDefault(source) ?? "",
+        };
+
+    private HistoryMoved Move(HistoryCommand command, CancellationToken cancellationToken) =>
         _state = Run<HistoryMoved>(command, cancellationToken);
-        return _state;
-    }
 
     private T Run<T>(HistoryCommand command, CancellationToken cancellationToken)
         where T : WorkerResponse =>
@@ -147,8 +135,8 @@ internal sealed class RemoteHistory(
 
         async Task<WorkerRequest> PrepareAsync()
         {
-            RecordedHistory history = await HistoryLoader
-                .LoadAsync(node, store, program)
+            RecordedHistory history = await new HistoryLoader(node, program)
+                .LoadAsync()
                 .WaitAsync(cancellationToken)
                 .ConfigureAwait(false);
             long last = _lastSequence ??= history.Stored.LastSequence;

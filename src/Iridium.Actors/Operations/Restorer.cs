@@ -59,8 +59,8 @@ internal sealed class Restorer(
 
         async Task<WorkerRequest> PrepareAsync()
         {
-            history = await HistoryLoader
-                .LoadAsync(node, store, program, allowsDamage: true)
+            history = await new HistoryLoader(node, program)
+                .LoadAsync(allowsDamage: true)
                 .WaitAsync(cancellationToken)
                 .ConfigureAwait(false);
             return new FindPast(history, point);
@@ -105,15 +105,13 @@ internal sealed class Restorer(
         ProgramRecord current = await store.FindProgramAsync(id).ConfigureAwait(false) ?? throw Interfered();
         if (current.Epoch != fenced.Epoch)
             throw Interfered();
-        RecordedHistory history = await HistoryLoader
-            .LoadAsync(node, store, current, allowsDamage: true)
+        RecordedHistory history = await new HistoryLoader(node, current)
+            .LoadAsync(allowsDamage: true)
             .ConfigureAwait(false);
         StoredHistory stored = history.Stored;
-        int latest =
-            restored.Deployment.Length == 0
-                ? 0
-                : (await store.Deployments.FindAsync(id.Tenant, restored.Deployment).ConfigureAwait(false))?.Version
-                    ?? 0;
+        DeploymentRecord? latest = await store
+            .Deployments.FindAsync(id.Tenant, restored.Deployment)
+            .ConfigureAwait(false);
         DateTimeOffset now = node.Clock.Now;
         var change = new VersionChange
         {
@@ -123,11 +121,9 @@ internal sealed class Restorer(
         };
         // The program is fenced, so no further call can start.
         IReadOnlyList<long> started = await store.PendingCalls.ListStartedAsync(fenced.Instance).ConfigureAwait(false);
+        var request = new RestorePast(history, past.Snapshot, [.. started], change, now);
         (RuntimeCommit taken, bool hasLostEntries) = await tools
-            .AskAsync<PastRestored>(
-                new RestorePast(history, past.Snapshot, [.. started], change, now),
-                CancellationToken.None
-            )
+            .AskAsync<PastRestored>(request, CancellationToken.None)
             .ConfigureAwait(false);
         if (StepCheck.Check(taken, stored) is { } violation)
             throw new InvalidDataException($"The worker's answer is impossible: {violation}.");
@@ -152,7 +148,7 @@ internal sealed class Restorer(
                 EndedAt = null,
                 ExitCode = 0,
                 Crashes = null,
-                HeldVersion = latest,
+                HeldVersion = latest?.Version ?? 0,
                 Rejection = null,
             },
         };

@@ -63,7 +63,7 @@ internal sealed class Retrier(
             IsWaiting = options.Waiting,
             Run = options.Run,
         };
-        DateTimeOffset patience = node.Clock.Now + node.Options.Limits.CallTimeout / 2;
+        DateTimeOffset deadline = node.Clock.Now + node.Options.Limits.CallTimeout / 2;
         for (int attempts = 0; attempts < MaxAttempts; )
         {
             var plan = new Plan(options.IdempotencyKey, options.RepeatStep);
@@ -72,7 +72,7 @@ internal sealed class Retrier(
                 return result;
             // Taking the row would interrupt a parallel step, which would then be called a second time.
             bool interrupts = await InterruptsHostCallAsync(plan).ConfigureAwait(false);
-            if (interrupts && node.Clock.Now < patience)
+            if (interrupts && node.Clock.Now < deadline)
                 await Task.Delay(HostCallWait, node.Environment.Time, cancellationToken).ConfigureAwait(false);
             else if (interrupts && options is { Waiting: true, RepeatStep: false })
                 throw RetryRules.Reject(
@@ -132,12 +132,7 @@ internal sealed class Retrier(
                         string.Join("; ", plan.RepeatedEffects.Take(MaxListed))
                             + (plan.RepeatedEffects.Count > MaxListed ? "; and more" : "")
                     );
-                RetryResult result = RetryRules.ResultOf(
-                    program.Id,
-                    change.Summary,
-                    change.Commit.Program.Origin.Version
-                );
-                return result with
+                return RetryRules.ResultOf(program.Id, change.Summary, change.Commit.Program.Origin.Version) with
                 {
                     Callees = [.. plan.Changes.SkipLast(1).Select(one => one.Before.Id.Name)],
                     RepeatedSteps = [.. plan.RepeatedSteps.Take(RetrySummary.MaxLines)],
@@ -212,16 +207,11 @@ internal sealed class Retrier(
                 return request;
             // A program that has been deleted may have run the call, and its successor would run it again.
             case null when !(call.HasEnded && plan.RepeatsStep):
-                throw RetryRules.Reject(
-                    caller.Id,
-                    RetryRejection.HistoryGone,
-                    $"'{call.Program}' has no record of {call.Text}, because "
-                        + (
-                            call.HasEnded
-                                ? "it was deleted or its history has expired; choosing to repeat the step runs it again"
-                                : "it has been deleted or has yet to receive it"
-                        )
-                );
+                string cause = call.HasEnded
+                    ? "it was deleted or its history has expired; choosing to repeat the step runs it again"
+                    : "it has been deleted or has yet to receive it";
+                string why = $"'{call.Program}' has no record of {call.Text}, because {cause}";
+                throw RetryRules.Reject(caller.Id, RetryRejection.HistoryGone, why);
             default:
                 plan.RepeatedSteps.Add(call.Text);
                 KeptKey? keys = await CollectAsync(plan, call, trial).ConfigureAwait(false);
@@ -296,7 +286,7 @@ internal sealed class Retrier(
 
         async Task<TryRetry> PrepareAsync(OfferedVersion? target)
         {
-            RecordedHistory history = await HistoryLoader.LoadAsync(node, store, program).ConfigureAwait(false);
+            RecordedHistory history = await new HistoryLoader(node, program).LoadAsync().ConfigureAwait(false);
             return new TryRetry(history, target, order with { IsOfBatch = IsOfBatch }, node.Clock.Now)
             {
                 LatestDeletion = node.Transmitter.LatestDeletion.Value,
@@ -307,16 +297,11 @@ internal sealed class Retrier(
 
     private async Task<Trial> AskAsync(ProgramRecord program, Func<Task<TryRetry>> prepare)
     {
-        var copies = new TenantCopies(program.Id.Tenant, context, () =>
-            new NodeUnavailableException("The retry got no memory for its copies. Try again later.")
-        );
+        var copies = new TenantCopies(program.Id.Tenant, context, cancellationToken);
         TryRetry? request = null;
+        long bytes = CopiesPerTrial * program.State.MemoryBytes;
         RetryVerdict verdict = await copies
-            .AskAsync<RetryVerdict>(
-                CopiesPerTrial * program.State.MemoryBytes,
-                async _ => request = await prepare().ConfigureAwait(false),
-                cancellationToken
-            )
+            .AskAsync<RetryVerdict>(bytes, async _ => request = await prepare().ConfigureAwait(false))
             .ConfigureAwait(false);
         return RetryRules.Check(verdict, request!.History.Stored) is { } violation
             ? throw TenantCopies.Impossible(violation)
@@ -364,24 +349,15 @@ internal sealed class Retrier(
         bool isHeld = template.Version < program.State.HeldVersion;
         CatalogState state = ActivationFailure.Interrupted(program.State, now).WithAllOldCallsOf(template);
         // An activation would only write this, and then take the memory of a program that has work.
-        if (
-            prepared.Resting is { } resting
-            && resting.Labels == state.Labels
-            && state is { Crashes: null, OldCalls: 0 }
-        )
+        bool needsActivation = state is not { Crashes: null, OldCalls: 0 };
+        if (!needsActivation && prepared.Resting is { } resting && resting.Labels == state.Labels)
             state = state with
             {
                 Tasks = resting.Tasks.IsEmpty ? null : resting.Tasks,
                 WaitsAt = resting.WaitsAt,
                 WakeAt = resting.WakeAt,
             };
-        ProgramCommit commit = CatalogRow.CommitOf(
-            next,
-            CommitKind.Activate,
-            prepared.Commit,
-            now,
-            node.Options.Store
-        ) with
+        var commit = CatalogRow.CommitOf(next, CommitKind.Activate, prepared.Commit, now, node.Options.Store) with
         {
             PreviousEpoch = program.Epoch,
             PreviousFuel = program.State.Fuel,

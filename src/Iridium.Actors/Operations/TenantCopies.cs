@@ -9,22 +9,25 @@ namespace Iridium.Actors.Operations;
 /// Has a tenant's worker run copies of programs, for a plan, a retry, a search or a trial of a call. They run when the
 /// tenant has the fuel and the memory, as a program would, and the tenant pays for them.
 /// </summary>
-/// <param name="noMemory">The failure of a request that has not got its memory within the timeout of a call.</param>
-internal sealed class TenantCopies(string tenant, ClientContext context, Func<Exception> noMemory)
+internal sealed class TenantCopies(string tenant, ClientContext context, CancellationToken cancellationToken)
 {
     private long _unrecordedFuel;
 
     /// <summary>Whether the owner calls <see cref="RecordUsageAsync"/> itself, once for many requests.</summary>
     public bool DefersUsage { get; init; }
 
+    /// <summary>The failure of a request that has not got its memory within the timeout of a call.</summary>
+    public Func<Exception> NoMemory { get; init; } =
+        () => new NodeUnavailableException("There was no memory for copies of the programs. Try again later.");
+
+    /// <summary>Makes a request that copies no stored program, and so reserves no memory.</summary>
+    public Task<T> AskAsync<T>(Func<RecordedLimits, WorkerRequest> request)
+        where T : CopyResponse => AskAsync<T>(bytes: null, limits => Task.FromResult(request(limits)));
+
     /// <param name="bytes">The memory that the worker's copies need; null to reserve none.</param>
-    /// <param name="prepare">Makes the request, in its turn. It gets the tenant, for its limits.</param>
+    /// <param name="prepare">Makes the request, in its turn. It gets the limits of the tenant's programs.</param>
     /// <exception cref="TenantSuspendedException">The tenant is suspended.</exception>
-    public async Task<T> AskAsync<T>(
-        long? bytes,
-        Func<Tenant, Task<WorkerRequest>> prepare,
-        CancellationToken cancellationToken
-    )
+    public async Task<T> AskAsync<T>(long? bytes, Func<RecordedLimits, Task<WorkerRequest>> prepare)
         where T : CopyResponse
     {
         NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
@@ -41,9 +44,9 @@ internal sealed class TenantCopies(string tenant, ClientContext context, Func<Ex
         try
         {
             if (bytes is { } wanted && !node.Memory.TryAdmit(memory, wanted))
-                await WaitForMemoryAsync(granted.Task, cancellationToken).ConfigureAwait(false);
+                await WaitForMemoryAsync(granted.Task).ConfigureAwait(false);
             CopyResponse answer = await new TenantTools(node.Workers, owner)
-                .AskAsync<CopyResponse>(() => prepare(owner), cancellationToken)
+                .AskAsync<CopyResponse>(() => prepare(owner.ProgramLimits), cancellationToken)
                 .ConfigureAwait(false);
             // A worker can report any number.
             answer = answer with { Fuel = Math.Clamp(answer.Fuel, 0, StepCheck.MaxIncrease) };
@@ -79,7 +82,7 @@ internal sealed class TenantCopies(string tenant, ClientContext context, Func<Ex
         await store.Tenants.AddUsageAsync(tenant, 0, fuel).ConfigureAwait(false);
     }
 
-    private async Task WaitForMemoryAsync(Task granted, CancellationToken cancellationToken)
+    private async Task WaitForMemoryAsync(Task granted)
     {
         try
         {
@@ -89,7 +92,7 @@ internal sealed class TenantCopies(string tenant, ClientContext context, Func<Ex
         }
         catch (TimeoutException)
         {
-            throw noMemory();
+            throw NoMemory();
         }
     }
 }

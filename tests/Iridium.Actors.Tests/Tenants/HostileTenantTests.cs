@@ -344,7 +344,7 @@ public sealed class HostileTenantTests : IDisposable
         var forged = new StoredHistory([new StoredEntry(1, default, snapshot.ToByteArray())], []);
 
         await Assert.ThrowsAsync<InvalidDataException>(() =>
-            HistoryLoader.AddCodeAsync(node.Services, hostile, forged)
+            new HistoryLoader(node.Services, hostile).AddCodeAsync(forged)
         );
     }
 }
