@@ -10,7 +10,7 @@ internal sealed class LargeRecordGate
     public const int MinBytes = 4 << 20;
 
     /// <summary>How long a slow client can keep the other imports waiting.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(1);
 
     private readonly SemaphoreSlim _free = new(1);
     private volatile Turn? _current;
@@ -22,7 +22,7 @@ internal sealed class LargeRecordGate
         {
             Turn? holder = _current;
             await entered
-                .WaitAsync(Patience, CancellationToken.None)
+                .WaitAsync(MaxWait, CancellationToken.None)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (!entered.IsCompleted)
                 holder?.Revoke();

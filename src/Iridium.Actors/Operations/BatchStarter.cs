@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using System.Security.Cryptography;
 using System.Text;
 using Akka.Actor;
@@ -77,7 +76,7 @@ internal sealed class BatchStarter(string tenant, ClientContext context, Cancell
                 break;
             }
         }
-        ImmutableArray<JobOutcome>.Builder trials = ImmutableArray.CreateBuilder<JobOutcome>();
+        List<JobOutcome> trials = [];
         foreach (ListedProgram program in hasTrials ? first : [])
             trials.Add(await TryAsync(definition, program.Record).ConfigureAwait(false));
         SearchProgress? search = selector.Search;
@@ -86,7 +85,7 @@ internal sealed class BatchStarter(string tenant, ClientContext context, Cancell
         return new BatchPreview(count, [.. first.Take(SampleSize).Select(program => program.Description)])
         {
             Search = search,
-            Trials = trials.DrainToImmutable(),
+            Trials = [.. trials],
         };
     }
 
@@ -99,38 +98,32 @@ internal sealed class BatchStarter(string tenant, ClientContext context, Cancell
     private static void Validate(Batch batch)
     {
         ArgumentNullException.ThrowIfNull(batch);
-        if (!Batch.Actions.Contains(batch.Action))
-            throw new ArgumentException(
+        string? mistake = batch switch
+        {
+            _ when !Batch.Actions.Contains(batch.Action) =>
                 "A batch's action is call, retry, dismiss, cancel, resume, terminate or delete.",
-                nameof(batch)
-            );
-        if (batch.Query?.Deployment is null)
-            throw new ArgumentException("A batch acts on the programs of one deployment. Name it.", nameof(batch));
+            { Query: null or { Deployment: null } } => "A batch acts on the programs of one deployment. Name it.",
+            { Programs: { } names } when names.Count > Batch.MaxPrograms || names.Contains(null) =>
+                $"A batch can name up to {Batch.MaxPrograms:N0} programs. For more, use a filter.",
+            { Skip: true, Action: not JobAction.Resume } => "Only a batch that resumes programs can skip their calls.",
+            { Action: not JobAction.Retry } when batch.Waiting || batch.RepeatStep =>
+                "Only a batch of retries can move waiting calls or repeat steps.",
+            { Action: JobAction.Call } => null,
+            { Function: not null } or { Arguments.Count: > 0 } or { NamedArguments.Count: > 0 } =>
+                "Only a batch of calls has a function and arguments.",
+            _ => null,
+        };
+        if (mistake is not null)
+            throw new ArgumentException(mistake, nameof(batch));
         if (batch.Where is not null)
             ProgramSearch.ValidateFilter(batch.Where, nameof(batch));
         IridiumJobs.ValidateRate(batch.Rate, nameof(batch));
         if (batch.IdempotencyKey is { } key)
             Names.ValidateNonEmpty(key, nameof(batch), "idempotency key");
-        if (batch.Programs is { Count: > Batch.MaxPrograms } || batch.Programs?.Contains(null) == true)
-            throw new ArgumentException(
-                $"A batch can name up to {Batch.MaxPrograms:N0} programs. For more, use a filter.",
-                nameof(batch)
-            );
-        if (batch.Skip && batch.Action != JobAction.Resume)
-            throw new ArgumentException("Only a batch that resumes programs can skip their calls.", nameof(batch));
-        if ((batch.Waiting || batch.RepeatStep) && batch.Action != JobAction.Retry)
-            throw new ArgumentException(
-                "Only a batch of retries can move waiting calls or repeat steps.",
-                nameof(batch)
-            );
-        bool describesCall =
-            batch is { Function: not null } or { Arguments.Count: > 0 } or { NamedArguments.Count: > 0 };
-        if (batch.Action != JobAction.Call && describesCall)
-            throw new ArgumentException("Only a batch of calls has a function and arguments.", nameof(batch));
         if (batch.Action != JobAction.Call)
             return;
         Names.ValidateNonEmpty(batch.Function ?? "", nameof(batch), "function's name");
-        if (Names.FindInternalUse(batch.Query.Deployment) is { } reserved)
+        if (Names.FindInternalUse(batch.Query!.Deployment!) is { } reserved)
             throw new ProgramRejectedException(reserved);
     }
 

@@ -147,55 +147,46 @@ internal sealed class CallAdmission(string name, ClientContext context)
             };
         }
         using var late = new CancellationTokenSource(timeout, context.Time);
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellationToken);
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellationToken);
         try
         {
-            using var turn = await SemaphoreTurn.TakeAsync(backlog.Order, patience.Token).ConfigureAwait(false);
-            return await SubmitInTurnAsync(request, permits, backlog, patience.Token, cancellationToken)
-                .ConfigureAwait(false);
+            using var turn = await SemaphoreTurn.TakeAsync(backlog.Order, deadline.Token).ConfigureAwait(false);
+            NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
+
+            // An unnamed script must not depend on the store.
+            if (request.Program.Node is null)
+                await TryLoadTenantAsync(node, deadline.Token).ConfigureAwait(false);
+            cancellationToken.ThrowIfCancellationRequested();
+            request.Permit = _shared.TryAcquire(permits)
+                ?? await WaitForReserveAsync(backlog, permits, deadline.Token).ConfigureAwait(false);
+            Submit(request, node, node.Tenants[name]);
+            return node;
         }
-        catch (OperationCanceledException) when (patience.IsCancellationRequested)
+        catch (OperationCanceledException) when (deadline.IsCancellationRequested)
         {
             cancellationToken.ThrowIfCancellationRequested();
             throw Overloaded(request.Program);
         }
     }
 
-    /// <param name="patience">Ends only the waits for the store and for permits.</param>
-    private async Task<NodeServices> SubmitInTurnAsync(
-        PendingRequest request,
-        int permits,
-        Backlog backlog,
-        CancellationToken patience,
-        CancellationToken cancellationToken
-    )
+    private async Task TryLoadTenantAsync(NodeServices node, CancellationToken deadline)
     {
-        NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
-        // An unnamed script must not depend on the store.
-        if (request.Program.Node is null)
+        try
+        {
+            await LoadAsync().WaitAsync(deadline).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (deadline.IsCancellationRequested)
         {
             // A call that stayed here beyond its timeout would count as made after the deletions in between. It goes
             // on with the last known limits, as in any outage.
-            try
-            {
-                await LoadTenantAsync(node).WaitAsync(patience).ConfigureAwait(false);
-            }
-            catch (OperationCanceledException) when (patience.IsCancellationRequested)
-            {
-                cancellationToken.ThrowIfCancellationRequested();
-            }
         }
-        request.Permit = _shared.TryAcquire(permits)
-            ?? await WaitForReserveAsync(backlog, permits, patience).ConfigureAwait(false);
-        Submit(request, node, node.Tenants[name]);
-        return node;
-    }
 
-    private async Task LoadTenantAsync(NodeServices node)
-    {
-        if (node.Session is { Store: null, Problem: null })
-            await node.Session.RefreshAsync().ConfigureAwait(false);
-        await node.Tenants.GetAsync(name).ConfigureAwait(false);
+        async Task LoadAsync()
+        {
+            if (node.Session is { Store: null, Problem: null })
+                await node.Session.RefreshAsync().ConfigureAwait(false);
+            await node.Tenants.GetAsync(name).ConfigureAwait(false);
+        }
     }
 
     private void Submit(PendingRequest request, NodeServices node, Tenant tenant)
@@ -217,13 +208,13 @@ internal sealed class CallAdmission(string name, ClientContext context)
         node.Transmitter.Submit(request);
     }
 
-    private async Task<IDisposable> WaitForReserveAsync(Backlog backlog, int permits, CancellationToken patience)
+    private async Task<IDisposable> WaitForReserveAsync(Backlog backlog, int permits, CancellationToken deadline)
     {
         IDisposable? own = null;
         try
         {
-            own = await backlog.Share.AcquireAsync(permits, patience).ConfigureAwait(false);
-            IDisposable reserved = await _reserve.AcquireAsync(permits, patience).ConfigureAwait(false);
+            own = await backlog.Share.AcquireAsync(permits, deadline).ConfigureAwait(false);
+            IDisposable reserved = await _reserve.AcquireAsync(permits, deadline).ConfigureAwait(false);
             return new Leases(reserved, own, Enter(backlog.Program));
         }
         catch (OperationCanceledException)

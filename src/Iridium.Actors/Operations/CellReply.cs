@@ -58,23 +58,20 @@ internal sealed record CellReply(
             ToolCalls =
             [
                 .. from call in recorded?.ToolCalls ?? []
-                select new ToolCall
-                {
-                    Tool = call.Tool,
-                    Arguments = call.Arguments,
-                    Status = StatusOf(call.Outcome),
-                    Result = call.Result,
-                },
+                select CallOf(call.Tool, call.Arguments, StatusOf(call.Outcome), call.Result),
                 .. from call in (NotAwaited ?? []).OfType<Unstarted>()
-                select new ToolCall
-                {
-                    Tool = call.Tool,
-                    Arguments = call.Arguments,
-                    Status = ToolCallStatus.NotAwaited,
-                    Result = "",
-                },
+                select CallOf(call.Tool, call.Arguments, ToolCallStatus.NotAwaited, ""),
             ],
             OmittedToolCalls = recorded?.OmittedToolCalls ?? 0,
+        };
+
+    private static ToolCall CallOf(string tool, string arguments, ToolCallStatus status, string result) =>
+        new()
+        {
+            Tool = tool,
+            Arguments = arguments,
+            Status = status,
+            Result = result,
         };
 
     private static ToolCallStatus StatusOf(ToolOutcome outcome) =>

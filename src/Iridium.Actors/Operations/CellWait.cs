@@ -180,11 +180,8 @@ internal sealed class CellWait(CallId cell, CellOptions options, IridiumClient c
         }
         catch (PythonException failure)
         {
-            reply = new CellReply(
-                await GetOutputAsync(cancellationToken).ConfigureAwait(false),
-                null,
-                ErrorOf(failure)
-            );
+            string output = await GetOutputAsync(cancellationToken).ConfigureAwait(false);
+            reply = new CellReply(output, null, ErrorOf(failure));
         }
         return reply.ToResult(cell, await FindRecordAsync(cancellationToken).ConfigureAwait(false));
     }
@@ -193,11 +190,8 @@ internal sealed class CellWait(CallId cell, CellOptions options, IridiumClient c
     {
         try
         {
-            return
-                await ReadLogAsync(context, _program.Id, KeyOf(cell), cancellationToken).ConfigureAwait(false)
-                    is [var recorded]
-                ? recorded
-                : null;
+            var log = await ReadLogAsync(context, _program.Id, KeyOf(cell), cancellationToken).ConfigureAwait(false);
+            return log is [var recorded] ? recorded : null;
         }
         catch (Exception gone) when (gone is ProgramNotFoundException or ProgramEndedException)
         {

@@ -126,10 +126,10 @@ internal sealed class ContractCheck(ClientContext context, NodeServices node, Ho
         var calls = new IridiumClient(tenant, context).PendingCalls.ListAsync(null, cancellationToken);
         await foreach (PendingCall call in calls.Where(one => Names.IsNotebook(one.Program)).ConfigureAwait(false))
         {
-            if (
-                await context.Tools.FindChangeAsync(call, contract.Tools, cancellationToken).ConfigureAwait(false) is
-                { } change
-            )
+            var change = await context
+                .Tools.FindChangeAsync(call, contract.Tools, cancellationToken)
+                .ConfigureAwait(false);
+            if (change is not null)
                 _approvals.Add((call.Function, change, new ProgramId(tenant, call.Program)));
         }
     }

@@ -172,29 +172,19 @@ internal sealed class Deployer(
         );
     }
 
-    private static void Validate(DeployOptions options)
-    {
-        options.Grants?.Validate(nameof(options));
-        if (options.CanaryPercent is < 1 or > 99)
-            throw new ArgumentException("A canary must be from 1 to 99 percent.", nameof(options));
-        if (options.Note is { } note && (note.Length > DeployOptions.MaxNoteLength || note.Any(char.IsControl)))
-            throw new ArgumentException(
+    private static string? FindMistake(DeployOptions options) =>
+        options switch
+        {
+            { CanaryPercent: < 1 or > 99 } => "A canary must be from 1 to 99 percent.",
+            { Note: { } note } when note.Length > DeployOptions.MaxNoteLength || note.Any(char.IsControl) =>
                 $"A note must be one line of at most {DeployOptions.MaxNoteLength} characters.",
-                nameof(options)
-            );
-        if (options.ExpireAfter is { Ticks: < 0 } or { TotalDays: > 36_500 })
-            throw new ArgumentException(
+            { ExpireAfter: { Ticks: < 0 } or { TotalDays: > 36_500 } } =>
                 "The time after which instances expire must be from 0 to 36,500 days.",
-                nameof(options)
-            );
-        if (options.PlanInstances < 1)
-            throw new ArgumentException("A plan must try at least one instance.", nameof(options));
-        if (options.ReplayCalls is < 0 or > MaxReplayCalls)
-            throw new ArgumentException(
+            { PlanInstances: < 1 } => "A plan must try at least one instance.",
+            { ReplayCalls: < 0 or > MaxReplayCalls } =>
                 $"A plan replays from 0 to {MaxReplayCalls:N0} calls of each instance.",
-                nameof(options)
-            );
-    }
+            _ => null,
+        };
 
     private static void Sign(Template template, DeployOptions options)
     {
@@ -263,7 +253,9 @@ internal sealed class Deployer(
         int rolledBackTo
     )
     {
-        Validate(options);
+        options.Grants?.Validate(nameof(options));
+        if (FindMistake(options) is { } mistake)
+            throw new ArgumentException(mistake, nameof(options));
         if (Names.FindInternalUse(name) is { } reserved)
             throw new DeploymentRejectedException(reserved);
         CallAdmission.Check(await node.Tenants.GetAsync(tenant).ConfigureAwait(false));

@@ -273,12 +273,9 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
     {
         NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
         // The request is not cancelled, because the VM would be left without an owner.
+        var open = new NodeActor.OpenSession(tenant);
         var child = await node
-            .Routes.LocalNode.Ask<ActiveProgram>(
-                new NodeActor.OpenSession(tenant),
-                context.Options.Limits.CallTimeout,
-                CancellationToken.None
-            )
+            .Routes.LocalNode.Ask<ActiveProgram>(open, context.Options.Limits.CallTimeout, CancellationToken.None)
             .ConfigureAwait(false);
         return new InteractiveSession((IActorRef)child.Address, new ProgramHandle(child.Activation.Id, context));
     }
@@ -373,30 +370,24 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
     public static ProgramQuery Validate(ProgramQuery? query)
     {
         query ??= new ProgramQuery();
-        if (query is { Version: not null, Deployment: null })
-            throw new ArgumentException("A filter by version needs a deployment.", nameof(query));
-        if (query is { HasRejectedUpgrade: true, Deployment: null })
-            throw new ArgumentException("A filter by rejected upgrades needs a deployment.", nameof(query));
         if (query.Deployment is not null)
             Names.ValidateDeployment(query.Deployment, nameof(query));
-        if ($"{query.NamePrefix}{query.After}".Any(char.IsControl))
-            throw new ArgumentException("Names do not contain control characters.", nameof(query));
         if (!Enum.IsDefined(query.Order))
             throw new ArgumentOutOfRangeException(nameof(query), "The order is not defined.");
-        if (query is { Order: not ProgramOrder.Name, After: not null } && query.ParseTimePosition() is null)
-            throw new ArgumentException(
+        string? mistake = query switch
+        {
+            { Version: not null, Deployment: null } => "A filter by version needs a deployment.",
+            { HasRejectedUpgrade: true, Deployment: null } => "A filter by rejected upgrades needs a deployment.",
+            _ when $"{query.NamePrefix}{query.After}".Any(char.IsControl) => "Names do not contain control characters.",
+            { Order: not ProgramOrder.Name, After: not null } when query.ParseTimePosition() is null =>
                 "In an order by time, a list continues after a position that an earlier page has given, "
                     + "not after a name.",
-                nameof(query)
-            );
-        if (query.Labels?.Count > ProgramLabels.MaxCount)
-            throw new ArgumentException($"A program has at most {ProgramLabels.MaxCount} labels.", nameof(query));
-        if (query.Labels?.Any(label => !ProgramLabels.IsKey(label.Key) || label.Value is null) == true)
-            throw new ArgumentException(
+            { Labels.Count: > ProgramLabels.MaxCount } => $"A program has at most {ProgramLabels.MaxCount} labels.",
+            { Labels: { } labels } when labels.Any(label => !ProgramLabels.IsKey(label.Key) || label.Value is null) =>
                 "A label has a value, and a name of 1 to 64 of A-Z a-z 0-9 . _ -",
-                nameof(query)
-            );
-        return query;
+            _ => null,
+        };
+        return mistake is null ? query : throw new ArgumentException(mistake, nameof(query));
     }
 
     /// <summary>
@@ -493,12 +484,12 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         }
         if (stored is not null)
             return stored;
+        var pending = new PendingRequest(program, request) { Window = node.Tenants[tenant].Requests.Results };
+        var timeout = request is GetResult { Waits: true }
+            ? Timeout.InfiniteTimeSpan
+            : context.Options.Limits.CallTimeout;
         IResponse response = await node
-            .Transmitter.SendAsync(
-                new PendingRequest(program, request) { Window = node.Tenants[tenant].Requests.Results },
-                request is GetResult { Waits: true } ? Timeout.InfiniteTimeSpan : context.Options.Limits.CallTimeout,
-                cancellationToken
-            )
+            .Transmitter.SendAsync(pending, timeout, cancellationToken)
             .ConfigureAwait(false);
         return response is Failed { Kind: FailureKind.NotFound }
             ? new Failed(FailureKind.CallNotFound, $"There is no such call: the program '{program}' does not exist.")

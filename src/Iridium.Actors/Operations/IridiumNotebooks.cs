@@ -15,17 +15,12 @@ internal sealed class IridiumNotebooks(IridiumClient client, ClientContext conte
     public IAsyncEnumerable<ProgramDescription> ListAsync(
         string? after = null,
         CancellationToken cancellationToken = default
-    ) =>
-        client
-            .ListProgramsAsync(
-                new ProgramQuery
-                {
-                    NamePrefix = Names.NotebookPrefix,
-                    After = after is null ? null : Names.NotebookPrefix + after,
-                },
-                cancellationToken
-            )
-            .Where(notebook => !notebook.HasEnded);
+    )
+    {
+        string? last = after is null ? null : Names.NotebookPrefix + after;
+        var query = new ProgramQuery { NamePrefix = Names.NotebookPrefix, After = last };
+        return client.ListProgramsAsync(query, cancellationToken).Where(notebook => !notebook.HasEnded);
+    }
 
     public async Task<CellResult> WaitAsync(
         CallId cell,

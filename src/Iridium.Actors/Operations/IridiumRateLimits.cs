@@ -38,12 +38,20 @@ internal sealed class IridiumRateLimits(ClientContext context)
         RateLimitRules rules = node.Permits.Catalog.Current;
         return [.. rules.Names.Order(StringComparer.Ordinal).Select(Describe)];
 
+        TenantRateLimit? OwnOf(string name, string tenant) =>
+            rules.Find(name, tenant) is { } own
+                ? new() { PerSecond = own.PerSecond, Concurrency = own.Concurrency }
+                : null;
+
         RateLimitDescription Describe(string name)
         {
             RateLimit limit = rules.Find(name)!;
             LimitState? state = (states as LimitStates)?.Limits.FirstOrDefault(one => one.Name == name);
             var waiting = counts.Where(one => one.Limit == name).ToDictionary(one => one.Tenant, one => one.Calls);
             IEnumerable<string?> own = rules.Rows.Where(row => row.Key.Name == name).Select(row => row.Key.Tenant);
+            IEnumerable<TenantRateLimitDescription> tenants =
+                from tenant in own.OfType<string>().Union(waiting.Keys).Order(StringComparer.Ordinal)
+                select new TenantRateLimitDescription(tenant, OwnOf(name, tenant), waiting.GetValueOrDefault(tenant));
             return new RateLimitDescription(
                 name,
                 limit.PerSecond,
@@ -54,17 +62,7 @@ internal sealed class IridiumRateLimits(ClientContext context)
                 waiting.Values.Sum() + (state?.InLine ?? 0),
                 state?.PausedFor > TimeSpan.Zero ? node.Clock.Now + state.PausedFor : null,
                 keeper?.Profile.Alias,
-                [
-                    .. from tenant in own.OfType<string>().Union(waiting.Keys).Order(StringComparer.Ordinal)
-                    let values = rules.Find(name, tenant)
-                    select new TenantRateLimitDescription(
-                        tenant,
-                        values is null
-                            ? null
-                            : new() { PerSecond = values.PerSecond, Concurrency = values.Concurrency },
-                        waiting.GetValueOrDefault(tenant)
-                    ),
-                ]
+                [.. tenants]
             );
         }
     }

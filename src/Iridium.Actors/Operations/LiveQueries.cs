@@ -33,22 +33,19 @@ internal sealed class LiveQueries(ClientContext context)
             );
         NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
         StoreSession session = node.Session;
-        if (
-            await session.ReadAsync(store => store.FindProgramAsync(id), cancellationToken).ConfigureAwait(false)
-            is not { } record
-        )
+        var record = await session
+            .ReadAsync(store => store.FindProgramAsync(id), cancellationToken)
+            .ConfigureAwait(false);
+        if (record is null)
             return null;
         int run = record.Origin.Kind == ProgramKind.Service ? record.State.Restarts + 1 : 0;
         // A service that has ended may have freed its name, which only its state says.
-        if (
-            run > 0
-            && record.State.Status.IsFinal
-            && await new ProgramHandle(id, context)
-                .EvaluateAsync(new Query("0"), 0, cancellationToken)
-                .ConfigureAwait(false)
-                is Failed { Kind: FailureKind.NotFound }
-        )
-            return null;
+        if (run > 0 && record.State.Status.IsFinal)
+        {
+            Task<IResponse> probe = new ProgramHandle(id, context).EvaluateAsync(new Query("0"), 0, cancellationToken);
+            if (await probe.ConfigureAwait(false) is Failed { Kind: FailureKind.NotFound })
+                return null;
+        }
         Dictionary<long, long> ends = await session
             .ReadAsync(store => store.Catalog.FindJournalEndsAsync([record.Instance]), cancellationToken)
             .ConfigureAwait(false);

@@ -70,11 +70,8 @@ internal sealed class Notebook(ProgramId id, IridiumClient client, ClientContext
     public async Task<IReadOnlyList<Cell>> GetCellsAsync(CancellationToken cancellationToken = default)
     {
         List<Cell> cells = [];
-        foreach (
-            CellRecord cell in await CellWait
-                .ReadLogAsync(context, id, key: null, cancellationToken)
-                .ConfigureAwait(false)
-        )
+        var log = await CellWait.ReadLogAsync(context, id, key: null, cancellationToken).ConfigureAwait(false);
+        foreach (CellRecord cell in log)
         {
             CellResult result = cell.HasReturned
                 ? CellReply.Of(cell).ToResult(CellIdOf(cell.Key), cell)

@@ -21,7 +21,6 @@ internal sealed class PlanBuilder(Candidate candidate, long instances)
     private (long Count, string First) _immovable;
     private long _waitingOnOldCode;
     private long _tried;
-    private long _rejected;
     private bool _hasTriedReplay;
     private long _replayed;
     private long _fixed;
@@ -32,7 +31,7 @@ internal sealed class PlanBuilder(Candidate candidate, long instances)
 
     public long Fuel { get; private set; }
 
-    public long Rejected => _rejected;
+    public long Rejected { get; private set; }
 
     public long FuelOfRejections { get; private set; }
 
@@ -72,7 +71,7 @@ internal sealed class PlanBuilder(Candidate candidate, long instances)
     private void Reject(ProgramId program, string reason, long fuel)
     {
         _tried++;
-        _rejected++;
+        Rejected++;
         FuelOfRejections += fuel;
         if (_rejections.Count < MaxListed)
             _rejections.Add(new UpgradeRejection(program.Name, candidate.Template.Version, reason));
@@ -146,6 +145,9 @@ internal sealed class PlanBuilder(Candidate candidate, long instances)
     {
         Template previous = candidate.Previous?.Template ?? new Template();
         Template next = candidate.Template;
+
+        // The functions take turns, so that one with many differences does not hide the others.
+        var interleaved = _differences.Values.SelectMany(same => same.Index()).OrderBy(one => one.Index);
         return new DeploymentPlan
         {
             Deployment = next.Deployment,
@@ -154,7 +156,7 @@ internal sealed class PlanBuilder(Candidate candidate, long instances)
             Instances = instances,
             Tried = _tried,
             Untried = Unreached + _skipped.Count,
-            Rejected = _rejected,
+            Rejected = Rejected,
             WaitingOnOldCode = _waitingOnOldCode,
             Movable = _waitingOnOldCode - _immovable.Count,
             StartFailure = StartFailure,
@@ -167,14 +169,7 @@ internal sealed class PlanBuilder(Candidate candidate, long instances)
             ChangedCalls = _changed,
             NewFailures = [.. _failures.Values.OrderByDescending(failure => failure.Calls)],
             Fuel = Fuel,
-            Differences =
-            [
-                .. _differences
-                    .Values.SelectMany(same => same.Index())
-                    .OrderBy(one => one.Index)
-                    .Take(MaxListed)
-                    .Select(one => one.Item),
-            ],
+            Differences = [.. interleaved.Take(MaxListed).Select(one => one.Item)],
         };
     }
 
@@ -198,16 +193,9 @@ internal sealed class PlanBuilder(Candidate candidate, long instances)
 
     private IEnumerable<PlanItem> Items()
     {
-        foreach (
-            (PlanItemKind kind, OrderedDictionary<string, Entry> entries) in _entries.Where(one =>
-                one.Key != PlanItemKind.Warning && one.Value.Count > 0
-            )
-        )
-            yield return new PlanItem(
-                kind,
-                string.Join(", ", entries.Values.Take(MaxEntries).Select(Counted))
-                    + (entries.Count > MaxEntries ? Format($", and {entries.Count - MaxEntries:N0} more") : "")
-            );
+        var listed = _entries.Where(one => one.Key != PlanItemKind.Warning && one.Value.Count > 0);
+        foreach ((PlanItemKind kind, OrderedDictionary<string, Entry> entries) in listed)
+            yield return new PlanItem(kind, string.Join(", ", Describe(entries)));
         foreach ((WaitingCode place, long count) in _waiting.OrderByDescending(one => one.Value).Take(MaxEntries))
         {
             string where =
@@ -232,22 +220,22 @@ internal sealed class PlanBuilder(Candidate candidate, long instances)
             yield return new PlanItem(PlanItemKind.OldCode, $"a retry cannot move {_immovable.First}");
     }
 
+    private List<string> Describe(OrderedDictionary<string, Entry> entries)
+    {
+        List<string> texts = [.. entries.Values.Take(MaxEntries).Select(Counted)];
+        return entries.Count > MaxEntries ? [.. texts, Format($"and {entries.Count - MaxEntries:N0} more")] : texts;
+    }
+
     private IEnumerable<PlanItem> Warnings()
     {
-        OrderedDictionary<string, Entry> entries = _entries.GetValueOrDefault(PlanItemKind.Warning) ?? [];
-        List<string> warnings = [.. entries.Values.Take(MaxEntries).Select(Counted)];
-        if (entries.Count > MaxEntries)
-            warnings.Add(Format($"and {entries.Count - MaxEntries:N0} more"));
+        List<string> warnings = Describe(_entries.GetValueOrDefault(PlanItemKind.Warning) ?? []);
         if (candidate.Template.RolledBackTo > 0)
         {
-            warnings.AddRange(
-                candidate
-                    .Previous!.Template.Migrations.Except(candidate.Template.Migrations)
-                    .Select(name =>
-                        $"the rollback goes back past the migration {name}() and does not undo it; the earlier "
+            foreach (string name in candidate.Previous!.Template.Migrations.Except(candidate.Template.Migrations))
+                warnings.Add(
+                    $"the rollback goes back past the migration {name}() and does not undo it; the earlier "
                         + $"code gets the migrated state"
-                    )
-            );
+                );
         }
         if (_hasTriedReplay && _replayed == 0)
             warnings.Add(
@@ -270,9 +258,9 @@ internal sealed class PlanBuilder(Candidate candidate, long instances)
     /// Says so if an entry applies to only some instances, such as a table that some have changed and so keep.
     /// </summary>
     private string Counted(Entry entry) =>
-        entry.Count >= _tried - _rejected
+        entry.Count >= _tried - Rejected
             ? entry.Text
-            : Format($"{entry.Text} (in {entry.Count:N0} of {_tried - _rejected:N0})");
+            : Format($"{entry.Text} (in {entry.Count:N0} of {_tried - Rejected:N0})");
 
     private readonly record struct Entry(string Text, long Count);
 }

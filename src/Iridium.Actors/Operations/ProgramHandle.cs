@@ -162,13 +162,11 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
         return new OutputSubscriber(id, context).FollowAsync(offset, cancellationToken);
     }
 
-    public async Task<ProgramExit> WaitForExitAsync(CancellationToken cancellationToken = default) =>
-        (
-            await SubscribeAsync(long.MaxValue, cancellationToken)
-                .OfType<ProgramExited>()
-                .LastAsync(cancellationToken)
-                .ConfigureAwait(false)
-        ).Exit;
+    public async Task<ProgramExit> WaitForExitAsync(CancellationToken cancellationToken = default)
+    {
+        var exits = SubscribeAsync(long.MaxValue, cancellationToken).OfType<ProgramExited>();
+        return (await exits.LastAsync(cancellationToken).ConfigureAwait(false)).Exit;
+    }
 
     async Task<ProgramStatus> IProgramAdmin.WaitForExitAsync(CancellationToken cancellationToken) =>
         (await WaitForExitAsync(cancellationToken).ConfigureAwait(false)).Status;
@@ -332,12 +330,12 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
             return (await retrier.RetryAsync(record, options, where: null).ConfigureAwait(false))!;
         RetryVerdict.Found failed = await retrier.FindAsync(record, options.Call).ConfigureAwait(false);
         RetryResult result = RetryRules.ResultOf(id, failed.Summary, record.Origin.Version);
-        return options.DryRun
-            ? result
-            : result with
-            {
-                Call = await SendAgainAsync(record, failed, store, cancellationToken).ConfigureAwait(false),
-            };
+        if (options.DryRun)
+            return result;
+        return result with
+        {
+            Call = await SendAgainAsync(record, failed, store, cancellationToken).ConfigureAwait(false),
+        };
     }
 
     public async Task RestoreAsync(RestorePoint point, CancellationToken cancellationToken = default)
@@ -364,10 +362,8 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
                 $"{id} is an unnamed script, which has no stored data. Terminate it instead."
             );
         (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        if (
-            await store.FindProgramAsync(id).WaitAsync(cancellationToken).ConfigureAwait(false) is not { } record
-            || await store.Deletions.DeleteProgramAsync(record.Instance).ConfigureAwait(false) is null
-        )
+        ProgramRecord? record = await store.FindProgramAsync(id).WaitAsync(cancellationToken).ConfigureAwait(false);
+        if (record is null || await store.Deletions.DeleteProgramAsync(record.Instance).ConfigureAwait(false) is null)
             return false;
         await context
             .EvictAsync(id.Tenant, new Evict(id.Name, record.Instance), cancellationToken)

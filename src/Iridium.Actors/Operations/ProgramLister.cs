@@ -66,22 +66,17 @@ internal sealed class ProgramLister(string tenant, ClientContext context, bool r
             if (active.Description.WaitingAt is { } place)
                 lines.Add(new LineCount(place, 1));
         }
-        return new ProgramSummary(
-            [
-                .. statuses
-                    .GroupBy(one => one.Status, (status, parts) => new StatusCount(status, parts.Sum(one => one.Count)))
-                    .Where(one => one.Count > 0)
-                    .OrderBy(one => one.Status),
-            ],
-            [
-                .. lines
-                    .GroupBy(one => one.WaitingAt, (place, parts) => new LineCount(place, parts.Sum(one => one.Count)))
-                    .Where(one => one.Count > 0)
-                    .OrderByDescending(one => one.Count)
-                    .ThenBy(one => one.WaitingAt.Line)
-                    .Take(MaxLines),
-            ]
-        );
+        IEnumerable<StatusCount> byStatus = statuses
+            .GroupBy(one => one.Status, (status, parts) => new StatusCount(status, parts.Sum(one => one.Count)))
+            .Where(one => one.Count > 0)
+            .OrderBy(one => one.Status);
+        IEnumerable<LineCount> byLine = lines
+            .GroupBy(one => one.WaitingAt, (place, parts) => new LineCount(place, parts.Sum(one => one.Count)))
+            .Where(one => one.Count > 0)
+            .OrderByDescending(one => one.Count)
+            .ThenBy(one => one.WaitingAt.Line)
+            .Take(MaxLines);
+        return new ProgramSummary([.. byStatus], [.. byLine]);
     }
 
     public async Task<ProgramDescription[]> DescribeAsync(
@@ -96,16 +91,14 @@ internal sealed class ProgramLister(string tenant, ClientContext context, bool r
                 owners.Contains(peer.Profile.Id) ? context.Options.Node.ListTimeout : BystanderTimeout
             )
             .ConfigureAwait(false);
-        ILookup<ProgramId, ProgramDescription> active = responses
-            .SelectMany(one =>
-                ((one.Response as Descriptions)?.Programs ?? []).Select(program =>
-                    program with
-                    {
-                        Node = one.Node.Profile.Alias,
-                    }
-                )
-            )
-            .ToLookup(one => one.Id);
+        IEnumerable<ProgramDescription> reports =
+            from reply in responses
+            from program in (reply.Response as Descriptions)?.Programs ?? []
+            select program with
+            {
+                Node = reply.Node.Profile.Alias,
+            };
+        ILookup<ProgramId, ProgramDescription> active = reports.ToLookup(one => one.Id);
         HashSet<long?> answered =
         [
             .. responses.Where(one => one.Response is Descriptions).Select(one => one.Node.Profile.Id),
@@ -115,10 +108,10 @@ internal sealed class ProgramLister(string tenant, ClientContext context, bool r
         {
             ProgramRecord record = records[index];
             Peer? owner = record.State.Owner is { } id ? node.Membership.View.Find(id) : null;
-            ProgramDescription stored = Activation.Describe(
-                record,
-                await node.Catalog.GetTemplateAsync(tenant, record.Origin.Template.Hex).ConfigureAwait(false)
-            );
+            var template = await node
+                .Catalog.GetTemplateAsync(tenant, record.Origin.Template.Hex)
+                .ConfigureAwait(false);
+            ProgramDescription stored = Activation.Describe(record, template);
             // An activation that has not claimed the row has committed nothing, and may stall without ever doing so.
             bool isRowDecisive =
                 stored.Status is ProgramStatus.Faulted or ProgramStatus.Suspended

@@ -32,20 +32,12 @@ internal static class CatalogSummary
             ? ranges.Select(range => new Group(null, range.Code, range.Rows.Rows[0]))
             : placed.Rows;
         IEnumerable<Group> hidden = unpublished.Rows.Select(Negate);
-        return (
-            [
-                .. all.Concat(hidden)
-                    .Concat(suspended.Rows.Select(Negate))
-                    .Select(group => new StatusCount(StatusOf(group.Code), group.Count)),
-                .. suspended.Rows.Select(group => new StatusCount(ProgramStatus.Suspended, group.Count)),
-            ],
-            [
-                .. placed
-                    .Rows.Concat(hidden)
-                    .Where(group => group.Place is { Line: > 0 })
-                    .Select(group => new LineCount(group.Place!, group.Count)),
-            ]
-        );
+        IEnumerable<StatusCount> statuses = all.Concat(hidden)
+            .Concat(suspended.Rows.Select(Negate))
+            .Select(group => new StatusCount(StatusOf(group.Code), group.Count))
+            .Concat(suspended.Rows.Select(group => new StatusCount(ProgramStatus.Suspended, group.Count)));
+        IEnumerable<Group> atLines = placed.Rows.Concat(hidden).Where(group => group.Place is { Line: > 0 });
+        return ([.. statuses], [.. atLines.Select(group => new LineCount(group.Place!, group.Count))]);
 
         SqlQuery<long> Count(long code)
         {

@@ -205,18 +205,14 @@ internal sealed class FailureTable(SqlDatabase database)
             """,
             ReadVersion
         );
-        return
-        [
-            .. versions
-                .GroupBy(version => version.Number)
-                .Select(same =>
-                    same.First() with
-                    {
-                        Count = same.Sum(version => version.Count),
-                        Versions = [.. same.SelectMany(version => version.Versions)],
-                    }
-                ),
-        ];
+        return [.. versions.GroupBy(version => version.Number).Select(Merge)];
+
+        static FailureGroup Merge(IEnumerable<FailureGroup> same) =>
+            same.First() with
+            {
+                Count = same.Sum(version => version.Count),
+                Versions = [.. same.SelectMany(version => version.Versions)],
+            };
     }
 
     private static FailureGroup ReadVersion(SqlRow row)

@@ -177,12 +177,9 @@ internal sealed class LeaseTable(SqlDatabase database)
         });
 
     private static OwnerStatus ToOwnerStatus(SqlRow row) =>
-        (IsRevoked: row.Bool("is_revoked"), HasCrashed: row.Bool("has_crashed")) switch
-        {
-            { IsRevoked: false } => OwnerStatus.HasLease,
-            { HasCrashed: false } => OwnerStatus.Revoked,
-            _ => OwnerStatus.Crashed,
-        };
+        !row.Bool("is_revoked") ? OwnerStatus.HasLease
+        : row.Bool("has_crashed") ? OwnerStatus.Crashed
+        : OwnerStatus.Revoked;
 
     private async ValueTask<Reading> LockAsync(SqlTransaction transaction)
     {

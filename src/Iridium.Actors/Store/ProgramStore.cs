@@ -100,13 +100,11 @@ internal sealed class ProgramStore(SqlDatabase database, StoreOptions options, I
     public Task<CommitOutcome> CommitAsync(ProgramCommit commit) =>
         commit.Kind == CommitKind.Create ? CreateAsync(commit) : Writer.CommitAsync(commit);
 
-    public async Task<ProgramRecord?> FindProgramAsync(ProgramId id) =>
-        await database
-            .FindAsync(CatalogTable.ByName(id), row => CatalogTable.Read(row, id.Tenant))
-            .ConfigureAwait(false)
-            is { IsStaged: false } program
-            ? program
-            : null;
+    public async Task<ProgramRecord?> FindProgramAsync(ProgramId id)
+    {
+        var found = database.FindAsync(CatalogTable.ByName(id), row => CatalogTable.Read(row, id.Tenant));
+        return await found.ConfigureAwait(false) is { IsStaged: false } program ? program : null;
+    }
 
     /// <summary>Returns the key that seals links. The first node that needs it makes it.</summary>
     public async Task<byte[]> GetLinkKeyAsync()
