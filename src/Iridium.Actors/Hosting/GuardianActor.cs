@@ -159,34 +159,26 @@ internal sealed class GuardianActor : ReceiveActor
         }
     }
 
-    private static Props SchedulerProps(NodeServices node) =>
-        Props.Create(() =>
-            new SchedulerActor(
-                node.Session,
-                node.Membership,
-                node.Transmitter,
-                node.Watches,
-                node.Events,
-                node.Clock,
-                node.Logger
-            )
+    private static Props SchedulerProps(NodeServices node)
+    {
+        var parts = new SchedulerActor.Parts(
+            node.Session,
+            node.Membership,
+            node.Transmitter,
+            node.Watches,
+            node.Events,
+            node.Clock,
+            node.Logger
         );
+        return Props.Create(() => new SchedulerActor(parts));
+    }
 
     private static Props RateLimitProps(NodeServices node) =>
         Props.Create(() => new RateLimitActor(node.Permits, node.Membership, node.Session, node.Watches, node.Clock));
 
     private static Props JobProps(NodeServices node, ClientContext clients)
     {
-        var steps = new JobSteps(
-            node.Session,
-            node.Tenants,
-            node.Transmitter,
-            node.Watches,
-            node.Clock,
-            node.Options.Limits,
-            node.Logger,
-            (step, job, store) => new BatchStep(job, clients, node, store).RunAsync(step)
-        );
-        return Props.Create(() => new JobActor(steps, node.Session, node.Membership, node.Environment));
+        Func<JobQueue.Step, Task<int?>> runStep = new JobSteps(clients, node).RunAsync;
+        return Props.Create(() => new JobActor(runStep, node.Session, node.Membership, node.Environment));
     }
 }

@@ -5,22 +5,27 @@ using Iridium.Actors.Store;
 namespace Iridium.Actors.Jobs;
 
 /// <summary>
-/// Runs durable jobs. It passes each message to its <see cref="JobMachine"/>, which makes all decisions, and has
-/// <see cref="JobSteps"/> perform the steps.
+/// Runs durable jobs. It passes each message to its <see cref="JobMachine"/>, which makes all decisions, and starts
+/// the steps that the machine asks for.
 /// </summary>
 internal sealed class JobActor : ReceiveActor, IWithTimers, IJobHost
 {
     private static readonly TimeSpan ReadInterval = TimeSpan.FromMilliseconds(500);
 
-    private readonly JobSteps _steps;
+    private readonly Func<JobQueue.Step, Task<int?>> _runStep;
     private readonly StoreSession _session;
     private readonly ClusterMembership _membership;
     private readonly NodeEnvironment _environment;
     private readonly JobMachine _machine;
 
-    public JobActor(JobSteps steps, StoreSession session, ClusterMembership membership, NodeEnvironment environment)
+    public JobActor(
+        Func<JobQueue.Step, Task<int?>> runStep,
+        StoreSession session,
+        ClusterMembership membership,
+        NodeEnvironment environment
+    )
     {
-        _steps = steps;
+        _runStep = runStep;
         _session = session;
         _membership = membership;
         _environment = environment;
@@ -54,11 +59,12 @@ internal sealed class JobActor : ReceiveActor, IWithTimers, IJobHost
     protected override void PreStart() => Timers.StartPeriodicTimer(nameof(ReadJobs), new ReadJobs(), ReadInterval);
 
     void IJobHost.ReadJobs() =>
-        _steps.ListAsync().PipeTo(Self, success: jobs => new JobsRead(jobs), failure: _ => new JobsRead(null));
+        _session
+            .ReadAsync(store => store.Jobs.ListRunningAsync(), CancellationToken.None)
+            .PipeTo(Self, success: jobs => new JobsRead(jobs), failure: _ => new JobsRead(null));
 
     void IJobHost.RunStep(JobQueue.Step step) =>
-        _steps
-            .RunAsync(step)
+        _runStep(step)
             .PipeTo(Self, success: count => new StepEnded(step.Job, count), failure: _ => new StepFailed(step.Job));
 
     void IJobHost.ScheduleSteps(TimeSpan delay) => Timers.StartSingleTimer(nameof(StartSteps), new StartSteps(), delay);

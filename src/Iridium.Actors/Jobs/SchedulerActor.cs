@@ -25,32 +25,12 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers, ISchedulerHost
 
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(250);
 
-    private readonly StoreSession _session;
-    private readonly ClusterMembership _membership;
-    private readonly Transmitter _transmitter;
-    private readonly WatchDelivery _watches;
-    private readonly EventDelivery _events;
-    private readonly ClusterClock _clock;
-    private readonly ILogger _logger;
+    private readonly Parts _parts;
     private readonly SchedulerMachine _machine;
 
-    public SchedulerActor(
-        StoreSession session,
-        ClusterMembership membership,
-        Transmitter transmitter,
-        WatchDelivery watches,
-        EventDelivery events,
-        ClusterClock clock,
-        ILogger logger
-    )
+    public SchedulerActor(Parts parts)
     {
-        _session = session;
-        _membership = membership;
-        _transmitter = transmitter;
-        _watches = watches;
-        _events = events;
-        _clock = clock;
-        _logger = logger;
+        _parts = parts;
         _machine = new SchedulerMachine(this);
         Receive<Tick>(_ => _machine.OnTick());
         Receive<ClusterView>(_ => _machine.OnTick());
@@ -64,6 +44,17 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers, ISchedulerHost
         Receive<Maintained>(_ => _machine.OnMaintained());
         Receive<Swept>(swept => _machine.OnSwept(swept.HasMore));
     }
+
+    /// <summary>What performs the effects.</summary>
+    public sealed record Parts(
+        StoreSession Session,
+        ClusterMembership Membership,
+        Transmitter Transmitter,
+        WatchDelivery Watches,
+        EventDelivery Events,
+        ClusterClock Clock,
+        ILogger Logger
+    );
 
     private sealed record Tick;
 
@@ -85,13 +76,13 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers, ISchedulerHost
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    long ISchedulerHost.Milliseconds => _clock.Environment.Milliseconds;
+    long ISchedulerHost.Milliseconds => _parts.Clock.Environment.Milliseconds;
 
-    ClusterView ISchedulerHost.View => _membership.View;
+    ClusterView ISchedulerHost.View => _parts.Membership.View;
 
-    StoreStatus ISchedulerHost.Store => _session.Status;
+    StoreStatus ISchedulerHost.Store => _parts.Session.Status;
 
-    private DateTimeOffset Horizon => _clock.Now + SchedulerMachine.ReadAhead;
+    private DateTimeOffset Horizon => _parts.Clock.Now + SchedulerMachine.ReadAhead;
 
     protected override void PreStart()
     {
@@ -119,50 +110,54 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers, ISchedulerHost
         ));
 
     void ISchedulerHost.Wake(DueProgram program) =>
-        _transmitter.WakeAsync(program.Id).PipeTo(Self, success: response => new Woken(program, response is Done));
+        _parts
+            .Transmitter.WakeAsync(program.Id)
+            .PipeTo(Self, success: response => new Woken(program, response is Done));
 
     void ISchedulerHost.RetryStalled(DueProgram after) => Run(new Retried(null, false), async store =>
         {
             var page = await store
                 .Catalog.ListDueProgramsAsync(DueProgram.Stalled, after, StalledPage)
                 .ConfigureAwait(false);
-            var responses = await Task.WhenAll(page.Select(one => _transmitter.WakeAsync(one.Id)))
+            var responses = await Task.WhenAll(page.Select(one => _parts.Transmitter.WakeAsync(one.Id)))
                 .ConfigureAwait(false);
             return new Retried(page.Count < StalledPage ? null : page[^1], responses.OfType<Done>().Any());
         });
 
     void ISchedulerHost.Release(NodeRecord node) => Run(new Maintained(), async store =>
         {
-            int programs = await store.Leases.ReleaseAsync(node.Id, _clock.Now, ReleasePage).ConfigureAwait(false);
+            int programs = await store
+                .Leases.ReleaseAsync(node.Id, _parts.Clock.Now, ReleasePage)
+                .ConfigureAwait(false);
             if (node.HasCrashed && programs > 0)
-                _logger.Recovering(programs, node.Alias is "" ? $"{node.Id:x}" : node.Alias);
+                _parts.Logger.Recovering(programs, node.Alias is "" ? $"{node.Id:x}" : node.Alias);
             return new Released(programs);
         });
 
     void ISchedulerHost.DeliverWatches() => Run(new Maintained(), async _ =>
         {
-            await _watches.NudgeAllAsync().ConfigureAwait(false);
-            await _events.NudgeAllAsync().ConfigureAwait(false);
+            await _parts.Watches.NudgeAllAsync().ConfigureAwait(false);
+            await _parts.Events.NudgeAllAsync().ConfigureAwait(false);
             return new Maintained();
         });
 
     void ISchedulerHost.FindWork() => Run(new Maintained(), async store =>
         {
-            if (!await _session.PeekAsync().ConfigureAwait(false))
+            if (!await _parts.Session.PeekAsync().ConfigureAwait(false))
                 return new Maintained();
             var due = await store.Catalog.ListDueProgramsAsync(Horizon, DueProgram.Start, 1).ConfigureAwait(false);
             IReadOnlyList<JobRecord> jobs = await store.Jobs.ListRunningAsync().ConfigureAwait(false);
             IReadOnlyList<string> watches = await store.Watches.ListDueTenantsAsync().ConfigureAwait(false);
             IReadOnlyList<DueLane> events = await store.Events.ListDueLanesAsync().ConfigureAwait(false);
             bool hasDueWork = due.Count + watches.Count + events.Count > 0 || jobs.Any(job => !job.IsDeletion);
-            return new WorkFound(_session.Status.Nodes, hasDueWork);
+            return new WorkFound(_parts.Session.Status.Nodes, hasDueWork);
         });
 
-    void ISchedulerHost.DemandLease() => _session.DemandAsync().PipeTo(Self, success: () => new Maintained());
+    void ISchedulerHost.DemandLease() => _parts.Session.DemandAsync().PipeTo(Self, success: () => new Maintained());
 
     void ISchedulerHost.Sweep() =>
         Run(new Swept(HasMore: false), async store => new Swept(
-            await store.Sweeper.SweepAsync(_clock.Now, _clock.StoreNow).ConfigureAwait(false)
+            await store.Sweeper.SweepAsync(_parts.Clock.Now, _parts.Clock.StoreNow).ConfigureAwait(false)
         ));
 
     /// <summary>Runs an operation on the store, and sends its result to this actor.</summary>
@@ -175,13 +170,13 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers, ISchedulerHost
         {
             try
             {
-                return await operation(await _session.GetAsync().ConfigureAwait(false)).ConfigureAwait(false);
+                return await operation(await _parts.Session.GetAsync().ConfigureAwait(false)).ConfigureAwait(false);
             }
             catch (Exception failure)
             {
                 // The store's session reports outages.
                 if (failure is not (StoreUnavailableException or ObjectDisposedException))
-                    _logger.OperationFailed(failure, "The scheduler's maintenance");
+                    _parts.Logger.OperationFailed(failure, "The scheduler's maintenance");
                 return ifFailed;
             }
         }

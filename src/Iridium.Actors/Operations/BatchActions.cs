@@ -51,7 +51,7 @@ internal sealed class BatchActions(
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>How long a batch keeps trying a program that does not answer.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan GiveUpAfter = TimeSpan.FromMinutes(10);
 
     /// <summary>
     /// A step begins no further retry after this time, so that its outcomes are recorded and a cancellation is noticed.
@@ -59,15 +59,6 @@ internal sealed class BatchActions(
     private static readonly TimeSpan RetryPeriod = TimeSpan.FromSeconds(5);
 
     public static string Shorten(string detail) => Excerpt.Within(detail, MaxDetailLength);
-
-    /// <exception cref="JobException">The filter has used up its budget.</exception>
-    public static void ThrowIfExhausted(BatchSelector selector, JobRecord job)
-    {
-        if (selector.IsExhausted)
-            throw new JobException(
-                $"The filter ran out of fuel or bytes at '{selector.Search!.Last}'. Check that it does not loop."
-            );
-    }
 
     public async Task<BatchDecision[]> DecideAsync(SelectedProgram[] programs, BatchSelector selector)
     {
@@ -88,7 +79,7 @@ internal sealed class BatchActions(
         List<ListedProgram> onCopies = await selector
             .FilterAsync(byChecksItself[false], CancellationToken.None)
             .ConfigureAwait(false);
-        ThrowIfExhausted(selector, job);
+        selector.ThrowIfExhausted();
         HashSet<long> matching = [.. byChecksItself[true].Concat(onCopies).Select(program => program.Record.Instance)];
         bool liftsSuspension =
             batch.Action == JobAction.Resume && onCopies.Exists(one => one.Record.Suspension is not null);
@@ -98,22 +89,15 @@ internal sealed class BatchActions(
                 .ConfigureAwait(false);
         using var retries = new SemaphoreSlim(MaxConcurrentRetries);
         DateTimeOffset lastRetry = node.Clock.Now + RetryPeriod;
-        return await Task.WhenAll(
-                programs.Select(program =>
-                    rows.TryGetValue(program.Instance, out ProgramRecord? row)
-                        ? ActAsync(program, row, matching.Contains(program.Instance))
-                        : Task.FromResult(new BatchDecision(program, JobOutcomeStatus.Skipped, "It was deleted."))
-                )
-            )
-            .ConfigureAwait(false);
+        return await Task.WhenAll(programs.Select(ActAsync)).ConfigureAwait(false);
 
-        Task<BatchDecision> ActAsync(SelectedProgram program, ProgramRecord row, bool matches) =>
-            batch.Action == JobAction.Retry
-                ? RetryInTurnAsync(program, row, matches)
-                : DecideAsync(program, row, matches);
-
-        async Task<BatchDecision> RetryInTurnAsync(SelectedProgram program, ProgramRecord row, bool matches)
+        async Task<BatchDecision> ActAsync(SelectedProgram program)
         {
+            if (!rows.TryGetValue(program.Instance, out ProgramRecord? row))
+                return new BatchDecision(program, JobOutcomeStatus.Skipped, "It was deleted.");
+            bool matches = matching.Contains(program.Instance);
+            if (batch.Action != JobAction.Retry)
+                return await DecideAsync(program, row, matches).ConfigureAwait(false);
             using var turn = await SemaphoreTurn.TakeAsync(retries, default).ConfigureAwait(false);
             try
             {
@@ -257,7 +241,7 @@ internal sealed class BatchActions(
     {
         Coverage.Reach(RareBranch.BatchProgramPostponed);
         // The time alone would also count an outage of the whole cluster.
-        bool givesUp = program.Attempts >= 10 && node.Clock.Now - program.SelectedAt > Patience;
+        bool givesUp = program.Attempts >= 10 && node.Clock.Now - program.SelectedAt > GiveUpAfter;
         return givesUp
             ? Decided(program, JobOutcomeStatus.Failed, $"It did not answer, so the outcome is unknown. {reason}")
             : new BatchDecision(program, Status: null);

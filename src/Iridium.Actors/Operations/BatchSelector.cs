@@ -29,6 +29,15 @@ internal sealed class BatchSelector(string tenant, ClientContext context, BatchD
     /// <summary>Whether the filter has used up its budget, so that some programs were not examined.</summary>
     public bool IsExhausted => Search is { Status: not SearchStatus.Running };
 
+    /// <exception cref="JobException">The filter has used up its budget.</exception>
+    public void ThrowIfExhausted()
+    {
+        if (IsExhausted)
+            throw new JobException(
+                $"The filter ran out of fuel or bytes at '{Search!.Last}'. Check that it does not loop."
+            );
+    }
+
     public Task<long> CountCandidatesAsync(CancellationToken cancellationToken) =>
         _lister.CountAsync(batch.Candidates, cancellationToken);
 
@@ -42,8 +51,7 @@ internal sealed class BatchSelector(string tenant, ClientContext context, BatchD
             .ConfigureAwait(false);
         if (candidates.Count == 0)
             return null;
-        NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
-        IEnumerable<ListedProgram> applicable = candidates.Where(program => batch.AppliesTo(program, node.Clock.Now));
+        IEnumerable<ListedProgram> applicable = candidates.Where(program => batch.AppliesTo(program, context.Now));
         return new Page(await FilterAsync(applicable, cancellationToken).ConfigureAwait(false), candidates);
     }
 

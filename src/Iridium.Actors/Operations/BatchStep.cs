@@ -33,13 +33,7 @@ internal sealed class BatchStep(JobRecord job, ClientContext context, NodeServic
         {
             return await RunAsync(step.MaxPrograms).ConfigureAwait(false);
         }
-        catch (Exception failure)
-            when (IsFinal(failure)
-                || (
-                    step.Failures >= MaxFailures
-                    && failure is not (StoreUnavailableException or NodeUnavailableException)
-                )
-            )
+        catch (Exception failure) when (EndsJob(failure, step.Failures))
         {
             await store
                 .Jobs.EndAsync(job, JobStatus.Failed, failure.Message.Replace('\0', ' '), node.Clock.Now)
@@ -48,8 +42,9 @@ internal sealed class BatchStep(JobRecord job, ClientContext context, NodeServic
         }
     }
 
-    private static bool IsFinal(Exception failure) =>
-        failure is JobException or InvalidScriptException or TenantSuspendedException or QuotaExceededException;
+    private static bool EndsJob(Exception failure, int earlierFailures) =>
+        failure is JobException or InvalidScriptException or TenantSuspendedException or QuotaExceededException
+        || (earlierFailures >= MaxFailures && failure is not (StoreUnavailableException or NodeUnavailableException));
 
     private async Task<int> RunAsync(int maxPrograms)
     {
@@ -95,14 +90,11 @@ internal sealed class BatchStep(JobRecord job, ClientContext context, NodeServic
         BatchSelector.Page? page = await selector
             .ReadAsync(job.After, size, CancellationToken.None)
             .ConfigureAwait(false);
-        BatchActions.ThrowIfExhausted(selector, job);
-        return page is null
-            ? null
-            : new BatchSelection(
-                [.. page.Selected.Select(program => program.Record)],
-                page.Last,
-                page.Candidates.Count - page.Selected.Count
-            );
+        selector.ThrowIfExhausted();
+        if (page is null)
+            return null;
+        int others = page.Candidates.Count - page.Selected.Count;
+        return new BatchSelection([.. page.Selected.Select(program => program.Record)], page.Last, others);
     }
 
     /// <returns>The number of outcomes.</returns>

@@ -1,7 +1,7 @@
 using Iridium.Actors.Protocol;
 using Iridium.Actors.Store;
 
-namespace Iridium.Actors.Jobs;
+namespace Iridium.Actors.Operations;
 
 /// <summary>What a job that upgrades a deployment counts one instance as.</summary>
 internal enum InstanceOutcome

@@ -1,21 +1,15 @@
+using Iridium.Actors.Jobs;
+using Iridium.Actors.Node;
 using Iridium.Actors.Routing;
 using Iridium.Actors.Store;
-using Iridium.Actors.Tenants;
 
-namespace Iridium.Actors.Jobs;
+namespace Iridium.Actors.Operations;
 
 /// <summary>
 /// One step of a job that upgrades a deployment's instances: it upgrades those that the previous step selected, and
 /// selects the next ones. An instance that is on its version is left alone, so the step can be repeated.
 /// </summary>
-internal sealed class UpgradeStep(
-    JobRecord job,
-    ProgramStore store,
-    TenantRegistry tenants,
-    Transmitter transmitter,
-    ClusterClock clock,
-    TimeSpan callTimeout
-)
+internal sealed class UpgradeStep(JobRecord job, NodeServices node, ProgramStore store)
 {
     private const int MaxConcurrentUpgrades = 32;
 
@@ -40,28 +34,17 @@ internal sealed class UpgradeStep(
     {
         if (await Rollout.ReadAsync(store, Tenant, Deployment).ConfigureAwait(false) is not { } rollout)
             return await EndAsync(JobStatus.Cancelled, "The deployment was deleted.").ConfigureAwait(false);
-        if ((await tenants.GetAsync(Tenant).ConfigureAwait(false)).IsSuspended)
+        if ((await node.Tenants.GetAsync(Tenant).ConfigureAwait(false)).IsSuspended)
             return await EndAsync(JobStatus.Failed, "The tenant was suspended. Resume it, and upgrade again.")
                 .ConfigureAwait(false);
         IReadOnlyList<ProgramRecord> selected = await store
             .Jobs.ReadProgramsAsync(Tenant, [.. job.Selected])
             .ConfigureAwait(false);
         var outcomes = new InstanceOutcome[selected.Count];
-        TimeSpan deadline = clock.Environment.Elapsed + callTimeout / 2;
-        await Parallel
-            .ForAsync(
-                0,
-                selected.Count,
-                new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrentUpgrades },
-                async (index, _) =>
-                {
-                    // Instances that do not answer must not keep the step's place for one timeout after another.
-                    bool isLate = clock.Environment.Elapsed > deadline;
-                    if (index < MaxConcurrentUpgrades || !isLate)
-                        outcomes[index] = await UpgradeAsync(selected[index], rollout).ConfigureAwait(false);
-                }
-            )
-            .ConfigureAwait(false);
+        TimeSpan deadline = node.Environment.Elapsed + node.Options.Limits.CallTimeout / 2;
+        var parallel = new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrentUpgrades };
+        await Parallel.ForAsync(0, selected.Count, parallel, (index, _) => TryAsync(index)).ConfigureAwait(false);
+
         int deleted = job.Selected.Length - selected.Count;
         var counts = new JobCounts(
             Succeeded: outcomes.Count(outcome => outcome == InstanceOutcome.Upgraded),
@@ -78,13 +61,21 @@ internal sealed class UpgradeStep(
             postponed.Count > 0
                 ? new JobSelection(postponed, job.After!)
                 : await SelectAsync(rollout, maxPrograms).ConfigureAwait(false);
-        await store.Jobs.RecordStepAsync(job, counts, next, clock.Now).ConfigureAwait(false);
+        await store.Jobs.RecordStepAsync(job, counts, next, node.Clock.Now).ConfigureAwait(false);
         return selected.Count - postponed.Count;
+
+        async ValueTask TryAsync(int index)
+        {
+            // Instances that do not answer must not keep the step's place for one timeout after another.
+            bool isLate = node.Environment.Elapsed > deadline;
+            if (index < MaxConcurrentUpgrades || !isLate)
+                outcomes[index] = await UpgradeAsync(selected[index], rollout).ConfigureAwait(false);
+        }
     }
 
     private async Task<int> EndAsync(JobStatus status, string error)
     {
-        await store.Jobs.EndAsync(job, status, error, clock.Now).ConfigureAwait(false);
+        await store.Jobs.EndAsync(job, status, error, node.Clock.Now).ConfigureAwait(false);
         return 0;
     }
 
@@ -116,7 +107,10 @@ internal sealed class UpgradeStep(
         if (UpgradePolicy.Examine(program, target) is { } known)
             return known;
         var request = new PendingRequest(program.Id, new Upgrade());
-        if (await transmitter.TrySendAsync(request, callTimeout).ConfigureAwait(false) is not { } response)
+        var response = await node
+            .Transmitter.TrySendAsync(request, node.Options.Limits.CallTimeout)
+            .ConfigureAwait(false);
+        if (response is null)
             return UpgradePolicy.NotUpgraded(program);
         return UpgradePolicy.OutcomeOf(response, program, target)
             ?? throw new StoreUnavailableException(((Failed)response).Message);

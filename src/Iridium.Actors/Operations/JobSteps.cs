@@ -1,0 +1,45 @@
+using Iridium.Actors.Diagnostics;
+using Iridium.Actors.Jobs;
+using Iridium.Actors.Node;
+using Iridium.Actors.Store;
+
+namespace Iridium.Actors.Operations;
+
+/// <summary>Performs the steps of jobs of every kind. It is thread-safe.</summary>
+internal sealed class JobSteps(ClientContext context, NodeServices node)
+{
+    /// <returns>The number of programs that it acted on; null if the job had ended.</returns>
+    public async Task<int?> RunAsync(JobQueue.Step step)
+    {
+        try
+        {
+            ProgramStore store = await node.Session.GetAsync().ConfigureAwait(false);
+            JobRecord? job = await store.Jobs.FindAsync(step.Job).ConfigureAwait(false);
+            return job?.Description.Status == JobStatus.Running
+                ? await RunAsync(step, job, store).ConfigureAwait(false)
+                : null;
+        }
+        catch (Exception failure) when (step.Failures == 0 && !IsOutage(failure))
+        {
+            node.Logger.OperationFailed(failure, $"A step of job {JobRecord.FormatId(step.Job)}");
+            throw;
+        }
+    }
+
+    /// <summary>The store's session and the cluster's membership report outages.</summary>
+    private bool IsOutage(Exception failure) =>
+        node.Session.IsClosed
+        || failure is NodeUnavailableException
+        || failure is StoreUnavailableException or { InnerException: StoreUnavailableException };
+
+    private async Task<int> RunAsync(JobQueue.Step step, JobRecord job, ProgramStore store)
+    {
+        if (job.IsBatch)
+            return await new BatchStep(job, context, node, store).RunAsync(step).ConfigureAwait(false);
+        if (!job.IsDeletion)
+            return await new UpgradeStep(job, node, store).RunAsync(step).ConfigureAwait(false);
+        int deleted = await store.DeletionJobs.StepAsync(job, step.MaxPrograms, node.Clock.Now).ConfigureAwait(false);
+        node.Watches.Nudge(job.Description.Tenant);
+        return deleted;
+    }
+}
