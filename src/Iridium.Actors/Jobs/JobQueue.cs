@@ -38,13 +38,7 @@ internal sealed class JobQueue
 
     /// <param name="MaxPrograms">The most programs that the step may act on.</param>
     /// <param name="Failures">How many steps of the job have failed in a row.</param>
-    public readonly record struct Step(long Job, int MaxPrograms, int Failures)
-    {
-        /// <summary>
-        /// Whether a job that can fail gives up if this step fails for another reason than an outage.
-        /// </summary>
-        public bool IsLastAttempt => Failures >= 4;
-    }
+    public readonly record struct Step(long Job, int MaxPrograms, int Failures);
 
     private sealed class Share
     {

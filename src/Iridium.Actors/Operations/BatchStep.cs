@@ -3,7 +3,6 @@ using Iridium.Actors.Node;
 using Iridium.Actors.Protocol;
 using Iridium.Actors.Store;
 using Iridium.Actors.Tenants;
-using Iridium.Palladium;
 
 namespace Iridium.Actors.Operations;
 
@@ -16,37 +15,13 @@ internal sealed class BatchStep(JobRecord job, ClientContext context, NodeServic
     /// <summary>Reading fewer programs at once is not worth the round trips.</summary>
     private const int MinPage = 32;
 
-    /// <summary>
-    /// A batch gives up after about a minute of failed steps, unless the latest failure is an outage.
-    /// </summary>
-    private const int MaxFailures = 20;
-
     /// <summary>The pause after a step in which no program has had an outcome.</summary>
     private static readonly TimeSpan Backoff = TimeSpan.FromMilliseconds(250);
 
     private string Tenant => job.Description.Tenant;
 
     /// <returns>The number of programs that it acted on.</returns>
-    public async Task<int> RunAsync(JobQueue.Step step)
-    {
-        try
-        {
-            return await RunAsync(step.MaxPrograms).ConfigureAwait(false);
-        }
-        catch (Exception failure) when (EndsJob(failure, step.Failures))
-        {
-            await store
-                .Jobs.EndAsync(job, JobStatus.Failed, failure.Message.Replace('\0', ' '), node.Clock.Now)
-                .ConfigureAwait(false);
-            return 0;
-        }
-    }
-
-    private static bool EndsJob(Exception failure, int earlierFailures) =>
-        failure is JobException or InvalidScriptException or TenantSuspendedException or QuotaExceededException
-        || (earlierFailures >= MaxFailures && failure is not (StoreUnavailableException or NodeUnavailableException));
-
-    private async Task<int> RunAsync(int maxPrograms)
+    public async Task<int> RunAsync(int maxPrograms)
     {
         if (await store.Batches.ReadDefinitionAsync(job).ConfigureAwait(false) is not { } stored)
             return 0;

@@ -2,12 +2,21 @@ using Iridium.Actors.Diagnostics;
 using Iridium.Actors.Jobs;
 using Iridium.Actors.Node;
 using Iridium.Actors.Store;
+using Iridium.Palladium;
 
 namespace Iridium.Actors.Operations;
 
 /// <summary>Performs the steps of jobs of every kind. It is thread-safe.</summary>
 internal sealed class JobSteps(ClientContext context, NodeServices node)
 {
+    /// <summary>
+    /// A batch gives up after about a minute of failed steps, unless the latest failure is an outage.
+    /// </summary>
+    private const int MaxBatchFailures = 20;
+
+    /// <summary>An upgrade gives up after a few seconds. Starting it again loses nothing.</summary>
+    private const int MaxUpgradeFailures = 4;
+
     /// <returns>The number of programs that it acted on; null if the job had ended.</returns>
     public async Task<int?> RunAsync(JobQueue.Step step)
     {
@@ -32,12 +41,30 @@ internal sealed class JobSteps(ClientContext context, NodeServices node)
         || failure is NodeUnavailableException
         || failure is StoreUnavailableException or { InnerException: StoreUnavailableException };
 
+    private static bool EndsJob(JobRecord job, Exception failure, int earlierFailures) =>
+        failure switch
+        {
+            StoreUnavailableException => false,
+            _ when !job.IsBatch => earlierFailures >= MaxUpgradeFailures,
+            JobException or InvalidScriptException or TenantSuspendedException or QuotaExceededException => true,
+            _ => earlierFailures >= MaxBatchFailures && failure is not NodeUnavailableException,
+        };
+
     private async Task<int> RunAsync(JobQueue.Step step, JobRecord job, ProgramStore store)
     {
-        if (job.IsBatch)
-            return await new BatchStep(job, context, node, store).RunAsync(step).ConfigureAwait(false);
-        if (!job.IsDeletion)
-            return await new UpgradeStep(job, node, store).RunAsync(step).ConfigureAwait(false);
+        try
+        {
+            if (job.IsBatch)
+                return await new BatchStep(job, context, node, store).RunAsync(step.MaxPrograms).ConfigureAwait(false);
+            if (!job.IsDeletion)
+                return await new UpgradeStep(job, node, store).RunAsync(step.MaxPrograms).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (EndsJob(job, failure, step.Failures))
+        {
+            string error = failure.Message.Replace('\0', ' ');
+            await store.Jobs.EndAsync(job, JobStatus.Failed, error, node.Clock.Now).ConfigureAwait(false);
+            return 0;
+        }
         int deleted = await store.DeletionJobs.StepAsync(job, step.MaxPrograms, node.Clock.Now).ConfigureAwait(false);
         node.Watches.Nudge(job.Description.Tenant);
         return deleted;

@@ -3,16 +3,6 @@ using Iridium.Actors.Store;
 
 namespace Iridium.Actors.Operations;
 
-/// <summary>What a job that upgrades a deployment counts one instance as.</summary>
-internal enum InstanceOutcome
-{
-    /// <summary>The step has run out of time, and leaves the instance to the next.</summary>
-    Postponed,
-    Upgraded,
-    Rejected,
-    Skipped,
-}
-
 /// <summary>Decides which instances an <see cref="UpgradeStep"/> acts on, and how it counts them.</summary>
 internal static class UpgradePolicy
 {
@@ -37,27 +27,27 @@ internal static class UpgradePolicy
     }
 
     /// <returns>Null if the instance must be asked to upgrade.</returns>
-    public static InstanceOutcome? Examine(ProgramRecord program, int target)
+    public static JobOutcomeStatus? Examine(ProgramRecord program, int target)
     {
         if (program.Origin.Version >= target)
-            return InstanceOutcome.Upgraded;
+            return JobOutcomeStatus.Succeeded;
         bool wasRestored = program.State.HeldVersion >= target && program.State.Rejection is null;
         bool cannotRun = program.Suspension is not null || program.State.Status == ProgramStatus.Faulted;
         return wasRestored || cannotRun ? NotUpgraded(program) : null;
     }
 
     /// <summary>A stalled instance needs its upgrade in order to run, so leaving it behind is a failure.</summary>
-    public static InstanceOutcome NotUpgraded(ProgramRecord program) =>
-        program.State.Status == ProgramStatus.Stalled ? InstanceOutcome.Rejected : InstanceOutcome.Skipped;
+    public static JobOutcomeStatus NotUpgraded(ProgramRecord program) =>
+        program.State.Status == ProgramStatus.Stalled ? JobOutcomeStatus.Failed : JobOutcomeStatus.Skipped;
 
     /// <returns>Null if the failure is the node's and not the instance's, so that the step is repeated.</returns>
-    public static InstanceOutcome? OutcomeOf(IResponse response, ProgramRecord program, int target) =>
+    public static JobOutcomeStatus? OutcomeOf(IResponse response, ProgramRecord program, int target) =>
         response switch
         {
-            Descriptions { Programs: [var after] } when after.Version >= target => InstanceOutcome.Upgraded,
-            Descriptions { Programs: [var after] } when after.Rejection?.Version >= target => InstanceOutcome.Rejected,
+            Descriptions { Programs: [var after] } when after.Version >= target => JobOutcomeStatus.Succeeded,
+            Descriptions { Programs: [var after] } when after.Rejection?.Version >= target => JobOutcomeStatus.Failed,
             Failed { Kind: FailureKind.StoreUnavailable or FailureKind.NodeUnavailable } => null,
-            Failed { Kind: FailureKind.Rejected } => InstanceOutcome.Rejected,
+            Failed { Kind: FailureKind.Rejected } => JobOutcomeStatus.Failed,
             _ => NotUpgraded(program),
         };
 }

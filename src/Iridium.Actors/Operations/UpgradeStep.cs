@@ -1,4 +1,3 @@
-using Iridium.Actors.Jobs;
 using Iridium.Actors.Node;
 using Iridium.Actors.Routing;
 using Iridium.Actors.Store;
@@ -18,19 +17,7 @@ internal sealed class UpgradeStep(JobRecord job, NodeServices node, ProgramStore
     private string Deployment => job.Description.Deployment!;
 
     /// <returns>The number of instances that it acted on.</returns>
-    public async Task<int> RunAsync(JobQueue.Step step)
-    {
-        try
-        {
-            return await RunAsync(step.MaxPrograms).ConfigureAwait(false);
-        }
-        catch (Exception failure) when (step.IsLastAttempt && failure is not StoreUnavailableException)
-        {
-            return await EndAsync(JobStatus.Failed, failure.Message).ConfigureAwait(false);
-        }
-    }
-
-    private async Task<int> RunAsync(int maxPrograms)
+    public async Task<int> RunAsync(int maxPrograms)
     {
         if (await Rollout.ReadAsync(store, Tenant, Deployment).ConfigureAwait(false) is not { } rollout)
             return await EndAsync(JobStatus.Cancelled, "The deployment was deleted.").ConfigureAwait(false);
@@ -40,23 +27,16 @@ internal sealed class UpgradeStep(JobRecord job, NodeServices node, ProgramStore
         IReadOnlyList<ProgramRecord> selected = await store
             .Jobs.ReadProgramsAsync(Tenant, [.. job.Selected])
             .ConfigureAwait(false);
-        var outcomes = new InstanceOutcome[selected.Count];
+
+        // An instance for which the step has no time keeps null, and is left to the next step.
+        var outcomes = new JobOutcomeStatus?[selected.Count];
         TimeSpan deadline = node.Environment.Elapsed + node.Options.Limits.CallTimeout / 2;
         var parallel = new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrentUpgrades };
         await Parallel.ForAsync(0, selected.Count, parallel, (index, _) => TryAsync(index)).ConfigureAwait(false);
 
         int deleted = job.Selected.Length - selected.Count;
-        var counts = new JobCounts(
-            Succeeded: outcomes.Count(outcome => outcome == InstanceOutcome.Upgraded),
-            Failed: outcomes.Count(outcome => outcome == InstanceOutcome.Rejected),
-            Skipped: outcomes.Count(outcome => outcome == InstanceOutcome.Skipped) + deleted
-        );
-        List<long> postponed =
-        [
-            .. selected
-                .Where((_, index) => outcomes[index] == InstanceOutcome.Postponed)
-                .Select(program => program.Instance),
-        ];
+        var counts = JobCounts.Of([.. outcomes, .. Enumerable.Repeat(JobOutcomeStatus.Skipped, deleted)]);
+        List<long> postponed = [.. selected.Where((_, index) => outcomes[index] is null).Select(one => one.Instance)];
         JobSelection? next =
             postponed.Count > 0
                 ? new JobSelection(postponed, job.After!)
@@ -101,7 +81,7 @@ internal sealed class UpgradeStep(JobRecord job, NodeServices node, ProgramStore
         return UpgradePolicy.Select(read, rollout, pageSize, limit);
     }
 
-    private async Task<InstanceOutcome> UpgradeAsync(ProgramRecord program, Rollout rollout)
+    private async Task<JobOutcomeStatus> UpgradeAsync(ProgramRecord program, Rollout rollout)
     {
         int target = rollout.For(program.Id).Version;
         if (UpgradePolicy.Examine(program, target) is { } known)

@@ -128,12 +128,7 @@ internal sealed class BatchTable(SqlDatabase database)
             List<BatchDecision> outcomes = await PerformAsync(transaction, job, decisions);
             foreach (BatchDecision decision in decisions)
                 Write(transaction, job, decision, hasOutcome: outcomes.Contains(decision));
-            var counts = new JobCounts(
-                outcomes.Count(outcome => outcome.Status == JobOutcomeStatus.Succeeded),
-                outcomes.Count(outcome => outcome.Status == JobOutcomeStatus.Failed),
-                outcomes.Count(outcome => outcome.Status == JobOutcomeStatus.Skipped)
-            );
-            JobTable.Count(transaction, job, counts);
+            JobTable.Count(transaction, job, JobCounts.Of([.. outcomes.Select(outcome => outcome.Status)]));
             if (next is not null)
                 Select(transaction, job, next, now);
             return outcomes;

@@ -72,7 +72,15 @@ internal sealed record JobRecord(long Id, JobDescription Description)
 }
 
 /// <summary>How many programs had each outcome.</summary>
-internal readonly record struct JobCounts(long Succeeded = 0, long Failed = 0, long Skipped = 0);
+internal readonly record struct JobCounts(long Succeeded = 0, long Failed = 0, long Skipped = 0)
+{
+    public static JobCounts Of(JobOutcomeStatus?[] outcomes) =>
+        new(
+            outcomes.Count(outcome => outcome == JobOutcomeStatus.Succeeded),
+            outcomes.Count(outcome => outcome == JobOutcomeStatus.Failed),
+            outcomes.Count(outcome => outcome == JobOutcomeStatus.Skipped)
+        );
+}
 
 /// <summary>The programs for a job's next step.</summary>
 /// <param name="After">The name up to which the catalog has been read.</param>
