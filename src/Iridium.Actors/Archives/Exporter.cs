@@ -289,10 +289,10 @@ internal sealed class Exporter(
                 throw Damaged(program, "Its output is corrupt");
             var output = new ArchivedOutput
             {
-                Offset = chunk.Start,
-                At = ArchiveFormat.TimeOf(chunk.Timestamp),
+                Offset = chunk.StartOffset,
+                At = ArchiveFormat.TimeOf(chunk.WrittenAt),
                 IsError = chunk.IsError,
-                Text = chunk.Text.ToByteString(),
+                Text = chunk.Data.ToByteString(),
             };
             await WriteAsync(new() { Output = output }).ConfigureAwait(false);
         }
@@ -336,12 +336,11 @@ internal sealed class Exporter(
         int start = await WriteCodeOfHistoryAsync(rows.Program, history).ConfigureAwait(false);
         foreach ((PackedEntry row, bool isSnapshot) in history.Skip(start))
         {
-            ReadOnlyMemory<byte> data = row.Unpack().Data;
             var archived = new ArchivedEvent
             {
                 Sequence = row.SequenceNr,
                 At = ArchiveFormat.TimeOf(row.Timestamp),
-                Data = UnsafeByteOperations.UnsafeWrap(data),
+                Data = UnsafeByteOperations.UnsafeWrap(row.Unpack().Data),
             };
             if (row.PinnedAfter is { } pin)
                 archived.PinnedAfter = pin;

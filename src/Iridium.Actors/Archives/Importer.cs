@@ -291,7 +291,7 @@ internal sealed class Importer(ProgramStore store, string tenant, TenantLimits q
         var chunk = new OutputChunk(output.Offset, ArchiveFormat.ToTime(output.At), text, output.IsError);
         long instance = _program!.Record.Instance;
         var row = OutputRow.Of(instance, chunk);
-        int bytes = StoredBytes.Of(row.Text.Length);
+        int bytes = StoredBytes.Of(row.Data.Length);
         _batch.AddData(_program, bytes, write => OutputTable.Insert(write, instance, row), canExpire: true);
     }
 

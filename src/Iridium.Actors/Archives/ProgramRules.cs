@@ -17,7 +17,7 @@ internal sealed class ProgramRules
     private readonly ArchiveRules _archive;
     private long _sequence;
     private bool _isAtSnapshot;
-    private long? _outputEnd;
+    private long _outputEnd;
     private ByteString _resultKey = ByteString.Empty;
     private string _watchKey = "";
 
@@ -29,15 +29,9 @@ internal sealed class ProgramRules
         Require(program.Sender != 0, "has no id");
         Require(program.CalculateSize() <= MaxTextBytes, "has too long a description");
         var status = (ProgramStatus)program.Status;
-        Require(
-            status
-                is StoredStatus.Passivated
-                    or ProgramStatus.Faulted
-                    or ({ IsFinal: true } and not ProgramStatus.Lost),
-            "has an invalid status"
-        );
-        bool hasEnded = status.IsFinal;
-        Require(hasEnded || !program.HasDetail, "has a reason for an end that it has not reached");
+        bool isAtRest = status is StoredStatus.Passivated or ProgramStatus.Faulted;
+        Require(isAtRest || (status.IsFinal && status != ProgramStatus.Lost), "has an invalid status");
+        Require(status.IsFinal || !program.HasDetail, "has a reason for an end that it has not reached");
         Require(ProgramLabels.Parse(program.Labels) is not null, "has invalid labels");
         long[] counters =
         [
@@ -53,9 +47,8 @@ internal sealed class ProgramRules
             program.PreviousDeletion,
         ];
         Require(Array.TrueForAll(counters, count => count is >= 0 and <= MaxCounter), "has a count out of range");
-        foreach (
-            long time in (long[])[program.CreatedAt, program.WakeAt, program.EndedAt, program.LastFailure?.At ?? 0]
-        )
+        long[] times = [program.CreatedAt, program.WakeAt, program.EndedAt, program.LastFailure?.At ?? 0];
+        foreach (long time in times)
             ArchiveRules.RequireTime(time);
         Require(program.HasValidTasks, "has an invalid description of its tasks");
         Require(program.StartedHostCalls.Keys.All(PendingCallId.IsValid), "has a host call with an invalid id");
@@ -118,7 +111,7 @@ internal sealed class ProgramRules
     {
         ArchiveRules.RequireTime(output.At);
         int length = ColumnCodec.DecodeText(output.Text.ToArrayWithoutCopy()).Length;
-        bool isInOrder = output.Offset >= (_outputEnd ?? 0) && output.Offset <= _program.OutputEnd - length;
+        bool isInOrder = output.Offset >= _outputEnd && output.Offset <= _program.OutputEnd - length;
         Require(length > 0 && isInOrder, "has output that is out of order");
         _outputEnd = output.Offset + length;
     }

@@ -25,7 +25,6 @@ internal sealed class InteractiveSession(IActorRef vm, ProgramHandle program) : 
         CancellationToken cancellationToken = default
     )
     {
-        ArgumentNullException.ThrowIfNull(source);
         var find = new PromptRequest.FindUnknownNames(source);
         return ((PromptNames)await AskAsync(find, cancellationToken).ConfigureAwait(false)).Names;
     }
@@ -42,7 +41,6 @@ internal sealed class InteractiveSession(IActorRef vm, ProgramHandle program) : 
         CancellationToken cancellationToken = default
     )
     {
-        ArgumentNullException.ThrowIfNull(source);
         var evaluate = new PromptRequest.Evaluate(source, [.. programs ?? []]);
         return OutcomeOf(await AskAsync(evaluate, cancellationToken).ConfigureAwait(false));
     }
@@ -86,7 +84,6 @@ internal sealed class InteractiveSession(IActorRef vm, ProgramHandle program) : 
     /// <param name="typed">The partial name.</param>
     public async Task<ImmutableArray<string>> CompleteAsync(string typed, CancellationToken cancellationToken = default)
     {
-        ArgumentNullException.ThrowIfNull(typed);
         var complete = new PromptRequest.Complete(typed);
         return ((PromptNames)await AskAsync(complete, cancellationToken).ConfigureAwait(false)).Names;
     }

@@ -130,21 +130,17 @@ internal sealed class OutputSubscriber(ProgramId id, ClientContext context)
             : new ProgramExit(ProgramStatus.Terminated, 0, last?.Fuel ?? 0, run);
     }
 
-    private static async IAsyncEnumerable<OutputChunk> OutputOf(
+    private static IAsyncEnumerable<OutputChunk> OutputOf(
         NodeServices node,
         Updates updates,
         long offset,
-        [EnumeratorCancellation] CancellationToken cancellationToken
+        CancellationToken cancellationToken
     )
     {
-        if (updates.StoredAs != 0 && offset < updates.Start)
-        {
-            var older = ReadStoredAsync(node, updates.StoredAs, offset, updates.Start, cancellationToken);
-            await foreach (OutputChunk chunk in older.ConfigureAwait(false))
-                yield return chunk;
-        }
-        foreach (OutputChunk chunk in updates.Output)
-            yield return Clip(chunk, offset, long.MaxValue);
+        var recent = updates.Output.Select(chunk => Clip(chunk, offset, long.MaxValue)).ToAsyncEnumerable();
+        return updates.StoredAs != 0 && offset < updates.Start
+            ? ReadStoredAsync(node, updates.StoredAs, offset, updates.Start, cancellationToken).Concat(recent)
+            : recent;
     }
 
     private static async IAsyncEnumerable<OutputChunk> ReadStoredAsync(
@@ -185,12 +181,7 @@ internal sealed class OutputSubscriber(ProgramId id, ClientContext context)
     {
         from = Math.Max(from, chunk.Offset);
         to = Math.Min(to, chunk.End);
-        return from == chunk.Offset && to == chunk.End
-            ? chunk
-            : chunk with
-            {
-                Offset = from,
-                Text = chunk.Text[(int)(from - chunk.Offset)..(int)(to - chunk.Offset)],
-            };
+        string text = chunk.Text[(int)(from - chunk.Offset)..(int)(to - chunk.Offset)];
+        return chunk with { Offset = from, Text = text };
     }
 }

@@ -32,6 +32,8 @@ internal sealed class BlobTable(SqlDatabase database)
     /// <summary>Far longer than the two transactions of a deploy may take.</summary>
     private static readonly TimeSpan LastHold = TimeSpan.FromMinutes(10);
 
+    private sealed record EndedHold(string Hash, long Tenant);
+
     /// <summary>
     /// Stores a blob if it is new, and protects it from the sweep for a day or until its owner is deleted.
     /// </summary>
@@ -262,12 +264,8 @@ internal sealed class BlobTable(SqlDatabase database)
 
     private async Task<bool> SweepAsync(DateTimeOffset cutoff, SqlText selection)
     {
-        IReadOnlyList<(string Hash, long Tenant)> holds = await database
-            .QueryAsync(
-                $"SELECT hash, tenant FROM iridium_blob_hold WHERE held_at <= {cutoff} {selection} LIMIT {PageSize}",
-                row => (row.Text("hash"), row.Long("tenant"))
-            )
-            .ConfigureAwait(false);
+        SqlText ended = $"FROM iridium_blob_hold WHERE held_at <= {cutoff} {selection} LIMIT {PageSize}";
+        var holds = await database.QueryAsync<EndedHold>($"SELECT hash, tenant {ended}").ConfigureAwait(false);
         return holds.Count > 0 && await database.DeleteAsync(Remove).ConfigureAwait(false);
 
         ValueTask<bool> Remove(SqlTransaction transaction)
@@ -276,12 +274,9 @@ internal sealed class BlobTable(SqlDatabase database)
             foreach ((string hash, long tenant) in holds.Distinct())
             {
                 SqlText ofTenant = $"AND tenant = {tenant}";
-                transaction.Add(
-                    $"DELETE FROM iridium_blob_hold WHERE hash = {hash} {ofTenant} AND held_at <= {cutoff}"
-                );
-                transaction.Add(
-                    $"DELETE FROM iridium_blob_use WHERE hash = {hash} {ofTenant} AND {IsUnused(hash, ofTenant)}"
-                );
+                SqlText isOwn = $"hash = {hash} {ofTenant}";
+                transaction.Add($"DELETE FROM iridium_blob_hold WHERE {isOwn} AND held_at <= {cutoff}");
+                transaction.Add($"DELETE FROM iridium_blob_use WHERE {isOwn} AND {IsUnused(hash, ofTenant)}");
                 transaction.Add($"DELETE FROM iridium_blob WHERE hash = {hash} AND {IsUnused(hash, SqlText.Empty)}");
                 BlobPieces.Sweep(transaction, hash, tenant);
             }

@@ -25,14 +25,8 @@ internal sealed class NameLookups(SqlDatabase database)
     private static async Task<NameLookup[]> ReadAsync(SqlDatabase database, ProgramId[] ids)
     {
         var queries = await database
-            .ReadAsync(
-                transaction =>
-                    ValueTask.FromResult(
-                        Array.ConvertAll(ids, id =>
-                            (Programs: CatalogTable.Find(transaction, id), Deletions: DeletionLog.Find(transaction, id))
-                        )
-                    ),
-                subject: ids
+            .ReadEachAsync(nameof(FindAsync), ids, (read, id) =>
+                (Programs: CatalogTable.Find(read, id), Deletions: DeletionLog.Find(read, id))
             )
             .ConfigureAwait(false);
         database.LatestDeletion.Raise(queries.Max(one => one.Deletions.Rows[0].Latest));

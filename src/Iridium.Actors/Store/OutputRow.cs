@@ -4,12 +4,12 @@ namespace Iridium.Actors.Store;
 
 /// <summary>A chunk of output as it is stored. Its checksum covers its program and its place.</summary>
 internal sealed record OutputRow(
-    long Start,
-    long End,
-    DateTimeOffset Timestamp,
+    long StartOffset,
+    long EndOffset,
+    DateTimeOffset WrittenAt,
     bool IsError,
     long Checksum,
-    byte[] Text
+    byte[] Data
 )
 {
     public static readonly SqlText Columns = $"start_offset, end_offset, written_at, is_error, checksum, data";
@@ -21,16 +21,6 @@ internal sealed record OutputRow(
         return new OutputRow(chunk.Offset, chunk.End, chunk.Timestamp, chunk.IsError, checksum, text);
     }
 
-    public static OutputRow Read(SqlRow row) =>
-        new(
-            row.Long("start_offset"),
-            row.Long("end_offset"),
-            row.Time("written_at"),
-            row.Bool("is_error"),
-            row.Long("checksum"),
-            row.Bytes("data")
-        );
-
     public bool IsIntact(long instance) =>
-        Checksum == PackedEntry.ComputeChecksum(instance, Start, Timestamp, End, Text);
+        Checksum == PackedEntry.ComputeChecksum(instance, StartOffset, WrittenAt, EndOffset, Data);
 }

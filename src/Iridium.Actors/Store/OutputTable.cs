@@ -19,7 +19,7 @@ internal sealed class OutputTable(SqlDatabase database)
         foreach (OutputChunk chunk in chunks.Where(chunk => chunk.Text.Length > 0))
         {
             var row = OutputRow.Of(instance, chunk);
-            bytes += StoredBytes.Of(row.Text.Length);
+            bytes += StoredBytes.Of(row.Data.Length);
             Insert(transaction, instance, row);
         }
         long end = chunks[^1].End;
@@ -38,8 +38,8 @@ internal sealed class OutputTable(SqlDatabase database)
         transaction.Add(
             $"""
             INSERT INTO iridium_output (instance, {OutputRow.Columns})
-            VALUES ({instance}, {row.Start}, {row.End}, {row.Timestamp}, {row.IsError}, {row.Checksum}, {row.Text})
-            ON CONFLICT DO NOTHING
+            VALUES ({instance}, {row.StartOffset}, {row.EndOffset}, {row.WrittenAt}, {row.IsError}, {row.Checksum},
+                {row.Data}) ON CONFLICT DO NOTHING
             """
         );
 

@@ -34,7 +34,7 @@ internal sealed class ProgramDamage(ProgramRows rows, List<ResultRow> corruptRes
         {
             yield return Repairable(
                 StoreFindingKind.Output,
-                $"Its output at offset {_lastCorruptOutput.Start:N0} is corrupt.",
+                $"Its output at offset {_lastCorruptOutput.StartOffset:N0} is corrupt.",
                 "A repair discards its output up to there."
             );
         }
@@ -66,7 +66,7 @@ internal sealed class ProgramDamage(ProgramRows rows, List<ResultRow> corruptRes
         if (_history.IsRecoverable)
             DiscardDamagedHistory(transaction);
         if (_lastCorruptOutput is not null)
-            OutputTable.DeleteUpTo(transaction, _instance, _lastCorruptOutput.End);
+            OutputTable.DeleteUpTo(transaction, _instance, _lastCorruptOutput.EndOffset);
         foreach (ResultRow result in corruptResults)
         {
             var failure = ResultRow.Of(_instance, result.Key, result.ExpiresAt, CallResult.Corrupt().ToByteArray());
@@ -90,22 +90,13 @@ internal sealed class ProgramDamage(ProgramRows rows, List<ResultRow> corruptRes
 
     private void DiscardDamagedHistory(SqlTransaction transaction)
     {
+        SqlText ofProgram = $"WHERE instance = {_instance}";
         foreach ((long after, long upTo) in _history.BrokenSegments)
-        {
-            transaction.Add(
-                $"""
-                DELETE FROM iridium_journal WHERE instance = {_instance} AND sequence > {after} AND sequence <= {upTo}
-                """
-            );
-        }
+            transaction.Add($"DELETE FROM iridium_journal {ofProgram} AND sequence > {after} AND sequence <= {upTo}");
         foreach (PackedEntry snapshot in rows.Snapshots.Except(_history.Snapshots))
         {
-            transaction.Add(
-                $"""
-                DELETE FROM iridium_snapshot WHERE instance = {_instance} AND sequence = {snapshot.SequenceNr}
-                    AND checksum = {snapshot.Checksum}
-                """
-            );
+            SqlText isUnchanged = $"sequence = {snapshot.SequenceNr} AND checksum = {snapshot.Checksum}";
+            transaction.Add($"DELETE FROM iridium_snapshot {ofProgram} AND {isUnchanged}");
         }
     }
 

@@ -159,7 +159,7 @@ internal sealed class ProgramScanner(SqlDatabase database)
             rows.Snapshots.Add(HistoryTables.Read(row) with { PinnedAfter = row.LongOrNull("pinned_after") })
         );
         Collect($"SELECT instance, {OutputRow.Columns} FROM iridium_output {ordered}, end_offset", (rows, row) =>
-            rows.Output.Add(OutputRow.Read(row))
+            rows.Output.Add(row.As<OutputRow>())
         );
         Collect(
             $"""

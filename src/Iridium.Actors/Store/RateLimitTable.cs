@@ -34,8 +34,10 @@ internal sealed class RateLimitTable(SqlDatabase database)
     private readonly Batcher<WaitingCall, bool> _additions = new(database, lanes: 1, calls =>
         InsertAsync(database, calls)
     );
-    private readonly Batcher<(long Instance, long Number), QueuePlace?> _lookups = new(database, lanes: 1, calls =>
-        FindSummonsAsync(database, calls)
+    private readonly Batcher<(long Instance, long Number), SqlQuery<QueuePlace>> _lookups = new(
+        database,
+        lanes: 1,
+        calls => database.ReadEachAsync(nameof(FindSummons), calls, FindSummons)
     );
 
     public static void Settle(SqlTransaction transaction, long instance, long[] numbers) =>
@@ -88,7 +90,8 @@ internal sealed class RateLimitTable(SqlDatabase database)
     public Task<bool> AddAsync(WaitingCall call) => _additions.RunAsync(call);
 
     /// <returns>Null if the call has no row.</returns>
-    public Task<QueuePlace?> FindAsync(long instance, long number) => _lookups.RunAsync((instance, number));
+    public async Task<QueuePlace?> FindAsync(long instance, long number) =>
+        (await _lookups.RunAsync((instance, number)).ConfigureAwait(false)).Rows.FirstOrDefault();
 
     public Task<bool> HasSummonedCallAsync(long instance) =>
         database.FindAsync<bool>(
@@ -167,24 +170,13 @@ internal sealed class RateLimitTable(SqlDatabase database)
             return ValueTask.FromResult(Array.ConvertAll(calls, call => queues.Add((call.Limit, call.Tenant))));
         });
 
-    private static async Task<QueuePlace?[]> FindSummonsAsync(
-        SqlDatabase database,
-        (long Instance, long Number)[] calls
-    )
-    {
-        SqlQuery<QueuePlace>[] queries = await database
-            .ReadAsync(transaction => ValueTask.FromResult(Array.ConvertAll(calls, call => Find(transaction, call))))
-            .ConfigureAwait(false);
-        return Array.ConvertAll(queries, query => query.Rows.FirstOrDefault());
-
-        static SqlQuery<QueuePlace> Find(SqlTransaction transaction, (long Instance, long Number) call) =>
-            transaction.Add(
-                $"""
-                SELECT name, expires_at FROM iridium_waiting WHERE instance = {call.Instance} AND number = {call.Number}
-                """,
-                row => new QueuePlace(row.Text("name"), row.LongOrNull("expires_at") is not null)
-            );
-    }
+    private static SqlQuery<QueuePlace> FindSummons(SqlTransaction transaction, (long Instance, long Number) call) =>
+        transaction.Add(
+            $"""
+            SELECT name, expires_at FROM iridium_waiting WHERE instance = {call.Instance} AND number = {call.Number}
+            """,
+            row => new QueuePlace(row.Text("name"), row.LongOrNull("expires_at") is not null)
+        );
 
     /// <param name="Program">Null if it has ended, or has been deleted.</param>
     private sealed record Row(long Id, long Tenant, long Number, string? Program, long? Suspension);

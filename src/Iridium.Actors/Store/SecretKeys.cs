@@ -37,6 +37,7 @@ internal sealed class SecretKeys(SecretOptions options, byte[]? storeKey = null)
     private const int NonceBytes = 12;
 
     private const int TagBytes = 16;
+    private const int TextStart = NonceBytes + TagBytes;
 
     private readonly byte[][] _keys =
     [
@@ -61,17 +62,11 @@ internal sealed class SecretKeys(SecretOptions options, byte[]? storeKey = null)
     public StoredSecret Encrypt(StoredSecret secret, string value)
     {
         byte[] plain = Encoding.UTF8.GetBytes(value);
-        byte[] stored = new byte[NonceBytes + TagBytes + plain.Length];
+        byte[] stored = new byte[TextStart + plain.Length];
         Span<byte> nonce = stored.AsSpan(0, NonceBytes);
         RandomNumberGenerator.Fill(nonce);
         using var cipher = new AesGcm(_keys[0], TagBytes);
-        cipher.Encrypt(
-            nonce,
-            plain,
-            stored.AsSpan(NonceBytes + TagBytes),
-            stored.AsSpan(NonceBytes, TagBytes),
-            BindingOf(secret)
-        );
+        cipher.Encrypt(nonce, plain, stored.AsSpan(TextStart), stored.AsSpan(NonceBytes, TagBytes), BindingOf(secret));
         return secret with { KeyId = CurrentId, Ciphertext = stored };
     }
 
@@ -80,19 +75,14 @@ internal sealed class SecretKeys(SecretOptions options, byte[]? storeKey = null)
     {
         ReadOnlySpan<byte> stored = secret.Ciphertext;
         byte[]? key = Array.Find(_keys, one => IdOf(one) == secret.KeyId);
-        if (key is null || stored.Length < NonceBytes + TagBytes)
+        if (key is null || stored.Length < TextStart)
             return null;
-        byte[] plain = new byte[stored.Length - NonceBytes - TagBytes];
+        byte[] plain = new byte[stored.Length - TextStart];
         using var cipher = new AesGcm(key, TagBytes);
         try
         {
-            cipher.Decrypt(
-                stored[..NonceBytes],
-                stored[(NonceBytes + TagBytes)..],
-                stored.Slice(NonceBytes, TagBytes),
-                plain,
-                BindingOf(secret)
-            );
+            ReadOnlySpan<byte> tag = stored[NonceBytes..TextStart];
+            cipher.Decrypt(stored[..NonceBytes], stored[TextStart..], tag, plain, BindingOf(secret));
             return Encoding.UTF8.GetString(plain);
         }
         catch (AuthenticationTagMismatchException)

@@ -107,14 +107,11 @@ internal sealed class Sweeper(ProgramStore store, StoreOptions options)
         return store.Database.WriteIfAnyAsync("sweep", ended, async (transaction, page) =>
         {
             List<LockedProgram> programs = await Deletions.LockAsync(transaction, page);
-            Deletions.Delete(
-                transaction,
-                programs.FindAll(program =>
-                    program.Record.State is { Owner: null, WakeAt: null } state && state.EndedAt <= cutoff
-                )
-            );
+            Deletions.Delete(transaction, programs.FindAll(program => HasExpired(program.Record.State)));
             return page.Length == PageSize;
         });
+
+        bool HasExpired(CatalogState state) => state is { Owner: null, WakeAt: null } && state.EndedAt <= cutoff;
     }
 
     /// <summary>

@@ -80,6 +80,10 @@ internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IA
         return await TranslateErrorsAsync(reading).ConfigureAwait(false);
     }
 
+    /// <summary>Adds queries for each of some items to one transaction, and returns them when it has run.</summary>
+    public Task<T[]> ReadEachAsync<TItem, T>(string operation, TItem[] items, Func<SqlTransaction, TItem, T> query) =>
+        ReadAsync(read => ValueTask.FromResult(Array.ConvertAll(items, item => query(read, item))), items, operation);
+
     /// <summary>Runs a read transaction without creating or migrating the schema.</summary>
     public Task<T> InspectAsync<T>(Func<SqlTransaction, ValueTask<T>> body) =>
         TranslateErrorsAsync(RunAsync(body, isWrite: false));
