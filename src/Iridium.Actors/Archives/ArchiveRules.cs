@@ -116,7 +116,8 @@ internal sealed class ArchiveRules
                 RequireTime(record.EventId.ExpiresAt);
                 break;
             case ArchiveRecord.KindOneofCase.End:
-                CheckEnd(record.End);
+                _program?.CheckEnd();
+                Require(record.End.Programs == Programs, "its number of programs is wrong");
                 break;
             case ArchiveRecord.KindOneofCase.None:
                 throw new InvalidDataException("a record is of an unknown kind");
@@ -245,6 +246,7 @@ internal sealed class ArchiveRules
         bool needsVersion = origin.Deployment.Length > 0 && !_startedModules.Contains(program.Template);
         Require(!needsVersion || IsOfVersion(origin), $"the version of '{id}' is missing");
         _program = new ProgramRules(program, origin, this);
+        _program.CheckStart();
         Programs++;
     }
 
@@ -255,10 +257,4 @@ internal sealed class ArchiveRules
     private bool IsOfVersion(ProgramOrigin origin) =>
         _versions.TryGetValue((origin.Deployment, origin.Version), out string? version)
         && _settings[version] == _settings[origin.Template.Hex];
-
-    private void CheckEnd(ArchiveEnd end)
-    {
-        _program?.CheckEnd();
-        Require(end.Programs == Programs, "its number of programs is wrong");
-    }
 }

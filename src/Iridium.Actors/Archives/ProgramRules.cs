@@ -5,27 +5,21 @@ using Iridium.Palladium.Library.Modules.Programs;
 namespace Iridium.Actors.Archives;
 
 /// <summary>The part of the <see cref="ArchiveRules"/> that concerns one program's records.</summary>
-internal sealed class ProgramRules
+internal sealed class ProgramRules(ArchivedProgram program, ProgramOrigin origin, ArchiveRules archive)
 {
     /// <summary>Counters must stay far from overflowing when a program continues.</summary>
     private const long MaxCounter = 1L << 60;
 
     private const int MaxTextBytes = 4 << 20;
 
-    private readonly ArchivedProgram _program;
-    private readonly ProgramOrigin _origin;
-    private readonly ArchiveRules _archive;
     private long _sequence;
     private bool _isAtSnapshot;
     private long _outputEnd;
     private ByteString _resultKey = ByteString.Empty;
     private string _watchKey = "";
 
-    public ProgramRules(ArchivedProgram program, ProgramOrigin origin, ArchiveRules archive)
+    public void CheckStart()
     {
-        _program = program;
-        _origin = origin;
-        _archive = archive;
         Require(program.Sender != 0, "has no id");
         Require(program.CalculateSize() <= MaxTextBytes, "has too long a description");
         var status = (ProgramStatus)program.Status;
@@ -71,7 +65,7 @@ internal sealed class ProgramRules
     }
 
     public void CheckEnd() =>
-        Require(_sequence > 0 && _sequence == _program.LastSequence, "lacks the end of its history");
+        Require(_sequence > 0 && _sequence == program.LastSequence, "lacks the end of its history");
 
     private Identity? CheckEntry(ArchivedEvent entry)
     {
@@ -90,7 +84,7 @@ internal sealed class ProgramRules
             followsGap ? snapshot.Sequence > _sequence : snapshot.Sequence == _sequence,
             $"has snapshot {snapshot.Sequence} after entry {_sequence}"
         );
-        Require(snapshot.Sequence <= _program.LastSequence, "has a snapshot beyond its history");
+        Require(snapshot.Sequence <= program.LastSequence, "has a snapshot beyond its history");
         Require(snapshot.PinnedAfter >= 0 && snapshot.PinnedAfter < snapshot.Sequence, "has an invalid pin");
         ArchiveRules.RequireTime(snapshot.At);
         _sequence = snapshot.Sequence;
@@ -101,8 +95,8 @@ internal sealed class ProgramRules
     private Identity CheckIdentity(Identity? identity)
     {
         Require(identity is { Limits: not null, Engine: not null }, "has a history without a header");
-        ProgramOrigin earlier = _archive.OriginOf(identity!.Template);
-        bool isOwn = _origin.Deployment.Length == 0 ? earlier == _origin : earlier.Deployment == _origin.Deployment;
+        ProgramOrigin earlier = archive.OriginOf(identity!.Template);
+        bool isOwn = origin.Deployment.Length == 0 ? earlier == origin : earlier.Deployment == origin.Deployment;
         Require(isOwn, "has a history with the code of another deployment");
         return identity;
     }
@@ -111,7 +105,7 @@ internal sealed class ProgramRules
     {
         ArchiveRules.RequireTime(output.At);
         int length = ColumnCodec.DecodeText(output.Text.ToArrayWithoutCopy()).Length;
-        bool isInOrder = output.Offset >= _outputEnd && output.Offset <= _program.OutputEnd - length;
+        bool isInOrder = output.Offset >= _outputEnd && output.Offset <= program.OutputEnd - length;
         Require(length > 0 && isInOrder, "has output that is out of order");
         _outputEnd = output.Offset + length;
     }
@@ -143,6 +137,6 @@ internal sealed class ProgramRules
     private void Require(bool condition, string predicate)
     {
         if (!condition)
-            throw new InvalidDataException($"the program '{_program.Name}' {predicate}");
+            throw new InvalidDataException($"the program '{program.Name}' {predicate}");
     }
 }

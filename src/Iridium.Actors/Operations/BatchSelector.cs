@@ -1,5 +1,3 @@
-using Iridium.Actors.Node;
-
 namespace Iridium.Actors.Operations;
 
 /// <summary>Finds the programs of a batch, a page at a time. It activates nothing.</summary>

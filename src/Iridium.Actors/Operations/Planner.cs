@@ -1,7 +1,6 @@
 using System.Numerics;
 using Iridium.Actors.Node;
 using Iridium.Actors.Store;
-using Iridium.Actors.Tenants;
 
 namespace Iridium.Actors.Operations;
 

@@ -2,9 +2,7 @@ using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using Iridium.Actors.Node;
 using Iridium.Actors.Store;
-using Iridium.Actors.Tenants;
 using Iridium.Palladium;
-using Iridium.Palladium.Queries;
 
 namespace Iridium.Actors.Operations;
 

@@ -148,20 +148,16 @@ internal sealed class BatchTable(SqlDatabase database)
 
     /// <summary>Deletes a page of the outcomes that a deletion of a deployment or a tenant has made obsolete.</summary>
     /// <returns>Whether there may be more.</returns>
-    public static ValueTask<bool> PurgeAsync(SqlTransaction transaction, JobRecord deletion) =>
-        deletion.Owner is { } owner
-            ? DeletePageAsync(
-                transaction,
-                $"job IN (SELECT id FROM iridium_job WHERE owner = {owner} AND step = {Erased:literal})"
-            )
-            : DeletePageAsync(transaction, $"tenant = {deletion.TenantId}");
+    public static ValueTask<bool> PurgeAsync(SqlTransaction transaction, JobRecord deletion)
+    {
+        SqlText erased = $"SELECT id FROM iridium_job WHERE owner = {deletion.Owner} AND step = {Erased:literal}";
+        SqlText condition = SqlText.If(deletion.Owner is null, $"tenant = {deletion.TenantId}", $"job IN ({erased})");
+        return DeletePageAsync(transaction, condition);
+    }
 
-    /// <summary>Deletes a page of the outcomes of some jobs.</summary>
+    /// <summary>Deletes a page of the outcomes that meet a condition.</summary>
     /// <returns>Whether there may be more.</returns>
-    public static ValueTask<bool> DeleteOutcomesAsync(SqlTransaction transaction, long[] jobs) =>
-        DeletePageAsync(transaction, $"job IN {jobs}");
-
-    private static async ValueTask<bool> DeletePageAsync(SqlTransaction transaction, SqlText condition) =>
+    public static async ValueTask<bool> DeletePageAsync(SqlTransaction transaction, SqlText condition) =>
         await transaction.ExecuteAsync(Db.DeletePage("iridium_outcome", condition, MaxPurgedRows)) == MaxPurgedRows;
 
     private static async ValueTask<JobRecord?> FindAsync(

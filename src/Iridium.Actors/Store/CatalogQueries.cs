@@ -34,7 +34,7 @@ internal sealed class CatalogQueries(SqlDatabase database)
     /// applies to the stored status.
     /// </summary>
     public Task<IReadOnlyList<ProgramRecord>> ListAsync(string tenant, ProgramQuery query, int limit) =>
-        database.ReadAsync(transaction => ListAsync(transaction, tenant, query, limit), subject: query);
+        ListUnionAsync(tenant, [query], limit);
 
     /// <summary>Reads all rows that match a query, page by page.</summary>
     public IAsyncEnumerable<ProgramRecord> ReadAllAsync(
@@ -260,21 +260,18 @@ internal sealed class CatalogQueries(SqlDatabase database)
         );
 
     /// <summary>Returns the number of the latest journal entry of each instance that has not been deleted.</summary>
-    public async Task<Dictionary<long, long>> FindJournalEndsAsync(long[] instances) =>
-        (
-            await database
-                .QueryAsync(
-                    // A snapshot has the number of an entry, and is only needed if all entries have been pruned.
-                    $"""
-                    SELECT p.instance, COALESCE(
-                        (SELECT MAX(j.sequence) FROM iridium_journal j WHERE j.instance = p.instance),
-                        (SELECT MAX(s.sequence) FROM iridium_snapshot s WHERE s.instance = p.instance), 0) AS sequence
-                    FROM iridium_program p WHERE p.instance IN {instances} AND {CatalogTable.IsVisible}
-                    """,
-                    row => (row.Long("instance"), row.Long("sequence"))
-                )
-                .ConfigureAwait(false)
-        ).ToDictionary();
+    public async Task<Dictionary<long, long>> FindJournalEndsAsync(long[] instances)
+    {
+        // A snapshot has the number of an entry, and is only needed if all entries have been pruned.
+        SqlText query = $"""
+            SELECT p.instance, COALESCE(
+                (SELECT MAX(j.sequence) FROM iridium_journal j WHERE j.instance = p.instance),
+                (SELECT MAX(s.sequence) FROM iridium_snapshot s WHERE s.instance = p.instance), 0) AS sequence
+            FROM iridium_program p WHERE p.instance IN {instances} AND {CatalogTable.IsVisible}
+            """;
+        var ends = database.QueryAsync(query, row => (row.Long("instance"), row.Long("sequence")));
+        return (await ends.ConfigureAwait(false)).ToDictionary();
+    }
 
     /// <summary>Returns those of a tenant's programs that may have a message to another program outstanding.</summary>
     /// <param name="senders">The ids under which the programs send.</param>

@@ -13,6 +13,7 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
     private const string Unchanged = "Nothing was imported.";
 
     private readonly CancellationTokenSource _disposed = new();
+    private readonly ImportTable _imports = new(database);
     private Task? _renewing;
     private long _stagedVersions;
     private long _stagedBatches;
@@ -31,8 +32,8 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
     /// <exception cref="ProgramRejectedException">Another import into the tenant is running.</exception>
     public async Task BeginAsync(CancellationToken cancellationToken)
     {
-        TenantId = await ImportTable.BeginAsync(database, Id, tenant, cancellationToken).ConfigureAwait(false);
-        _renewing = ImportTable.KeepRenewingAsync(database, Id, _disposed.Token);
+        TenantId = await _imports.BeginAsync(Id, tenant, cancellationToken).ConfigureAwait(false);
+        _renewing = _imports.KeepRenewingAsync(Id, _disposed.Token);
     }
 
     /// <exception cref="ProgramRejectedException">A name is taken, or the import was abandoned.</exception>
@@ -73,7 +74,7 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
         await _renewing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         try
         {
-            await ImportTable.AbandonAsync(database, Id, TenantId).ConfigureAwait(false);
+            await _imports.AbandonAsync(Id, TenantId).ConfigureAwait(false);
         }
         catch (StoreUnavailableException)
         {

@@ -6,7 +6,7 @@ namespace Iridium.Actors.Store;
 /// The imports that have not been published, at most one for each tenant. An import that is no longer renewed has lost
 /// its node, and is abandoned: it can never be published, and its rows are removed.
 /// </summary>
-internal static class ImportTable
+internal sealed class ImportTable(SqlDatabase database)
 {
     private const int PageSize = 500;
 
@@ -26,16 +26,11 @@ internal static class ImportTable
     /// <summary>Registers an import. It waits for an earlier one of the tenant until that would have expired.</summary>
     /// <returns>The tenant's id.</returns>
     /// <exception cref="ProgramRejectedException">Another import into the tenant is still running.</exception>
-    public static async Task<long> BeginAsync(
-        SqlDatabase database,
-        long id,
-        string tenant,
-        CancellationToken cancellationToken
-    )
+    public async Task<long> BeginAsync(long id, string tenant, CancellationToken cancellationToken)
     {
         for (TimeSpan waited = TimeSpan.Zero; waited < Expiry + RenewInterval; waited += PollInterval)
         {
-            while (await SweepAsync(database).ConfigureAwait(false))
+            while (await SweepAsync().ConfigureAwait(false))
                 cancellationToken.ThrowIfCancellationRequested();
             Task<long?> insert = database.WriteAsync("import", transaction => TryInsertAsync(transaction, id, tenant));
             if (await insert.ConfigureAwait(false) is { } tenantId)
@@ -65,7 +60,7 @@ internal static class ImportTable
         ) > 0;
 
     /// <summary>Keeps an import alive while its archive arrives slowly.</summary>
-    public static async Task KeepRenewingAsync(SqlDatabase database, long id, CancellationToken cancellationToken)
+    public async Task KeepRenewingAsync(long id, CancellationToken cancellationToken)
     {
         using var timer = new PeriodicTimer(RenewInterval);
         while (await timer.WaitForNextTickAsync(cancellationToken).ConfigureAwait(false))
@@ -76,9 +71,9 @@ internal static class ImportTable
     }
 
     /// <summary>Removes the rows of an import, unless it has been published.</summary>
-    public static async Task AbandonAsync(SqlDatabase database, long id, long tenant)
+    public async Task AbandonAsync(long id, long tenant)
     {
-        while (await RemovePageAsync(database, id, TimeSpan.MinValue).ConfigureAwait(false))
+        while (await RemovePageAsync(id, TimeSpan.MinValue).ConfigureAwait(false))
             continue;
         // Until they are swept, the archive's blobs would count against the tenant's next attempt.
         foreach (long owner in (long[])[tenant, BlobTable.NoTenant])
@@ -87,13 +82,13 @@ internal static class ImportTable
 
     /// <summary>Removes a page of the rows of an import that has expired.</summary>
     /// <returns>Whether more work may be waiting.</returns>
-    public static async Task<bool> SweepAsync(SqlDatabase database)
+    public async Task<bool> SweepAsync()
     {
         IReadOnlyList<long> expired = await database
             .QueryAsync<long>($"SELECT id FROM iridium_import WHERE {Db.Now} - renewed_at > {Expiry.Ticks} LIMIT 1")
             .ConfigureAwait(false);
         foreach (long id in expired)
-            await RemovePageAsync(database, id, Expiry).ConfigureAwait(false);
+            await RemovePageAsync(id, Expiry).ConfigureAwait(false);
         return expired.Count > 0;
     }
 
@@ -138,7 +133,7 @@ internal static class ImportTable
 
     /// <param name="silence">How long the import must have gone without a renewal.</param>
     /// <returns>Whether the import has more rows.</returns>
-    private static Task<bool> RemovePageAsync(SqlDatabase database, long id, TimeSpan silence) =>
+    private Task<bool> RemovePageAsync(long id, TimeSpan silence) =>
         database.DeleteAsync(async transaction =>
         {
             // The locks are in the same order as in a transaction of the import itself.

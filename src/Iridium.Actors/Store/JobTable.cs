@@ -114,7 +114,7 @@ internal sealed class JobTable(SqlDatabase database)
         SqlText ended = $"SELECT id FROM iridium_job WHERE ended_at <= {cutoff} LIMIT {limit}";
         return database.WriteIfAnyAsync("sweep", ended, async (transaction, page) =>
         {
-            if (await BatchTable.DeleteOutcomesAsync(transaction, page))
+            if (await BatchTable.DeletePageAsync(transaction, $"job IN {page}"))
                 return true;
             transaction.Add($"DELETE FROM iridium_job WHERE id IN {page}");
             return page.Length == limit;

@@ -149,7 +149,7 @@ internal sealed class ProgramScanner(SqlDatabase database)
         bool readsResults
     )
     {
-        Dictionary<long, ProgramRows> programs = await ReadCatalogAsync(transaction, instances);
+        var programs = (await ReadCatalogAsync(transaction, instances)).ToDictionary(rows => rows.Program.Instance);
         long[] found = [.. programs.Keys];
         SqlText ordered = $"WHERE instance IN {found} ORDER BY instance";
         Collect($"{HistoryTables.SelectEntries} {ordered}, sequence", (rows, row) =>
@@ -196,12 +196,8 @@ internal sealed class ProgramScanner(SqlDatabase database)
             });
     }
 
-    private static async ValueTask<Dictionary<long, ProgramRows>> ReadCatalogAsync(
-        SqlTransaction transaction,
-        long[] instances
-    )
-    {
-        List<ProgramRows> programs = await transaction.QueryAsync(
+    private static ValueTask<List<ProgramRows>> ReadCatalogAsync(SqlTransaction transaction, long[] instances) =>
+        transaction.QueryAsync(
             $"""
             SELECT t.name AS tenant, {CatalogTable.Columns}, p.proven, p.output_end, p.counted_bytes, p.actual_bytes
             FROM (SELECT *, {HistoryTables.ProvenSequence} AS proven, {ActualBytes} AS actual_bytes,
@@ -218,6 +214,4 @@ internal sealed class ProgramScanner(SqlDatabase database)
                 row.Long("actual_bytes")
             )
         );
-        return programs.ToDictionary(rows => rows.Program.Instance);
-    }
 }

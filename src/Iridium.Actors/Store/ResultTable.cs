@@ -133,17 +133,12 @@ internal sealed class ResultTable(SqlDatabase database)
         // Each program is in one lane, so that the lanes do not wait for each other's locks.
         long[] programs = [.. expired.Select(result => result.Instance).Distinct()];
         int lanes = (expired.Count + SweepPage - 1) / SweepPage;
-        bool[] areFull = await Task.WhenAll(
-                programs
-                    .Chunk((programs.Length + lanes - 1) / lanes)
-                    .Select(lane =>
-                        database.WriteAsync("sweep", transaction =>
-                            DeleteExpiredAsync(transaction, lane, expired[^1].ExpiresAt)
-                        )
-                    )
-            )
-            .ConfigureAwait(false);
+        IEnumerable<long[]> byLane = programs.Chunk((programs.Length + lanes - 1) / lanes);
+        bool[] areFull = await Task.WhenAll(byLane.Select(DeleteAsync)).ConfigureAwait(false);
         return expired.Count == limit || areFull.Contains(true);
+
+        Task<bool> DeleteAsync(long[] lane) =>
+            database.WriteAsync("sweep", transaction => DeleteExpiredAsync(transaction, lane, expired[^1].ExpiresAt));
     }
 
     /// <returns>Whether it has deleted a full page.</returns>

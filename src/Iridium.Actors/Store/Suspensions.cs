@@ -49,21 +49,17 @@ internal sealed class Suspensions(SqlDatabase database)
     /// Resumes programs. An imported watch is due from now on if its watched program has not arrived, or has ended.
     /// </summary>
     /// <returns>The number of programs that were still suspended.</returns>
-    public async Task<int> ResumeAsync(IEnumerable<ProgramRecord> programs)
-    {
-        long[] instances = [.. programs.Select(program => program.Instance)];
-        SqlStatement update = await database
-            .WriteAsync("resume", async transaction =>
-            {
-                await CatalogTable.LockAsync(transaction, instances);
-                return Resume(transaction, instances);
-            })
-            .ConfigureAwait(false);
-        return update.Changes;
-    }
+    public Task<int> ResumeAsync(IEnumerable<ProgramRecord> programs) =>
+        database.WriteAsync("resume", async transaction =>
+        {
+            long[] instances = [.. programs.Select(program => program.Instance)];
+            List<LockedProgram> locked = await CatalogTable.LockAsync(transaction, instances);
+            Resume(transaction, instances);
+            return locked.Count(program => program.Record.Suspension is not null);
+        });
 
     /// <summary>Resumes programs that the transaction has locked.</summary>
-    public static SqlStatement Resume(SqlTransaction transaction, long[] instances)
+    public static void Resume(SqlTransaction transaction, long[] instances)
     {
         SqlText suspended = $"""
             FROM iridium_watch WHERE suspension IS NOT NULL AND (tenant, target) IN
@@ -77,7 +73,7 @@ internal sealed class Suspensions(SqlDatabase database)
             WHERE {Db.Rows(suspended)}
             """
         );
-        return transaction.Add(
+        transaction.Add(
             $"UPDATE iridium_program SET suspension = NULL WHERE instance IN {instances} AND suspension IS NOT NULL"
         );
     }

@@ -40,7 +40,7 @@ internal sealed class Sweeper(ProgramStore store, StoreOptions options)
         Func<Task<bool>>[] steps =
         [
             () => DeleteEndedAsync(HistoryRetention.Cutoff(now, endedRetention)),
-            () => ImportTable.SweepAsync(store.Database),
+            () => new ImportTable(store.Database).SweepAsync(),
             () => store.Deletions.PurgeAnyPageAsync(),
             () => DeletionLog.SweepAsync(store.Database, HistoryRetention.Cutoff(now, nameRetention)),
             () => store.Results.SweepAsync(now),
@@ -48,7 +48,7 @@ internal sealed class Sweeper(ProgramStore store, StoreOptions options)
                 .All.Where(table => table.ExpiresAt is not null)
                 .Select(Func<Task<bool>> (table) => () => DeleteExpiredAsync(table, now)),
             () => PruneByAgeAsync(now),
-            () => VersionPruning.SweepAsync(store.Database, now, options.HistoryRetention),
+            () => new VersionPruning(store.Database, now, options.HistoryRetention).SweepAsync(),
             () => store.Jobs.SweepAsync(HistoryRetention.Cutoff(now, options.EndedRetention), PageSize),
             () => store.FailureInbox.SweepAsync(),
             () => store.Failures.SweepAsync(now),

@@ -10,7 +10,7 @@ namespace Iridium.Actors.Store;
 /// while a program waits that may have run on it, and as long after that, because a retry of that program's call
 /// replays its history.
 /// </remarks>
-internal static class VersionPruning
+internal sealed class VersionPruning(SqlDatabase database, DateTimeOffset now, TimeSpan retention)
 {
     private const int PageSize = 32;
 
@@ -35,14 +35,12 @@ internal static class VersionPruning
         );
 
     /// <returns>Whether more work is waiting.</returns>
-    public static async Task<bool> SweepAsync(SqlDatabase database, DateTimeOffset now, TimeSpan historyRetention)
+    public async Task<bool> SweepAsync()
     {
         SqlText due = $"FROM iridium_deployment WHERE check_at <= {now} ORDER BY check_at LIMIT {PageSize}";
         var page = await database.QueryAsync<Candidate>($"SELECT tenant, name, version {due}").ConfigureAwait(false);
         foreach (Candidate version in page)
-            await database
-                .WriteAsync("sweep", transaction => CheckAsync(transaction, version, now, historyRetention))
-                .ConfigureAwait(false);
+            await database.WriteAsync("sweep", transaction => CheckAsync(transaction, version)).ConfigureAwait(false);
         return page.Count == PageSize;
     }
 
@@ -70,12 +68,7 @@ internal static class VersionPruning
     }
 
     /// <returns>Whether the version was deleted.</returns>
-    private static async ValueTask<bool> CheckAsync(
-        SqlTransaction transaction,
-        Candidate version,
-        DateTimeOffset now,
-        TimeSpan retention
-    )
+    private async ValueTask<bool> CheckAsync(SqlTransaction transaction, Candidate version)
     {
         SqlText isVersion = $"tenant = {version.Tenant} AND name = {version.Name} AND version = {version.Version}";
 

@@ -169,7 +169,11 @@ public sealed class OldCodeCheckTests : IDisposable
         await store.OverwriteAsync(record, record.State with { Status = status });
 
         for (int year = 0; year < 3; year++)
-            await VersionPruning.SweepAsync(store.Database, DateTimeOffset.UtcNow.AddYears(year + 1), TimeSpan.Zero);
+            await new VersionPruning(
+                store.Database,
+                DateTimeOffset.UtcNow.AddYears(year + 1),
+                TimeSpan.Zero
+            ).SweepAsync();
 
         Assert.NotNull(await store.Deployments.FindAsync(ProgramId.DefaultTenant, "app", version: 1));
     }

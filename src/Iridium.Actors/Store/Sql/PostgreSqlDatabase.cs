@@ -150,6 +150,7 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
             };
             try
             {
+                transaction.Begin();
                 T result = await body(transaction).ConfigureAwait(false);
                 await transaction.CommitAsync().ConfigureAwait(false);
                 return result;

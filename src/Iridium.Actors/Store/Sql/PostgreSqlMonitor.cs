@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
 using Npgsql;
 
@@ -84,12 +85,7 @@ internal sealed class PostgreSqlMonitor(NpgsqlDataSource unpooled, StoreLocation
             }
         }
         catch (Exception error)
-            when (error
-                    is NpgsqlException
-                        or TimeoutException
-                        or ObjectDisposedException
-                        or System.Net.Sockets.SocketException
-            )
+            when (error is NpgsqlException or TimeoutException or ObjectDisposedException or SocketException)
         {
             logger.LogDebug("The transactions of {Store} cannot be listed: {Reason}", location, error.Message);
             return null;

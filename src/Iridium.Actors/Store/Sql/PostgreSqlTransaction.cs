@@ -6,7 +6,15 @@ using NpgsqlTypes;
 namespace Iridium.Actors.Store.Sql;
 
 /// <summary>Collects statements and sends them as one batch, including <c>BEGIN</c> and <c>COMMIT</c>.</summary>
-internal sealed class PostgreSqlTransaction : SqlTransaction
+/// <param name="connection">An open connection, which <see cref="Close"/> closes.</param>
+/// <param name="timeout">Ends the wait for a reply.</param>
+internal sealed class PostgreSqlTransaction(
+    NpgsqlConnection connection,
+    PostgreSqlMonitor monitor,
+    bool isWrite,
+    string? searchPath,
+    CancellationToken timeout
+) : SqlTransaction
 {
     /// <summary>The first half of the key of each transaction's marker; see <see cref="PostgreSqlMonitor"/>.</summary>
     public const int MarkerSpace = LockSpace - 1;
@@ -27,13 +35,8 @@ internal sealed class PostgreSqlTransaction : SqlTransaction
     /// <summary>How often a round trip without a reply asks whether the server works on it.</summary>
     private static readonly TimeSpan ProbeInterval = TimeSpan.FromSeconds(1.25);
 
-    private readonly NpgsqlConnection _connection;
-    private readonly PostgreSqlMonitor _monitor;
-    private readonly bool _isWrite;
-    private readonly CancellationToken _timeout;
     private readonly CancellationTokenSource _abandoned = new();
     private readonly int _marker = Random.Shared.Next();
-    private readonly string? _searchPath;
     private readonly List<SqlStatement> _pending = [];
     private readonly HashSet<SqlStatement> _required = [];
     private Task _roundTrip = Task.CompletedTask;
@@ -44,21 +47,9 @@ internal sealed class PostgreSqlTransaction : SqlTransaction
     private bool _isSilent;
     private bool _avoidsWaiting;
 
-    /// <param name="connection">An open connection, which <see cref="Close"/> closes.</param>
-    /// <param name="timeout">Ends the wait for a reply.</param>
-    public PostgreSqlTransaction(
-        NpgsqlConnection connection,
-        PostgreSqlMonitor monitor,
-        bool isWrite,
-        string? searchPath,
-        CancellationToken timeout
-    )
+    /// <summary>Adds the first statements. It must precede all other calls.</summary>
+    public void Begin()
     {
-        _connection = connection;
-        _monitor = monitor;
-        _isWrite = isWrite;
-        _searchPath = searchPath;
-        _timeout = timeout;
         Add($"BEGIN ISOLATION LEVEL {SqlText.Raw(isWrite ? "READ COMMITTED" : "REPEATABLE READ READ ONLY")}");
         Enqueue(LocalSettings(lockTimeout: "1s"));
     }
@@ -70,7 +61,7 @@ internal sealed class PostgreSqlTransaction : SqlTransaction
     /// <summary>Returns whether an error means that the connection no longer leads to the primary server.</summary>
     public bool HasLostServer(NpgsqlException error) =>
         _isSilent
-        || _connection.FullState != System.Data.ConnectionState.Open
+        || connection.FullState != System.Data.ConnectionState.Open
         || error.SqlState == PostgresErrorCodes.ReadOnlySqlTransaction;
 
     /// <summary>Returns whether the transaction may have changed the store, although it has lost the server.</summary>
@@ -79,7 +70,7 @@ internal sealed class PostgreSqlTransaction : SqlTransaction
         // A server that shuts down leaves its notice on each idle connection. If that is the first reply, no statement
         // was run.
         bool wasNeverRun = !_hasReply && error.SqlState == PostgresErrorCodes.AdminShutdown;
-        return _isWrite && _isCommitting && !wasNeverRun;
+        return isWrite && _isCommitting && !wasNeverRun;
     }
 
     public override void Lock(AdvisoryLock name) => Lock(LockSpace, (int)name);
@@ -123,7 +114,7 @@ internal sealed class PostgreSqlTransaction : SqlTransaction
     public void Close()
     {
         if (_isCommitting && _roundTrip.IsCompletedSuccessfully)
-            _connection.Dispose();
+            connection.Dispose();
         else
             _ = RollBackAsync();
     }
@@ -144,7 +135,7 @@ internal sealed class PostgreSqlTransaction : SqlTransaction
     private SqlQuery<bool> LocalSettings(string lockTimeout) =>
         new(
             $"""
-            SELECT set_config('search_path', COALESCE({_searchPath}, current_setting('search_path')), true),
+            SELECT set_config('search_path', COALESCE({searchPath}, current_setting('search_path')), true),
                 set_config('lock_timeout', {lockTimeout}, true),
                 set_config('idle_in_transaction_session_timeout', '5000', true),
                 set_config('enable_seqscan', 'off', true), set_config('jit', 'off', true),
@@ -167,12 +158,12 @@ internal sealed class PostgreSqlTransaction : SqlTransaction
         for (TimeSpan wait = ProbeInterval + transfer; ; wait = ProbeInterval)
         {
             int rowsRead = Volatile.Read(ref _rowsRead);
-            await _roundTrip.WaitAsync(wait, _timeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await _roundTrip.WaitAsync(wait, timeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (_roundTrip.IsCompleted)
                 return;
-            _timeout.ThrowIfCancellationRequested();
-            Task<bool> probe = _monitor.IsUnattendedAsync(_marker);
-            await Task.WhenAny(_roundTrip, probe).WaitAsync(_timeout).ConfigureAwait(false);
+            timeout.ThrowIfCancellationRequested();
+            Task<bool> probe = monitor.IsUnattendedAsync(_marker);
+            await Task.WhenAny(_roundTrip, probe).WaitAsync(timeout).ConfigureAwait(false);
             if (_roundTrip.IsCompleted)
                 return;
             bool isUnattended = await probe.ConfigureAwait(false) && Volatile.Read(ref _rowsRead) == rowsRead;
@@ -185,7 +176,7 @@ internal sealed class PostgreSqlTransaction : SqlTransaction
 
     private async Task ExecuteAsync()
     {
-        using NpgsqlBatch batch = _connection.CreateBatch();
+        using NpgsqlBatch batch = connection.CreateBatch();
         List<SqlValue> arguments = [];
         _sentBytes = 0;
         foreach (SqlStatement statement in _pending)
@@ -258,7 +249,7 @@ internal sealed class PostgreSqlTransaction : SqlTransaction
                 TaskScheduler.Default
             );
         await _roundTrip.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await _connection.DisposeAsync().AsTask().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await connection.DisposeAsync().AsTask().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private static NpgsqlParameter ToParameter(SqlValue value) =>
