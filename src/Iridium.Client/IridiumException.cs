@@ -82,6 +82,9 @@ public sealed class PayloadTooLargeException(string message) : IridiumException(
 /// <param name="retryAfter">When a retry can succeed, if waiting helps.</param>
 public sealed class QuotaExceededException(string message, TimeSpan? retryAfter = null) : IridiumException(message)
 {
+    internal QuotaExceededException(string limit, string message, TimeSpan? retryAfter = null)
+        : this(message, retryAfter) => Limit = limit;
+
     /// <summary>When a retry can succeed; <see langword="null"/> if waiting does not help.</summary>
     public TimeSpan? RetryAfter => retryAfter;
 

@@ -117,12 +117,10 @@ internal sealed class Importer(ProgramStore store, string tenant, TenantLimits q
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
             throw new QuotaExceededException(
+                "MaxLargeImports",
                 "A large record of the archive arrived too slowly while other imports were waiting. Nothing was "
                     + "imported. Import again later, or from nearer to the node."
-            )
-            {
-                Limit = "MaxLargeImports",
-            };
+            );
         }
     }
 
@@ -250,12 +248,10 @@ internal sealed class Importer(ProgramStore store, string tenant, TenantLimits q
         bool isUnboundedScript = _program!.Record.Origin.Kind == ProgramKind.Script && !recorded.BoundsScripts;
         if (isUnboundedScript && programLimits.BoundsScripts)
             throw new QuotaExceededException(
+                nameof(TenantLimits.MaxFuelPerCall),
                 $"The script '{_program.Record.Id}' ran without a limit on its fuel, which only the tenant "
                     + $"{ProgramId.DefaultTenant} allows. Nothing was imported. Import it there, or leave it out."
-            )
-            {
-                Limit = nameof(TenantLimits.MaxFuelPerCall),
-            };
+            );
         var origin = OriginKey.Of(_program.Record with { Origin = rules.OriginOf(identity.Template) });
         if (_origins.Add(origin))
             _batch.Origins.Add(origin);
@@ -265,12 +261,10 @@ internal sealed class Importer(ProgramStore store, string tenant, TenantLimits q
     {
         if (recorded < 0 || recorded > allowed)
             throw new QuotaExceededException(
+                setting,
                 $"The history of '{_program!.Record.Id}' ran with a limit of {recorded:N0}, and {setting} is "
                     + $"{allowed:N0} here. Nothing was imported. Raise the limit, and import again."
-            )
-            {
-                Limit = setting,
-            };
+            );
     }
 
     private void AddHistory(ArchivedEvent archived, bool isSnapshot)

@@ -42,13 +42,11 @@ internal sealed class CallAdmission(string name, ClientContext context)
         if (tenant.StoredBytes > tenant.Limits.MaxStoredBytes)
         {
             throw new QuotaExceededException(
+                nameof(TenantLimits.MaxStoredBytes),
                 $"Tenant {tenant.Name} stores {tenant.StoredBytes:N0} bytes; its limit is "
                     + $"{tenant.Limits.MaxStoredBytes:N0} (MaxStoredBytes). Delete programs, wait until stored results "
                     + "expire, or raise the limit."
-            )
-            {
-                Limit = nameof(TenantLimits.MaxStoredBytes),
-            };
+            );
         }
     }
 
@@ -58,13 +56,11 @@ internal sealed class CallAdmission(string name, ClientContext context)
         if (tenant.CallRate is { } rate && !rate.TryTake())
         {
             throw new QuotaExceededException(
+                nameof(TenantLimits.MaxCallsPerSecond),
                 $"Tenant {tenant.Name} is over its limit of {rate.Rate:N0} calls per second on this node "
                     + $"(MaxCallsPerSecond).",
                 TimeSpan.FromSeconds(1 / rate.Rate)
-            )
-            {
-                Limit = nameof(TenantLimits.MaxCallsPerSecond),
-            };
+            );
         }
     }
 
@@ -137,14 +133,12 @@ internal sealed class CallAdmission(string name, ClientContext context)
         if (request.IsOrdered && backlog.Abandoned > MaxPermits / 4)
         {
             throw new QuotaExceededException(
+                nameof(LimitOptions.MaxPendingCalls),
                 $"Too many calls that timed out still wait to be delivered to '{request.Program}' (a quarter "
                     + $"of iridium.limits.max-pending-calls). "
                     + "The call was not sent. Describe the program to see what it waits for.",
                 TimeSpan.FromSeconds(1)
-            )
-            {
-                Limit = nameof(LimitOptions.MaxPendingCalls),
-            };
+            );
         }
         using var late = new CancellationTokenSource(timeout, context.Time);
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellationToken);
@@ -258,13 +252,11 @@ internal sealed class CallAdmission(string name, ClientContext context)
 
     private QuotaExceededException Overloaded(ProgramId program) =>
         new(
+            nameof(LimitOptions.MaxPendingCalls),
             $"Tenant {name} has too many calls in flight on this node, in total or to '{program}' "
                 + $"(iridium.limits.max-pending-calls). The call was not sent.",
             TimeSpan.FromSeconds(1)
-        )
-        {
-            Limit = nameof(LimitOptions.MaxPendingCalls),
-        };
+        );
 
     private sealed class Backlog(ProgramId program, CallAdmission admission) : IDisposable
     {

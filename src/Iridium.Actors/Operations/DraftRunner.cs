@@ -23,10 +23,10 @@ internal sealed class DraftRunner(
     private readonly TenantCopies _copies = new(tenant, context, cancellationToken)
     {
         NoMemory = () =>
-            new QuotaExceededException("There was no memory for a copy of the instance. Try again later.")
-            {
-                Limit = nameof(TenantLimits.MaxMemoryBytes),
-            },
+            new QuotaExceededException(
+                nameof(TenantLimits.MaxMemoryBytes),
+                "There was no memory for a copy of the instance. Try again later."
+            ),
     };
 
     public async Task<DraftResult> TryCallAsync(string key, string function, JsonElement arguments)

@@ -210,11 +210,9 @@ internal sealed class LiveFeed(FollowedProgram program, LiveTarget target, strin
             {
                 tenant.Hold(-growth);
                 throw new QuotaExceededException(
+                    nameof(TenantLimits.MaxMemoryBytes),
                     $"The node holds too much for tenant {tenant.Name} (MaxMemoryBytes). Follow smaller values."
-                )
-                {
-                    Limit = nameof(TenantLimits.MaxMemoryBytes),
-                };
+                );
             }
             // The same value again wakes the followers only if one of them still waits for its first.
             if (value.Hash == _state.Value?.Hash && _awaited <= _state.Covers)

@@ -24,10 +24,7 @@ internal static class Responses
             FailureKind.Suspended => new ProgramSuspendedException(failure.Message),
             FailureKind.IdempotencyConflict => new IdempotencyKeyConflictException(failure.Message),
             FailureKind.CallNotFound => new CallNotFoundException(failure.Message),
-            FailureKind.Quota => new QuotaExceededException(failure.Message)
-            {
-                Limit = nameof(TenantLimits.MaxPrograms),
-            },
+            FailureKind.Quota => new QuotaExceededException(nameof(TenantLimits.MaxPrograms), failure.Message),
             FailureKind.NodeUnavailable => new NodeUnavailableException(failure.Message),
             FailureKind.StoreUnavailable => new StoreUnavailableException(failure.Message),
             FailureKind.InvalidArguments => new ArgumentMismatchException(failure.Message),

@@ -132,12 +132,10 @@ internal sealed class JobTable(SqlDatabase database)
         );
         if (count >= maxRunning)
             throw new QuotaExceededException(
+                nameof(TenantLimits.MaxConcurrentJobs),
                 $"Tenant {job.Owner} has {count:N0} running jobs; its limit is {maxRunning:N0} (MaxConcurrentJobs). "
                     + "Wait for one, or cancel it."
-            )
-            {
-                Limit = nameof(TenantLimits.MaxConcurrentJobs),
-            };
+            );
     }
 
     public static void Insert(SqlTransaction transaction, JobRecord job, string goal = "")

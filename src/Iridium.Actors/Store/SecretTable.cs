@@ -80,19 +80,15 @@ internal sealed class SecretTable(SqlDatabase database)
                 throw SharedWorker(secret.Tenant);
             if (count > MaxSecrets)
                 throw new QuotaExceededException(
+                    nameof(MaxSecrets),
                     $"Tenant {secret.Tenant} has {MaxSecrets:N0} secrets, which is the limit. Delete one first."
-                )
-                {
-                    Limit = nameof(MaxSecrets),
-                };
+                );
             if (ofHost.Count >= MaxSecretsOfHost)
                 throw new QuotaExceededException(
+                    nameof(MaxSecretsOfHost),
                     $"Tenant {secret.Tenant} has {MaxSecretsOfHost} other secrets for that host, which is the limit. "
                         + "Delete one first."
-                )
-                {
-                    Limit = nameof(MaxSecretsOfHost),
-                };
+                );
             // A credential that has leaked must be replaceable even when the tenant is over its limit.
             if (replaced.Count == 0)
                 await TenantTable.RequireRoomAsync(transaction, secret.Tenant, maxStoredBytes, "The secret");

@@ -156,12 +156,10 @@ internal sealed class TenantTable(SqlDatabase database)
         );
         if (stored > maxBytes)
             throw new QuotaExceededException(
+                nameof(TenantLimits.MaxStoredBytes),
                 $"{subject} was not stored: tenant {tenant} would store {stored:N0} bytes, and its limit is "
                     + $"{maxBytes:N0} (MaxStoredBytes). Delete programs or deployments, or raise the limit."
-            )
-            {
-                Limit = nameof(TenantLimits.MaxStoredBytes),
-            };
+            );
     }
 
     /// <summary>Adds to a tenant's usage, without waiting for any other transaction.</summary>

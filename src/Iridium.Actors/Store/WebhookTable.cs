@@ -44,11 +44,9 @@ internal sealed class WebhookTable(SqlDatabase database)
             string? host = known.Find(one => one.Name == NamePrefix + name)?.Host;
             if (host is null && known.Count >= MaxWebhooks)
                 throw new QuotaExceededException(
+                    nameof(MaxWebhooks),
                     $"Tenant {tenant} has {MaxWebhooks} webhooks, which is the limit. Delete one first."
-                )
-                {
-                    Limit = nameof(MaxWebhooks),
-                };
+                );
             StoredSecret webhook = make(host);
             SecretTable.Put(transaction, id, webhook);
             // A key that has leaked must be replaceable even when the tenant is over its limit.
