@@ -79,11 +79,17 @@ internal sealed class BatchTable(SqlDatabase database)
         database.FindAsync<byte[]>($"SELECT definition FROM iridium_job WHERE id = {job.Id}");
 
     public Task<IReadOnlyList<SelectedProgram>> ListSelectedAsync(JobRecord job) =>
-        database.QueryAsync<SelectedProgram>(
+        database.QueryAsync(
             $"""
             SELECT name, instance, attempts, selected_at FROM iridium_outcome {Db.Index("iridium_outcome_status")}
             WHERE job = {job.Id} AND status = {Selected:literal} ORDER BY name
-            """
+            """,
+            row => new SelectedProgram(
+                row.Text("name"),
+                row.Long("instance"),
+                row.Long("attempts"),
+                row.Time("selected_at")
+            )
         );
 
     /// <summary>Reads one page of outcomes, ordered by name.</summary>
@@ -94,12 +100,17 @@ internal sealed class BatchTable(SqlDatabase database)
         string after,
         int limit
     ) =>
-        database.QueryAsync<JobOutcome>(
+        database.QueryAsync(
             $"""
-            SELECT name AS program, status, detail FROM iridium_outcome WHERE job = {job.Id} AND name > {after}
+            SELECT name, status, detail FROM iridium_outcome WHERE job = {job.Id} AND name > {after}
                 AND {SqlText.If(status is null, $"+status <> {Selected}", $"status = {(long?)status}")}
             ORDER BY name LIMIT {limit}
-            """
+            """,
+            row => new JobOutcome(
+                row.Text("name"),
+                (JobOutcomeStatus)row.Int("status"),
+                row.DecodedOrNull("detail") ?? ""
+            )
         );
 
     /// <summary>

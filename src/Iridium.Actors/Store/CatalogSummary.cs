@@ -57,8 +57,13 @@ internal static class CatalogSummary
             SqlText status = SqlText.Raw(isByLine ? "MIN(p.status)" : "p.status");
             SqlText groups = SqlText.Raw(isByLine ? "1" : "1, 2");
             SqlText rows = Restrict(filter, index).Where($"+p.status <> {Active:literal}").Rows(index);
-            return transaction.Add<Group>(
-                $"SELECT p.waits_at AS place, {status} AS code, COUNT(*) AS count {rows} GROUP BY {groups}"
+            return transaction.Add(
+                $"SELECT p.waits_at, {status} AS status, COUNT(*) AS programs {rows} GROUP BY {groups}",
+                row => new Group(
+                    StoredStatus.ReadPlace(row.BytesOrNull("waits_at")),
+                    row.Long("status"),
+                    row.Long("programs")
+                )
             );
         }
 

@@ -69,7 +69,7 @@ internal sealed class FailureInbox(SqlDatabase database)
             SELECT c.id, c.instance, (SELECT p.name FROM iridium_program p WHERE p.instance = c.instance) AS program,
                 (SELECT o.deployment FROM iridium_origin o
                     WHERE o.id = c.origin AND o.deleted_by IS NULL) AS deployment,
-                c.type, c.place, c.version, c.failed_at AS at, c.message, c.times AS count
+                c.type, c.place, c.version, c.failed_at, c.message, c.times
             FROM iridium_occurrence c WHERE c.tenant = {tenant} ORDER BY c.id LIMIT {PageSize}
             """,
             ReadEntry
@@ -135,13 +135,23 @@ internal sealed class FailureInbox(SqlDatabase database)
         LabelTable.AddToFailureGroup(transaction, id, [.. entries.Select(entry => entry.Instance).Distinct()]);
     }
 
-    private static Entry ReadEntry(SqlRow row)
-    {
-        FailureOccurrence failure = row.As<FailureOccurrence>();
-        failure = failure with { Place = failure.Place ?? SourceLocation.Unknown };
-        string program = row.TextOrNull("program") ?? "";
-        return new Entry(row.Long("id"), row.Long("instance"), program, row.TextOrNull("deployment"), failure);
-    }
+    private static Entry ReadEntry(SqlRow row) =>
+        new(
+            row.Long("id"),
+            row.Long("instance"),
+            row.TextOrNull("program") ?? "",
+            row.TextOrNull("deployment"),
+            new FailureOccurrence(
+                row.Decoded("type"),
+                StoredStatus.ReadPlace(row.Bytes("place")) ?? SourceLocation.Unknown,
+                row.Int("version"),
+                row.Time("failed_at"),
+                row.Decoded("message")
+            )
+            {
+                Count = row.Long("times"),
+            }
+        );
 
     /// <param name="Deployment">Null if it has been deleted.</param>
     private sealed record Entry(long Id, long Instance, string Program, string? Deployment, FailureOccurrence Failure)

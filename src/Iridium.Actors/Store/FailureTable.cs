@@ -59,13 +59,17 @@ internal sealed class FailureTable(SqlDatabase database)
         {
             if (await ReadAsync(transaction, tenant, since, $"f.id = {id}") is not [var group])
                 return null;
-            List<FailureCount> counts = await transaction.QueryAsync<FailureCount>(
+            List<FailureCount> counts = await transaction.QueryAsync(
                 $"""
-                SELECT ends_at - minutes * CAST({TimeSpan.TicksPerMinute} AS BIGINT) AS start, ends_at AS "end",
-                    CAST(SUM(times) AS BIGINT) AS count FROM iridium_failure_count
+                SELECT ends_at, minutes, CAST(SUM(times) AS BIGINT) AS times FROM iridium_failure_count
                 WHERE failure = {group.Number} AND ends_at > {since ?? DateTimeOffset.UnixEpoch}
                 GROUP BY ends_at, minutes ORDER BY ends_at
-                """
+                """,
+                row => new FailureCount(
+                    row.Time("ends_at").AddMinutes(-row.Int("minutes")),
+                    row.Time("ends_at"),
+                    row.Long("times")
+                )
             );
             return (FailureGroup?)(group with { Counts = [.. counts] });
         });
@@ -196,8 +200,8 @@ internal sealed class FailureTable(SqlDatabase database)
         // One statement reads the groups and their counts, so that they are of the same moment.
         List<FailureGroup> versions = await transaction.QueryAsync(
             $"""
-            SELECT f.place, f.id, f.deployment, f.type AS exception, f.number, f.first_at, f.last_at, f.message,
-                f.program AS last_program, c.version, CAST(COALESCE(SUM(c.times), 0) AS BIGINT) AS count
+            SELECT f.place, f.id, f.deployment, f.type, f.number, f.first_at, f.last_at, f.program, f.message,
+                c.version, CAST(COALESCE(SUM(c.times), 0) AS BIGINT) AS times
             FROM iridium_failure f LEFT JOIN iridium_failure_count c ON c.failure = f.number
                 AND c.ends_at > {since ?? DateTimeOffset.UnixEpoch}
             WHERE f.tenant = {TenantTable.IdOf(tenant)} AND f.last_at > 0 AND {condition}
@@ -218,11 +222,20 @@ internal sealed class FailureTable(SqlDatabase database)
     private static FailureGroup ReadVersion(SqlRow row)
     {
         SourceLocation place = StoredStatus.ReadPlace(row.Bytes("place")) ?? SourceLocation.Unknown;
-        return row.As<FailureGroup>() with
+        return new FailureGroup
         {
+            Id = row.Text("id"),
+            Deployment = row.Text("deployment"),
+            Exception = row.Decoded("type"),
             File = place.File,
             Line = place.Line,
+            Number = row.Long("number"),
+            FirstAt = row.Time("first_at"),
+            LastAt = row.Time("last_at"),
+            LastProgram = row.Text("program"),
+            Message = row.Decoded("message"),
             Versions = row.LongOrNull("version") is > 0 and long version ? [(int)version] : [],
+            Count = row.Long("times"),
         };
     }
 }

@@ -22,9 +22,8 @@ internal sealed class JobTable(SqlDatabase database)
 
     /// <summary>What <see cref="Read"/> needs.</summary>
     public static readonly SqlText Columns = $"""
-        id AS number, kind AS action, tenant, NULLIF(deployment, '') AS deployment, status, total, succeeded, failed,
-        skipped, rate, created_at, ended_at, error, filter_text AS filter, function, tenant_id, step, after_name,
-        selected
+        id, kind, tenant, deployment, status, total, succeeded, failed, skipped, rate, created_at, ended_at, error,
+        filter_text, function, tenant_id, step, after_name, selected
         """;
 
     private static readonly SqlText Select = $"SELECT {Columns} FROM iridium_job";
@@ -219,8 +218,25 @@ internal sealed class JobTable(SqlDatabase database)
 
     public static JobRecord Read(SqlRow row)
     {
-        long id = row.Long("number");
-        JobDescription description = row.As<JobDescription>() with { Id = JobRecord.FormatId(id) };
+        long id = row.Long("id");
+        var description = new JobDescription
+        {
+            Id = JobRecord.FormatId(id),
+            Action = (JobAction)row.Int("kind"),
+            Tenant = row.Text("tenant"),
+            Deployment = row.Text("deployment") is { Length: > 0 } deployment ? deployment : null,
+            Status = (JobStatus)row.Int("status"),
+            Total = row.Long("total"),
+            Succeeded = row.Long("succeeded"),
+            Failed = row.Long("failed"),
+            Skipped = row.Long("skipped"),
+            Rate = (int?)row.LongOrNull("rate"),
+            CreatedAt = row.Time("created_at"),
+            EndedAt = row.TimeOrNull("ended_at"),
+            Error = row.TextOrNull("error"),
+            Filter = row.DecodedOrNull("filter_text"),
+            Function = row.DecodedOrNull("function"),
+        };
         return new JobRecord(id, JobRecord.Judge(description))
         {
             TenantId = row.Long("tenant_id"),

@@ -35,15 +35,18 @@ internal sealed class LeaseTable(SqlDatabase database)
             $"""
             SELECT alias, address, ABS({Db.Now} - renewed_at) AS silence,
                 CASE WHEN uid = 0 AND is_revoked = 1 AND has_crashed = 0 THEN 1 ELSE 0 END AS is_joining,
-                problem, iridium_version AS "release", host_functions
+                problem, iridium_version, host_functions
             FROM iridium_node WHERE is_removed = 0 AND (is_stopping = 0 OR is_revoked = 0) ORDER BY alias
             """,
-            row =>
-                row.As<RegisteredNode>() with
-                {
-                    Silence = TimeSpan.FromTicks(row.Long("silence")),
-                    HostFunctions = [.. row.Text("host_functions").Split(' ', StringSplitOptions.RemoveEmptyEntries)],
-                }
+            row => new RegisteredNode(
+                row.Text("alias"),
+                row.Text("address"),
+                TimeSpan.FromTicks(row.Long("silence")),
+                row.Bool("is_joining"),
+                row.TextOrNull("problem"),
+                row.Text("iridium_version"),
+                [.. row.Text("host_functions").Split(' ', StringSplitOptions.RemoveEmptyEntries)]
+            )
         );
 
     public async Task<NodeReading> ReadAsync() =>

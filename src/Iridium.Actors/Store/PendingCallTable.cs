@@ -6,7 +6,7 @@ using Iridium.Palladium.Host;
 namespace Iridium.Actors.Store;
 
 /// <summary>Identifies a row of a program's host call. One call can have an approval, a start and a callback.</summary>
-internal sealed record HostCallRow(long Instance, long Number, string Id);
+internal readonly record struct HostCallRow(long Instance, long Number, string Id);
 
 /// <param name="IsSettled">Whether the program has stopped waiting for the call. An approval is then used up.</param>
 /// <param name="IsSuspended">Whether the program has been moved, and so would never get a decision.</param>
@@ -259,17 +259,36 @@ internal sealed class PendingCallTable(SqlDatabase database)
 
     private static StoredPendingCall Read(SqlRow row, DateTimeOffset now)
     {
+        var key = new HostCallRow(row.Long("instance"), row.Long("number"), row.Text("id"));
         bool isSettled = row.Bool("is_settled");
         bool isSuspended = row.LongOrNull("suspension") is not null;
         bool hasProgramEnded = ((ProgramStatus)row.Int("program_status")).IsFinal;
-        PendingCall call = row.As<PendingCall>() with { Arguments = JsonElement.Parse(row.Bytes("arguments")) };
-        if (row.DecodedOrNull("call_key") is { } key)
-            call = call with { CallId = new CallId(call.Program, key).ToString() };
-
+        string tenant = row.Text("tenant");
+        string program = row.Text("program");
+        var kind = (PendingCallKind)row.Int("kind");
+        var status = (PendingCallStatus)row.Int("status");
+        var call = new PendingCall
+        {
+            Id = key.Id,
+            Tenant = tenant,
+            Program = program,
+            Kind = kind,
+            Function = row.Decoded("function"),
+            Arguments = JsonElement.Parse(row.Bytes("arguments")),
+            Description = row.Decoded("description"),
+            CreatedAt = row.Time("created_at"),
+            ExpiresAt = row.Time("expires_at"),
+            CallId = row.DecodedOrNull("call_key") is { } callKey ? new CallId(program, callKey).ToString() : null,
+            DecidedBy = row.DecodedOrNull("decided_by"),
+            DecidedAt = row.TimeOrNull("decided_at"),
+            Message = row.DecodedOrNull("message"),
+        };
         // A program that is lost or cannot run does not update its rows.
-        if (call.Status == PendingCallStatus.Pending && (hasProgramEnded || call.ExpiresAt <= now))
-            call = call with { Status = hasProgramEnded ? PendingCallStatus.Cancelled : PendingCallStatus.Expired };
-        return new StoredPendingCall(row.As<HostCallRow>(), isSettled, isSuspended, call);
+        if (status == PendingCallStatus.Pending && hasProgramEnded)
+            status = PendingCallStatus.Cancelled;
+        else if (status == PendingCallStatus.Pending && call.ExpiresAt <= now)
+            status = PendingCallStatus.Expired;
+        return new StoredPendingCall(key, isSettled, isSuspended, call with { Status = status });
     }
 }
 

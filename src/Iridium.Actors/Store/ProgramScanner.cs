@@ -173,7 +173,7 @@ internal sealed class ProgramScanner(SqlDatabase database)
         );
         SqlText pending = $"FROM iridium_pending WHERE instance IN {found}";
         Collect($"SELECT instance, number, id {pending} AND kind = {PendingCallTable.Started:literal}", (rows, row) =>
-            rows.StartedHostCalls.Add(row.As<HostCallRow>())
+            rows.StartedHostCalls.Add(new HostCallRow(rows.Program.Instance, row.Long("number"), row.Text("id")))
         );
         SqlText limited = $"SELECT instance FROM iridium_waiting WHERE instance IN {found}";
         Collect($"SELECT instance {pending} AND is_settled = 0 UNION {limited}", (rows, _) =>

@@ -147,8 +147,17 @@ internal sealed class RunTable(SqlDatabase database)
             """;
 
     private static ProgramRun Read(SqlRow row) =>
-        row.As<ProgramRun>() with
+        new(
+            row.Long("key"),
+            RunCause.Parser.ParseFrom(row.Bytes("cause")),
+            row.Time("started_at"),
+            row.Long("output_start")
+        )
         {
-            Cause = RunCause.Parser.ParseFrom(row.Bytes("cause")),
+            Status = (RunStatus)row.Int("status"),
+            EndedAt = row.TimeOrNull("ended_at"),
+            OutputEnd = row.LongOrNull("output_end"),
+            Outcome = row.Decoded("outcome"),
+            Traceback = row.Decoded("traceback"),
         };
 }

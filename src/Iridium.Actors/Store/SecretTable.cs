@@ -21,7 +21,7 @@ internal sealed class SecretTable(SqlDatabase database)
         $"substr(lower(s.host) || ':', 1, length({host}) + 1) = {host + ":"}";
 
     public static readonly SqlText Select = $"""
-        SELECT t.name AS tenant, s.name, s.host, s.header AS use, s.updated_at, s.key_id, s.ciphertext, s.activity
+        SELECT t.name AS tenant, s.name, s.host, s.header, s.updated_at, s.key_id, s.ciphertext, s.activity
         FROM iridium_secret s JOIN iridium_tenant t ON t.id = s.tenant
         """;
 
@@ -96,19 +96,26 @@ internal sealed class SecretTable(SqlDatabase database)
         });
 
     public Task<StoredSecret?> FindAsync(string tenant, string name) =>
-        database.FindAsync<StoredSecret>($"{Select} WHERE t.name = {tenant} AND s.name = {name}");
+        database.FindAsync($"{Select} WHERE t.name = {tenant} AND s.name = {name}", Read);
 
     /// <param name="host">A name in lower case, without a port.</param>
     public Task<IReadOnlyList<StoredSecret>> ListOfHostAsync(string tenant, string host) =>
-        database.QueryAsync<StoredSecret>($"{Select} WHERE t.name = {tenant} AND {IsOfHost(host)}");
+        database.QueryAsync($"{Select} WHERE t.name = {tenant} AND {IsOfHost(host)}", Read);
 
     public Task<IReadOnlyList<SecretDescription>> ListAsync(string tenant) =>
         database.QueryAsync(
             $"""
-            SELECT CAST({tenant} AS TEXT) AS tenant, name, host, header AS use, updated_at FROM iridium_secret
-            WHERE tenant = {TenantTable.IdOf(tenant)} AND NOT {WebhookTable.IsWebhook} ORDER BY name
+            SELECT name, host, header, updated_at FROM iridium_secret WHERE tenant = {TenantTable.IdOf(tenant)}
+                AND NOT {WebhookTable.IsWebhook} ORDER BY name
             """,
-            row => row.As<StoredSecret>().Describe()
+            row =>
+                new StoredSecret(
+                    tenant,
+                    row.Text("name"),
+                    row.Text("host"),
+                    row.Text("header"),
+                    row.Time("updated_at")
+                ).Describe()
         );
 
     public async Task<bool> DeleteAsync(string tenant, string name)
@@ -142,12 +149,13 @@ internal sealed class SecretTable(SqlDatabase database)
         return new SecretRotation { Rotated = rotated, Unreadable = unreadable };
 
         Task<IReadOnlyList<StoredSecret>> ReadAfter(StoredSecret? last) =>
-            database.QueryAsync<StoredSecret>(
+            database.QueryAsync(
                 $"""
                 {Select} WHERE (t.name, s.name) > ({last?.Tenant ?? ""}, {last?.Name ?? ""})
                     AND s.key_id <> {keys.CurrentId} AND length(s.ciphertext) > 0
                 ORDER BY t.name, s.name LIMIT {PageSize}
-                """
+                """,
+                Read
             );
     }
 
@@ -164,4 +172,11 @@ internal sealed class SecretTable(SqlDatabase database)
         transaction.FindAsync<long>(
             $"SELECT COUNT(*) FROM iridium_secret WHERE tenant = {tenant} AND NOT {WebhookTable.IsWebhook}"
         );
+
+    public static StoredSecret Read(SqlRow row) =>
+        new(row.Text("tenant"), row.Text("name"), row.Text("host"), row.Text("header"), row.Time("updated_at"))
+        {
+            KeyId = row.Long("key_id"),
+            Ciphertext = row.Bytes("ciphertext"),
+        };
 }

@@ -236,10 +236,30 @@ internal sealed class TenantTable(SqlDatabase database)
         });
 
     private static TenantDescription Read(SqlRow row) =>
-        row.As<TenantDescription>() with
+        new()
         {
-            Limits = row.As<TenantLimits>(),
-            Usage = row.As<TenantUsage>(),
+            Name = row.Text("name"),
+            Limits = new TenantLimits
+            {
+                MaxPrograms = row.LongOrNull("max_programs"),
+                MaxStoredBytes = row.LongOrNull("max_stored_bytes"),
+                MaxProgramMemoryBytes = (int?)row.LongOrNull("max_program_memory_bytes"),
+                MaxMemoryBytes = row.LongOrNull("max_memory_bytes"),
+                MaxFuelPerCall = row.LongOrNull("max_fuel_per_call"),
+                MaxFuelPerSecond = row.LongOrNull("max_fuel_per_second"),
+                MaxCallsPerSecond = (int?)row.LongOrNull("max_calls_per_second"),
+                MaxConcurrentHostCalls = (int?)row.LongOrNull("max_concurrent_host_calls"),
+                MaxConcurrentJobs = (int?)row.LongOrNull("max_concurrent_jobs"),
+            },
+            Usage = new TenantUsage
+            {
+                Programs = row.Long("programs"),
+                Calls = row.Long("calls"),
+                Fuel = row.Long("fuel"),
+                StoredBytes = row.Long("stored_bytes"),
+            },
+            IsSuspended = row.Bool("is_suspended"),
+            LinkEpoch = row.Long("link_epoch"),
             Grants = Grants.FromStored(row.Text("grants")),
             Isolation = row.TextOrNull("isolation") is { } isolation ? TenantIsolation.Parse(isolation) : null,
         };

@@ -43,5 +43,18 @@ internal sealed class TokenTable(SqlDatabase database)
     public static void RevokeTenant(SqlTransaction transaction, string tenant) =>
         transaction.Add($"UPDATE iridium_token SET is_revoked = 1 WHERE tenant = {tenant}");
 
-    private static TokenRecord Read(SqlRow row) => new(row.As<AccessToken>(), row.Bytes("secret_hash"));
+    private static TokenRecord Read(SqlRow row) =>
+        new(
+            new AccessToken
+            {
+                Id = row.Text("id"),
+                Name = row.Text("name"),
+                Roles = (IridiumRoles)row.Int("roles"),
+                Tenant = row.TextOrNull("tenant"),
+                CreatedAt = row.Time("created_at"),
+                ExpiresAt = row.TimeOrNull("expires_at"),
+                IsRevoked = row.Bool("is_revoked"),
+            },
+            row.Bytes("secret_hash")
+        );
 }

@@ -39,9 +39,12 @@ internal sealed class WebhookTable(SqlDatabase database)
         database.WriteAsync("webhook", async transaction =>
         {
             long id = await TenantTable.CreateAndLockAsync(transaction, tenant).ConfigureAwait(false);
-            SqlText all = $"{SecretTable.Select} WHERE s.tenant = {id} AND {IsWebhook}";
-            List<StoredSecret> known = await transaction.QueryAsync<StoredSecret>(all).ConfigureAwait(false);
-            string? host = known.Find(one => one.Name == NamePrefix + name)?.Host;
+            List<(string Name, string Host)> known = await transaction
+                .QueryAsync($"SELECT name, host FROM iridium_secret WHERE tenant = {id} AND {IsWebhook}", row =>
+                    (row.Text("name"), row.Text("host"))
+                )
+                .ConfigureAwait(false);
+            string? host = known.Find(one => one.Name == NamePrefix + name).Host;
             if (host is null && known.Count >= MaxWebhooks)
                 throw new QuotaExceededException(
                     nameof(MaxWebhooks),
@@ -57,11 +60,11 @@ internal sealed class WebhookTable(SqlDatabase database)
         });
 
     public Task<StoredSecret?> FindAsync(string host) =>
-        database.FindAsync<StoredSecret>($"{SecretTable.Select} WHERE s.host = {host}");
+        database.FindAsync($"{SecretTable.Select} WHERE s.host = {host}", SecretTable.Read);
 
     public Task<IReadOnlyList<(StoredSecret Webhook, WebhookActivity Activity)>> ListAsync(string tenant) =>
         database.QueryAsync($"{SecretTable.Select} WHERE t.name = {tenant} AND {IsWebhook} ORDER BY s.name", row =>
-            (row.As<StoredSecret>(), ActivityOf(row))
+            (SecretTable.Read(row), ActivityOf(row))
         );
 
     public Task<bool> DeleteAsync(string tenant, string name) =>

@@ -274,8 +274,6 @@ internal sealed class PostgreSqlTransaction(
 
         protected override bool IsNull(int column) => reader.IsDBNull(column);
 
-        protected override bool IsBytes(int column) => reader.GetFieldType(column) == typeof(byte[]);
-
         protected override long GetLong(int column) =>
             reader.GetFieldType(column) == typeof(int) ? reader.GetInt32(column) : reader.GetInt64(column);
 

@@ -16,9 +16,7 @@ internal abstract class SqlRow
         : IsNull(0) ? default!
         : (T)Value(0, typeof(T))!;
 
-    public bool Has(string column) => (Query.Columns ??= ReadColumns()).ContainsKey(column);
-
-    /// <returns>Null if the column is null, or if no column can hold that type.</returns>
+    /// <returns>Null if the column is null.</returns>
     public object? Value(string column, Type type) => Value(Find(column), type);
 
     public long Long(string column) => GetLong(Find(column));
@@ -50,8 +48,6 @@ internal abstract class SqlRow
 
     protected abstract bool IsNull(int column);
 
-    protected abstract bool IsBytes(int column);
-
     protected abstract long GetLong(int column);
 
     protected abstract string GetText(int column);
@@ -63,15 +59,12 @@ internal abstract class SqlRow
         : type == typeof(long) || type == typeof(long?) ? GetLong(column)
         : type == typeof(int) || type == typeof(int?) ? checked((int)GetLong(column))
         : type == typeof(bool) ? GetLong(column) != 0
-        : type == typeof(string) && IsBytes(column) ? ColumnCodec.DecodeText(GetBytes(column))
         : type == typeof(string) ? GetText(column)
         : type == typeof(byte[]) ? GetBytes(column)
         : type == typeof(DateTimeOffset) || type == typeof(DateTimeOffset?)
             ? DateTimeOffset.UnixEpoch.AddTicks(GetLong(column))
         : type == typeof(BlobHash) ? new BlobHash(GetText(column))
-        : type == typeof(SourceLocation) ? StoredStatus.ReadPlace(GetBytes(column))
-        : type.IsEnum ? Enum.ToObject(type, GetLong(column))
-        : null;
+        : throw new NotSupportedException($"No column can be read as {type.Name}.");
 
     private int Find(string column) =>
         (Query.Columns ??= ReadColumns()).TryGetValue(column, out int position) && position != Ambiguous

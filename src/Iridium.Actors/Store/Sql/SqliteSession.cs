@@ -202,8 +202,6 @@ internal sealed class SqliteSession : SqlTransaction, IDisposable
 
         protected override bool IsNull(int column) => raw.sqlite3_column_type(handle, column) == raw.SQLITE_NULL;
 
-        protected override bool IsBytes(int column) => raw.sqlite3_column_type(handle, column) == raw.SQLITE_BLOB;
-
         protected override long GetLong(int column) => raw.sqlite3_column_int64(handle, column);
 
         protected override string GetText(int column) => raw.sqlite3_column_text(handle, column).utf8_to_string();
