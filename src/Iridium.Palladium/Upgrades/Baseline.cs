@@ -119,7 +119,7 @@ internal sealed class Baseline
         {
             runner.Initialize(machine, UpgradeStep.OldTopLevel);
         }
-        catch (UpgradeRejection)
+        catch (UpgradeRejectedException)
         {
             ExecutionTransfer.Drop(machine.Values);
         }

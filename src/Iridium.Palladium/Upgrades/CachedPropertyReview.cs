@@ -10,26 +10,20 @@ namespace Iridium.Palladium.Upgrades;
 /// </summary>
 /// <param name="machine">The merged machine.</param>
 /// <param name="changedConstants">Their slots.</param>
-internal sealed class CachedPropertyReview(
-    ValueMachine machine,
-    UpgradeLink link,
-    HashSet<int> changedConstants,
-    ReportBuilder report,
-    UpgradeRunner runner
-)
+internal sealed class CachedPropertyReview(ValueMachine machine, HashSet<int> changedConstants, UpgradeContext upgrade)
 {
     public void Run(IEnumerable<HeapObject> objects)
     {
-        if (link.HasSameCode || !machine.Program.ModulesByName.ContainsKey("functools"))
+        if (upgrade.Link.HasSameCode || !machine.Program.ModulesByName.ContainsKey("functools"))
             return;
         foreach (IGrouping<ClassObject, HeapObject> same in objects.Where(IsOwnObject).GroupBy(item => item.Class))
         {
             ClassObject type = same.Key;
-            foreach ((string name, Value member) in type.Mro.SelectMany(one => runner.Named(one.Attributes)))
+            foreach ((string name, Value member) in type.Mro.SelectMany(one => upgrade.Runner.Named(one.Attributes)))
             {
                 if (GetterOf(member) is { } getter && IsHeld(same, name) && HasChanged(getter, type))
                 {
-                    report.Warnings.Add(
+                    upgrade.Report.Warnings.Add(
                         $"the cached_property {type.Name}.{Excerpt.Of(name)} changed, but objects that have "
                             + "computed it keep the old value, even where the replay shows a new one; to compute it "
                             + "again, `del` it in a @migration"
@@ -51,7 +45,7 @@ internal sealed class CachedPropertyReview(
     {
         foreach (HeapObject item in objects)
         {
-            runner.Charge(1 + name.Length / 16);
+            upgrade.Runner.Charge(1 + name.Length / 16);
             if (ObjectRepair.GetAttribute(item, name).IsBound)
                 return true;
         }
@@ -67,9 +61,9 @@ internal sealed class CachedPropertyReview(
         {
             if (function.Program != machine.Program.Base || machine.Program.Modules[function.Code.Module].IsLibrary)
                 continue;
-            if (link.IsNewCode(function))
+            if (upgrade.Link.IsNewCode(function))
                 return true;
-            runner.Charge(function.Code.Length);
+            upgrade.Runner.Charge(function.Code.Length);
             foreach (EncodedInstruction instruction in EncodedInstruction.AllOf(function))
             {
                 if (instruction.Opcode == Opcode.Getglobal && changedConstants.Contains(instruction.D))

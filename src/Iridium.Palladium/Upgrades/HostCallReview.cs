@@ -43,7 +43,7 @@ internal sealed class HostCallReview(ValueMachine machine, ProgramCode before, U
     }
 
     /// <param name="unfinished">The functions that wait, and the old ones that can still be called.</param>
-    /// <exception cref="UpgradeRejection">
+    /// <exception cref="UpgradeRejectedException">
     /// One of them may pass an argument that would reach another parameter.
     /// </exception>
     public void Run(IEnumerable<FunctionBody> unfinished, ReportBuilder report)
@@ -57,7 +57,7 @@ internal sealed class HostCallReview(ValueMachine machine, ProgramCode before, U
             {
                 runner.Charge(4 + function.Code.Length / 4);
                 if (FindUnsafeUse(function, change, finder) is { } index)
-                    throw new UpgradeRejection(
+                    throw new UpgradeRejectedException(
                         $"{change}, and {function.Code.QualifiedName}(), which has not finished, relies on the old "
                             + $"ones at line {function.PositionOf(index).Line}; let it finish, or cancel it in a "
                             + "@migration"

@@ -23,11 +23,11 @@ internal sealed class LoadedModules
             _names.UnionWith(old.Modules.Skip(2).Select(module => module.Name));
     }
 
-    /// <exception cref="UpgradeRejection">A migration has loaded a module.</exception>
+    /// <exception cref="UpgradeRejectedException">A migration has loaded a module.</exception>
     public static void RejectIfLoaded(PythonMachine merged)
     {
         if (merged.Values.Program.Loaded?.Modules is [var first, ..])
-            throw new UpgradeRejection(
+            throw new UpgradeRejectedException(
                 $"A migration imports '{first.Source.Name}' by a computed name, and the program has not used that "
                     + $"module yet. Import it in the top-level code as well."
             );

@@ -8,16 +8,7 @@ namespace Iridium.Palladium.Upgrades;
 /// </summary>
 /// <param name="machine">The merged machine.</param>
 /// <param name="before">The variables before the upgrade, by <see cref="UpgradeLink.KeyOf"/>.</param>
-/// <param name="link">The two versions.</param>
-/// <param name="runner">Runs the code.</param>
-/// <param name="report">Receives warnings.</param>
-internal sealed class MigrationRunner(
-    PythonMachine machine,
-    Dictionary<string, Value> before,
-    UpgradeLink link,
-    UpgradeRunner runner,
-    ReportBuilder report
-)
+internal sealed class MigrationRunner(PythonMachine machine, Dictionary<string, Value> before, UpgradeContext upgrade)
 {
     /// <summary>Each migration has the fuel of a call, so this bounds the work of an upgrade.</summary>
     private const int MaxPending = 100;
@@ -34,7 +25,7 @@ internal sealed class MigrationRunner(
     public static (int Module, string Name)[] FindPending(ValueMachine fresh, UpgradeLink link, UpgradeRecord record)
     {
         if (link.New.Migrations.GroupBy(one => one.Name).FirstOrDefault(group => group.Count() > 1) is { } twice)
-            throw new UpgradeRejection(
+            throw new UpgradeRejectedException(
                 $"Two migrations are named {twice.Key}(). A migration is identified by its name, so rename one."
             );
         foreach ((_, string name) in link.Old.Migrations)
@@ -50,7 +41,7 @@ internal sealed class MigrationRunner(
             record.Migrations.Remove(name);
         return pending.Length <= MaxPending
             ? pending
-            : throw new UpgradeRejection(
+            : throw new UpgradeRejectedException(
                 $"The program would have to run {pending.Length:N0} migrations, and one upgrade runs at most "
                     + $"{MaxPending}. Combine them, or upgrade in several steps."
             );
@@ -70,13 +61,13 @@ internal sealed class MigrationRunner(
             variables.Set(heap, isOwn ? key[prefix.Length..] : key, value);
         }
         Value[] globals = [.. values.Globals];
-        runner.BeginStep();
+        upgrade.Runner.BeginStep();
         Value track = values.Prelude.Get("track_reads");
-        Value old = runner.Call(machine, UpgradeStep.Migration, what, track, variables, read);
+        Value old = upgrade.Runner.Call(machine, UpgradeStep.Migration, what, track, variables, read);
         Value migration = values.Globals[values.Program.SlotOf(module, name)];
-        Value result = runner.Call(machine, UpgradeStep.Migration, what, migration, old);
+        Value result = upgrade.Runner.Call(machine, UpgradeStep.Migration, what, migration, old);
         if (result.Ref is GeneratorObject)
-            throw new UpgradeRejection(
+            throw new UpgradeRejectedException(
                 $"{what} is async or a generator, so its body did not run. "
                     + $"Make it a plain function, which can create tasks."
             );
@@ -85,21 +76,21 @@ internal sealed class MigrationRunner(
                 Read.Add(key.Contains('.') ? key : prefix + key);
         for (int slot = 0; slot < globals.Length; slot++)
         {
-            if (link.IsLibrary(slot) || !values.Globals[slot].IsBound)
+            if (upgrade.Link.IsLibrary(slot) || !values.Globals[slot].IsBound)
                 continue;
-            string key = link.KeyOf(slot);
+            string key = upgrade.Link.KeyOf(slot);
             // An assignment of the initial value cannot be observed, so it is inferred from the code.
             if (
                 PlainData.AreSame(globals[slot], values.Globals[slot])
-                && (before.ContainsKey(key) || !link.New.AssignedBy(module, name).Contains(slot))
+                && (before.ContainsKey(key) || !upgrade.Link.New.AssignedBy(module, name).Contains(slot))
             )
                 continue;
             bool replacesObject =
                 globals[slot].Ref is ListObject or HashTable or InstanceObject
                 && globals[slot].Ref != values.Globals[slot].Ref;
-            if (link.New.Has(slot, SlotUse.PassedOn) && replacesObject)
-                report.Warnings.Add(
-                    $"{name}() assigns `{report.NameOf(key)}`, but the top-level code has passed on its "
+            if (upgrade.Link.New.Has(slot, SlotUse.PassedOn) && replacesObject)
+                upgrade.Report.Warnings.Add(
+                    $"{name}() assigns `{upgrade.Report.NameOf(key)}`, but the top-level code has passed on its "
                         + $"previous object, which imports, defaults and tables keep; change it in place instead"
                 );
             before[key] = values.Globals[slot];

@@ -74,13 +74,13 @@ internal sealed class ObjectRepair(PythonMachine machine, UpgradeRunner runner)
                 if (mayRun && FindEqualKeys(table) is var (first, second))
                     InvalidTables[table] = $"has keys that have become equal: {Describe(first)} and {Describe(second)}";
             }
-            catch (Exception failure) when (failure is UpgradeRejection or ProgramError)
+            catch (Exception failure) when (failure is UpgradeRejectedException or ProgramError)
             {
                 // A migration might still repair or remove the key.
                 table.Rehash(_ => null);
                 string reason = failure is ProgramError error ? error.Raised.ToString() : failure.Message.TrimEnd('.');
                 InvalidTables[table] = $"has a key that can no longer be hashed ({Excerpt.Of(reason)})";
-                runner.Charge(1000 + reason.Length + ((failure as UpgradeRejection)?.Traceback.Length ?? 0));
+                runner.Charge(1000 + reason.Length + ((failure as UpgradeRejectedException)?.Traceback.Length ?? 0));
             }
         }
     }

@@ -27,7 +27,7 @@ internal sealed class StateCheck(ValueMachine machine, HeapWalker walker, ClassC
             if (problem is null)
                 continue;
             List<HeapObject> path = walker.PathTo(item);
-            throw new UpgradeRejection(
+            throw new UpgradeRejectedException(
                 $"{StatePath.Of(machine, nameOfRoot(path[0]), path)} {problem}. "
                     + $"Add a @migration that converts or removes it."
             );
@@ -48,7 +48,7 @@ internal sealed class StateCheck(ValueMachine machine, HeapWalker walker, ClassC
             callback.Ref is FunctionObject function
             && CallSignature.FindMismatch(callback, arguments, []) is { } mismatch
         )
-            throw new UpgradeRejection(
+            throw new UpgradeRejectedException(
                 $"The program has a timer for {function.QualifiedName}(), which does not accept its arguments: "
                     + $"{mismatch}. Give new parameters defaults, and keep the old ones."
             );
@@ -66,7 +66,7 @@ internal sealed class StateCheck(ValueMachine machine, HeapWalker walker, ClassC
             return;
         string subject = $"The program has {call.Kind} for {call.Function}()";
         if (!current.IsBound)
-            throw new UpgradeRejection(
+            throw new UpgradeRejectedException(
                 $"{subject}, which the new version does not have. "
                     + $"Keep the function until it has been called, or cancel the call in a @migration."
             );
@@ -80,7 +80,7 @@ internal sealed class StateCheck(ValueMachine machine, HeapWalker walker, ClassC
             CallSignature.FindMismatch(current, positional.Count, keywords) is { } mismatch
             && CallSignature.FindMismatch(old, positional.Count, keywords) is null
         )
-            throw new UpgradeRejection(
+            throw new UpgradeRejectedException(
                 $"{subject}, which no longer accepts its arguments: {mismatch}. "
                     + $"Give new parameters defaults, and keep the old ones."
             );

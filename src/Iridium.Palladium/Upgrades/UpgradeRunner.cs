@@ -5,16 +5,13 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Upgrades;
 
-/// <summary>Ends an upgrade. The message says what failed, where, and what to do next.</summary>
-internal sealed class UpgradeRejection(string message, string traceback = "") : Exception(message)
-{
-    public string Traceback => traceback;
-}
-
 /// <summary>Runs Python code under the restrictions and limits of an upgrade.</summary>
 internal sealed class UpgradeRunner(UpgradeRequest request)
 {
-    private const string Guards = "Put it under `if not upgrading():` or `if __name__ == \"__main__\":`.";
+    private const string Advice = "Put it under `if not upgrading():` or `if __name__ == \"__main__\":`.";
+
+    private const string AdviceForMigrations =
+        "Do it in a timer or task that the migration creates; `if not upgrading():` skips it.";
 
     /// <summary>It covers .NET's warm-up on a slow machine.</summary>
     private static readonly TimeSpan BaseTime = TimeSpan.FromSeconds(8);
@@ -63,7 +60,7 @@ internal sealed class UpgradeRunner(UpgradeRequest request)
     {
         FuelUsed += fuel + Heap.Meter.TakeDebt();
         if (FuelUsed > _fuelEnd)
-            throw new UpgradeRejection(
+            throw new UpgradeRejectedException(
                 $"Merging the state needs more than {request.Fuel:N0} fuel. "
                     + $"Raise the limit for a call, or reduce the state."
             );
@@ -79,7 +76,7 @@ internal sealed class UpgradeRunner(UpgradeRequest request)
             ThreadBackstop.ThreadTime - _began
             > BaseTime + TimeSpan.FromMicroseconds(2 * FuelUsed + request.Machine.Values.Meter.Used / 8);
         if (isOverdue)
-            throw new UpgradeRejection(
+            throw new UpgradeRejectedException(
                 "Merging the state takes much longer than its fuel allows. "
                     + "Reduce the state, and please report this as a bug in Iridium."
             );
@@ -114,7 +111,7 @@ internal sealed class UpgradeRunner(UpgradeRequest request)
     /// <summary>
     /// Runs the top-level code, and then imports the modules that the program has imported from its functions.
     /// </summary>
-    /// <exception cref="UpgradeRejection">
+    /// <exception cref="UpgradeRejectedException">
     /// The code failed, exceeded a limit, or did what an upgrade does not allow.
     /// </exception>
     public void Initialize(PythonMachine machine, UpgradeStep step)
@@ -164,11 +161,8 @@ internal sealed class UpgradeRunner(UpgradeRequest request)
             request.CancellationToken.ThrowIfCancellationRequested();
             if (FuelUsed >= _fuelEnd)
                 throw Exceeded(machine, what, $"{request.Fuel:N0} fuel");
-            RunResult result = Interpreter.Instance.Run(
-                machine,
-                Math.Min(machine.Limits.SliceFuel, _fuelEnd - FuelUsed),
-                _discarded
-            );
+            long fuel = Math.Min(machine.Limits.SliceFuel, _fuelEnd - FuelUsed);
+            RunResult result = Interpreter.Instance.Run(machine, fuel, _discarded);
             FuelUsed += Math.Max(1, result.FuelUsed);
             _discarded.Clear();
             if (result.Stop == Stop.Halted && machine.Values.Result.IsBound)
@@ -180,39 +174,29 @@ internal sealed class UpgradeRunner(UpgradeRequest request)
         }
     }
 
-    private UpgradeRejection Failure(PythonMachine machine, string what) =>
-        machine.State switch
-        {
-            { Stop: Stop.Halted } => new UpgradeRejection($"{what} calls sys.exit(). {Guards}"),
-            _ when machine.State.Fault == Fault.HeapLimit || machine.Values.IsOutOfMemory => Exceeded(
-                machine,
-                what,
-                $"{request.Machine.Limits.HeapBytes:N0} bytes of memory"
-            ),
-            { Fault: Fault.OutputLimit } => Exceeded(machine, what, $"{machine.Limits.OutputBytes:N0} bytes of output"),
-            { Stop: Stop.Crashed } => Exceeded(
-                machine,
-                what,
-                $"{machine.Limits.InstructionFuel:N0} fuel for one operation"
-            ),
-            _ => new UpgradeRejection(
-                $"{what} raised {PythonTraceback.MessageOf(machine)}{Place(machine)}.",
-                PythonTraceback.Of(machine) ?? ""
-            ),
-        };
+    private UpgradeRejectedException Failure(PythonMachine machine, string what)
+    {
+        if (machine.State.Stop == Stop.Halted)
+            return new($"{what} calls sys.exit(). {Advice}");
+        if (machine.State.Fault == Fault.HeapLimit || machine.Values.IsOutOfMemory)
+            return Exceeded(machine, what, $"{request.Machine.Limits.HeapBytes:N0} bytes of memory");
+        if (machine.State.Fault == Fault.OutputLimit)
+            return Exceeded(machine, what, $"{machine.Limits.OutputBytes:N0} bytes of output");
+        if (machine.State.Stop == Stop.Crashed)
+            return Exceeded(machine, what, $"{machine.Limits.InstructionFuel:N0} fuel for one operation");
+        string traceback = PythonTraceback.Of(machine) ?? "";
+        return new($"{what} raised {PythonTraceback.MessageOf(machine)}{Place(machine)}.", traceback);
+    }
 
-    private static UpgradeRejection Exceeded(PythonMachine machine, string what, string limit) =>
+    private static UpgradeRejectedException Exceeded(PythonMachine machine, string what, string limit) =>
         new($"{what} was aborted{Place(machine)}: it needs more than {limit}. Make it do less, or raise the limit.");
 
     private static string Place(PythonMachine machine) =>
-        (
-            machine.Values.Exceptions.Uncaught is { } raised
-                ? machine.Values.Introspection.TraceOf(raised)
-                : machine.Values.Introspection.TraceCalls()
-        ).LastOrDefault()
-            is { } line
-            ? $" at {line.File}:{line.Position.Line}"
-            : "";
+        machine.Values.Exceptions.Uncaught is { } raised
+            ? Place(machine.Values.Introspection.TraceOf(raised).LastOrDefault())
+            : Place(machine.Values.Introspection.TraceCalls().LastOrDefault());
+
+    private static string Place(TraceLine? line) => line is null ? "" : $" at {line.File}:{line.Position.Line}";
 
     private void Complete(PythonMachine machine, HostRequest pending, UpgradeStep step, string what)
     {
@@ -229,11 +213,9 @@ internal sealed class UpgradeRunner(UpgradeRequest request)
                     : request.Host.Read(pending);
             if (isRandom && step == UpgradeStep.TopLevel)
                 _random.Enqueue(reply);
-            machine.Reply(
-                reply is HostReply.Milliseconds time
-                    ? new HostReply.Milliseconds(Math.Max(0, time.Value + ClockOffset))
-                    : reply
-            );
+            if (reply is HostReply.Milliseconds time)
+                reply = new HostReply.Milliseconds(Math.Max(0, time.Value + ClockOffset));
+            machine.Reply(reply);
             return;
         }
         FuelUsed += 200;
@@ -267,14 +249,10 @@ internal sealed class UpgradeRunner(UpgradeRequest request)
             }
         );
 
-        UpgradeRejection Forbidden(string action) =>
-            new(
-                $"{what} {action}{Place(machine)}, which is not allowed during an upgrade. "
-                    + (
-                        step == UpgradeStep.Migration
-                            ? "Do it in a timer or task that the migration creates; `if not upgrading():` skips it."
-                            : Guards
-                    )
-            );
+        UpgradeRejectedException Forbidden(string action)
+        {
+            string advice = step == UpgradeStep.Migration ? AdviceForMigrations : Advice;
+            return new($"{what} {action}{Place(machine)}, which is not allowed during an upgrade. {advice}");
+        }
     }
 }

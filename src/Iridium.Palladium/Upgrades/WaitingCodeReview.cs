@@ -8,14 +8,7 @@ namespace Iridium.Palladium.Upgrades;
 /// </summary>
 /// <param name="machine">The merged machine.</param>
 /// <param name="changedConstants">Their slots.</param>
-/// <param name="report">Receives the findings.</param>
-/// <param name="runner">Is charged for the work.</param>
-internal sealed class WaitingCodeReview(
-    ValueMachine machine,
-    HashSet<int> changedConstants,
-    ReportBuilder report,
-    UpgradeRunner runner
-)
+internal sealed class WaitingCodeReview(ValueMachine machine, HashSet<int> changedConstants, UpgradeContext upgrade)
 {
     /// <summary>Far more than a report shows.</summary>
     private const int MaxWarnings = 10_000;
@@ -30,28 +23,26 @@ internal sealed class WaitingCodeReview(
         foreach ((int number, int instruction) in frames.Concat(suspended).Distinct())
         {
             FunctionBody function = machine.Program.Functions[number];
-            if (function.Code.Retained?.Lines.IsLibrary ?? machine.Program.Modules[function.Code.Module].IsLibrary)
+            RetainedSource? old = function.Code.Retained;
+            if (old?.Lines.IsLibrary ?? machine.Program.Modules[function.Code.Module].IsLibrary)
                 continue;
             string name = function.Code.QualifiedName;
             int line = function.PositionOf(instruction).Line;
-            if (function.Code.Retained is { } source)
-                report.OldCode.Add(
+            if (old is not null)
+                upgrade.Report.OldCode.Add(
                     new WaitingCode
                     {
                         Function = name,
-                        File = source.Lines.File,
-                        Line = Math.Max(source.Lines.FirstLine, line),
-                        Version = source.Version,
+                        File = old.Lines.File,
+                        Line = Math.Max(old.Lines.FirstLine, line),
+                        Version = old.Version,
                     }
                 );
             if (function.Code.Kind.HasFlag(FunctionKind.Module))
                 continue;
-            runner.Charge(function.Code.Length + (function.Code.Retained?.Lines.Source?.Length ?? 0) / 16);
-            if (
-                function.Code.Retained is { } old
-                && (IsInWhileLoop(old.Lines, line) || IsInOpeningLoop(function, instruction))
-            )
-                report.Warnings.Add(
+            upgrade.Runner.Charge(function.Code.Length + (old?.Lines.Source?.Length ?? 0) / 16);
+            if (old is not null && (IsInWhileLoop(old.Lines, line) || IsInOpeningLoop(function, instruction)))
+                upgrade.Report.Warnings.Add(
                     $"{name}() waits in a `while` loop, which keeps running the code of version {old.Version}; "
                         + $"to give it the new code, start it again in a @migration"
                 );
@@ -60,15 +51,11 @@ internal sealed class WaitingCodeReview(
                 .Take(instruction)
                 .Where(one => one.Opcode == Opcode.Getglobal)
                 .Select(one => one.D);
-            foreach (
-                int slot in reads
-                    .Where(changedConstants.Contains)
-                    .Distinct()
-                    .TakeWhile(_ => report.Warnings.Count < MaxWarnings)
-            )
-                report.Warnings.Add(
-                    $"{name}() is waiting and has already read `{report.NameOf(slot)}`; what it derived from "
-                        + $"the old value, such as a deadline, stays"
+            IEnumerable<int> changed = reads.Where(changedConstants.Contains).Distinct();
+            foreach (int slot in changed.TakeWhile(_ => upgrade.Report.Warnings.Count < MaxWarnings))
+                upgrade.Report.Warnings.Add(
+                    $"{name}() is waiting and has already read `{upgrade.Report.NameOf(slot)}`; "
+                        + "what it derived from the old value, such as a deadline, stays"
                 );
         }
     }
