@@ -288,15 +288,8 @@ internal sealed class MergedProgram(
             if (relocation.Globals[slot] >= 0)
                 roots.Globals[relocation.Globals[slot]] = isKept(slot) ? Values.Globals[slot] : default;
         _record.WriteTo(roots);
-        roots.Heap.TakeStateFrom(Values.Heap);
-        roots.Heap.ArithmeticContext = Values.Heap.ArithmeticContext;
-        PythonMachine upgraded = new HeapTransfer(Values, roots, relocation).Run(
-            limits,
-            upgrade.Request.Machine.Id,
-            upgrade.Request.Machine.FuelUsed
-        );
+        PythonMachine upgraded = new HeapTransfer(Values, roots, relocation).RunInPlaceOf(upgrade.Request.Machine);
         ValueMachine values = upgraded.Values;
-        HostControl.ResumeAt(values, upgrade.Request.Module);
         long bytes = MemoryCounter.Measure(values);
         if (bytes > limits.HeapBytes)
             throw new UpgradeRejectedException(

@@ -39,30 +39,15 @@ internal sealed class UpgradeLink
         New = VersionFacts.Of(fresh);
         int[] modules = Array.ConvertAll(old.Modules, module => fresh.ModulesByName.GetValueOrDefault(module.Name, -1));
         var stubs = new StubChanges(old, fresh);
-        string[] names =
-        [
-            .. old.Globals.Select(
-                (global, slot) =>
-                    stubs.Pin(slot, Old)
-                    ?? NameInWorkingImage(
-                        global.Name,
-                        slot,
-                        fresh.SlotOf(modules[global.Module], global.Name.TrimEnd(Shadowed)),
-                        old
-                    )
-            ),
-        ];
+        string[] names = [.. old.Globals.Select((_, slot) => stubs.Pin(slot, Old) ?? NameInWorkingImage(old, slot))];
         int[] globals = [.. old.Globals.Select((global, slot) => fresh.SlotOf(modules[global.Module], names[slot]))];
         _oldPrints = new Fingerprints(old, slot => names[slot]).ComputeAll();
         _newPrints = new Fingerprints(fresh, slot => fresh.Globals[slot].Name).ComputeAll();
         int[] functions = MatchFunctions();
         HasSameCode =
             old.Own.Functions == fresh.Functions.Length && functions.Take(old.Own.Functions).All(number => number >= 0);
-        var linker = new ImageLinker(
-            new Relocation(old, version, functions, globals, modules),
-            slot => names[slot],
-            oldVersion
-        );
+        var matched = new Relocation(old, version, functions, globals, modules);
+        var linker = new ImageLinker(matched, slot => names[slot], oldVersion);
         for (int module = 0; module < modules.Length; module++)
             linker.KeepModule(module, canBeImported: old.HasTopLevelCode(module));
         for (int slot = 0; slot < globals.Length; slot++)
@@ -151,30 +136,28 @@ internal sealed class UpgradeLink
     {
         if (_linked.Count > MaxCached)
             _linked.Clear();
-        return _linked.GetOrAdd(
-            $"{string.Join(',', functions)};{string.Join(',', globals)};{string.Join(',', modules)}",
-            _ =>
-            {
-                ProgramCode working = Working.To;
-                var start = new Relocation(
-                    working,
-                    _version,
-                    Own(working.Functions.Length, working.Own.Functions),
-                    Own(working.Globals.Length, working.Own.Globals),
-                    Own(working.Modules.Length, working.Own.Modules)
-                );
-                if (functions.Count + globals.Count + modules.Count == 0)
-                    return start;
-                var linker = new ImageLinker(start, slot => working.Globals[slot].Name, oldVersion: 0);
-                foreach (int module in modules)
-                    linker.KeepModule(module, canBeImported: functions.Contains(working.Modules[module].Main));
-                foreach (int slot in globals)
-                    linker.KeepGlobal(slot);
-                foreach (int function in functions)
-                    linker.KeepFunction(function);
-                return linker.Link();
-            }
-        );
+        string key = $"{string.Join(',', functions)};{string.Join(',', globals)};{string.Join(',', modules)}";
+        return _linked.GetOrAdd(key, _ =>
+        {
+            ProgramCode working = Working.To;
+            var start = new Relocation(
+                working,
+                _version,
+                Own(working.Functions.Length, working.Own.Functions),
+                Own(working.Globals.Length, working.Own.Globals),
+                Own(working.Modules.Length, working.Own.Modules)
+            );
+            if (functions.Count + globals.Count + modules.Count == 0)
+                return start;
+            var linker = new ImageLinker(start, slot => working.Globals[slot].Name, oldVersion: 0);
+            foreach (int module in modules)
+                linker.KeepModule(module, canBeImported: functions.Contains(working.Modules[module].Main));
+            foreach (int slot in globals)
+                linker.KeepGlobal(slot);
+            foreach (int function in functions)
+                linker.KeepFunction(function);
+            return linker.Link();
+        });
 
         static int[] Own(int length, int own) =>
             [.. Enumerable.Range(0, length).Select(number => number < own ? number : -1)];
@@ -188,19 +171,18 @@ internal sealed class UpgradeLink
                 function => prints[function.Number]
             );
 
-    private string NameInWorkingImage(string name, int oldSlot, int newSlot, ProgramCode old)
+    private string NameInWorkingImage(ProgramCode old, int oldSlot)
     {
+        ProgramCode fresh = _version.Values!;
+        (string name, int module) = old.Globals[oldSlot];
         string plain = name.TrimEnd(Shadowed);
+        int newSlot = fresh.SlotOf(fresh.ModulesByName.GetValueOrDefault(old.Modules[module].Name, -1), plain);
         if (newSlot < 0)
             return name;
         bool wasBound = oldSlot >= old.Own.Globals || Old.Has(oldSlot, SlotUse.Bound | SlotUse.Rebound);
-        return
-            !wasBound
-            || New.Has(newSlot, SlotUse.Bound | SlotUse.Rebound)
-            || plain.StartsWith("__", StringComparison.Ordinal)
-            || old.Modules[old.Globals[oldSlot].Module].IsLibrary
-            ? plain
-            : plain + Shadowed;
+        bool isRemoved = wasBound && !New.Has(newSlot, SlotUse.Bound | SlotUse.Rebound);
+        bool isUserVariable = !plain.StartsWith("__", StringComparison.Ordinal) && !old.Modules[module].IsLibrary;
+        return isRemoved && isUserVariable ? plain + Shadowed : plain;
     }
 
     /// <summary>
@@ -208,15 +190,12 @@ internal sealed class UpgradeLink
     /// </summary>
     private int[] MatchFunctions()
     {
-        Dictionary<UInt128, int[]> candidates = Enumerable
-            .Range(0, _newPrints.Length)
-            .GroupBy(number => _newPrints[number])
-            .ToDictionary(group => group.Key, group => group.ToArray());
+        ILookup<UInt128, int> candidates = _newPrints.Index().ToLookup(one => one.Item, one => one.Index);
         var seen = new Dictionary<UInt128, int>();
         return Array.ConvertAll(_oldPrints, print =>
-            candidates.TryGetValue(print, out int[]? same)
-                ? same[Math.Min((seen[print] = seen.GetValueOrDefault(print) + 1) - 1, same.Length - 1)]
-                : -1
-        );
+        {
+            int count = seen[print] = seen.GetValueOrDefault(print) + 1;
+            return candidates[print].Take(count).LastOrDefault(-1);
+        });
     }
 }

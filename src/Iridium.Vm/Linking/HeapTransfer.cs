@@ -51,6 +51,16 @@ internal sealed class HeapTransfer(ValueMachine source, ValueMachine roots, Relo
         return machine;
     }
 
+    /// <summary>Like <see cref="Run"/>, for a machine that continues the source in a program's place.</summary>
+    public PythonMachine RunInPlaceOf(PythonMachine program)
+    {
+        roots.Heap.TakeStateFrom(source.Heap);
+        roots.Heap.ArithmeticContext = source.Heap.ArithmeticContext;
+        PythonMachine moved = Run(program.Limits, program.Id, program.FuelUsed);
+        moved.Values.Modules.MainNumber = relocation.Modules[source.Modules.MainNumber];
+        return moved;
+    }
+
     /// <summary>
     /// Returns the new machine's counterpart of an object, or null if it was not reachable. Use it before the source
     /// runs again.

@@ -52,17 +52,7 @@ internal sealed class ModuleEmbedder
         ExecutionTransfer.Take(roots, source, relocation);
         for (int slot = 0; slot < source.Globals.Length; slot++)
             roots.Globals[relocation.Globals[slot]] = source.Globals[slot];
-        roots.Heap.TakeStateFrom(source.Heap);
-        roots.Heap.ArithmeticContext = source.Heap.ArithmeticContext;
-        PythonMachine moved = new HeapTransfer(source, roots, relocation).Run(
-            machine.Limits,
-            machine.Id,
-            machine.FuelUsed
-        );
-        HostControl.ResumeAt(
-            moved.Values,
-            source.Modules.MainNumber == 0 ? "" : source.Program.Modules[source.Modules.MainNumber].Name
-        );
+        PythonMachine moved = new HeapTransfer(source, roots, relocation).RunInPlaceOf(machine);
         moved.Values.Meter.TakeCountFrom(source.Meter);
         moved.Backstop = machine.Backstop;
         return moved;
