@@ -200,11 +200,13 @@ internal sealed class Scope
     internal void Resolve(string name, Variable? variable) => _resolved[name] = variable;
 
     /// <summary>Mangles a private name, <c>__name</c>, with the name of its class.</summary>
-    public string Mangle(string name)
+    public string Mangle(string name) => Mangle(name, ClassName);
+
+    public static string Mangle(string name, string? className)
     {
-        if (ClassName is null || name is (not ['_', '_', ..]) or [.., '_', '_'] || name.Contains('.'))
+        if (className is null || name is (not ['_', '_', ..]) or [.., '_', '_'] || name.Contains('.'))
             return name;
-        string owner = ClassName.TrimStart('_');
+        string owner = className.TrimStart('_');
         return owner.Length == 0 ? name : $"_{owner}{name}";
     }
 

@@ -45,7 +45,7 @@ internal sealed class Baseline
         runner.EntropyObserver = null;
         if (hasReadEntropy)
             _volatile = link.VolatileSlots.GetOrAdd(request.Module, _ => FindVolatileSlots(request, link, runner));
-        Definitions = new DefinitionMap(_live, link.Old, slot => Values.Globals[slot], ObjectsOf(Values), runner);
+        Definitions = MapDefinitions(_live, Values, link);
         foreach (int slot in link.Old.BindingOrder)
             if (Values.Globals[slot].Ref is HeapObject item)
                 _owners.TryAdd(item, slot);
@@ -99,6 +99,9 @@ internal sealed class Baseline
                 : Definitions.Decide(left, right) ?? DecideByOwner(_owners, _live, slot: -1, left, right)
         );
 
+    private DefinitionMap MapDefinitions(ValueMachine from, ValueMachine to, UpgradeLink link) =>
+        new(from, link.Old, slot => to.Globals[slot], ObjectsOf(to), _structure.Runner);
+
     /// <summary>Takes two objects for equal if each is the value of one variable, other than a given one.</summary>
     /// <param name="owners">The first slot that each object of the right machine is bound to.</param>
     private static bool? DecideByOwner(
@@ -139,13 +142,7 @@ internal sealed class Baseline
             runner.ClockOffset = offset;
             ValueMachine other = Initialize(request, runner).Values;
             runner.ClockOffset = 0;
-            var definitions = new DefinitionMap(
-                Values,
-                link.Old,
-                slot => other.Globals[slot],
-                ObjectsOf(other),
-                runner
-            );
+            DefinitionMap definitions = MapDefinitions(Values, other, link);
             var owners = new Dictionary<HeapObject, int>();
             foreach (int slot in link.Old.BindingOrder)
             {

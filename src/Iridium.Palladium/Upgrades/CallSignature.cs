@@ -10,14 +10,13 @@ internal static class CallSignature
     /// <summary>Returns the function under the decorators that use <c>functools.wraps</c>.</summary>
     public static FunctionObject Unwrap(FunctionObject function)
     {
-        for (
-            int count = 0;
-            count < MaxDecorators && function.Attributes?.Get("__wrapped__").Ref is FunctionObject inner;
-            count++
-        )
+        for (int count = 0; count < MaxDecorators && WrappedBy(function) is { } inner; count++)
             function = inner;
         return function;
     }
+
+    private static FunctionObject? WrappedBy(FunctionObject wrapper) =>
+        wrapper.Attributes?.Get("__wrapped__").Ref as FunctionObject;
 
     /// <summary>
     /// Returns why a callee rejects the arguments, or null if it accepts them or cannot be inspected.
@@ -36,10 +35,8 @@ internal static class CallSignature
         FunctionCode code = function.Code;
         if (positional > code.Positional && !code.TakesRest)
             return "it takes fewer positional arguments";
-        string[] byName =
-        [
-            .. code.Parameters[(code.Positional + (code.TakesRest ? 1 : 0))..^(code.TakesKeywords ? 1 : 0)],
-        ];
+        int firstByName = code.Positional + (code.TakesRest ? 1 : 0);
+        string[] byName = [.. code.Parameters[firstByName..^(code.TakesKeywords ? 1 : 0)]];
         foreach (string keyword in keywords)
         {
             int index = code.Parameters.IndexOf(keyword);

@@ -55,14 +55,9 @@ internal sealed class ClassChanges
             bool survives =
                 heaps.Definitions.Find(type) is not null
                 || heaps.Link.New.Binds(target) && heaps.Fresh.Globals[target].Ref == type;
+            bool hasOtherLayout = heaps.Fresh.Globals[target].Ref is ClassObject other && other != type;
             if (!survives)
-                NoteRemoved(
-                    type,
-                    isNew: slot < heaps.Live.Program.Own.Globals,
-                    heaps.Fresh.Globals[target].Ref is ClassObject other && other != type,
-                    heaps,
-                    transfer
-                );
+                NoteRemoved(type, isNew: slot < heaps.Live.Program.Own.Globals, hasOtherLayout, heaps, transfer);
         }
     }
 
@@ -99,12 +94,11 @@ internal sealed class ClassChanges
             _runner.Charge(1 + name.Length / 16);
             if (ObjectRepair.GetAttribute(item, name).IsBound)
                 continue;
-            return $"is an object of {type.Name} that lacks "
-                + (
-                    NewFields.GetValueOrDefault(type)?.Contains(name) == true
-                        ? $"the new field `{Excerpt.Of(name)}`, which has no default"
-                        : $"the attribute `{name}`, which the new __init__ sets and the class does not provide"
-                );
+            string missing =
+                NewFields.GetValueOrDefault(type)?.Contains(name) == true
+                    ? $"the new field `{Excerpt.Of(name)}`, which has no default"
+                    : $"the attribute `{name}`, which the new __init__ sets and the class does not provide";
+            return $"is an object of {type.Name} that lacks {missing}";
         }
         return null;
     }

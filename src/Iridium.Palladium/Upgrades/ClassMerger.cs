@@ -26,11 +26,8 @@ internal sealed class ClassMerger(HeapMerge heaps, ReportBuilder report, Upgrade
     /// </summary>
     public void MapFlags(PythonMachine fresh)
     {
-        foreach (
-            (ClassObject old, ClassObject type) in heaps.Definitions.Classes.Where(pair =>
-                pair.To.FindUserMember("_boundary_").IsBound
-            )
-        )
+        var flags = heaps.Definitions.Classes.Where(pair => pair.To.FindUserMember("_boundary_").IsBound);
+        foreach ((ClassObject old, ClassObject type) in flags)
         {
             var known = old.Attributes!.Get("_value2member_map_").Ref as DictObject;
             for (int index = 0; known is not null && index < known.End; index++)
@@ -87,13 +84,9 @@ internal sealed class ClassMerger(HeapMerge heaps, ReportBuilder report, Upgrade
             );
             change.HasWarned = true;
         }
-        TupleObject converted =
-            missing < 0
-                ? new TupleObject(items, change.Class)
-                : new TupleObject(
-                    [.. tuple.Items],
-                    change.OldLayout ??= KeepLayout(tuple.Class, change, change.After[missing])
-                );
+        if (missing >= 0)
+            change.OldLayout ??= KeepLayout(tuple.Class, change, change.After[missing]);
+        TupleObject converted = missing < 0 ? new(items, change.Class) : new([.. tuple.Items], change.OldLayout);
         converted.Identity = tuple.Identity;
         converted.Attributes = tuple.Attributes;
         return _converted[tuple] = converted;

@@ -63,12 +63,8 @@ internal sealed class EffectReview(ReportBuilder report)
     /// <param name="changedConstants">Their slots.</param>
     public void ReviewTimers(IEnumerable<HeldCall> calls, UpgradeLink link, HashSet<int> changedConstants)
     {
-        foreach (
-            (string kind, string function) in calls
-                .Select(call => (call.Kind, call.Function))
-                .Where(call => call.Kind is "a timer" or "a schedule")
-                .Distinct()
-        )
+        IEnumerable<HeldCall> timers = calls.Where(call => call.Kind is "a timer" or "a schedule");
+        foreach ((string kind, string function, _) in timers.DistinctBy(call => (call.Kind, call.Function)))
         {
             TimerSite[] before = [.. link.Old.TimerSites[function]],
                 after = [.. link.New.TimerSites[function]];

@@ -62,11 +62,7 @@ internal sealed class HeapMerge
         var heap = Heap.Unlimited();
         ExecutionTransfer.Take(Fresh, Live, Link.Working);
         Fresh.Heap.TakeStateFrom(Live.Heap);
-        foreach (
-            (string name, Value kept) in DictObject
-                .NamedIn(Live.Singletons)
-                .Where(entry => !UpgradeRecord.Owns(entry.Name))
-        )
+        foreach ((string name, Value kept) in UpgradeRecord.LibraryStateOf(Live))
         {
             if (kept.Ref is FileSystem files && FileSystem.Of(Fresh) is { } freshFiles)
             {
@@ -121,15 +117,9 @@ internal sealed class HeapMerge
     public bool KeepIfEqual(Value live, Value fresh)
     {
         var pairs = new Dictionary<HeapObject, HeapObject>();
-        bool areEqual = Structure.AreEqual(
-            live,
-            fresh,
-            (left, right) =>
-                Definitions.Decide(left, right)
-                ?? (_kept.TryGetValue(right, out HeapObject? kept) ? kept == left : null),
-            pairs
-        );
-        if (!areEqual)
+        bool? Decide(HeapObject left, HeapObject right) =>
+            Definitions.Decide(left, right) ?? (_kept.TryGetValue(right, out HeapObject? kept) ? kept == left : null);
+        if (!Structure.AreEqual(live, fresh, Decide, pairs))
             return false;
         foreach ((HeapObject item, HeapObject old) in pairs)
             _kept.TryAdd(item, old);

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using Iridium.Palladium.Analysis;
+using Iridium.Palladium.Names;
 using Iridium.Palladium.Syntax;
 using Iridium.Vm.Values;
 
@@ -62,17 +63,11 @@ internal sealed class InitializerAnalysis(ClassObject type, VersionFacts facts, 
     private ImmutableHashSet<string> OfMethod(string name, int start)
     {
         Enter();
-        int owner =
-            start < 0
-                ? -1
-                : Array.FindIndex(type.Mro, Math.Min(start, type.Mro.Length), one =>
-                    one.Attributes?.Contains(name) == true
-                );
+        if (start < 0 || start > type.Mro.Length || _depth > MaxDepth)
+            return [];
+        int owner = Array.FindIndex(type.Mro, start, one => one.Attributes?.Contains(name) == true);
         object? member = owner < 0 ? null : type.Mro[owner].Attributes!.Get(name).Ref;
-        if (
-            _depth > MaxDepth
-            || (member is PropertyObject property ? property.Setter.Ref : member) is not FunctionObject function
-        )
+        if ((member is PropertyObject property ? property.Setter.Ref : member) is not FunctionObject function)
             return [];
         if (!_known.TryAdd((owner, name), []))
             return _known[(owner, name)];
@@ -82,13 +77,11 @@ internal sealed class InitializerAnalysis(ClassObject type, VersionFacts facts, 
         _depth++;
         ImmutableHashSet<string> result = [];
         if (function.Body.Program.Modules[function.Code.Module].Name == "dataclasses")
-            result = OfMethod("__post_init__", 0)
-                .Union(
-                    ObjectRepair
-                        .FieldsOf(type.Mro[owner], runner)
-                        .Where(one => one.Field.GetAttribute("init").Bits != 0)
-                        .Select(one => one.Name)
-                );
+        {
+            result = OfMethod("__post_init__", 0);
+            var fields = ObjectRepair.FieldsOf(type.Mro[owner], runner);
+            result = result.Union(from one in fields where one.Field.GetAttribute("init").Bits != 0 select one.Name);
+        }
         else if (
             facts.FindDefinition(function.Code) is { IsAsync: false, Signature.Parameters: [var self, ..] } definition
         )
@@ -127,11 +120,8 @@ internal sealed class InitializerAnalysis(ClassObject type, VersionFacts facts, 
             case Statement.Evaluation { Value: Expression.Call call }:
                 return set.Union(SetByCall(call, method));
             case Statement.With with:
-                return After(
-                    with.Body,
-                    set.Union(with.Items.SelectMany(item => Assigned(item.Target, method))),
-                    method
-                );
+                IEnumerable<string> targets = with.Items.SelectMany(item => Assigned(item.Target, method));
+                return After(with.Body, set.Union(targets), method);
             case Statement.If branches:
                 return branches
                     .Branches.Select(branch => After(branch.Body, set, method))
@@ -143,11 +133,8 @@ internal sealed class InitializerAnalysis(ClassObject type, VersionFacts facts, 
                     .Aggregate(isExhaustive ? null : set, Meet);
             case Statement.Try guarded:
                 var paths = guarded.Handlers.Select(handler => After(handler.Body, set, method));
-                return After(
-                    guarded.Finally,
-                    paths.Aggregate(After(guarded.Else, After(guarded.Body, set, method), method), Meet),
-                    method
-                );
+                ImmutableHashSet<string>? withoutError = After(guarded.Else, After(guarded.Body, set, method), method);
+                return After(guarded.Finally, paths.Aggregate(withoutError, Meet), method);
             case Statement.For or Statement.While:
                 After((statement as Statement.For)?.Body ?? ((Statement.While)statement).Body, set, method);
                 return set;
@@ -175,36 +162,24 @@ internal sealed class InitializerAnalysis(ClassObject type, VersionFacts facts, 
         };
     }
 
-    private ImmutableHashSet<string> SetByCall(Expression.Call call, Method method) =>
-        (call.Function, call.Arguments) switch
+    private ImmutableHashSet<string> SetByCall(Expression.Call call, Method method)
+    {
+        bool passesSelf = call.Arguments is [{ Value: Expression.Name first }, ..] && first.Id == method.Self;
+        bool isSetter =
+            call.Function is Expression.Name { Id: "setattr" } or Expression.Attribute { Id: "__setattr__" };
+        if (isSetter && passesSelf && call.Arguments is [_, { Value: Expression.Constant { Value: string set } }, _])
+            return [set];
+        if (call.Function is not Expression.Attribute(var owner, var name, _))
+            return [];
+        return owner switch
         {
-            (
-                Expression.Name { Id: "setattr" }
-                    or Expression.Attribute { Id: "__setattr__" },
-                [{ Value: Expression.Name target }, { Value: Expression.Constant { Value: string name } }, _]
-            ) when target.Id == method.Self => [name],
-            (
-                Expression.Attribute
-                {
-                    Value: Expression.Call { Function: Expression.Name { Id: "super" } },
-                    Id: var name
-                },
-                _
-            ) => OfMethod(name, method.Owner + 1),
-            (Expression.Attribute { Value: Expression.Name owner, Id: var name }, _) when owner.Id == method.Self =>
-                OfMethod(Mangle(name, method), 0),
-            (Expression.Attribute { Id: var name } member, [{ Value: Expression.Name first }, ..])
-                when first.Id == method.Self => OfMethod(
-                name,
-                Array.FindIndex(type.Mro, one => one.Name == member.Value.LastName)
-            ),
-            _ => [],
+            Expression.Call { Function: Expression.Name { Id: "super" } } => OfMethod(name, method.Owner + 1),
+            Expression.Name self when self.Id == method.Self => OfMethod(Mangle(name, method), 0),
+            _ => passesSelf ? OfMethod(name, Array.FindIndex(type.Mro, one => one.Name == owner.LastName)) : [],
         };
+    }
 
-    private string Mangle(string name, Method method) =>
-        name.StartsWith("__", StringComparison.Ordinal) && !name.EndsWith("__", StringComparison.Ordinal)
-            ? $"_{type.Mro[method.Owner].Name.TrimStart('_')}{name}"
-            : name;
+    private string Mangle(string name, Method method) => Scope.Mangle(name, type.Mro[method.Owner].Name);
 
     private sealed record Method(string Self, int Owner)
     {

@@ -167,9 +167,7 @@ internal sealed class MergedProgram(
         IEnumerable<ModuleObject> own = Values.Modules.All.Take(Values.Program.Own.Modules).OfType<ModuleObject>();
         foreach (ModuleObject module in own.Concat(Values.Modules.Native))
             walker.Add(module);
-        foreach (
-            (_, Value value) in DictObject.NamedIn(Values.Singletons).Where(entry => !UpgradeRecord.Owns(entry.Name))
-        )
+        foreach ((_, Value value) in UpgradeRecord.LibraryStateOf(Values))
             walker.Add(value);
         walker.Add(Values.Heap.ArithmeticContext ?? default(Value));
         MachineFields.Visit(_parked, walker);

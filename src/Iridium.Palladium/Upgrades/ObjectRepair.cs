@@ -107,12 +107,8 @@ internal sealed class ObjectRepair(PythonMachine machine, UpgradeRunner runner)
 
     private (Value, Value)? FindEqualKeys(HashTable table)
     {
-        foreach (
-            var group in table
-                .Indexes.GroupBy(table.StoredHashAt, table.KeyAt)
-                .Where(group => group.Skip(1).Any())
-                .ToArray()
-        )
+        ILookup<int, Value> byHash = table.Indexes.ToLookup(table.StoredHashAt, table.KeyAt);
+        foreach (IGrouping<int, Value> group in byHash.Where(group => group.Count() > 1))
         {
             Value[] keys = [.. group];
             for (int second = 1; second < keys.Length; second++)

@@ -47,11 +47,8 @@ internal sealed class OldCodeReview(ValueMachine machine, HeapMerge heaps, Repor
 
     public void Run(Retention retention)
     {
-        foreach (
-            FunctionBody function in retention
-                .Runnable.Where(one => !one.Code.Retained!.Lines.IsLibrary)
-                .OrderBy(one => one.Number)
-        )
+        IEnumerable<FunctionBody> own = retention.Runnable.Where(one => !one.Code.Retained!.Lines.IsLibrary);
+        foreach (FunctionBody function in own.OrderBy(one => one.Number))
         {
             foreach ((int index, string problem) in FindProblems(function).Concat(FindLostAttributes(function)))
                 report.Warnings.Add(
@@ -107,7 +104,11 @@ internal sealed class OldCodeReview(ValueMachine machine, HeapMerge heaps, Repor
                 instruction.Opcode is Opcode.Getattr or Opcode.Method
                 && machine.Program.Constants[instruction.D].String is { } name
             )
-                (result, problem) = Load(loaded[instruction.B], name);
+            {
+                Operand owner = loaded[instruction.B];
+                result = Load(owner, name);
+                problem = IsMissingFromEnum(owner, name) ? $"uses {owner.Name}.{name}, which no longer exists" : null;
+            }
             else if (instruction.Opcode == Opcode.Callv)
             {
                 string[] keywords = machine.Program.KeywordsOf(instruction);
@@ -158,32 +159,21 @@ internal sealed class OldCodeReview(ValueMachine machine, HeapMerge heaps, Repor
         return Array.Exists(type.Mro, ancestor => ancestor.Name == method.Owner);
     }
 
-    private (Operand Member, string? Problem) Load(Operand owner, string name) =>
-        owner.Value.Ref switch
-        {
-            ModuleObject { IsLibrary: false } module => (
-                new Operand(
-                    $"{owner.Name}.{name}",
-                    machine.Modules.GetVariable(module, name),
-                    owner.Before.Ref is ModuleObject before
-                        ? heaps.Live.Globals.ElementAtOrDefault(heaps.Live.Program.SlotOf(before.Number, name))
-                        : default
-                ),
-                null
-            ),
-            ClassObject type
-                when DefinitionMap.MembersOf(type) is not null
-                    && !name.StartsWith('_')
-                    && !machine.Members.FindMember(type, name).IsBound
-                    && !machine.Members.FindMember(type.Class, name).IsBound => (
-                default,
-                $"uses {owner.Name}.{name}, which no longer exists"
-            ),
-            InstanceObject instance => (
-                Methods[name].FirstOrDefault(method => IsMethodOf(instance.Class, method)),
-                null
-            ),
-            null => (Methods[name].Take(2).ToArray() is [var only] ? only : default, null),
-            _ => default,
-        };
+    private bool IsMissingFromEnum(Operand owner, string name) =>
+        owner.Value.Ref is ClassObject type
+        && DefinitionMap.MembersOf(type) is not null
+        && !name.StartsWith('_')
+        && !machine.Members.FindMember(type, name).IsBound
+        && !machine.Members.FindMember(type.Class, name).IsBound;
+
+    private Operand Load(Operand owner, string name)
+    {
+        if (owner.Value.Ref is InstanceObject instance)
+            return Methods[name].FirstOrDefault(method => IsMethodOf(instance.Class, method));
+        if (owner.Value.Ref is not ModuleObject { IsLibrary: false } module)
+            return !owner.Value.IsBound && Methods[name].Take(2).ToArray() is [var only] ? only : default;
+        int oldSlot = owner.Before.Ref is ModuleObject old ? heaps.Live.Program.SlotOf(old.Number, name) : -1;
+        Value before = heaps.Live.Globals.ElementAtOrDefault(oldSlot);
+        return new Operand($"{owner.Name}.{name}", machine.Modules.GetVariable(module, name), before);
+    }
 }

@@ -68,7 +68,7 @@ internal sealed class OldHostCalls
         Array.ForEach(retained, variable => Machine.Globals[variable.Slot] = default);
         MachineFields.Visit(Machine, walker);
         Array.ForEach(retained, variable => Machine.Globals[variable.Slot] = variable.Value);
-        foreach ((_, Value value) in DictObject.NamedIn(Machine.Singletons).Where(one => !UpgradeRecord.Owns(one.Name)))
+        foreach ((_, Value value) in UpgradeRecord.LibraryStateOf(Machine))
             walker.Add(value);
         foreach (string function in called)
             walker.Add(Machine.Globals.ElementAtOrDefault(program.SlotOf(Machine.Modules.MainNumber, function)));

@@ -70,16 +70,12 @@ internal sealed class StateCheck(ValueMachine machine, HeapWalker walker, ClassC
                 $"{subject}, which the new version does not have. "
                     + $"Keep the function until it has been called, or cancel the call in a @migration."
             );
-        if (
-            DataReader.ToHostValue(call.Arguments).Ref is not TupleObject { Count: 2 } given
-            || given[0].Ref is not TupleObject positional
-        )
+        Value arguments = DataReader.ToHostValue(call.Arguments);
+        if (arguments.Ref is not TupleObject { Items: [{ Ref: TupleObject positional }, var named] })
             return;
-        string[] keywords = [.. DictObject.NamedIn(given[1].Ref as DictObject).Select(one => one.Name)];
-        if (
-            CallSignature.FindMismatch(current, positional.Count, keywords) is { } mismatch
-            && CallSignature.FindMismatch(old, positional.Count, keywords) is null
-        )
+        string[] keywords = [.. DictObject.NamedIn(named.Ref as DictObject).Select(one => one.Name)];
+        string? mismatch = CallSignature.FindMismatch(current, positional.Count, keywords);
+        if (mismatch is not null && CallSignature.FindMismatch(old, positional.Count, keywords) is null)
             throw new UpgradeRejectedException(
                 $"{subject}, which no longer accepts its arguments: {mismatch}. "
                     + $"Give new parameters defaults, and keep the old ones."

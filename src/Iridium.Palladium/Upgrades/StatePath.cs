@@ -32,10 +32,7 @@ internal static class StatePath
             }
             else if (parent is ClassObject type && LabelOfAttribute(parent, child) is { } member)
                 text.Clear().Append(type.QualifiedName).Append(member);
-            else if (
-                parent is HashTable table
-                && Enumerable.Range(0, table.End).Any(index => table.KeyAt(index).Ref == child)
-            )
+            else if (parent is HashTable table && IndexOf(table.End, table.KeyAt, child) >= 0)
                 text.Insert(0, table is DictObject ? "<a key of " : "<an item of ").Append('>');
             else
                 text.Append(LabelOfAttribute(parent, child) ?? LabelOfItem(machine, parent, child));
@@ -54,13 +51,8 @@ internal static class StatePath
             DictObject dict when IndexOf(dict.End, index => dict.ItemAt(index), child) is >= 0 and var index =>
                 $"[{Structure.DescribeKey(machine, dict.KeyAt(index))}]",
             ListObject list => $"[{IndexOf(list.Count, index => list[index], child)}]",
-            TupleObject tuple when IndexOf(tuple.Count, index => tuple[index], child) is >= 0 and var index => tuple
-                .Class.FindUserMember("_fields")
-                .Ref
-                is TupleObject fields
-            && index < fields.Count
-                ? $".{fields[index].String}"
-                : $"[{index}]",
+            TupleObject tuple when IndexOf(tuple.Count, index => tuple[index], child) is >= 0 and var index =>
+                LabelOfField(tuple, index),
             FunctionObject function when Array.IndexOf(function.Cells, child) is >= 0 and var index => ".<captured "
                 + function.Code.Variables.FirstOrDefault(one => one.Register == function.Body.FirstCell + index).Name
                 + ">",
@@ -68,6 +60,11 @@ internal static class StatePath
             CellObject => "",
             _ => "[...]",
         };
+
+    private static string LabelOfField(TupleObject tuple, int index) =>
+        tuple.Class.FindUserMember("_fields").Ref is TupleObject fields && index < fields.Count
+            ? $".{fields[index].String}"
+            : $"[{index}]";
 
     private static int IndexOf(int count, Func<int, Value> itemAt, HeapObject child) =>
         Enumerable.Range(0, count).FirstOrDefault(index => itemAt(index).Ref == child, -1);

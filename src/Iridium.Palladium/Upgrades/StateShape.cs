@@ -7,7 +7,7 @@ namespace Iridium.Palladium.Upgrades;
 /// was upgraded after the calls, the other before them. A difference is data that the old code wrote and the new code
 /// would write in another form.
 /// </summary>
-internal sealed class StateShape
+internal sealed class StateShape(ProgramCode program)
 {
     /// <summary>
     /// A longer key or attribute name is data. Many objects can share one, so a review must not hash or copy it for
@@ -21,13 +21,10 @@ internal sealed class StateShape
 
     private const int MaxFindings = 5;
 
-    private readonly HashSet<string> _literals;
+    private readonly HashSet<string> _literals = [.. program.Constants.Select(one => one.String).OfType<string>()];
     private readonly HashSet<HeapObject> _seen = [];
     private readonly List<string> _findings = [];
     private int _steps;
-
-    private StateShape(ProgramCode program) =>
-        _literals = [.. program.Constants.Select(constant => constant.String).OfType<string>()];
 
     /// <param name="upgraded">The program that ran the calls on the old code.</param>
     /// <param name="replayed">The program that ran them on the new code.</param>
@@ -39,13 +36,10 @@ internal sealed class StateShape
         for (int slot = 0; slot < Math.Min(upgraded.Program.Own.Globals, replayed.Program.Own.Globals); slot++)
         {
             (string name, int module) = replayed.Program.Globals[slot];
-            if (replayed.Program.Modules[module] is { IsLibrary: false } owner)
-                shape.Compare(
-                    module == replayed.Modules.MainNumber ? name : $"{owner.Name}.{name}",
-                    upgraded.Globals[slot],
-                    replayed.Globals[slot],
-                    depth: 0
-                );
+            ModuleCode owner = replayed.Program.Modules[module];
+            string path = module == replayed.Modules.MainNumber ? name : $"{owner.Name}.{name}";
+            if (!owner.IsLibrary)
+                shape.Compare(path, upgraded.Globals[slot], replayed.Globals[slot], depth: 0);
         }
         return [.. shape._findings.Distinct().Take(MaxFindings)];
     }
@@ -106,19 +100,13 @@ internal sealed class StateShape
             _steps++;
             if (_steps >= MaxSteps)
                 break;
-            if (
-                !after.IsAt(index)
-                || after.KeyAt(index) is not { Ref: not (HeapObject or string { Length: > MaxNameLength }) } key
-            )
+            Value key = after.KeyAt(index);
+            if (!key.IsBound || key.Ref is HeapObject or string { Length: > MaxNameLength })
                 continue;
             bool isField = key.String is { } name && _literals.Contains(name);
+            string step = isField ? $"['{key.String}']" : "[...]";
             if (before.TryFind(heap, key, out int found) && found >= 0)
-                Compare(
-                    isField ? $"{path}['{key.String}']" : $"{path}[...]",
-                    before.ItemAt(found),
-                    after.ItemAt(index),
-                    depth + 1
-                );
+                Compare(path + step, before.ItemAt(found), after.ItemAt(index), depth + 1);
             else if (isField)
                 _findings.Add(
                     $"`{path}` lacks the key '{key.String}' in existing instances, but the new code stores it; "

@@ -56,15 +56,13 @@ internal static class UndefinedNames
                 .Where(module => module.Names.Reads.Any(read => read.Name is "setattr" or "vars"))
                 .SelectMany(module => module.Names.WholeNames),
         ];
-        return modules
-            .SelectMany(
-                module =>
-                    NameCheck.FindCertain(module, name =>
-                        IsUnbound(program, module.Name, name) && !MayBeAssigned(module, name)
-                    ),
-                (module, error) => (module.Name, Error: error)
+        var errors =
+            from module in modules
+            from error in NameCheck.FindCertain(module, name =>
+                IsUnbound(program, module.Name, name) && !MayBeAssigned(module, name)
             )
-            .ToLookup(one => one.Name, one => one.Error);
+            select (module.Name, Error: error);
+        return errors.ToLookup(one => one.Name, one => one.Error);
 
         // Another module can give this one a variable, as in `settings.DEBUG = True`.
         bool MayBeAssigned(SourceModule module, string name) =>

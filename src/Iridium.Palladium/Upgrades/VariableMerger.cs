@@ -269,20 +269,16 @@ internal sealed class VariableMerger(HeapMerge heaps, UpgradeRecord record, Repo
         if (live.Ref?.GetType() != item.GetType())
             return;
         heaps.Structure.Runner.Charge((item as DictObject ?? item.Attributes)?.End ?? 0);
-        foreach (
-            (string name, Value part) in item is DictObject dict
-                ? DictObject.NamedIn(dict)
-                : Structure.AttributesOf(item)
-        )
+        var parts = item is DictObject dict ? DictObject.NamedIn(dict) : Structure.AttributesOf(item);
+        foreach ((string name, Value part) in parts)
         {
             heaps.Structure.Runner.Charge(name.Length / 16);
             if (part.Ref is not HeapObject inner || _owners.ContainsKey(inner) || IsSharedOrImmutable(inner))
                 continue;
-            KeepWithParts(
-                part,
-                live.Ref is DictObject kept ? kept.Get(name) : ((InstanceObject)live.Ref!).GetAttribute(name),
-                depth - 1
-            );
+            Value livePart = live.Ref is DictObject kept
+                ? kept.Get(name)
+                : ((InstanceObject)live.Ref!).GetAttribute(name);
+            KeepWithParts(part, livePart, depth - 1);
         }
     }
 
