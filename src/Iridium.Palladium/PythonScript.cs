@@ -77,16 +77,11 @@ public sealed class PythonScript
         HostInterface host,
         ProgramFiles files,
         CancellationToken cancellationToken
-    ) =>
-        Compile(
-            main.Text,
-            main.File,
-            name => host.Find(name) ?? find(name),
-            host.WithoutFunctions(),
-            shape: null,
-            files,
-            cancellationToken
-        );
+    )
+    {
+        PythonModule? Find(string name) => host.Find(name) ?? find(name);
+        return Compile(main.Text, main.File, Find, host.WithoutFunctions(), shape: null, files, cancellationToken);
+    }
 
     /// <param name="tests">The test modules, if the source is only a test driver.</param>
     /// <inheritdoc cref="Compile(string, string, Func{string, PythonModule}, HostFunctions, ProgramShape, ProgramFiles, CancellationToken)"/>
@@ -101,19 +96,14 @@ public sealed class PythonScript
         CancellationToken cancellationToken = default
     )
     {
+        files ??= ProgramFiles.Empty;
         bool isInFind = false;
         Compilation made;
         try
         {
-            made = ProgramCompiler.Compile(
-                new CompileBudget(cancellationToken).Admit(text, file),
-                Find,
-                shape,
-                tests,
-                host?.AllowsPrograms ?? true,
-                files,
-                host?.MissingGrants
-            );
+            var budget = new CompileBudget(cancellationToken);
+            SourceText source = budget.Admit(text, file);
+            made = new ProgramCompiler(Find, files, budget).Compile(source, shape, tests, host);
         }
         catch (ProgramTooLargeException tooLarge)
         {
@@ -127,15 +117,13 @@ public sealed class PythonScript
             made = new Compilation(null, [ErrorList.OfWholeFile(file, message, "please report this")], []);
         }
         if (made.Image is { } image)
-            made = made with { Image = ImageFormat.Attach(image, files ?? ProgramFiles.Empty) };
+            made = made with { Image = ImageFormat.Attach(image, files) };
         return new PythonScript(made, file, host);
 
         PythonModule? Find(string name)
         {
             isInFind = true;
-            PythonModule? module = host?.Find(name)
-                ?? find?.Invoke(name)
-                ?? ModuleFiles.Find(files ?? ProgramFiles.Empty, name);
+            PythonModule? module = host?.Find(name) ?? find?.Invoke(name) ?? ModuleFiles.Find(files, name);
             isInFind = false;
             return module;
         }

@@ -48,31 +48,19 @@ internal sealed class ModuleNames
     {
         foreach (Statement statement in body)
         {
+            if (NameDefinedBy(statement) is { } defined)
+                Symbols[defined] = new Symbol.Defined(this, statement);
             switch (statement)
             {
-                case Statement.Function { Name: var name }:
-                    Define(name, statement);
-                    break;
-                case Statement.Class { Name: var name }:
-                    Define(name, statement);
-                    break;
-                case Statement.TypeAlias { Name.Id: var name }:
-                    Define(name, statement);
-                    break;
-                case Statement.Assignment { Targets: [Expression.Name target] }:
-                    Define(target.Id, statement);
-                    break;
                 // Such as `K, V = TypeVar("K"), TypeVar("V")`.
                 case Statement.Assignment { Targets: [Expression.Tuple names], Value: Expression.Tuple values } both
                     when names.Items.Length == values.Items.Length:
                     foreach ((Expression name, Expression value) in names.Items.Zip(values.Items))
                         Bind([both with { Targets = [name], Value = value }]);
                     break;
-                case Statement.Annotation { Target: Expression.Name target, Value: not null }:
-                    Define(target.Id, statement);
-                    break;
                 case Statement.Import import:
-                    Bind(import);
+                    foreach (ImportedModule module in import.Modules)
+                        Symbols[module.BoundName] = new Symbol.Imported(module.BoundModule);
                     break;
                 case Statement.ImportFrom import:
                     Bind(import);
@@ -81,16 +69,16 @@ internal sealed class ModuleNames
         }
     }
 
-    private void Define(string name, Statement statement) => Symbols[name] = new Symbol.Defined(this, statement);
-
-    private void Bind(Statement.Import import)
-    {
-        foreach (ImportedModule module in import.Modules)
+    private static string? NameDefinedBy(Statement statement) =>
+        statement switch
         {
-            string package = module.Module.Split('.')[0];
-            Symbols[module.Alias ?? package] = new Symbol.Imported(module.Alias is null ? package : module.Module);
-        }
-    }
+            Statement.Function function => function.Name,
+            Statement.Class type => type.Name,
+            Statement.TypeAlias alias => alias.Name.Id,
+            Statement.Assignment { Targets: [Expression.Name target] } => target.Id,
+            Statement.Annotation { Target: Expression.Name target, Value: not null } => target.Id,
+            _ => null,
+        };
 
     private void Bind(Statement.ImportFrom import)
     {

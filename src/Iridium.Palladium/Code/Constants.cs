@@ -37,8 +37,9 @@ internal static class Constants
             case Expression.Constant constant:
                 value = Of(constant.Value);
                 return true;
-            case Expression.Unary { Operator: "-", Operand: Expression.Constant { Value: not (null or bool) } operand }:
-                return TryNegate(operand.Value, out value);
+            case Expression.Unary { Operator: "-", Operand: Expression.Constant operand }:
+                value = Negate(operand.Value);
+                return value.IsBound;
             case Expression.Binary or Expression.Unary when Fold(expression, depth: 0) is { } number:
                 value = Value.Of(number);
                 return true;
@@ -95,16 +96,13 @@ internal static class Constants
         return result?.GetBitLength() <= maxBits ? result : null;
     }
 
-    private static bool TryNegate(object? operand, out Value value)
-    {
-        value = operand switch
+    private static Value Negate(object? operand) =>
+        operand switch
         {
             long number => Value.Of(-(BigInteger)number),
             BigInteger number => Value.Of(-number),
             double number => -number,
             Complex number => new ComplexObject(new Complex(-number.Real, -number.Imaginary)),
-            _ => default,
+            _ => default(Value),
         };
-        return value.IsBound;
-    }
 }

@@ -83,9 +83,8 @@ internal sealed partial class FunctionCompiler
     /// <summary>A StopIteration that leaves a generator becomes a RuntimeError.</summary>
     private void CloseGenerator(int exception)
     {
-        CodeLabel raised = _code.NewLabel();
         CodeLabel end = _code.NewLabel();
-        Close(raised, exception);
+        CodeLabel raised = Close(exception);
         Jump(end);
         _code.Mark(raised);
         CallPrelude("leave_generator", exception, exception);

@@ -14,24 +14,24 @@ internal sealed partial class FunctionCompiler
 
     private ControlBlock.Loop? CurrentLoop => _blocks.OfType<ControlBlock.Loop>().LastOrDefault();
 
-    private void Open(ControlBlock block, bool guard = true)
+    private void Open(ControlBlock block)
     {
         _blocks.Add(block);
-        if (guard)
-            block.GuardedFrom = _code.MarkNew();
+        block.GuardedFrom = _code.MarkNew();
     }
 
     /// <summary>Closes the innermost block and routes its exceptions to a handler.</summary>
-    private void Close(CodeLabel handler, int register)
+    /// <returns>The label of the handler, which the caller marks.</returns>
+    private CodeLabel Close(int register)
     {
+        CodeLabel handler = _code.NewLabel();
         ControlBlock block = _blocks[^1];
         Suspend(block);
         foreach ((CodeLabel first, CodeLabel end) in block.Guarded)
             _code.Guard(first, end, handler, register);
         _blocks.RemoveAt(_blocks.Count - 1);
+        return handler;
     }
-
-    private void Close() => _blocks.RemoveAt(_blocks.Count - 1);
 
     private void Suspend(ControlBlock block)
     {
@@ -120,12 +120,7 @@ internal sealed partial class FunctionCompiler
     {
         int exception = Temporaries(4);
         int previous = exception + 1;
-        var final = new ControlBlock.Finally
-        {
-            Start = _code.NewLabel(),
-            Choice = exception + 2,
-            Result = exception + 3,
-        };
+        var final = new ControlBlock.Finally(_code.NewLabel(), Choice: exception + 2, Result: exception + 3);
         RegisterSet before = _bound;
         // Each entry to the block sets only some of these registers, and stale values in the others would count as
         // program state.
@@ -140,17 +135,15 @@ internal sealed partial class FunctionCompiler
         RegisterSet after = _bound;
         Emit(Opcode.Int, final.Choice, d: 0);
         Jump(final.Start);
-        CodeLabel raised = _code.NewLabel();
-        Close(raised, exception);
+        CodeLabel raised = Close(exception);
         _code.Mark(raised);
         _code.Mark(final.Start);
         _bound = before;
         Emit(Opcode.Handle, exception, previous);
-        Open(new ControlBlock.Handler(previous, exception: -1));
+        Open(new ControlBlock.Handler(previous, Exception: -1));
         Write(guarded.Finally);
         RegisterSet own = _bound;
         CloseHandler(previous);
-        Emit(Opcode.Handled, previous);
         Emit(Opcode.Reraise, exception);
         for (int i = 0; i < final.Exits.Count; i++)
         {
@@ -170,14 +163,14 @@ internal sealed partial class FunctionCompiler
     private void CloseHandler(int previous)
     {
         CodeLabel end = _code.NewLabel();
-        CodeLabel raised = _code.NewLabel();
         int exception = Temporary();
-        Close(raised, exception);
+        CodeLabel raised = Close(exception);
         Jump(end);
         _code.Mark(raised);
         Emit(Opcode.Handled, previous);
         Emit(Opcode.Reraise, exception);
         _code.Mark(end);
+        Emit(Opcode.Handled, previous);
         _top = exception;
     }
 
@@ -188,11 +181,10 @@ internal sealed partial class FunctionCompiler
         int exception = Temporaries(2);
         int previous = exception + 1;
         CodeLabel end = _code.NewLabel();
-        CodeLabel raised = _code.NewLabel();
         RegisterSet before = _bound;
         Open(new ControlBlock.Guard());
         Write(guarded.Body);
-        Close(raised, exception);
+        CodeLabel raised = Close(exception);
         Write(guarded.Else);
         Jump(end);
         RegisterSet after = _bound;
@@ -223,7 +215,6 @@ internal sealed partial class FunctionCompiler
             Emit(Opcode.Reraise, exception);
         _code.Mark(handled);
         CloseHandler(previous);
-        Emit(Opcode.Handled, previous);
         _code.Mark(end);
         _bound = after;
         _top = top;
@@ -241,9 +232,8 @@ internal sealed partial class FunctionCompiler
         Open(new ControlBlock.Named(handler.Name));
         Write(handler.Body);
         CodeLabel end = _code.NewLabel();
-        CodeLabel raised = _code.NewLabel();
         int other = Temporary();
-        Close(raised, other);
+        CodeLabel raised = Close(other);
         RegisterSet after = _bound;
         ClearException(handler.Name);
         Jump(end);
@@ -296,9 +286,8 @@ internal sealed partial class FunctionCompiler
         RegisterSet after = _bound;
         _top = entered;
         int exception = Temporaries(2);
-        CodeLabel raised = _code.NewLabel();
         CodeLabel end = _code.NewLabel();
-        Close(raised, exception);
+        CodeLabel raised = Close(exception);
         At(item.Context.Span);
         CallExit(block, exception: -1);
         Jump(end);
@@ -311,7 +300,6 @@ internal sealed partial class FunctionCompiler
         Emit(Opcode.Reraise, exception);
         _code.Mark(swallowed);
         CloseHandler(exception + 1);
-        Emit(Opcode.Handled, exception + 1);
         _code.Mark(end);
         _bound = before & after;
         _top = exit;

@@ -223,23 +223,21 @@ internal sealed partial class FunctionCompiler
     }
 
     /// <summary>Emits an operation whose left operand is already evaluated.</summary>
-    private void Combine(Expression.Binary binary, int left, int target)
+    private void Combine(Expression.Binary binary, int left, int target, bool isInPlace = false)
     {
-        if (ImmediateOf(binary.Operator, binary.Right) is { } number)
+        (_, string sign, Expression operand, Span span) = binary;
+        // One instruction can hold the constant of an addition or subtraction.
+        if (sign is "+" or "-" && Constants.TryInteger(operand, out int number) && number != int.MinValue)
         {
-            bool minus = binary.Operator == "-";
-            At(binary.Span);
-            Emit(Opcode.Addiv, target, left, minus ? 1 : 0, minus ? -number : number);
+            bool minus = sign == "-";
+            At(span);
+            Emit(Opcode.Addiv, target, left, (minus ? 1 : 0) | (isInPlace ? 2 : 0), minus ? -number : number);
             return;
         }
-        int right = Operand(binary.Right);
-        At(binary.Span);
-        Emit(OpcodeOf(binary.Operator), target, left, right);
+        int right = Operand(operand);
+        At(span);
+        Emit(OpcodeOf(sign), target, left, right, isInPlace ? 1 : 0);
     }
-
-    /// <summary>Returns the constant of an addition or subtraction that one instruction can hold, or null.</summary>
-    private static int? ImmediateOf(string sign, Expression operand) =>
-        sign is "+" or "-" && Constants.TryInteger(operand, out int number) && number != int.MinValue ? number : null;
 
     private static Opcode OpcodeOf(string sign) =>
         sign switch

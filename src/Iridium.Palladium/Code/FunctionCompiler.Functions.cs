@@ -48,10 +48,7 @@ internal sealed partial class FunctionCompiler
             module.Image.AddPrelude(function.Name, code.Number);
             var compiler = new FunctionCompiler(module, code, module.Names[function]);
             ImmutableArray<Parameter> parameters = function.Signature.Parameters;
-            ImmutableArray<Expression> defaults =
-            [
-                .. from parameter in parameters where parameter.Default is not null select parameter.Default,
-            ];
+            ImmutableArray<Expression> defaults = [.. parameters.Select(one => one.Default).OfType<Expression>()];
             Constants.TryEvaluate(new Expression.Tuple(defaults, function.Header), out Value constant);
             FunctionCode frame = compiler.NewCode(parameters) with
             {
@@ -235,14 +232,9 @@ internal sealed partial class FunctionCompiler
     /// <returns>The registers with the tuple of positional defaults and the dict of keyword-only defaults.</returns>
     private (int Positional, int Keywords) EvaluateDefaults(ImmutableArray<Parameter> parameters, Scope scope)
     {
-        Parameter[] positional =
-        [
-            .. parameters.Where(item => item.Default is not null && item.Kind != ParameterKind.KeywordOnly),
-        ];
-        Parameter[] named =
-        [
-            .. parameters.Where(item => item.Default is not null && item.Kind == ParameterKind.KeywordOnly),
-        ];
+        IEnumerable<Parameter> optional = parameters.Where(item => item.Default is not null);
+        Parameter[] positional = [.. optional.Where(item => item.Kind != ParameterKind.KeywordOnly)];
+        Parameter[] named = [.. optional.Where(item => item.Kind == ParameterKind.KeywordOnly)];
         int defaults = NoRegister;
         int keywordDefaults = NoRegister;
         if (positional.Length > 0)
@@ -365,10 +357,8 @@ internal sealed partial class FunctionCompiler
         Store("__module__", value);
         LoadConstant(_frame.QualifiedName, value);
         Store("__qualname__", value);
-        StoreDetail(
-            "__firstlineno__",
-            _module.Errors.Source.LineOf((type.Decorators is [var first, ..] ? first.Span : type.Header).Start)
-        );
+        Span opening = type.Decorators is [var first, ..] ? first.Span : type.Header;
+        StoreDetail("__firstlineno__", _module.Errors.Source.LineOf(opening.Start));
         if (DocstringOf(type.Body) is { } documentation)
         {
             LoadConstant(documentation, value);

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Iridium.Palladium.Errors;
 using Iridium.Palladium.Syntax;
 using Iridium.Vm.Isa;
@@ -45,11 +46,7 @@ internal sealed partial class FunctionCompiler
         if (loop.Test is not Expression.Constant { Value: true })
             Jump(test);
         CodeLabel body = _code.MarkNew();
-        Open(new ControlBlock.Loop { Next = test, End = end }, guard: false);
-        EnterLoop();
-        Write(loop.Body);
-        _loops--;
-        Close();
+        WriteLoopBody(loop.Body, new ControlBlock.Loop(test, end));
         _code.Mark(test);
         _bound = before;
         Branch(loop.Test, body, when: true);
@@ -67,19 +64,7 @@ internal sealed partial class FunctionCompiler
         RegisterSet before = _bound;
         CodeLabel next = BeginLoop(loop.Target);
         WriteNext(loop.Target, loop.Iterable.Span, loop.IsAsync, iterator, exhausted);
-        Open(
-            new ControlBlock.Loop
-            {
-                Next = next,
-                End = end,
-                Iterator = loop.IsAsync ? null : iterator,
-            },
-            guard: false
-        );
-        EnterLoop();
-        Write(loop.Body);
-        _loops--;
-        Close();
+        WriteLoopBody(loop.Body, new ControlBlock.Loop(next, end, loop.IsAsync ? null : iterator));
         Jump(next);
         _code.Mark(exhausted);
         _bound = before;
@@ -132,14 +117,13 @@ internal sealed partial class FunctionCompiler
     private void WriteNextAsync(Expression target, Span span, int iterator, CodeLabel end)
     {
         int item = Temporaries(2);
-        CodeLabel raised = _code.NewLabel();
         CodeLabel found = _code.NewLabel();
         At(span);
         Open(new ControlBlock.Guard());
         CallSpecial("__anext__", iterator, item);
         Await(item, item);
         Jump(found);
-        Close(raised, item);
+        CodeLabel raised = Close(item);
         _code.Mark(raised);
         Emit(Opcode.Prelude, item + 1, d: StringConstant("StopAsyncIteration"));
         Emit(Opcode.Matches, item + 1, item, item + 1);
@@ -147,6 +131,15 @@ internal sealed partial class FunctionCompiler
         Emit(Opcode.Reraise, item);
         _code.Mark(found);
         Assign(target, item);
+    }
+
+    private void WriteLoopBody(ImmutableArray<Statement> body, ControlBlock.Loop loop)
+    {
+        _blocks.Add(loop);
+        EnterLoop();
+        Write(body);
+        _loops--;
+        _blocks.RemoveAt(_blocks.Count - 1);
     }
 
     private void EnterLoop() => _maxLoops = Math.Max(_maxLoops, ++_loops);

@@ -42,13 +42,8 @@ internal sealed partial class FunctionCompiler
                 Collect(generator, ComprehensionKind.Dict, key, value, result);
                 break;
             default:
-                Collect(
-                    generator,
-                    name == "set" ? ComprehensionKind.Set : ComprehensionKind.List,
-                    generator.Element,
-                    null,
-                    result
-                );
+                ComprehensionKind kind = name == "set" ? ComprehensionKind.Set : ComprehensionKind.List;
+                Collect(generator, kind, generator.Element, null, result);
                 if (name == "tuple")
                     Emit(Opcode.Totuple, result, result);
                 break;

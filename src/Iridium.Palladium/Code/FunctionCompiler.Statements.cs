@@ -228,19 +228,8 @@ internal sealed partial class FunctionCompiler
         }
     }
 
-    private void Augment(Statement.Augmentation augmentation, int register)
-    {
-        if (ImmediateOf(augmentation.Operator, augmentation.Value) is { } number)
-        {
-            bool minus = augmentation.Operator == "-";
-            At(augmentation.Span);
-            Emit(Opcode.Addiv, register, register, minus ? 3 : 2, minus ? -number : number);
-            return;
-        }
-        int value = Operand(augmentation.Value);
-        At(augmentation.Span);
-        Emit(OpcodeOf(augmentation.Operator), register, register, value, 1);
-    }
+    private void Augment(Statement.Augmentation change, int register) =>
+        Combine(new(change.Target, change.Operator, change.Value, change.Span), register, register, isInPlace: true);
 
     private void Write(Statement.Annotation annotation)
     {
@@ -307,16 +296,11 @@ internal sealed partial class FunctionCompiler
     private void Write(Statement.Raise raise)
     {
         ControlBlock.Handler? handler = _blocks.OfType<ControlBlock.Handler>().LastOrDefault();
-        if (raise.Exception is null && handler is { Exception: >= 0 })
+        if (raise.Exception is null)
         {
+            // Outside a handler, only a caller can know which exception is being handled.
             At(raise.Span);
-            Emit(Opcode.Reraise, handler.Exception);
-        }
-        else if (raise.Exception is null)
-        {
-            // Only a caller can know which exception is being handled.
-            At(raise.Span);
-            Emit(Opcode.Reraise, NoRegister);
+            Emit(Opcode.Reraise, handler is { Exception: >= 0 } ? handler.Exception : NoRegister);
         }
         else
         {

@@ -69,11 +69,7 @@ internal sealed partial class FunctionCompiler
         if (register >= 0)
             Check(register, _scope.Mangle(name.Id));
         else
-            Emit(
-                Opcode.Getglobal,
-                register = Temporary(),
-                d: Image.Global(_module.GlobalsNumber, _scope.Mangle(name.Id))
-            );
+            LoadGlobal(_scope.Mangle(name.Id), register = Temporary());
         return register;
     }
 

@@ -113,18 +113,13 @@ internal sealed partial class FunctionCompiler
         int callee = Temporaries(4);
         Emit(Opcode.Method, callee, variable, d: StringConstant("_evaluate_later"));
         LoadConstant(attribute, callee + 2);
-        MakeFunction(
-            _module.Names.LazyTypes[type],
-            NamespaceIfInClass(type.Span),
-            callee + 3,
-            documentation: null,
-            compiler =>
-            {
-                int result = compiler.Temporary();
-                compiler.EvaluateUnpacked(type, result);
-                compiler.Emit(Opcode.Return, result);
-            }
-        );
+        object key = _module.Names.LazyTypes[type];
+        MakeFunction(key, NamespaceIfInClass(type.Span), callee + 3, documentation: null, compiler =>
+        {
+            int result = compiler.Temporary();
+            compiler.EvaluateUnpacked(type, result);
+            compiler.Emit(Opcode.Return, result);
+        });
         Emit(Opcode.Callv, callee, 2, 1, -1);
     }
 

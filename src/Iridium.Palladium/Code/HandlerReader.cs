@@ -70,12 +70,8 @@ internal sealed class HandlerReader(SourceModule module)
     {
         var decorated = new Dictionary<Expression, string>(ReferenceEqualityComparer.Instance);
         // A later definition replaces an earlier one of the same name, whose events would then go to the wrong code.
-        foreach (
-            Statement.Function last in module
-                .Tree.Body.OfType<Statement.Function>()
-                .Reverse()
-                .DistinctBy(one => one.Name)
-        )
+        IEnumerable<Statement.Function> functions = module.Tree.Body.OfType<Statement.Function>();
+        foreach (Statement.Function last in functions.Reverse().DistinctBy(one => one.Name))
         foreach (Expression decorator in last.Decorators)
             decorated[decorator] = last.Name;
 

@@ -57,22 +57,9 @@ internal sealed class HostCallCheck(SourceModule module, Func<string, SourceModu
         }
         if (binding is not [var import])
             return null;
-        return import.Statement switch
-        {
-            Statement.Import => import.ImportedModules[name].FirstOrDefault() switch
-            {
-                { Alias: not null } one => one.Module,
-                { } one => one.Module.Split('.')[0],
-                null => null,
-            },
-            Statement.ImportFrom from when inModule.Resolve(from) is { } package => import
-                .ImportedNames[name]
-                .FirstOrDefault()
-                is { } one
-                ? $"{package}.{one.Name}"
-                : null,
-            _ => null,
-        };
+        if (import.Statement is Statement.ImportFrom source && inModule.Resolve(source) is { } package)
+            return import.ImportedNames[name].FirstOrDefault() is { } part ? $"{package}.{part.Name}" : null;
+        return import.ImportedModules[name].FirstOrDefault()?.BoundModule;
     }
 
     /// <summary>Returns the message that Python would raise at run time, or null.</summary>

@@ -33,12 +33,7 @@ internal static class HostModule
     public static Module Of(Module stub, string name, string source)
     {
         var start = new Span(0, 0);
-        var import = new Statement.ImportFrom(
-            HostCallModule.Name,
-            0,
-            [.. Natives.Select(native => new ImportedName(native, AliasOf(native), start))],
-            start
-        );
+        ImmutableArray<ImportedName> natives = [.. Natives.Select(one => new ImportedName(one, AliasOf(one), start))];
         ILookup<string, string> contracts = (
             from line in source.Split('\n')
             where line.StartsWith(ContractStart, StringComparison.Ordinal)
@@ -47,7 +42,7 @@ internal static class HostModule
         return new Module([
             // As in any stub, an annotation can name a class that comes later.
             new Statement.ImportFrom("__future__", 0, [new ImportedName("annotations", null, start)], start),
-            import,
+            new Statement.ImportFrom(HostCallModule.Name, 0, natives, start),
             .. stub.Body.Select(statement =>
                 statement is Statement.Function function
                     ? Fill(function, name, source, contracts[function.Name].FirstOrDefault())
@@ -76,12 +71,8 @@ internal static class HostModule
     {
         return DeclaredParameter.Format(
             from one in parameters
-            select new DeclaredParameter(
-                one.Name,
-                one.Kind == ParameterKind.Star,
-                DeclaredParameter.TypeOf(TextOf(one.Annotation)),
-                TextOf(one.Default)
-            )
+            let type = DeclaredParameter.TypeOf(TextOf(one.Annotation))
+            select new DeclaredParameter(one.Name, one.Kind == ParameterKind.Star, type, TextOf(one.Default))
         );
 
         string TextOf(Expression? part) => part is null ? "" : source[part.Span.Start..part.Span.End];
@@ -94,12 +85,10 @@ internal static class HostModule
         Span span = function.Header;
         Expression result = Request(function, module, function.IsAsync);
         if (function.Signature.Returns is Expression.Name { Id: MaybeAwaitable })
-            result = new Expression.Conditional(
-                Call("in_coroutine", [], span),
-                Request(function, module, isAsync: true),
-                result,
-                span
-            );
+        {
+            Expression awaitable = Request(function, module, isAsync: true);
+            result = new Expression.Conditional(Call("in_coroutine", [], span), awaitable, result, span);
+        }
         // The annotations are never evaluated. The docstring records them; see HostSignatures.
         var recorded = new Expression.Constant(SignatureOf(function.Signature.Parameters, source) + contract, span);
         var signature = new Signature(
@@ -132,14 +121,8 @@ internal static class HostModule
                 parameter.Kind == ParameterKind.Star ? ArgumentKind.Star
                 : usesKeywords ? ArgumentKind.Keyword
                 : ArgumentKind.Positional;
-            arguments.Add(
-                new Argument(
-                    kind,
-                    usesKeywords ? parameter.Name : null,
-                    new Expression.Name(parameter.Name, span),
-                    span
-                )
-            );
+            string? keyword = usesKeywords ? parameter.Name : null;
+            arguments.Add(new Argument(kind, keyword, new Expression.Name(parameter.Name, span), span));
         }
         return Call(isAsync ? "ask_async" : "ask", arguments.ToImmutable(), span);
     }

@@ -10,17 +10,15 @@ namespace Iridium.Palladium.Code;
 /// Reports, at compile time, uses of modules and members that the library lacks. Harmless uses are ignored: optional
 /// imports, unused imports of what CPython has, and code in functions that are never called.
 /// </summary>
-/// <param name="allowsPrograms">Whether the <c>iridium</c> module is available.</param>
+/// <param name="host">Says which modules are granted.</param>
 /// <param name="hasTests">Whether the module has tests, which are called without being referenced.</param>
-/// <param name="missingGrants">The host's <see cref="HostFunctions.MissingGrants"/>.</param>
 internal sealed class LibraryCheck(
     SourceModule importer,
     Findings findings,
     Func<string, SourceModule?> find,
     UserDefinedNames own,
-    bool allowsPrograms = true,
-    bool hasTests = false,
-    IReadOnlyDictionary<string, string>? missingGrants = null
+    HostFunctions? host = null,
+    bool hasTests = false
 )
 {
     /// <summary>Each suggestion compares a name with all names in a module.</summary>
@@ -79,7 +77,7 @@ internal sealed class LibraryCheck(
             calls.Check(call);
         var unsupported = new UnsupportedApiCheck(importer, findings, own, IsPythonName, IsCalled);
         unsupported.Run(_reported);
-        if (missingGrants is not null)
+        if (host?.MissingGrants is { } missingGrants)
             ProgramGrantCheck.Run(importer, findings, missingGrants);
         own.UsedMembers.UnionWith(importer.Names.Members);
         return _unused;
@@ -119,12 +117,8 @@ internal sealed class LibraryCheck(
     /// </summary>
     private void CheckStarImport()
     {
-        List<FoundImport> starImports = importer.Names.Imports.FindAll(import =>
-            import.Statement is Statement.ImportFrom { Names.IsEmpty: true }
-        );
-        if (starImports is not [{ Statement: Statement.ImportFrom { Level: 0, Module: var source } }])
-            return;
-        if (!IsPythonName(source))
+        Statement.ImportFrom[] starImports = [.. importer.Names.FromImports.Where(import => import.Names.IsEmpty)];
+        if (starImports is not [{ Level: 0, Module: var source }] || !IsPythonName(source))
             return;
         foreach (NameRead read in importer.Names.Reads)
         {
@@ -135,13 +129,9 @@ internal sealed class LibraryCheck(
                 || ((importer.Names.Module.UseOf(read.Name) | read.Scope.UseOf(read.Name)) & NameUse.Bound) != 0
                 || importer.Names.Globals.Contains(read.Name)
                 || StandardLibrary.Instance.BuiltIns.ContainsKey(read.Name);
+            string message = ErrorMessages.UnsupportedApi(source, read.Name);
             if (!isDefined)
-                findings.Add(
-                    SourceErrorKind.NameError,
-                    read.Span,
-                    ErrorMessages.UnsupportedApi(source, read.Name),
-                    HintForMember(source, read.Name)
-                );
+                findings.Add(SourceErrorKind.NameError, read.Span, message, HintForMember(source, read.Name));
         }
     }
 
@@ -154,7 +144,7 @@ internal sealed class LibraryCheck(
                 if (IsAvailable(imported.Module) || MayComeFromHook(imported.Module))
                     continue;
                 _missingModules.Add(imported.Module);
-                ReportModule(import, imported, imported.BoundName, imported.Span, imported.Module);
+                ReportModule(import, imported, imported.Span, imported.Module);
             }
         }
         else if (
@@ -170,32 +160,32 @@ internal sealed class LibraryCheck(
         if (!isThere && MayComeFromHook(name))
             return;
         if (!isThere && from.Names.IsEmpty)
-            ReportModule(import, from, null, from.Span, name);
+            ReportModule(import, from, from.Span, name);
         foreach (ImportedName part in from.Names)
         {
             if (!isThere)
-                ReportModule(import, part, part.BoundName, from.Span, name);
+                ReportModule(import, part, from.Span, name);
             else if (!HasMember(name, part.Name))
             {
                 string grant = MissingGrant($"{name}.{part.Name}");
                 string message = ErrorMessages.NoImportedName(part.Name, name) + grant;
                 string? hint = grant.Length > 0 ? null : HintForMember(name, part.Name);
-                Report(import, part, part.BoundName, part.Span, SourceErrorKind.ImportError, message, hint);
+                Report(import, part, part.Span, SourceErrorKind.ImportError, message, hint);
             }
         }
     }
 
-    private void ReportModule(FoundImport import, object part, string? bound, Span span, string module)
+    private void ReportModule(FoundImport import, object part, Span span, string module)
     {
         string message = ErrorMessages.NoModule(module) + MissingGrant(module);
-        Report(import, part, bound, span, SourceErrorKind.ModuleNotFoundError, message, HintFor(module));
+        Report(import, part, span, SourceErrorKind.ModuleNotFoundError, message, HintFor(module));
     }
 
     /// <summary>
     /// Returns the end of the message for a module that the host has but does not grant; otherwise "".
     /// </summary>
     private string MissingGrant(string module) =>
-        missingGrants?.GetValueOrDefault(module) is { } reason ? $": {reason}" : "";
+        host?.MissingGrants?.GetValueOrDefault(module) is { } reason ? $": {reason}" : "";
 
     /// <summary>
     /// Whether the main module imports a module that is not granted, which counts even if it is unused.
@@ -206,17 +196,10 @@ internal sealed class LibraryCheck(
     private static string ModuleNamedBy(FoundImport import, object part) =>
         part is ImportedModule imported ? imported.Module : ((Statement.ImportFrom)import.Statement).Module;
 
-    private void Report(
-        FoundImport import,
-        object part,
-        string? bound,
-        Span span,
-        SourceErrorKind kind,
-        string message,
-        string? hint
-    )
+    private void Report(FoundImport import, object part, Span span, SourceErrorKind kind, string message, string? hint)
     {
         _missing++;
+        string? bound = (part as ImportedModule)?.BoundName ?? (part as ImportedName)?.BoundName;
         Guards guards = importer.Names.Guards;
         // A fallback never runs if the imports before it succeed, and always runs if they do not.
         if (
@@ -271,7 +254,7 @@ internal sealed class LibraryCheck(
     /// <summary>
     /// A node calls the functions of a main module that nothing else refers to. Only a node has grants to report.
     /// </summary>
-    private bool MayBeCalledByNode => missingGrants is not null && !findings.IsImported;
+    private bool MayBeCalledByNode => host?.MissingGrants is not null && !findings.IsImported;
 
     private HashSet<object> Unconditional => field ??= new(importer.Tree.Body, ReferenceEqualityComparer.Instance);
 
@@ -289,13 +272,10 @@ internal sealed class LibraryCheck(
         else if (ModuleOf(use.Name) is { } named && IsLibrary(named))
         {
             string module = use.Part is null ? named : $"{named}.{use.Part}";
-            if (LacksMember(module, use.Member) && _reported.Add(use.Span.End))
-                findings.Add(
-                    SourceErrorKind.AttributeError,
-                    use.Span,
-                    ErrorMessages.NoModuleMember(module, use.Member),
-                    HintForMember(module, use.Member)
-                );
+            if (!LacksMember(module, use.Member) || !_reported.Add(use.Span.End))
+                return;
+            string message = ErrorMessages.NoModuleMember(module, use.Member);
+            findings.Add(SourceErrorKind.AttributeError, use.Span, message, HintForMember(module, use.Member));
         }
     }
 
@@ -305,13 +285,9 @@ internal sealed class LibraryCheck(
 
     private void Check(NameRead inside)
     {
+        string message = ErrorMessages.InternalsUnavailable(inside.Name);
         if (IsCalled(inside.Scope) && !importer.Names.OptionalMembers.Contains(inside.Name))
-            findings.Add(
-                SourceErrorKind.AttributeError,
-                inside.Span,
-                ErrorMessages.InternalsUnavailable(inside.Name),
-                MissingModules.Internals
-            );
+            findings.Add(SourceErrorKind.AttributeError, inside.Span, message, MissingModules.Internals);
     }
 
     /// <returns>Null for a module that is not granted, because the message says what to do.</returns>
@@ -323,10 +299,10 @@ internal sealed class LibraryCheck(
 
     private string? HintForMember(string module, string member)
     {
-        if (find(module) is not { IsHostProvided: true } host)
+        if (find(module) is not { IsHostProvided: true } stub)
             return MissingModules.HintForMemberOf(module, member)
                 ?? (UnsupportedApis.Has(module, member) ? ErrorMessages.OnlyInPython : Misspelling(module, member));
-        string[] known = [.. host.Tree.Body.OfType<Statement.Function>().Select(function => function.Name)];
+        string[] known = [.. stub.Tree.Body.OfType<Statement.Function>().Select(function => function.Name)];
         return importer.Errors.Source.Suggest(member, known) is { } near
             ? $"did you mean '{near}'?"
             : $"the host has {string.Join(", ", known)}";
@@ -351,10 +327,7 @@ internal sealed class LibraryCheck(
         {
             if (binding.Statement is not Statement.Import)
                 meanings.Add(null);
-            else
-                meanings.UnionWith(
-                    binding.ImportedModules[name].Select(module => module.Alias is null ? name : module.Module)
-                );
+            meanings.UnionWith(binding.ImportedModules[name].Select(module => module.BoundModule));
         }
         return _modulesOfNames[name] = meanings.Count == 1 ? meanings.First() : null;
     }
@@ -396,10 +369,9 @@ internal sealed class LibraryCheck(
         find(module) is not null
         || own.Deferred.Contains(module)
         || module is "builtins" or ProgramCompiler.MainModule
-        || (
-            StandardLibrary.Instance.Modules.ContainsKey(module)
-            && (allowsPrograms || module != ProgramsModule.Module.Name)
-        );
+        || (StandardLibrary.Instance.Modules.ContainsKey(module) && !IsWithheld(module));
+
+    private bool IsWithheld(string module) => module == ProgramsModule.Module.Name && host is { AllowsPrograms: false };
 
     private bool HasMember(string module, string name)
     {

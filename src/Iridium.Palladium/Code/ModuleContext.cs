@@ -37,9 +37,8 @@ internal sealed record ModuleContext(
 
     /// <summary>Whether <c>from __future__ import annotations</c> keeps annotations as strings.</summary>
     public bool AnnotationsAreStrings { get; } =
-        Module.Names.Imports.Exists(import =>
-            import.Statement is Syntax.Statement.ImportFrom { Module: "__future__" } future
-            && future.Names.Any(name => name.Name == "annotations")
+        Module.Names.FromImports.Any(import =>
+            import.Module == "__future__" && import.Names.Any(name => name.Name == "annotations")
         );
 
     /// <summary>The missing but unused imported modules and names, compared by reference.</summary>

@@ -101,31 +101,18 @@ internal static class NameCheck
             bool isInScope = read.Scope.Find(read.Name) is not null || IsClassMember(read);
             if (isInScope || !isReported(read))
                 continue;
-            found.Add(
-                SourceErrorKind.NameError,
-                read.Span,
-                $"name '{read.Name}' is not defined",
-                HintFor(read, bound, module.Errors.Source)
-            );
+            string? hint = HintFor(read, bound, module.Errors.Source);
+            found.Add(SourceErrorKind.NameError, read.Span, $"name '{read.Name}' is not defined", hint);
         }
         return [.. found.Sorted()];
     }
 
-    private static bool IsClassMember(NameRead read)
-    {
-        for (Scope? scope = read.Scope; scope is not null; scope = scope.Parent)
-        {
-            if (scope.Kind == ScopeKind.Class)
-                return (scope.UseOf(scope.Mangle(read.Name)) & NameUse.Bound) != 0;
-            if (scope.Kind != ScopeKind.Inline)
-                return false;
-        }
-        return false;
-    }
+    private static bool IsClassMember(NameRead read) =>
+        read.Scope.Frame is { Kind: ScopeKind.Class } body && body.UseOf(body.Mangle(read.Name)).HasFlag(NameUse.Bound);
 
     private static string? HintFor(NameRead read, HashSet<string> bound, SourceText source)
     {
-        if (LibrarySources.Find(read.Name) is not null || StandardLibrary.Instance.Modules.ContainsKey(read.Name))
+        if (LibrarySources.Has(read.Name))
             return $"write `import {read.Name}` at the top";
         IEnumerable<string> near = bound
             .Concat(read.Scope.Frame.Variables.Keys)

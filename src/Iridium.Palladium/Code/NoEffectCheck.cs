@@ -27,13 +27,9 @@ internal static class NoEffectCheck
         {
             if (top.Statement is not (Statement.Function or Statement.Assignment))
                 continue;
+            Span span = top.Statement.Span;
             if (top.Binds.FirstOrDefault(name => name.StartsWith("pytest_", StringComparison.Ordinal)) is { } hook)
-                module.Errors.Add(
-                    SourceErrorKind.SyntaxWarning,
-                    top.Statement.Span,
-                    ErrorMessages.NoHook(hook),
-                    "use a fixture"
-                );
+                module.Errors.Add(SourceErrorKind.SyntaxWarning, span, ErrorMessages.NoHook(hook), "use a fixture");
         }
     }
 
@@ -60,15 +56,11 @@ internal static class NoEffectCheck
                     when methods.Contains((scope.Parent!, id)) => id,
                 _ => null,
             };
+            string hint = scope.IsAsync
+                ? "write `await` before it"
+                : "pass it to asyncio.run(), or await it in an async function";
             if (name is not null)
-                found.Add(
-                    SourceErrorKind.RuntimeWarning,
-                    call.Span,
-                    ErrorMessages.NeverAwaited(name),
-                    scope.IsAsync
-                        ? "write `await` before it"
-                        : "pass it to asyncio.run(), or await it in an async function"
-                );
+                found.Add(SourceErrorKind.RuntimeWarning, call.Span, ErrorMessages.NeverAwaited(name), hint);
         }
     }
 

@@ -18,7 +18,7 @@ internal sealed class Origins(SourceModule module, Func<string, bool> isOfLibrar
     private const int MaxSteps = 12,
         MaxOriginLength = 200;
 
-    private readonly Dictionary<string, List<FoundBinding>> _bindings = ByName(module.Names.Bindings);
+    private readonly ILookup<string, FoundBinding> _bindings = module.Names.Bindings.ToLookup(binding => binding.Name);
     private readonly Dictionary<string, ILookup<object, FoundBinding>> _variables = [];
     private readonly Dictionary<object, string?> _known = [];
     private readonly bool _hasStarImport = module.Names.HasStarImport;
@@ -36,9 +36,9 @@ internal sealed class Origins(SourceModule module, Func<string, bool> isOfLibrar
         return expression switch
         {
             Expression.Name name => OfName(name.Id, scope, steps),
-            Expression.Attribute member when _bindings.ContainsKey("." + member.Id) => member.Value
+            Expression.Attribute member when _bindings.Contains("." + member.Id) => member.Value
                 is Expression.Name { Id: "self" }
-            && !_bindings.ContainsKey(member.Id)
+            && !_bindings.Contains(member.Id)
                 ? OfName("." + member.Id, scope, steps)
                 : null,
             Expression.Attribute member => Of(member.Value, scope, steps) is { Length: < MaxOriginLength } owner
@@ -62,7 +62,7 @@ internal sealed class Origins(SourceModule module, Func<string, bool> isOfLibrar
     public string? StringOf(Expression expression)
     {
         object? source =
-            expression is Expression.Name name && _bindings.GetValueOrDefault(name.Id) is [var only]
+            expression is Expression.Name name && _bindings[name.Id].Take(2).ToArray() is [var only]
                 ? only.Source
                 : expression;
         return (source as Expression.Constant)?.Value as string;
@@ -92,13 +92,13 @@ internal sealed class Origins(SourceModule module, Func<string, bool> isOfLibrar
 
     private string? OfName(string name, Scope scope, int steps)
     {
-        if (!_bindings.TryGetValue(name, out List<FoundBinding>? all))
+        if (!_bindings.Contains(name))
             return _hasStarImport || name.Length >= MaxOriginLength ? null : $"builtins.{name}";
         object variable = VariableOf(name, scope);
         // Record the origin as unknown while computing it, which breaks cycles.
         if (!_known.TryAdd(variable, null))
             return _known[variable];
-        var places = _variables.GetOrAdd(name, _ => all.ToLookup(binding => VariableOf(name, binding.Scope)));
+        var places = _variables.GetOrAdd(name, _ => _bindings[name].ToLookup(one => VariableOf(name, one.Scope)));
         string? agreed = null;
         foreach (FoundBinding binding in places[variable])
         {
@@ -116,34 +116,13 @@ internal sealed class Origins(SourceModule module, Func<string, bool> isOfLibrar
         {
             string { Length: < MaxOriginLength } imported => isOfLibrary(imported.Split('.')[0]) ? imported : null,
             Expression value => Of(value, binding.Scope, steps),
-            Statement.Class { Arguments: [{ Kind: ArgumentKind.Positional } only], Decorators: [] } => Of(
-                only.Value,
-                binding.Scope,
-                steps
-            )
-                is { } inherited
-                ? inherited + Derived
-                : null,
+            Statement.Class { Arguments: [{ Kind: ArgumentKind.Positional } only], Decorators: [] }
+                when Of(only.Value, binding.Scope, steps) is { } inherited => inherited + Derived,
             Parameter { Name: "self" } => ResultOf(OfClass(binding.Scope.Parent, steps)),
-            Parameter { Annotation: { } hint, Kind: not (ParameterKind.Star or ParameterKind.DoubleStar) } => Of(
-                hint,
-                binding.Scope.Parent!,
-                steps
-            )
-                is { } type
-            && !IsAbstract(type)
-                ? ResultOf(type)
-                : null,
+            Parameter { Annotation: { } hint, Kind: not (ParameterKind.Star or ParameterKind.DoubleStar) }
+                when Of(hint, binding.Scope.Parent!, steps) is { } type && !IsAbstract(type) => ResultOf(type),
             _ => null,
         };
 
     private static object VariableOf(string name, Scope scope) => scope.Find(name) ?? (object)name;
-
-    private static Dictionary<string, List<FoundBinding>> ByName(List<FoundBinding> bindings)
-    {
-        var all = new Dictionary<string, List<FoundBinding>>();
-        foreach (FoundBinding binding in bindings)
-            all.GetOrAdd(binding.Name, _ => []).Add(binding);
-        return all;
-    }
 }

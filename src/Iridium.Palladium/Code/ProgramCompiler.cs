@@ -11,7 +11,9 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Code;
 
 /// <summary>Compiles a program's sources and everything that they import into an image.</summary>
-internal sealed class ProgramCompiler
+/// <param name="find">Looks up the program's other modules by name, and returns null for unknown ones.</param>
+/// <param name="files">The files that the image will carry.</param>
+internal sealed class ProgramCompiler(Func<string, PythonModule?> find, ProgramFiles files, CompileBudget budget)
 {
     public const string MainModule = "__main__";
 
@@ -29,113 +31,83 @@ internal sealed class ProgramCompiler
     private static readonly Lazy<ImageBuilder> Prelude = new(MakePrelude);
     private static bool _isWarmingUp;
 
-    private readonly Func<string, PythonModule?> _find;
     private readonly Dictionary<string, SourceModule?> _modules = [];
 
     /// <summary>The modules in discovery order, which determines their indexes in the image.</summary>
     private readonly List<SourceModule> _found = [];
-
-    private readonly ReachableCode _reachable;
 
     /// <summary>Unused imports of what CPython has and the library lacks. They compile to nothing.</summary>
     private readonly HashSet<object> _unused = new(ReferenceEqualityComparer.Instance);
 
     private readonly Dictionary<SourceModule, Findings> _findings = [];
 
-    private string[] _tests = [];
-    private CompileBudget _budget = null!;
-    private CompileBudget _budgetOfFiles = null!;
-    private ProgramFiles _files = ProgramFiles.Empty;
+    private readonly CompileBudget _budgetOfFiles = budget.ForFiles(MaxCharactersOfFiles);
 
     /// <summary>The modules of the program's files that are left to be compiled when they are imported.</summary>
     private readonly HashSet<string> _deferred = [];
 
-    private ProgramCompiler(Func<string, PythonModule?> find)
-    {
-        _find = find;
-        _reachable = new ReachableCode(Find);
-    }
+    private ReachableCode Reachable => field ??= new ReachableCode(Find);
 
     /// <param name="source">The main module.</param>
-    /// <param name="find">Looks up the program's other modules by name, and returns null for unknown ones.</param>
     /// <param name="shape">The platform's script conventions, if any.</param>
     /// <param name="tests">
     /// The test modules, if the source is only a test driver. Assertions then report their operands.
     /// </param>
-    /// <param name="allowsPrograms">Whether the <c>iridium</c> module can be imported.</param>
-    /// <param name="files">The files that the image will carry.</param>
-    /// <param name="missingGrants">The host's <see cref="HostFunctions.MissingGrants"/>.</param>
-    public static Compilation Compile(
-        SourceText source,
-        Func<string, PythonModule?> find,
-        ProgramShape? shape = null,
-        string[]? tests = null,
-        bool allowsPrograms = true,
-        ProgramFiles? files = null,
-        IReadOnlyDictionary<string, string>? missingGrants = null
-    )
+    /// <param name="host">Says what the program is granted.</param>
+    public Compilation Compile(SourceText source, ProgramShape? shape, string[]? tests, HostFunctions? host)
     {
         WarmUp();
         // The other core is busy with the library, which the checks below wait for.
         GC.KeepAlive(Prelude.Value);
-        var compiler = new ProgramCompiler(find)
-        {
-            _tests = tests ?? [],
-            _budget = source.Budget ?? new CompileBudget(CancellationToken.None),
-        };
-        compiler._files = files ?? ProgramFiles.Empty;
-        compiler._budgetOfFiles = compiler._budget.ForFiles(MaxCharactersOfFiles);
         SourceModule main = SourceModule.Read(MainModule, source, isOfLibrary: tests is not null, shape: shape);
-        compiler._found.Add(main);
+        _found.Add(main);
         if (shape is { Prelude.Length: > 0 })
-            compiler._found.Add(compiler._modules[ShapedModule.Prelude] = ShapedModule.ReadPrelude(shape));
-        compiler._reachable.AddAll(main);
-        compiler._reachable.AddImportsByCall();
-        compiler._reachable.AddReexportedModules();
-        compiler._reachable.AddIfUsed(Imports.ImportModule, "load");
-        compiler._reachable.AddIfUsed(Codecs.PythonModule, "convert");
+            _found.Add(_modules[ShapedModule.Prelude] = ShapedModule.ReadPrelude(shape));
+        Reachable.AddAll(main);
+        Reachable.AddImportsByCall();
+        Reachable.AddReexportedModules();
+        Reachable.AddIfUsed(Imports.ImportModule, "load");
+        Reachable.AddIfUsed(Codecs.PythonModule, "convert");
         if (tests is not null)
-            compiler._reachable.AddIfUsed(WebhookRequest.PythonModule, "deliver");
-        compiler.AddEventLoopIfNeeded();
+            Reachable.AddIfUsed(WebhookRequest.PythonModule, "deliver");
+        AddEventLoopIfNeeded();
         foreach (string name in tests is null ? [] : new[] { "run", "sleep", "ensure_future" })
-            compiler._reachable.AddIfUsed("asyncio", name);
-        compiler._reachable.AddClassesOfHints();
-        HashSet<string> required = compiler.FindRequiredModules(main);
-        compiler.DeferOptionalModulesWithErrors(required);
-        compiler.CompleteIfOpen();
-        var own = new UserDefinedNames(compiler._found, () => find("host")) { Deferred = compiler._deferred };
-        foreach (SourceModule module in compiler._found.ToArray())
+            Reachable.AddIfUsed("asyncio", name);
+        Reachable.AddClassesOfHints();
+        HashSet<string> required = FindRequiredModules(main);
+        DeferOptionalModulesWithErrors(required);
+        CompleteIfOpen();
+        var own = new UserDefinedNames(_found, () => find("host")) { Deferred = _deferred };
+        foreach (SourceModule module in _found.ToArray())
         {
             if (module is not { IsLibrary: false, Errors.Count: 0 })
                 continue;
-            bool hasTests = compiler._tests.Contains(module.Name);
+            bool hasTests = tests?.Contains(module.Name) == true;
             bool isImported = module != main && module.Name != ShapedModule.Prelude;
-            Findings findings = compiler._findings[module] = new Findings(module, isImported)
+            Findings findings = _findings[module] = new Findings(module, isImported)
             {
-                Files = compiler._files,
+                Files = files,
                 IsAlwaysImported = hasTests || required.Contains(module.Name),
             };
-            compiler._unused.UnionWith(
-                new LibraryCheck(module, findings, compiler.Find, own, allowsPrograms, hasTests, missingGrants).Run()
-            );
+            _unused.UnionWith(new LibraryCheck(module, findings, Find, own, host, hasTests).Run());
             HandlerReader.Check(module, findings, maySubscribe: !isImported || tests is not null, () => find("host"));
             if (hasTests)
                 NoEffectCheck.RunOnTests(module);
         }
-        if (compiler._findings.Values.Any(findings => findings.Placeholders.Count > 0))
-            compiler._reachable.AddAll(compiler.Find(Findings.PlaceholderModule)!);
-        ImmutableArray<SourceError> warnings = compiler.Warnings();
-        ImmutableArray<SourceError> errors = compiler.Errors();
+        if (_findings.Values.Any(findings => findings.Placeholders.Count > 0))
+            Reachable.AddAll(Find(Findings.PlaceholderModule)!);
+        ImmutableArray<SourceError> warnings = Warnings();
+        ImmutableArray<SourceError> errors = Errors();
         if (!errors.IsEmpty)
             return new Compilation(null, errors, warnings);
-        byte[] image = compiler.Write();
+        byte[] image = Write(explainsAsserts: tests is not null);
         if (image.Length > Vm.Isa.Limits.MaxImageBytes)
             throw new ProgramTooLargeException(
                 source.Name,
                 $"its image has more than {Vm.Isa.Limits.MaxImageBytes} bytes"
             );
         // Some limits are detected only during code generation.
-        errors = compiler.Errors();
+        errors = Errors();
         return new Compilation(errors.IsEmpty ? image : null, errors, warnings);
     }
 
@@ -152,7 +124,7 @@ internal sealed class ProgramCompiler
             static () =>
             {
                 GC.KeepAlive(StandardLibrary.Instance);
-                BeginImage().ToBytes();
+                new ImageBuilder(Prelude.Value).ToBytes();
             },
             CancellationToken.None,
             TaskCreationOptions.LongRunning,
@@ -160,11 +132,8 @@ internal sealed class ProgramCompiler
         );
     }
 
-    /// <summary>Starts an image that contains the prelude and no modules yet.</summary>
-    public static ImageBuilder BeginImage() => new(Prelude.Value);
-
     /// <summary>Module 1 of every image. It has no top-level code.</summary>
-    public static ModuleCode PreludeModule(int main) => new("<prelude>", "<prelude>", main, null) { IsLibrary = true };
+    private static ModuleCode PreludeModule(int main) => new("<prelude>", "<prelude>", main, null) { IsLibrary = true };
 
     /// <summary>
     /// The host runs async functions and background tasks through these modules, so their use cannot be traced.
@@ -172,12 +141,12 @@ internal sealed class ProgramCompiler
     private void AddEventLoopIfNeeded()
     {
         bool needsNoLoop =
-            !_reachable.Has(TasksModule.LoopModule)
+            !Reachable.Has(TasksModule.LoopModule)
             && !_found.Exists(module => !module.IsLibrary && module.Names.Scopes.Any(scope => scope.IsAsync));
         if (needsNoLoop)
             return;
-        _reachable.AddAll(Find(TasksModule.StepsModule)!);
-        _reachable.AddAll(Find(TasksModule.LoopModule)!);
+        Reachable.AddAll(Find(TasksModule.StepsModule)!);
+        Reachable.AddAll(Find(TasksModule.LoopModule)!);
     }
 
     /// <summary>Returns the modules that a chain of unconditional, top-level import statements leads to.</summary>
@@ -210,7 +179,7 @@ internal sealed class ProgramCompiler
         foreach (SourceModule module in _found.FindAll(module => module.Errors.Count > 0 && module.Name.Contains('.')))
         {
             bool isAskedFor = required.Contains(module.Name) || named.Contains(module.Name);
-            if (isAskedFor || ModuleFiles.PathOf(_files, module.Name) is null)
+            if (isAskedFor || ModuleFiles.PathOf(files, module.Name) is null)
                 continue;
             _found.Remove(module);
             _modules[module.Name] = null;
@@ -224,13 +193,13 @@ internal sealed class ProgramCompiler
     /// </summary>
     private void CompleteIfOpen()
     {
-        if (_deferred.Count == 0 && !_reachable.CanLoadCode())
+        if (_deferred.Count == 0 && !Reachable.CanLoadCode())
             return;
-        _reachable.AddAll(Find(Imports.ImportModule)!);
-        _reachable.AddAll(Find(OptionalAttributes.Module)!);
-        _reachable.Complete(_found);
+        Reachable.AddAll(Find(Imports.ImportModule)!);
+        Reachable.AddAll(Find(OptionalAttributes.Module)!);
+        Reachable.Complete(_found);
         AddEventLoopIfNeeded();
-        _reachable.Complete(_found);
+        Reachable.Complete(_found);
     }
 
     private ImmutableArray<SourceError> Warnings() =>
@@ -255,7 +224,7 @@ internal sealed class ProgramCompiler
         _found[0].Errors.Source.Spend(1 + name.Length / 16);
         if (_modules.TryGetValue(name, out SourceModule? known))
             return known;
-        SourceModule? module = (ModuleFiles.IsReserved(name) ? null : _find(name)) switch
+        SourceModule? module = (ModuleFiles.IsReserved(name) ? null : find(name)) switch
         {
             { IsStub: true } stub => SourceModule.ReadStub(name, stub),
             { } own => ReadOwn(name, own),
@@ -272,18 +241,18 @@ internal sealed class ProgramCompiler
     /// <returns>Null if the module is deferred.</returns>
     private SourceModule? ReadOwn(string name, PythonModule own)
     {
-        bool isInFiles = ModuleFiles.PathOf(_files, name) is not null;
+        bool isInFiles = ModuleFiles.PathOf(files, name) is not null;
         if (isInFiles && !_budgetOfFiles.HasRoomFor(own.Text))
         {
             _deferred.Add(name);
             return null;
         }
-        SourceText source = (isInFiles ? _budgetOfFiles : _budget).Admit(own.Text, own.File);
+        SourceText source = (isInFiles ? _budgetOfFiles : budget).Admit(own.Text, own.File);
         return SourceModule.Read(name, source, own.IsPackage).AsImported();
     }
 
     private SourceModule? ReadFolder(string name) =>
-        !LibrarySources.Has(name) && ModuleFiles.KindOf(_files, name) == ModuleKind.Package
+        !LibrarySources.Has(name) && ModuleFiles.KindOf(files, name) == ModuleKind.Package
             ? SourceModule.Read(name, new SourceText("", name), isPackage: true)
             : null;
 
@@ -293,13 +262,13 @@ internal sealed class ProgramCompiler
         foreach (string name in ReachableCode.PackagesAround(module))
         {
             if (Find(name) is null && !LibrarySources.Has(name) && !_deferred.Contains(name))
-                _found.Add(_modules[name] = SourceModule.Read(name, _budget.Admit("", name), isPackage: true));
+                _found.Add(_modules[name] = SourceModule.Read(name, budget.Admit("", name), isPackage: true));
         }
     }
 
-    private byte[] Write()
+    private byte[] Write(bool explainsAsserts)
     {
-        ImageBuilder image = BeginImage();
+        var image = new ImageBuilder(Prelude.Value);
         for (int i = 0; i < _found.Count; i++)
         {
             SourceModule module = _found[i];
@@ -310,9 +279,9 @@ internal sealed class ProgramCompiler
                 Placeholders = _findings.GetValueOrDefault(module)?.Placeholders ?? [],
                 IsSubmodule = IsSubmodule,
                 IsInternal = name => LibrarySources.IsInternal(name, _modules.GetValueOrDefault),
-                ExplainsAsserts = _tests.Length > 0 && !module.IsLibrary,
+                ExplainsAsserts = explainsAsserts && !module.IsLibrary,
             };
-            int main = FunctionCompiler.WriteModule(context, _reachable.StatementsOf(module));
+            int main = FunctionCompiler.WriteModule(context, Reachable.StatementsOf(module));
             image.AddModule(module.ToCode(main, includesSource: !module.IsLibrary));
             if (i == 0)
                 image.AddModule(PreludeModule(main));
@@ -335,13 +304,10 @@ internal sealed class ProgramCompiler
     /// <summary>Whether a name in a package refers only to a submodule.</summary>
     private bool IsSubmodule(string package, string name)
     {
-        if (package == LibrarySources.NativePackage)
-            return _modules.GetValueOrDefault($"{package}.{name}") is not null;
-        if (
-            _modules.GetValueOrDefault($"{package}.{name}") is null
-            || _modules.GetValueOrDefault(package) is not { } around
-        )
+        if (_modules.GetValueOrDefault($"{package}.{name}") is null)
             return false;
+        if (_modules.GetValueOrDefault(package) is not { } around)
+            return package == LibrarySources.NativePackage;
         IEnumerable<TopLevelStatement> binding = around.Names.Binding[name];
         around.Errors.Source.Spend(binding.Count() / 64);
         return binding.All(statement => statement.Imports.Count > 0);

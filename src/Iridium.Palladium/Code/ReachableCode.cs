@@ -79,18 +79,9 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
         var named = _named.ToLookup(one => one.Name);
         foreach (SourceModule user in _reached.Keys.Where(one => !one.IsLibrary).ToArray())
         {
-            Statement.ImportFrom[] imports =
-            [
-                .. user
-                    .Names.Imports.Select(import => import.Statement)
-                    .OfType<Statement.ImportFrom>()
-                    .Where(import => import.Level > 0 || !LibrarySources.Has(import.Module)),
-            ];
-            foreach (
-                string name in user.Names.Members.Union(
-                    imports.SelectMany(import => import.Names, (_, part) => part.Name)
-                )
-            )
+            var imports = user.Names.FromImports.Where(one => one.Level > 0 || !LibrarySources.Has(one.Module));
+            IEnumerable<string> importedNames = imports.SelectMany(import => import.Names, (_, part) => part.Name);
+            foreach (string name in user.Names.Members.Union(importedNames))
                 AddOf(name, members: null);
             if (!imports.Any(import => import.Names.IsEmpty))
                 continue;
@@ -143,10 +134,7 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
     private static bool CanLoadCode(NameTable names) =>
         names.Reads.Exists(read => IsLoader(read, names))
         || names.WholeNames.Contains("builtins")
-        || names.Imports.Exists(import =>
-            import.Statement is Statement.ImportFrom { Module: "builtins" } from
-            && from.Names.Any(part => Loaders.Contains(part.Name))
-        )
+        || names.FromImports.Any(from => from.Module == "builtins" && from.Names.Any(one => Loaders.Contains(one.Name)))
         || names.MembersOf("builtins")!.Overlaps(Loaders);
 
     private static bool LibraryCanLoadCode(SourceModule module, Reached reached)
@@ -353,10 +341,9 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
 
     private void AddUsed(SourceModule importer, string name, SourceModule imported)
     {
-        if (
-            imported.IsLibrary
-            && importer is { IsLibrary: false, Name: not ProgramCompiler.MainModule } or { Name: ShapedModule.Prelude }
-        )
+        bool mayReexport =
+            importer is { IsLibrary: false, Name: not ProgramCompiler.MainModule } or { Name: ShapedModule.Prelude };
+        if (imported.IsLibrary && mayReexport)
             _named.Add((importer, name, imported));
         Add(importer, imported, importer.Names.MembersOf(name));
     }

@@ -56,25 +56,11 @@ internal static class RuntimeCompiler
     {
         ProgramFiles files = machine.Program.Files;
         if (ModuleFiles.KindOf(files, name).HasFlag(ModuleKind.Library))
-        {
-            return Charge(machine, _ =>
-                LibraryModules.GetOrAdd(name, static name =>
-                    UnitCompiler.CompileLibraryModule(LibrarySources.Find(name)!)
-                )
-            );
-        }
+            return Charge(machine, _ => LibraryModules.GetOrAdd(name, UnitCompiler.CompileLibraryModule));
         return Charge(machine, budget =>
         {
             budget.RequireRoomForBytes(ModuleFiles.LengthOf(files, name), name);
-            return Modules
-                .GetOrCreateValue(files)
-                .GetOrAdd(name, _ =>
-                    UnitCompiler.CompileModule(
-                        name,
-                        ModuleFiles.Find(files, name) ?? new PythonModule("", name, isPackage: true),
-                        budget
-                    )
-                );
+            return Modules.GetOrCreateValue(files).GetOrAdd(name, _ => UnitCompiler.CompileModule(files, name, budget));
         });
     }
 
@@ -143,14 +129,8 @@ internal static class RuntimeCompiler
         machine.Meter.Take(ValueMachine.StringBytes(text.Length) + 1000);
         // The compiler's strings can be cached, and what a program shares must not depend on that.
         string message = new(error.Message);
-        var place = new TupleObject(
-            new string(error.File),
-            (long)error.Line,
-            (long)error.Column,
-            text,
-            (long)error.Line,
-            (long)error.Column + error.Length
-        );
+        (long line, long column) = (error.Line, error.Column);
+        var place = new TupleObject(new string(error.File), line, column, text, line, column + error.Length);
         ErrorKind kind = error.Kind switch
         {
             SourceErrorKind.IndentationError => ErrorKind.IndentationError,

@@ -8,7 +8,7 @@ using Module = Iridium.Palladium.Syntax.Module;
 namespace Iridium.Palladium.Code;
 
 /// <summary>A parsed module: its syntax tree and resolved names.</summary>
-internal sealed class SourceModule
+internal sealed class SourceModule(string name, Module tree, NameTable names, ErrorList errors)
 {
     private const string GroupModule = "_groups";
 
@@ -17,22 +17,14 @@ internal sealed class SourceModule
     private readonly Dictionary<string, string[]> _parts = [];
     private ImmutableArray<string> _publicNames;
 
-    private SourceModule(string name, Module tree, NameTable names, ErrorList errors)
-    {
-        Name = name;
-        Tree = tree;
-        Names = names;
-        Errors = errors;
-    }
-
     /// <summary>The import name.</summary>
-    public string Name { get; }
+    public string Name { get; } = name;
 
-    public Module Tree { get; }
+    public Module Tree { get; } = tree;
 
-    public NameTable Names { get; }
+    public NameTable Names { get; } = names;
 
-    public ErrorList Errors { get; }
+    public ErrorList Errors { get; } = errors;
 
     /// <summary>The module including the code that <see cref="AsImported"/> removed.</summary>
     public SourceModule AsWritten
@@ -53,14 +45,7 @@ internal sealed class SourceModule
 
     /// <summary>The modules from which this one imports all names.</summary>
     public string[] StarSources =>
-        field ??= [
-            .. Names
-                .Imports.Select(import => import.Statement)
-                .OfType<Statement.ImportFrom>()
-                .Where(import => import.Names.IsEmpty)
-                .Select(Resolve)
-                .OfType<string>(),
-        ];
+        field ??= [.. Names.FromImports.Where(import => import.Names.IsEmpty).Select(Resolve).OfType<string>()];
 
     public static SourceModule Read(
         string name,
@@ -79,27 +64,23 @@ internal sealed class SourceModule
             tree = WithBuiltIns(tree, GroupModule, "BaseExceptionGroup", "ExceptionGroup");
         if (shape is not null)
             tree = ShapedModule.Of(tree, shape);
-        // After syntax errors, only the module's imports can be determined reliably.
-        NameTable names = NameTable.Build(
-            tree,
-            errors.Count == 0 ? errors : new ErrorList(source),
-            isOfLibrary,
-            sharesGlobals
-        );
+        NameTable names = NameTable.Build(tree, ErrorsForNames(errors), isOfLibrary, sharesGlobals);
         return new SourceModule(name, tree, names, errors) { IsPackage = isPackage, IsLibrary = isOfLibrary };
     }
+
+    /// <summary>Reads the source that an image has of one of the program's own modules.</summary>
+    public static SourceModule Read(ModuleCode code) =>
+        Read(code.Name, new SourceText(code.Source!, code.File), code.IsPackage);
+
+    /// <summary>After syntax errors, only the module's imports can be determined reliably.</summary>
+    private static ErrorList ErrorsForNames(ErrorList errors) => errors.Count == 0 ? errors : new(errors.Source);
 
     /// <summary>Reads the source of <c>compile</c>, whose variables are looked up by name.</summary>
     public static SourceModule ReadCode(SourceText source, bool isCell = false)
     {
         var errors = new ErrorList(source);
         Module tree = isCell ? CellAnalysis.WithResult(Parser.Parse(errors)) : Parser.Parse(errors);
-        NameTable names = NameTable.Build(
-            tree,
-            errors.Count == 0 ? errors : new ErrorList(source),
-            sharesGlobals: true,
-            isCell: isCell
-        );
+        NameTable names = NameTable.Build(tree, ErrorsForNames(errors), sharesGlobals: true, isCell: isCell);
         names.PassNamespaces();
         return new SourceModule("<code>", tree, names, errors);
     }
@@ -110,35 +91,21 @@ internal sealed class SourceModule
     /// </summary>
     public SourceModule AsImported()
     {
-        if (Errors.Count > 0)
+        if (Errors.Count > 0 || !Tree.Body.Any(IsForMain))
             return this;
-        ImmutableArray<Statement> body = Tree.Body;
-        if (!body.Any(IsForMain))
-            return this;
-        var tree = new Module([
-            .. body.Select(statement =>
-                statement is Statement.If guard && IsForMain(guard)
-                    ? guard with
-                    {
-                        Branches = guard.Branches.SetItem(0, guard.Branches[0] with { Body = [] }),
-                    }
-                    : statement
-            ),
-        ]);
+        var tree = new Module([.. Tree.Body.Select(one => IsForMain(one) ? WithoutBody((Statement.If)one) : one)]);
         return new SourceModule(Name, tree, NameTable.Build(tree, Errors), Errors)
         {
             IsPackage = IsPackage,
             AsWritten = this,
         };
 
+        static Statement WithoutBody(Statement.If guard) =>
+            new Statement.If(guard.Branches.SetItem(0, guard.Branches[0] with { Body = [] }), guard.Else, guard.Span);
+
         static bool IsForMain(Statement statement) =>
-            statement is Statement.If guard
-            && guard.Branches[0].Test
-                is Expression.Comparison(
-                    Expression.Name { Id: "__name__" },
-                    [("==", Expression.Constant { Value: "__main__" })],
-                    _
-                );
+            statement is Statement.If { Branches: [{ Test: Expression.Comparison test }, ..] }
+            && test is (Expression.Name { Id: "__name__" }, [("==", Expression.Constant { Value: "__main__" })], _);
     }
 
     /// <summary>Returns the module with other statements before its own.</summary>
@@ -169,14 +136,9 @@ internal sealed class SourceModule
     /// </summary>
     private static Module WithBuiltIns(Module tree, string module, params string[] builtIns)
     {
-        int place = tree
-            .Body.TakeWhile(statement =>
-                statement
-                    is Statement.Evaluation
-                        (Expression.Constant, _)
-                        or Statement.ImportFrom { Module: "__future__" }
-            )
-            .Count();
+        static bool MustComeFirst(Statement statement) =>
+            statement is Statement.Evaluation(Expression.Constant, _) or Statement.ImportFrom { Module: "__future__" };
+        int place = tree.Body.TakeWhile(MustComeFirst).Count();
         Span span =
             place < tree.Body.Length ? new Span(tree.Body[place].Span.Start, tree.Body[place].Span.Start) : default;
         ImmutableArray<ImportedName> names = [.. builtIns.Select(name => new ImportedName(name, null, span))];

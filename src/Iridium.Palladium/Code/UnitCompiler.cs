@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Iridium.Palladium.Errors;
 using Iridium.Palladium.Syntax;
+using Iridium.Vm.Image;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Code;
@@ -31,18 +32,19 @@ internal static class UnitCompiler
 {
     /// <summary>Compiles a module of a program's files.</summary>
     /// <exception cref="ProgramTooLargeException">The budget is exceeded.</exception>
-    public static CompiledUnit CompileModule(string name, PythonModule source, CompileBudget budget)
+    public static CompiledUnit CompileModule(ProgramFiles files, string name, CompileBudget budget)
     {
+        PythonModule source = ModuleFiles.Find(files, name) ?? new PythonModule("", name, isPackage: true);
         SourceModule module = SourceModule.Read(name, budget.Admit(source.Text, source.File), source.IsPackage);
         return Write(module, budget, module.Tree.Body);
     }
 
     /// <summary>Compiles all of a library module. Its syntax tree is shared, so its steps are estimated.</summary>
-    public static CompiledUnit CompileLibraryModule(SourceModule module) =>
-        Write(module, budget: null, module.Tree.Body) with
-        {
-            Steps = module.Errors.Source.Text.Length / 2,
-        };
+    public static CompiledUnit CompileLibraryModule(string name)
+    {
+        SourceModule module = LibrarySources.Find(name)!;
+        return Write(module, budget: null, module.Tree.Body) with { Steps = module.Errors.Source.Text.Length / 2 };
+    }
 
     /// <summary>Compiles code whose variables are in namespaces that it receives when it runs.</summary>
     /// <param name="text">The source.</param>

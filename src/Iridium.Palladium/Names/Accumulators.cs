@@ -14,21 +14,15 @@ internal static class Accumulators
     {
         if (target is not Expression.Name name)
             return;
-        scope.Use(
-            scope.Mangle(name.Id),
-            (isAppended ? NameUse.Appended : 0) | (IsString(value, MaxDepth) ? NameUse.HoldsString : 0)
-        );
+        NameUse use = (isAppended ? NameUse.Appended : 0) | (IsString(value, MaxDepth) ? NameUse.HoldsString : 0);
+        scope.Use(scope.Mangle(name.Id), use);
     }
 
     /// <summary>Returns the right operand of <c>name = name + part</c>, or null for any other assignment.</summary>
     public static Expression? PartOf(Statement.Assignment assignment) =>
-        assignment
-            is {
-                Targets: [Expression.Name target],
-                Value: Expression.Binary { Operator: "+", Left: Expression.Name left } sum
-            }
+        assignment is ([Expression.Name target], Expression.Binary(Expression.Name left, "+", var part, _), _)
         && left.Id == target.Id
-            ? sum.Right
+            ? part
             : null;
 
     private static bool IsString(Expression value, int depth) =>

@@ -51,14 +51,8 @@ internal static class InlineGenerators
 
     /// <summary>Returns the first argument of a call if it is a generator expression; otherwise null.</summary>
     public static Expression.Comprehension? GeneratorOf(Expression.Call call) =>
-        call.Arguments
-            is [
-                {
-                    Kind: ArgumentKind.Positional,
-                    Value: Expression.Comprehension { Kind: ComprehensionKind.Generator } generator
-                },
-                ..,
-            ]
+        call.Arguments is [{ Kind: ArgumentKind.Positional } first, ..]
+        && first.Value is Expression.Comprehension { Kind: ComprehensionKind.Generator } generator
             ? generator
             : null;
 
@@ -110,12 +104,9 @@ internal static class InlineGenerators
         return
         [
             .. from scope in table.Scopes
+            let shadowing = scope.Kind == ScopeKind.Class ? NameUse.Global | NameUse.Nonlocal : ~NameUse.Read
             from name in Consumers
-            where
-                (
-                    scope.UseOf(name)
-                    & (scope.Kind == ScopeKind.Class ? NameUse.Global | NameUse.Nonlocal : ~NameUse.Read)
-                ) != 0
+            where (scope.UseOf(name) & shadowing) != 0
             select name,
         ];
     }

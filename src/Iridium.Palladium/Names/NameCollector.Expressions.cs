@@ -205,7 +205,7 @@ internal sealed partial class NameCollector
         _scope.Use(Mangle(name), use);
     }
 
-    private void CheckAssignable(string? name, Span span)
+    private void CheckAssignable(string name, Span span)
     {
         if (name == "__debug__")
             errors.Add(span, ErrorMessages.CannotAssign(name));
@@ -231,13 +231,10 @@ internal sealed partial class NameCollector
                 {
                     table.OptionalMembers.Add(attribute.Id);
                     table.Bindings.Add(new FoundBinding("." + attribute.Id, _scope, source));
+                    if (attribute.Value is Expression.Name { Id: "self" } && use == NameUse.Bound)
+                        _scope.Parent?.NoteAttributeOfSelf(attribute.Id);
+                    CheckAssignable(attribute.Id, target.Span);
                 }
-                if (
-                    target is Expression.Attribute { Value: Expression.Name { Id: "self" } } own
-                    && use == NameUse.Bound
-                )
-                    _scope.Parent?.NoteAttributeOfSelf(own.Id);
-                CheckAssignable((target as Expression.Attribute)?.Id, target.Span);
                 CheckTarget(target);
                 if (_scope.Kind == ScopeKind.Module)
                     NoteChange(target);
@@ -287,7 +284,6 @@ internal sealed partial class NameCollector
             CheckAsyncComprehension(comprehension.Span);
         scope.IsGenerator = generator;
         scope.IsAsync = isAsync || !generator && _scope.IsAsync;
-        int loops = _loops;
         Scope outer = _scope;
         _scope = scope;
         foreach (ComprehensionClause clause in comprehension.Clauses)
@@ -301,7 +297,6 @@ internal sealed partial class NameCollector
         Visit(comprehension.Element);
         Visit(comprehension.Value);
         _scope = outer;
-        _loops = loops;
     }
 
     private void VisitIterable(Expression iterable)

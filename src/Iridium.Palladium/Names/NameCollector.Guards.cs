@@ -106,13 +106,8 @@ internal sealed partial class NameCollector
             {
                 isFeatureTest = true;
                 Guards.AddConditional(Guards.SpanOf(handler.Body));
-                Guards.Flags.UnionWith(
-                    handler
-                        .Body.OfType<Statement.Assignment>()
-                        .SelectMany(assignment => assignment.Targets)
-                        .OfType<Expression.Name>()
-                        .Select(flag => flag.Id)
-                );
+                var assigned = handler.Body.OfType<Statement.Assignment>().SelectMany(one => one.Targets);
+                Guards.Flags.UnionWith(assigned.OfType<Expression.Name>().Select(flag => flag.Id));
             }
             Visit(handler.Body);
             _replaced = replaced;

@@ -17,16 +17,11 @@ internal sealed partial class NameCollector
 
     private void CheckCall(Expression.Call call)
     {
-        switch (call.Function)
-        {
-            case Expression.Name { Id: "super" }
-                when call.Arguments is [{ Kind: ArgumentKind.Positional }] && IsBuiltIn("super"):
-                Reject("super() with one argument", "write super() or super(Class, self)", call.Span);
-                break;
-            case var maker when NameInTypes(maker) is "CodeType":
-                Reject("creating a code object", "use compile()", call.Span);
-                break;
-        }
+        bool isSuper = call.Function is Expression.Name { Id: "super" } && IsBuiltIn("super");
+        if (isSuper && call.Arguments is [{ Kind: ArgumentKind.Positional }])
+            Reject("super() with one argument", "write super() or super(Class, self)", call.Span);
+        else if (NameInTypes(call.Function) == "CodeType")
+            Reject("creating a code object", "use compile()", call.Span);
     }
 
     private void CheckBase(Expression parent, Statement.Class type)

@@ -109,10 +109,7 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors, b
             case Statement.Import import:
                 Note(import);
                 foreach (ImportedModule module in import.Modules)
-                {
-                    string meant = module.Alias is null ? module.Module.Split('.')[0] : module.Module;
-                    Bind(module.Alias ?? meant, module.Span, source: meant);
-                }
+                    Bind(module.BoundName, module.Span, source: module.BoundModule);
                 break;
             case Statement.ImportFrom import:
                 Note(import);
@@ -313,15 +310,8 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors, b
                     : type is Expression.Tuple ? "constraint"
                     : "bound";
                 object key = table.LazyTypes[type] = new object();
-                Enter(
-                    OpenForTypes(
-                        key,
-                        ScopeKind.Function,
-                        parameter.Name,
-                        $"a {TypingNames.TypeOf(parameter.Stars)} {role}"
-                    ),
-                    () => Visit(type)
-                );
+                string place = $"a {TypingNames.TypeOf(parameter.Stars)} {role}";
+                Enter(OpenForTypes(key, ScopeKind.Function, parameter.Name, place), () => Visit(type));
             }
         }
     }
@@ -408,15 +398,9 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors, b
             if (_scope.UseOf(name) != NameUse.None)
                 errors.Add(parameter.Span, ErrorMessages.DuplicateParameter(parameter.Name));
             CheckAssignable(name, parameter.Span);
-            _scope.Use(
-                name,
-                NameUse.Parameter
-                    | (
-                        parameter.Kind == ParameterKind.Star ? NameUse.Star
-                        : parameter.Kind == ParameterKind.DoubleStar ? NameUse.DoubleStar
-                        : 0
-                    )
-            );
+            _scope.Use(name, NameUse.Parameter);
+            if (parameter.Kind is ParameterKind.Star or ParameterKind.DoubleStar)
+                _scope.Use(name, parameter.Kind == ParameterKind.Star ? NameUse.Star : NameUse.DoubleStar);
             table.Bindings.Add(new FoundBinding(parameter.Name, _scope, parameter));
             if (parameter.Kind is ParameterKind.PositionalOnly or ParameterKind.Positional or ParameterKind.Star)
                 _scope.FirstParameter ??= parameter.Name;

@@ -33,6 +33,9 @@ internal sealed class NameTable(Scope module, Guards guards)
     /// <summary>The imports in source order.</summary>
     public List<FoundImport> Imports { get; } = [];
 
+    public IEnumerable<Statement.ImportFrom> FromImports =>
+        Imports.Select(import => import.Statement).OfType<Statement.ImportFrom>();
+
     /// <summary>Whether the module has a star import, so that it also has another module's names.</summary>
     public bool HasStarImport { get; set; }
 
@@ -85,19 +88,10 @@ internal sealed class NameTable(Scope module, Guards guards)
     public HashSet<string> WholeNames { get; } = [];
 
     /// <summary>The top-level statements that bind each module variable, including imports.</summary>
-    public ILookup<string, TopLevelStatement> Binding =>
-        field ??= (from statement in TopLevel from name in statement.Binds select (name, statement)).ToLookup(
-            pair => pair.name,
-            pair => pair.statement
-        );
+    public ILookup<string, TopLevelStatement> Binding => field ??= TopLevelBy(statement => statement.Binds);
 
     /// <summary>The top-level statements that bind or change each module variable.</summary>
-    public ILookup<string, TopLevelStatement> Affecting =>
-        field ??= (
-            from statement in TopLevel
-            from name in statement.Binds.Union(statement.Changes)
-            select (name, statement)
-        ).ToLookup(pair => pair.name, pair => pair.statement);
+    public ILookup<string, TopLevelStatement> Affecting => field ??= TopLevelBy(one => one.Binds.Union(one.Changes));
 
     /// <summary>All scopes, each after its parent.</summary>
     public IEnumerable<Scope> Scopes => _scopes.Values.Prepend(Module);
@@ -158,12 +152,13 @@ internal sealed class NameTable(Scope module, Guards guards)
     /// <summary>Whether the module is prepared for an import to fail.</summary>
     public bool IsOptional(FoundImport import) => Guards.Handles(SourceErrorKind.ImportError, import.Statement.Span);
 
+    private ILookup<string, TopLevelStatement> TopLevelBy(Func<TopLevelStatement, IEnumerable<string>> namesOf) =>
+        TopLevel
+            .SelectMany(namesOf, (statement, name) => (name, statement))
+            .ToLookup(pair => pair.name, pair => pair.statement);
+
     internal void UseMember(string name, string member) => _membersOf.GetOrAdd(name, _ => []).Add(member);
 
-    internal Scope Open(object node, ScopeKind kind, string name, Scope parent, string? className)
-    {
-        var scope = new Scope(kind, name, parent, className);
-        _scopes.Add(node, scope);
-        return scope;
-    }
+    internal Scope Open(object node, ScopeKind kind, string name, Scope parent, string? className) =>
+        _scopes[node] = new Scope(kind, name, parent, className);
 }

@@ -13,27 +13,19 @@ namespace Iridium.Palladium.Queries;
 /// Compiles an expression into an image that extends a program's. Tree shaking has removed the parts of the library
 /// that the program does not use, so those that the expression needs are compiled again.
 /// </summary>
-internal sealed class QueryCompiler
+internal sealed class QueryCompiler(ProgramCode program)
 {
     public const int MaxCharacters = 10_000;
 
     private const string Name = "<query>";
 
-    private readonly ProgramCode _program;
-    private readonly ImageBuilder _image;
-    private readonly ReachableCode _reachable;
+    private readonly ImageBuilder _image = ImageBuilder.Extending(program);
     private readonly List<SourceModule> _found = [];
     private readonly HashSet<SourceModule> _supplemented = [];
     private readonly List<int> _supplements = [];
-    private int _modules;
+    private int _modules = program.Modules.Length;
 
-    private QueryCompiler(ProgramCode program)
-    {
-        _program = program;
-        _image = ImageBuilder.Extending(program);
-        _reachable = new ReachableCode(Find);
-        _modules = program.Modules.Length;
-    }
+    private ReachableCode Reachable => field ??= new ReachableCode(Find);
 
     /// <param name="module">The module whose variables the expression sees; empty for the first.</param>
     /// <exception cref="InvalidScriptException">The text is not one valid expression.</exception>
@@ -42,10 +34,8 @@ internal sealed class QueryCompiler
         int main = module.Length == 0 ? 0 : image.Values!.ModulesByName[module];
         try
         {
-            return new QueryCompiler(image.Values!).Compile(
-                main,
-                new CompileBudget(CancellationToken.None).Admit(expression.Trim(), Name)
-            );
+            SourceText source = new CompileBudget(CancellationToken.None).Admit(expression.Trim(), Name);
+            return new QueryCompiler(image.Values!).Compile(main, source);
         }
         catch (ProgramTooLargeException tooLarge)
         {
@@ -67,7 +57,7 @@ internal sealed class QueryCompiler
                 "to change the program, call one of its functions"
             );
         ThrowIfInvalid(query);
-        AddLibrary(query.After(ImportsFor(query, _program.Modules[main])));
+        AddLibrary(query.After(ImportsFor(query, program.Modules[main])));
 
         var evaluation = (Statement.Evaluation)written[0];
         ModuleContext context = ContextOf(query, _modules) with { GlobalsNumber = main };
@@ -121,12 +111,10 @@ internal sealed class QueryCompiler
     {
         HashSet<string> read = [.. query.Names.Reads.Select(one => one.Name)];
         // Parsing a large program takes far longer than the rest.
-        if (
-            main.Source?.Split('\n')
-                .Any(line => line.Contains("import ", StringComparison.Ordinal) && read.Any(line.Contains)) != true
-        )
+        bool MayImport(string line) => line.Contains("import ", StringComparison.Ordinal) && read.Any(line.Contains);
+        if (main.Source?.Split('\n').Any(MayImport) != true)
             return [];
-        return from statement in SourceModule.Read(main.Name, new SourceText(main.Source, main.File)).Names.TopLevel
+        return from statement in SourceModule.Read(main).Names.TopLevel
             where statement.Binds.Overlaps(read)
             from import in statement.Imports
             where import is not Statement.ImportFrom { Names.IsEmpty: true }
@@ -135,12 +123,12 @@ internal sealed class QueryCompiler
 
     private void AddLibrary(SourceModule user)
     {
-        _reachable.AddAll(user);
+        Reachable.AddAll(user);
         foreach (
-            SourceModule module in _found.Where(module => !_program.ModulesByName.ContainsKey(module.Name)).ToArray()
+            SourceModule module in _found.Where(module => !program.ModulesByName.ContainsKey(module.Name)).ToArray()
         )
         {
-            int function = FunctionCompiler.WriteModule(ContextOf(module, _modules++), _reachable.StatementsOf(module));
+            int function = FunctionCompiler.WriteModule(ContextOf(module, _modules++), Reachable.StatementsOf(module));
             _image.AddModule(module.ToCode(function, includesSource: false));
         }
         foreach (SourceModule module in _found.ToArray())
@@ -154,21 +142,13 @@ internal sealed class QueryCompiler
     {
         if (!_supplemented.Add(module))
             return;
-        bool isInImage = _program.ModulesByName.TryGetValue(module.Name, out int number);
-        ImmutableArray<Statement> reached = _reachable.StatementsOf(module);
+        bool isInImage = program.ModulesByName.TryGetValue(module.Name, out int number);
+        ImmutableArray<Statement> reached = Reachable.StatementsOf(module);
         ILookup<Span, TopLevelStatement> bySpan = module.Names.TopLevel.ToLookup(statement => statement.Statement.Span);
-        Statement[] missing =
-        [
-            .. reached.Where(statement =>
-                !isInImage || NamesOf(statement).Any(name => _program.SlotOf(number, name) < 0)
-            ),
-        ];
-        foreach (
-            string imported in missing
-                .SelectMany(statement => bySpan[statement.Span])
-                .SelectMany(statement => statement.Imports)
-                .SelectMany(ModulesOf)
-        )
+        bool IsMissing(Statement one) => !isInImage || NamesOf(one).Any(name => program.SlotOf(number, name) < 0);
+        Statement[] missing = [.. reached.Where(IsMissing)];
+        IEnumerable<Statement> imports = missing.SelectMany(one => bySpan[one.Span]).SelectMany(one => one.Imports);
+        foreach (string imported in imports.SelectMany(ModulesOf))
         {
             if (_found.Find(one => one.Name == imported) is { } dependency)
                 Supplement(dependency);
@@ -190,7 +170,7 @@ internal sealed class QueryCompiler
     private SourceModule? Find(string name)
     {
         // The program's own modules are complete, and can have the name of a library module.
-        if (_program.ModulesByName.TryGetValue(name, out int number) && !_program.Modules[number].IsLibrary)
+        if (program.ModulesByName.TryGetValue(name, out int number) && !program.Modules[number].IsLibrary)
             return null;
         SourceModule? module = LibrarySources.Find(name);
         if (module is not null && !_found.Contains(module))

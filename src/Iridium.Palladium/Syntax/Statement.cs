@@ -151,7 +151,10 @@ internal sealed record WithItem(Expression Context, Expression? Target);
 /// <param name="Alias">The name after <c>as</c>, or null to bind the first component of the module name.</param>
 internal sealed record ImportedModule(string Module, string? Alias, Span Span)
 {
-    public string BoundName => Alias ?? Module.Split('.')[0];
+    public string BoundName => Alias ?? BoundModule;
+
+    /// <summary>The module that the name refers to: <c>import os.path</c> binds <c>os</c>.</summary>
+    public string BoundModule => Alias is null ? Module.Split('.')[0] : Module;
 }
 
 internal sealed record ImportedName(string Name, string? Alias, Span Span)

@@ -48,7 +48,7 @@ internal static class NameSuggestion
             .Concat(machine.Introspection.VariableNamesOf(machine.Modules.Find("__main__")!))
             .Concat(machine.Library.BuiltIns.Keys);
         string? meant = Suggestion.For(name, known.Where(one => !one.StartsWith('_')).Distinct());
-        bool isModule = LibrarySources.Find(name) is not null || StandardLibrary.Instance.Modules.ContainsKey(name);
+        bool isModule = LibrarySources.Has(name);
         return (meant, isModule) switch
         {
             (null, false) => "",

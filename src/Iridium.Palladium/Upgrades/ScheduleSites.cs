@@ -1,5 +1,4 @@
 using Iridium.Palladium.Code;
-using Iridium.Palladium.Errors;
 using Iridium.Palladium.Exchange;
 using Iridium.Palladium.Syntax;
 using Iridium.Vm.Values;
@@ -62,14 +61,13 @@ internal sealed class ScheduleSites(ProgramCode old, ProgramCode current, Upgrad
             if (module.IsLibrary || module.Source?.Contains("schedule", StringComparison.Ordinal) != true)
                 continue;
             runner.Charge(module.Source.Length);
-            var source = new SourceText(module.Source, module.File);
-            SourceModule parsed = SourceModule.Read(module.Name, source, module.IsPackage);
+            SourceModule parsed = SourceModule.Read(module);
             HashSet<string> functions = [.. parsed.Tree.Body.OfType<Statement.Function>().Select(one => one.Name)];
             foreach (Expression.Call call in parsed.Names.Calls.Select(found => found.Call))
             {
                 if (call.Function.LastName != "schedule" || call.Arguments is not [{ Value: var target }, ..])
                     continue;
-                if (ran.Contains((module.File, source.LineOf(call.Span.Start))))
+                if (ran.Contains((module.File, parsed.Errors.Source.LineOf(call.Span.Start))))
                     continue;
                 bool isVariable = target is Expression.Name variable && !functions.Contains(variable.Id);
                 runner.Charge(call.Span.End - call.Span.Start);

@@ -39,14 +39,8 @@ internal static class UndefinedNames
     /// <summary>Returns the undefined names of each module, by the module's name.</summary>
     private static ILookup<string, SourceError> FindAll(ProgramCode program)
     {
-        SourceModule[] modules =
-        [
-            .. program
-                .Modules.Where(module => module is { IsLibrary: false, Source: not null })
-                .Select(module =>
-                    SourceModule.Read(module.Name, new SourceText(module.Source!, module.File), module.IsPackage)
-                ),
-        ];
+        IEnumerable<ModuleCode> own = program.Modules.Where(module => module is { IsLibrary: false, Source: not null });
+        SourceModule[] modules = [.. own.Select(SourceModule.Read)];
         // A platform's prelude, or an assignment to `builtins`, can give any module any name.
         if (program.ModulesByName.ContainsKey(ShapedModule.Prelude) || modules.Any(AddsBuiltIns))
             modules = [];
