@@ -69,15 +69,8 @@ internal static class ErrorMessages
     public const string BytesNotAscii = "bytes can only contain ASCII literal characters";
     public const string MixedBytes = "cannot mix bytes and nonbytes literals";
 
-    public static string UnterminatedString(int line) => $"unterminated string literal (detected at line {line})";
-
-    public static string UnterminatedTripleString(int line) =>
-        $"unterminated triple-quoted string literal (detected at line {line})";
-
-    public static string UnterminatedFormat(int line) => $"unterminated f-string literal (detected at line {line})";
-
-    public static string UnterminatedTripleFormat(int line) =>
-        $"unterminated triple-quoted f-string literal (detected at line {line})";
+    public static string Unterminated(string kind, int line) =>
+        $"unterminated {kind} literal (detected at line {line})";
 
     public static string BadEscape(int start, int end, string why) =>
         $"(unicode error) 'unicodeescape' codec can't decode bytes in position {start}-{end}: {why}";

@@ -7,7 +7,20 @@ namespace Iridium.Palladium.Syntax;
 internal static class Escapes
 {
     /// <returns>The string, or null if there is a problem.</returns>
-    public static string? DecodeString(ReadOnlySpan<char> content, bool raw, out string? problem)
+    public static string? DecodeString(ReadOnlySpan<char> content, bool raw, out string? problem) =>
+        Decode(content, raw, isBytes: false, out problem);
+
+    /// <returns>The bytes, or null if there is a problem.</returns>
+    public static byte[]? DecodeBytes(ReadOnlySpan<char> content, bool raw, out string? problem)
+    {
+        problem = ErrorMessages.BytesNotAscii;
+        if (!Ascii.IsValid(content) || Decode(content, raw, isBytes: true, out problem) is not { } text)
+            return null;
+        // A three-digit octal escape can exceed a byte. Keep its low bits.
+        return Array.ConvertAll(text.ToCharArray(), unit => (byte)unit);
+    }
+
+    private static string? Decode(ReadOnlySpan<char> content, bool raw, bool isBytes, out string? problem)
     {
         problem = null;
         if (raw || !content.Contains('\\'))
@@ -22,53 +35,16 @@ internal static class Escapes
             }
             int start = at;
             if (!TakeSimple(content, ref at, text))
-                problem = TakeCharacter(content, ref at, text);
+                problem = TakeCharacter(content, ref at, text, isBytes);
             if (problem is null)
                 continue;
             int offset = OffsetOf(content[..start]);
-            problem = ErrorMessages.BadEscape(offset, offset + at - start - 1, problem);
+            problem = isBytes
+                ? ErrorMessages.BadBytesEscape(start)
+                : ErrorMessages.BadEscape(offset, offset + at - start - 1, problem);
             return null;
         }
         return text.ToString();
-    }
-
-    /// <returns>The bytes, or null if there is a problem.</returns>
-    public static byte[]? DecodeBytes(ReadOnlySpan<char> content, bool raw, out string? problem)
-    {
-        problem = null;
-        if (content.ContainsAnyExceptInRange('\0', '\u007f'))
-        {
-            problem = ErrorMessages.BytesNotAscii;
-            return null;
-        }
-        if (raw || !content.Contains('\\'))
-            return Encoding.Latin1.GetBytes(content.ToString());
-        var text = new StringBuilder(content.Length);
-        for (int at = 0; at < content.Length; )
-        {
-            int start = at;
-            if (content[at] != '\\')
-                text.Append(content[at++]);
-            else if (TakeSimple(content, ref at, text))
-                continue;
-            else if (content[start + 1] != 'x')
-            {
-                at += 2;
-                text.Append(content[start..at]);
-            }
-            else if (TakeHexadecimal(content, start + 2, 2, out int code, out at))
-                text.Append((char)code);
-            else
-            {
-                problem = ErrorMessages.BadBytesEscape(start);
-                return null;
-            }
-        }
-        // A three-digit octal escape can exceed a byte. Keep its low bits.
-        byte[] bytes = new byte[text.Length];
-        for (int i = 0; i < bytes.Length; i++)
-            bytes[i] = (byte)text[i];
-        return bytes;
     }
 
     /// <summary>Handles single-character escapes, octal escapes and line continuations.</summary>
@@ -94,17 +70,17 @@ internal static class Escapes
     }
 
     /// <summary>Handles escapes that give a character's number or name. Unknown escapes keep their backslash.</summary>
-    private static string? TakeCharacter(ReadOnlySpan<char> content, ref int at, StringBuilder text)
+    private static string? TakeCharacter(ReadOnlySpan<char> content, ref int at, StringBuilder text, bool isBytes)
     {
         int start = at + 2;
         char kind = content[at + 1];
-        if (kind == 'N')
+        if (kind == 'N' && !isBytes)
             return TakeNamed(content, ref at, text);
         int digits = kind switch
         {
             'x' => 2,
-            'u' => 4,
-            'U' => 8,
+            'u' when !isBytes => 4,
+            'U' when !isBytes => 8,
             _ => 0,
         };
         if (digits == 0)

@@ -66,15 +66,14 @@ internal sealed partial class Lexer
             ReportBrokenFormat(new Span(quotes.Start, quotes.Start + 1), ErrorMessages.FormatExpectsBrace);
             return;
         }
-        int line = _errors.Source.LineOf(Math.Max(quotes.Start, AtEnd && _text[^1] == '\n' ? _at - 1 : _at));
-        ReportBrokenLine(
-            quotes,
-            quotes.Count == 1 ? ErrorMessages.UnterminatedString(line) : ErrorMessages.UnterminatedTripleString(line)
-        );
+        ReportUnterminated(quotes, "string");
     }
 
-    private void ReportBrokenLine(Quotes quotes, string message)
+    /// <param name="kind">"string" or "f-string".</param>
+    private void ReportUnterminated(Quotes quotes, string kind)
     {
+        int line = _errors.Source.LineOf(Math.Max(quotes.Start, AtEnd && _text[^1] == '\n' ? _at - 1 : _at));
+        string message = ErrorMessages.Unterminated(quotes.Count == 1 ? kind : $"triple-quoted {kind}", line);
         // What follows the first line is read again.
         _errors.Source.Spend((_at - quotes.Start) / 16);
         _at = quotes.Start;
@@ -139,7 +138,7 @@ internal sealed partial class Lexer
             bool mustEndInLine = quotes.Count == 1 && !specification;
             if (AtEnd || Current == '\n' && mustEndInLine)
             {
-                ReportUnterminatedFormat(quotes);
+                ReportUnterminated(quotes, "f-string");
                 return;
             }
             if (Current is '{' or '}')
@@ -178,15 +177,6 @@ internal sealed partial class Lexer
             end = Math.Min(_at + 1, _text.Length);
         content.Append(_text, _at, end - _at);
         _at = end;
-    }
-
-    private void ReportUnterminatedFormat(Quotes quotes)
-    {
-        int line = _errors.Source.LineOf(Math.Max(quotes.Start, AtEnd && _text[^1] == '\n' ? _at - 1 : _at));
-        ReportBrokenLine(
-            quotes,
-            quotes.Count == 1 ? ErrorMessages.UnterminatedFormat(line) : ErrorMessages.UnterminatedTripleFormat(line)
-        );
     }
 
     private void ScanField(Quotes quotes)
@@ -239,17 +229,12 @@ internal sealed partial class Lexer
             ScanFormatText(quotes, specification: true);
             if (_formatBroken || Current == '}')
                 return;
-            if (Current == '{')
-            {
-                if (_formats.Count + _brackets.Count >= MaxBrackets)
-                    ReportBrokenFormat(new Span(_at, _at + 1), ErrorMessages.FormatTooDeep);
-                else
-                    ScanField(quotes);
-            }
-            else
-            {
+            if (Current != '{')
                 ReportBrokenFormat(new Span(_at, _at + quotes.Count), ErrorMessages.FormatExpectsSpecification);
-            }
+            else if (_formats.Count + _brackets.Count >= MaxBrackets)
+                ReportBrokenFormat(new Span(_at, _at + 1), ErrorMessages.FormatTooDeep);
+            else
+                ScanField(quotes);
         }
     }
 }

@@ -9,7 +9,7 @@ namespace Iridium.Palladium.Syntax;
 /// Dedent, and line breaks inside brackets are dropped. After an error it emits <see cref="TokenKind.Broken"/> and
 /// continues, so that errors in other lines are also found.
 /// </summary>
-internal sealed partial class Lexer
+internal sealed partial class Lexer(ErrorList errors)
 {
     /// <summary>The maximum nesting of brackets, as in Python.</summary>
     public const int MaxBrackets = 200;
@@ -20,8 +20,8 @@ internal sealed partial class Lexer
     /// <summary>A name is hashed and copied wherever it is used, by the compiler and at run time.</summary>
     public const int MaxNameLength = 255;
 
-    private readonly string _text;
-    private readonly ErrorList _errors;
+    private readonly string _text = errors.Source.Text;
+    private readonly ErrorList _errors = errors;
     private readonly List<Token> _tokens = [];
     private readonly List<(char Sign, int At)> _brackets = [];
     private readonly Stack<Indentation> _indents = new([default]);
@@ -30,12 +30,6 @@ internal sealed partial class Lexer
 
     /// <summary>Whether the logical line already has an error. Further errors would only be consequences.</summary>
     private bool _broken;
-
-    private Lexer(ErrorList errors)
-    {
-        _errors = errors;
-        _text = errors.Source.Text;
-    }
 
     /// <summary>The width of an indentation with a tab size of eight and of one. Both must be consistent.</summary>
     private readonly record struct Indentation(int Wide, int Narrow);
@@ -203,7 +197,7 @@ internal sealed partial class Lexer
         while (at < _text.Length && char.IsAsciiLetterLower(_text[at]))
             at++;
         bool word = at > start && (at == _text.Length || !IsWordPart(_text[at]));
-        return word && Words.IsOnlyInStatements(_text.AsSpan(start, at - start));
+        return word && Words.IsOnlyInStatements(_text[start..at]);
     }
 
     private void ReportUnclosedBrackets()

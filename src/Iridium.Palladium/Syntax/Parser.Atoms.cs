@@ -16,23 +16,18 @@ internal sealed partial class Parser
                 _at++;
                 return new Expression.Name(token.Text, token.Span);
             case TokenKind.Number:
-                _at++;
-                return new Expression.Constant(token.Value, token.Span);
+                return ParseConstant(token.Value);
             case TokenKind.String or TokenKind.FormatStart:
                 return ParseStrings();
         }
         switch (token.Text)
         {
-            case "None" or "True" or "False" or "...":
-                _at++;
-                object? value = token.Text switch
-                {
-                    "True" => true,
-                    "False" => false,
-                    "None" => null,
-                    _ => Ellipsis.Value,
-                };
-                return new Expression.Constant(value, token.Span);
+            case "True" or "False":
+                return ParseConstant(token.Is("True"));
+            case "None":
+                return ParseConstant(null);
+            case "...":
+                return ParseConstant(Ellipsis.Value);
             case "(":
                 return ParseGroup();
             case "[":
@@ -44,10 +39,11 @@ internal sealed partial class Parser
         return new Expression.Constant(null, token.Span);
     }
 
+    private Expression.Constant ParseConstant(object? value) => new(value, _tokens[_at++].Span);
+
     private Expression ParseGroup()
     {
-        int start = Start;
-        _at++;
+        int start = Advance();
         if (Take(")"))
             return new Expression.Tuple([], From(start));
         if (At("**"))
@@ -73,8 +69,7 @@ internal sealed partial class Parser
 
     private void FailDoubleStarred()
     {
-        int start = Start;
-        _at++;
+        int start = Advance();
         ParseExpression();
         if (At(")"))
             Fail(From(start), ErrorMessages.DoubleStarredGroup);
@@ -84,39 +79,37 @@ internal sealed partial class Parser
 
     private Expression ParseList()
     {
-        int start = Start;
-        _at++;
+        int start = Advance();
         if (Take("]"))
             return new Expression.List([], From(start));
         Expression first = ParseStarredOrNamed();
         if (AtComprehension())
-        {
-            Expression list = ParseComprehension(ComprehensionKind.List, first, null, start);
-            Expect("]");
-            return list with { Span = From(start) };
-        }
+            return EndWith("]", ParseComprehension(ComprehensionKind.List, first, null, start));
         ImmutableArray<Expression> items = ParseItems(first, "]");
         return new Expression.List(items, From(start));
+    }
+
+    /// <summary>Consumes a closing bracket, which becomes part of an expression.</summary>
+    private Expression EndWith(string closing, Expression expression)
+    {
+        Expect(closing);
+        return expression with { Span = From(expression.Span.Start) };
     }
 
     /// <summary>Parses the remaining items of a list or set, and the closing bracket.</summary>
     private ImmutableArray<Expression> ParseItems(Expression first, string closing)
     {
-        var items = ImmutableArray.CreateBuilder<Expression>();
-        items.Add(first);
-        while (Take(",") && !At(closing) && !AtComprehension())
-            items.Add(ParseStarredOrNamed());
+        var items = ParseRest(first, ",", ParseStarredOrNamed, () => !At(closing) && !AtComprehension());
         if (AtComprehension())
             Fail(first.Span.To(items[^1].Span), ErrorMessages.ComprehensionTarget);
         Expect(closing);
-        return items.ToImmutable();
+        return items;
     }
 
     /// <summary>A dict or a set.</summary>
     private Expression ParseBraces()
     {
-        int start = Start;
-        _at++;
+        int start = Advance();
         if (Take("}"))
             return new Expression.Dict([], From(start));
         if (At("**"))
@@ -125,11 +118,7 @@ internal sealed partial class Parser
         if (At(":") && first is not Expression.Starred)
             return ParseDict(first, start);
         if (AtComprehension())
-        {
-            Expression set = ParseComprehension(ComprehensionKind.Set, first, null, start);
-            Expect("}");
-            return set with { Span = From(start) };
-        }
+            return EndWith("}", ParseComprehension(ComprehensionKind.Set, first, null, start));
         ImmutableArray<Expression> items = ParseItems(first, "}");
         return new Expression.Set(items, From(start));
     }
@@ -142,15 +131,11 @@ internal sealed partial class Parser
             if (first.Key is null)
                 Fail(new Span(start, first.Value.Span.End), ErrorMessages.DictUnpackingComprehension);
             Expression dict = ParseComprehension(ComprehensionKind.Dict, first.Key ?? first.Value, first.Value, start);
-            Expect("}");
-            return dict with { Span = From(start) };
+            return EndWith("}", dict);
         }
-        var items = ImmutableArray.CreateBuilder<DictItem>();
-        items.Add(first);
-        while (Take(",") && !At("}"))
-            items.Add(ParseDictItem(null));
+        ImmutableArray<DictItem> items = ParseRest(first, ",", () => ParseDictItem(null), () => !At("}"));
         Expect("}");
-        return new Expression.Dict(items.ToImmutable(), From(start));
+        return new Expression.Dict(items, From(start));
     }
 
     private DictItem ParseDictItem(Expression? key)
@@ -213,13 +198,7 @@ internal sealed partial class Parser
         int start = Start;
         Expression target = ParseTargetItem();
         if (At(","))
-        {
-            var items = ImmutableArray.CreateBuilder<Expression>();
-            items.Add(target);
-            while (Take(",") && StartsExpression())
-                items.Add(ParseTargetItem());
-            target = new Expression.Tuple(items.ToImmutable(), From(start));
-        }
+            target = new Expression.Tuple(ParseRest(target, ",", ParseTargetItem, StartsExpression), From(start));
         if (!At("in") && expectedIn != ErrorMessages.InvalidSyntax)
             Fail(expectedIn);
         CheckTarget(target, ErrorMessages.CannotAssign);

@@ -75,8 +75,7 @@ internal sealed partial class Parser
 
     private Statement.While ParseWhile()
     {
-        int start = Start;
-        _at++;
+        int start = Advance();
         Expression test = ParseNamed();
         ImmutableArray<Statement> body = ParseBlock("'while' statement", start);
         return new Statement.While(test, body, ParseElse(), From(start));
@@ -84,8 +83,7 @@ internal sealed partial class Parser
 
     private Statement.For ParseFor(bool isAsync)
     {
-        int start = Start;
-        _at++;
+        int start = Advance();
         Expression target = ParseLoopTarget(ErrorMessages.InvalidSyntax);
         Expect("in");
         Expression iterable = ParseExpressions();
@@ -123,8 +121,7 @@ internal sealed partial class Parser
 
     private ExceptionHandler ParseHandler()
     {
-        int start = Start;
-        _at++;
+        int start = Advance();
         bool isForGroup = Take("*");
         Expression? type = At(":") || Current.Kind == TokenKind.Newline ? null : ParseExpression();
         if (isForGroup && type is null)
@@ -138,9 +135,8 @@ internal sealed partial class Parser
 
     private Statement.With ParseWith(bool isAsync)
     {
-        int start = Start;
-        _at++;
-        ImmutableArray<WithItem> items = TryParseParenthesizedItems() ?? ParseWithItems();
+        int start = Advance();
+        ImmutableArray<WithItem> items = TryParseParenthesizedItems() ?? ParseRest(ParseWithItem(), ",", ParseWithItem);
         ImmutableArray<Statement> body = ParseBlock("'with' statement", start);
         return new Statement.With(items, body, isAsync, From(start));
     }
@@ -163,8 +159,6 @@ internal sealed partial class Parser
         var items = ImmutableArray.CreateBuilder<WithItem>();
         do
         {
-            if (At(")"))
-                break;
             if (!StartsExpression() || At("*"))
                 break;
             items.Add(ParseWithItem());
@@ -175,16 +169,6 @@ internal sealed partial class Parser
         _at = before;
         _height = height;
         return null;
-    }
-
-    private ImmutableArray<WithItem> ParseWithItems()
-    {
-        var items = ImmutableArray.CreateBuilder<WithItem>();
-        do
-        {
-            items.Add(ParseWithItem());
-        } while (Take(","));
-        return items.ToImmutable();
     }
 
     private WithItem ParseWithItem()
@@ -238,8 +222,7 @@ internal sealed partial class Parser
 
     private Statement.Function ParseFunction(ImmutableArray<Expression> decorators, bool isAsync)
     {
-        int start = Start;
-        _at++;
+        int start = Advance();
         string name = ExpectName();
         TypeParameterList? types = ParseTypeParameters();
         Expect("(", ErrorMessages.ExpectedParenthesis);
@@ -253,8 +236,7 @@ internal sealed partial class Parser
 
     private Statement.Class ParseClass(ImmutableArray<Expression> decorators)
     {
-        int start = Start;
-        _at++;
+        int start = Advance();
         string name = ExpectName();
         TypeParameterList? types = ParseTypeParameters();
         ImmutableArray<Argument> arguments = At("(") ? ParseArguments() : [];

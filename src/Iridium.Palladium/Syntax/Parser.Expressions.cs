@@ -14,30 +14,21 @@ internal sealed partial class Parser
     {
         int start = Start;
         Expression first = ParseStarred();
-        if (!At(","))
-        {
-            if (first is Expression.Starred)
-                Fail(first.Span, ErrorMessages.StarredHere);
-            return first;
-        }
-        return ParseTupleRest(first, start);
+        if (At(","))
+            return ParseTupleRest(first, start);
+        if (first is Expression.Starred)
+            Fail(first.Span, ErrorMessages.StarredHere);
+        return first;
     }
 
-    private Expression.Tuple ParseTupleRest(Expression first, int start, bool named = false)
-    {
-        var items = ImmutableArray.CreateBuilder<Expression>();
-        items.Add(first);
-        while (Take(",") && StartsExpression())
-            items.Add(named ? ParseStarredOrNamed() : ParseStarred());
-        return new Expression.Tuple(items.ToImmutable(), From(start));
-    }
+    private Expression.Tuple ParseTupleRest(Expression first, int start, bool named = false) =>
+        new(ParseRest(first, ",", named ? ParseStarredOrNamed : ParseStarred, StartsExpression), From(start));
 
     private Expression ParseStarred()
     {
         if (!At("*"))
             return ParseExpression();
-        int start = Start;
-        _at++;
+        int start = Advance();
         if (_tokens[_at - 1].Depth > 0 && !StartsExpression())
             Fail(ErrorMessages.EmptyStar);
         Expression value = ParseBinary(0);
@@ -50,13 +41,9 @@ internal sealed partial class Parser
 
     private Expression ParseYield()
     {
-        int start = Start;
-        _at++;
+        int start = Advance();
         if (Take("from"))
-        {
-            Expression source = ParseExpression();
-            return new Expression.YieldFrom(source, From(start));
-        }
+            return new Expression.YieldFrom(ParseExpression(), From(start));
         Expression? value = StartsExpression() ? ParseExpressions() : null;
         return new Expression.Yield(value, From(start));
     }
@@ -168,8 +155,7 @@ internal sealed partial class Parser
 
     private Expression ParseLambda()
     {
-        int start = Start;
-        _at++;
+        int start = Advance();
         ImmutableArray<Parameter> parameters = ParseParameters(":", isLambda: true);
         Expect(":");
         if (Current.Kind == TokenKind.FormatText)
@@ -202,12 +188,7 @@ internal sealed partial class Parser
         while (At("not"))
             _at++;
         int last = _at;
-        Expression expression = ParseComparison();
-        for (int at = last - 1; at >= first && !_failed; at--)
-        {
-            expression = new Expression.Unary("not", expression, From(_tokens[at].Span.Start));
-            Grow();
-        }
+        Expression expression = ApplyPrefixes(first, last, ParseComparison());
         Close(outer);
         return expression;
     }
@@ -273,7 +254,12 @@ internal sealed partial class Parser
         while (Current.Text is "-" or "+" or "~")
             _at++;
         int last = _at;
-        Expression operand = ParsePower();
+        return ApplyPrefixes(first, last, ParsePower());
+    }
+
+    /// <summary>Applies a range of tokens as unary operators, without recursion.</summary>
+    private Expression ApplyPrefixes(int first, int last, Expression operand)
+    {
         for (int at = last - 1; at >= first && !_failed; at--)
         {
             operand = new Expression.Unary(_tokens[at].Text, operand, From(_tokens[at].Span.Start));
@@ -296,8 +282,7 @@ internal sealed partial class Parser
 
     private Expression.Await ParseAwait()
     {
-        int start = Start;
-        _at++;
+        int start = Advance();
         Grow();
         Expression value = ParsePrimary();
         return new Expression.Await(value, From(start));
@@ -332,11 +317,7 @@ internal sealed partial class Parser
         Expression first = ParseSlice();
         if (!At(",") && first is not Expression.Starred)
             return first;
-        var items = ImmutableArray.CreateBuilder<Expression>();
-        items.Add(first);
-        while (Take(",") && !At("]"))
-            items.Add(ParseSlice());
-        return new Expression.Tuple(items.ToImmutable(), From(start));
+        return new Expression.Tuple(ParseRest(first, ",", ParseSlice, () => !At("]")), From(start));
     }
 
     private Expression ParseSlice()

@@ -25,43 +25,26 @@ internal sealed partial class Parser
     private static ExceptionHandler CombineGroupHandlers(IReadOnlyList<ExceptionHandler> handlers)
     {
         Span span = handlers[0].Span;
-        var body = ImmutableArray.CreateBuilder<Statement>();
-        body.Add(
-            new Statement.ImportFrom("_groups", 0, [new ImportedName("Handling", Handling, span)], span)
-            {
-                IsImplied = true,
-            }
-        );
-        body.Add(
-            new Statement.Assignment(
-                [new Expression.Name(Caught, span)],
-                Call(new Expression.Name(Handling, span), new Expression.Name(Caught, span)),
-                span
-            )
-        );
-        foreach (ExceptionHandler handler in handlers)
-        {
-            body.Add(CallOfCaught("choose", handler.Type!.Span, handler.Type!));
-            var picked = new Statement.Try(
-                [CallOfCaught("pick", handler.Span)],
-                [handler with { Type = Anything(handler.Span) }],
-                [],
-                [],
-                handler.Span
-            );
-            Statement add = CallOfCaught("add", handler.Span, new Expression.Name(Raised, handler.Span));
-            body.Add(
-                new Statement.Try(
-                    [picked],
-                    [new ExceptionHandler(Anything(handler.Span), Raised, [add], handler.Span)],
-                    [],
-                    [],
-                    handler.Span
-                )
-            );
-        }
-        body.Add(CallOfCaught("finish", span));
-        return new ExceptionHandler(Anything(span), Caught, body.ToImmutable(), span);
+        var caught = new Expression.Name(Caught, span);
+        ImmutableArray<Statement> body =
+        [
+            new Statement.ImportFrom("_groups", 0, [new("Handling", Handling, span)], span) { IsImplied = true },
+            new Statement.Assignment([caught], Call(new Expression.Name(Handling, span), caught), span),
+            .. handlers.SelectMany(LowerGroupHandler),
+            CallOfCaught("finish", span),
+        ];
+        return new ExceptionHandler(Anything(span), Caught, body, span);
+    }
+
+    private static Statement[] LowerGroupHandler(ExceptionHandler handler)
+    {
+        Span span = handler.Span;
+        Statement pick = Guard(CallOfCaught("pick", span), handler.Name, handler.Body);
+        Statement add = CallOfCaught("add", span, new Expression.Name(Raised, span));
+        return [CallOfCaught("choose", handler.Type!.Span, handler.Type), Guard(pick, Raised, [add])];
+
+        Statement.Try Guard(Statement statement, string? name, ImmutableArray<Statement> onError) =>
+            new([statement], [new ExceptionHandler(Anything(span), name, onError, span)], [], [], span);
     }
 
     private static Expression.Name Anything(Span span) => new("BaseException", span);
@@ -70,9 +53,5 @@ internal sealed partial class Parser
         new(Call(new Expression.Attribute(new Expression.Name(Caught, span), method, span), argument), span);
 
     private static Expression.Call Call(Expression function, Expression? argument) =>
-        new(
-            function,
-            argument is null ? [] : [new Argument(ArgumentKind.Positional, null, argument, argument.Span)],
-            function.Span
-        );
+        new(function, argument is null ? [] : [Argument.Positional(argument)], function.Span);
 }

@@ -8,8 +8,7 @@ internal sealed partial class Parser
 {
     private Statement.Import ParseImport()
     {
-        int start = Start;
-        _at++;
+        int start = Advance();
         if (Current.Kind == TokenKind.Newline)
             Fail(ErrorMessages.ExpectedImportNames);
         var modules = ImmutableArray.CreateBuilder<ImportedModule>();
@@ -42,8 +41,7 @@ internal sealed partial class Parser
 
     private Statement.ImportFrom ParseImportFrom()
     {
-        int start = Start;
-        _at++;
+        int start = Advance();
         int level = 0;
         while (At(".") || At("..."))
         {

@@ -23,8 +23,7 @@ internal sealed partial class Parser
 
     private Statement.Match ParseMatch()
     {
-        int start = Start;
-        _at++;
+        int start = Advance();
         int first = Start;
         Expression subject = ParseStarredOrNamed();
         if (At(","))
@@ -66,8 +65,7 @@ internal sealed partial class Parser
 
     private MatchCase ParseCase()
     {
-        int start = Start;
-        _at++;
+        int start = Advance();
         Pattern pattern = ParseOpenPattern();
         Expression? guard = Take("if") ? ParseNamed() : null;
         Span span = From(start);
@@ -81,11 +79,7 @@ internal sealed partial class Parser
         Pattern first = ParseSequenceItem();
         if (!At(",") && first is not Pattern.Star)
             return first;
-        var items = ImmutableArray.CreateBuilder<Pattern>();
-        items.Add(first);
-        while (Take(",") && !At(":") && !At("if"))
-            items.Add(ParseSequenceItem());
-        return new Pattern.Sequence(items.ToImmutable(), From(start));
+        return new Pattern.Sequence(ParseRest(first, ",", ParseSequenceItem, () => !At(":") && !At("if")), From(start));
     }
 
     private Pattern ParseSequenceItem()
@@ -103,13 +97,7 @@ internal sealed partial class Parser
         int outer = Enter();
         Pattern pattern = ParseClosedPattern();
         if (At("|"))
-        {
-            var alternatives = ImmutableArray.CreateBuilder<Pattern>();
-            alternatives.Add(pattern);
-            while (Take("|"))
-                alternatives.Add(ParseClosedPattern());
-            pattern = new Pattern.Or(alternatives.ToImmutable(), From(start));
-        }
+            pattern = new Pattern.Or(ParseRest(pattern, "|", ParseClosedPattern), From(start));
         if (Take("as"))
         {
             if (At("_"))
@@ -221,8 +209,7 @@ internal sealed partial class Parser
 
     private Pattern.Mapping ParseMappingPattern()
     {
-        int start = Start;
-        _at++;
+        int start = Advance();
         var items = ImmutableArray.CreateBuilder<MappingPatternItem>();
         string? rest = null;
         while (!At("}") && !_failed)

@@ -60,47 +60,31 @@ internal sealed partial class Parser
         Take(TokenKind.Newline);
     }
 
-    private Statement ParseSimple()
-    {
-        int start = Start;
-        if (Current.Kind == TokenKind.Name)
-            return AtTypeAlias() ? ParseTypeAlias() : ParseExpressionStatement();
-        string word = Current.Kind == TokenKind.Keyword ? Current.Text : "";
-        switch (word)
+    private Statement ParseSimple() =>
+        Current.Text switch
         {
-            case "return":
-                _at++;
-                return new Statement.Return(StartsExpression() ? ParseExpressions() : null, From(start));
-            case "pass":
-                _at++;
-                return new Statement.Pass(From(start));
-            case "break":
-                _at++;
-                return new Statement.Break(From(start));
-            case "continue":
-                _at++;
-                return new Statement.Continue(From(start));
-            case "raise":
-                return ParseRaise();
-            case "assert":
-                return ParseAssert();
-            case "del":
-                return ParseDelete();
-            case "global" or "nonlocal":
-                return ParseNameList(word);
-            case "import":
-                return ParseImport();
-            case "from":
-                return ParseImportFrom();
-            default:
-                return ParseExpressionStatement();
-        }
+            "return" => ParseReturn(),
+            "pass" => new Statement.Pass(From(Advance())),
+            "break" => new Statement.Break(From(Advance())),
+            "continue" => new Statement.Continue(From(Advance())),
+            "raise" => ParseRaise(),
+            "assert" => ParseAssert(),
+            "del" => ParseDelete(),
+            "global" or "nonlocal" => ParseNameList(Current.Text),
+            "import" => ParseImport(),
+            "from" => ParseImportFrom(),
+            _ => AtTypeAlias() ? ParseTypeAlias() : ParseExpressionStatement(),
+        };
+
+    private Statement.Return ParseReturn()
+    {
+        int start = Advance();
+        return new Statement.Return(StartsExpression() ? ParseExpressions() : null, From(start));
     }
 
     private Statement.Raise ParseRaise()
     {
-        int start = Start;
-        _at++;
+        int start = Advance();
         Expression? exception = StartsExpression() ? ParseExpression() : null;
         Expression? cause = exception is not null && Take("from") ? ParseExpression() : null;
         return new Statement.Raise(exception, cause, From(start));
@@ -108,8 +92,7 @@ internal sealed partial class Parser
 
     private Statement.Assert ParseAssert()
     {
-        int start = Start;
-        _at++;
+        int start = Advance();
         Expression test = ParseExpression();
         Expression? message = Take(",") ? ParseExpression() : null;
         return new Statement.Assert(test, message, From(start));
@@ -117,8 +100,7 @@ internal sealed partial class Parser
 
     private Statement.Delete ParseDelete()
     {
-        int start = Start;
-        _at++;
+        int start = Advance();
         Expression target = ParseExpressions();
         if (!_failed && Targets.FindInvalid(target, stars: false) is { } invalid)
             Fail(invalid.Span, ErrorMessages.CannotDelete(Targets.Describe(invalid)));
@@ -127,24 +109,16 @@ internal sealed partial class Parser
 
     private Statement ParseNameList(string word)
     {
-        int start = Start;
-        var names = ImmutableArray.CreateBuilder<string>();
-        do
-        {
-            _at++;
-            names.Add(ExpectName());
-        } while (At(","));
-        return word == "global"
-            ? new Statement.Global(names.ToImmutable(), From(start))
-            : new Statement.Nonlocal(names.ToImmutable(), From(start));
+        int start = Advance();
+        ImmutableArray<string> names = ParseRest(ExpectName(), ",", ExpectName);
+        return word == "global" ? new Statement.Global(names, From(start)) : new Statement.Nonlocal(names, From(start));
     }
 
     private bool AtTypeAlias() => At("type") && Next.Kind == TokenKind.Name && _tokens[_at + 2].Text is "=" or "[";
 
     private Statement.TypeAlias ParseTypeAlias()
     {
-        int start = Start;
-        _at++;
+        int start = Advance();
         var name = new Expression.Name(Current.Text, Current.Span);
         _at++;
         TypeParameterList? parameters = ParseTypeParameters();

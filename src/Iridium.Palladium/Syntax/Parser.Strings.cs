@@ -147,8 +147,7 @@ internal sealed partial class Parser
 
     private Expression.Format ParseSpecification()
     {
-        int start = Start;
-        _at++;
+        int start = Advance();
         var parts = ImmutableArray.CreateBuilder<FormatPart>();
         ParseFormatParts(parts);
         return new Expression.Format(Join(parts), From(start));

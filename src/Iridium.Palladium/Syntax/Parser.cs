@@ -7,7 +7,7 @@ namespace Iridium.Palladium.Syntax;
 /// A recursive descent parser. After an error, the rest of the logical line is skipped: the current token becomes the
 /// end of the line, every rule unwinds by itself, and the next statement starts afresh.
 /// </summary>
-internal sealed partial class Parser
+internal sealed partial class Parser(ErrorList errors)
 {
     /// <summary>
     /// The maximum recursion depth, enough for 200 brackets with some margin. On a stack of less than a megabyte,
@@ -23,9 +23,9 @@ internal sealed partial class Parser
 
     private const int NodeHeight = 40;
 
-    private readonly ErrorList _errors;
-    private readonly string _text;
-    private readonly Token[] _tokens;
+    private readonly ErrorList _errors = errors;
+    private readonly string _text = errors.Source.Text;
+    private readonly Token[] _tokens = Lexer.Tokenize(errors);
     private int _at;
 
     /// <summary>Whether the line has an error, in which case the current token is its end.</summary>
@@ -38,13 +38,6 @@ internal sealed partial class Parser
 
     /// <summary>The height of the tallest expression parsed since the innermost <see cref="Enter"/>.</summary>
     private int _height;
-
-    private Parser(ErrorList errors)
-    {
-        _errors = errors;
-        _text = errors.Source.Text;
-        _tokens = Lexer.Tokenize(errors);
-    }
 
     private ref readonly Token Current => ref _tokens[_at];
 
@@ -76,6 +69,19 @@ internal sealed partial class Parser
             return false;
         _at++;
         return true;
+    }
+
+    /// <summary>Consumes the token by which a rule was chosen, and returns where it starts.</summary>
+    private int Advance() => _tokens[_at++].Span.Start;
+
+    /// <summary>Parses the items that follow a first one, each after a separator.</summary>
+    /// <param name="startsItem">Whether an item follows a separator; null if one must.</param>
+    private ImmutableArray<T> ParseRest<T>(T first, string separator, Func<T> parseItem, Func<bool>? startsItem = null)
+    {
+        List<T> items = [first];
+        while (Take(separator) && startsItem?.Invoke() != false)
+            items.Add(parseItem());
+        return [.. items];
     }
 
     private void Expect(string text, string message = ErrorMessages.InvalidSyntax)

@@ -7,45 +7,6 @@ namespace Iridium.Palladium.Syntax;
 /// </summary>
 internal static class Words
 {
-    private static readonly string[] Keywords =
-    [
-        "False",
-        "None",
-        "True",
-        "and",
-        "as",
-        "assert",
-        "async",
-        "await",
-        "break",
-        "class",
-        "continue",
-        "def",
-        "del",
-        "elif",
-        "else",
-        "except",
-        "finally",
-        "for",
-        "from",
-        "global",
-        "if",
-        "import",
-        "in",
-        "is",
-        "lambda",
-        "nonlocal",
-        "not",
-        "or",
-        "pass",
-        "raise",
-        "return",
-        "try",
-        "while",
-        "with",
-        "yield",
-    ];
-
     /// <summary>
     /// Keywords that cannot occur in an expression. Inside brackets, they reveal a missing closing bracket.
     /// </summary>
@@ -70,74 +31,48 @@ internal static class Words
         "with",
     ];
 
+    private static readonly string[] Keywords =
+    [
+        .. StatementKeywords,
+        "False",
+        "None",
+        "True",
+        "and",
+        "as",
+        "async",
+        "await",
+        "elif",
+        "else",
+        "for",
+        "from",
+        "if",
+        "in",
+        "is",
+        "lambda",
+        "not",
+        "or",
+        "yield",
+    ];
+
+    /// <summary>The operators that have an augmented assignment, such as <c>+=</c>.</summary>
+    private static readonly string[] Arithmetic = ["**", "//", ">>", "<<", "+", "-", "*", "/", "%", "@", "&", "|", "^"];
+
+    private static readonly string[] Comparisons = ["<=", ">=", "==", "!=", "<", ">"];
+
+    private static readonly string[] Delimiters = ["...", ":=", "(", ")", "[", "]", "{", "}", ",", ":", ".", ";", "="];
+
     /// <summary>Longer operators precede their prefixes.</summary>
     private static readonly string[] Operators =
     [
-        "**=",
-        "//=",
-        ">>=",
-        "<<=",
-        "...",
-        "**",
-        "//",
-        ">>",
-        "<<",
-        "<=",
-        ">=",
-        "==",
-        "!=",
+        .. Arithmetic.Select(sign => string.Intern($"{sign}=")),
         "->",
-        "+=",
-        "-=",
-        "*=",
-        "/=",
-        "%=",
-        "@=",
-        "&=",
-        "|=",
-        "^=",
-        ":=",
-        "+",
-        "-",
-        "*",
-        "/",
-        "%",
-        "@",
-        "&",
-        "|",
-        "^",
         "~",
-        "<",
-        ">",
-        "(",
-        ")",
-        "[",
-        "]",
-        "{",
-        "}",
-        ",",
-        ":",
-        ".",
-        ";",
-        "=",
+        .. Arithmetic,
+        .. Comparisons,
+        .. Delimiters,
     ];
 
-    private static readonly FrozenDictionary<string, string> KeywordSet = Keywords.ToFrozenDictionary(
-        word => word,
-        StringComparer.Ordinal
-    );
-
-    private static readonly FrozenSet<string> StringPrefixes = new[]
-    {
-        "r",
-        "u",
-        "b",
-        "br",
-        "rb",
-        "f",
-        "fr",
-        "rf",
-    }.ToFrozenSet(StringComparer.OrdinalIgnoreCase);
+    private static readonly FrozenSet<string> KeywordSet = [.. Keywords];
 
     private static readonly string[][] OperatorsByFirst =
     [
@@ -146,19 +81,12 @@ internal static class Words
 
     public static IReadOnlyList<string> All => Keywords;
 
-    public static string? Keyword(string word) => KeywordSet.GetValueOrDefault(word);
+    public static string? Keyword(string word) => KeywordSet.TryGetValue(word, out string? keyword) ? keyword : null;
 
-    public static bool IsOnlyInStatements(ReadOnlySpan<char> word)
-    {
-        foreach (string keyword in StatementKeywords)
-        {
-            if (word.SequenceEqual(keyword))
-                return true;
-        }
-        return false;
-    }
+    public static bool IsOnlyInStatements(string word) => StatementKeywords.Contains(word);
 
-    public static bool IsStringPrefix(string word) => word.Length <= 2 && StringPrefixes.Contains(word);
+    public static bool IsStringPrefix(string word) =>
+        word.ToUpperInvariant() is "R" or "U" or "B" or "BR" or "RB" or "F" or "FR" or "RF";
 
     /// <summary>Returns the longest operator at the start of the text, or null.</summary>
     public static string? OperatorAt(ReadOnlySpan<char> text)
