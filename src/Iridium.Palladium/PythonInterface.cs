@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using System.Text.Json;
-using System.Text.Json.Nodes;
 using Iridium.Palladium.Library;
 using Iridium.Palladium.Signatures;
 using Iridium.Vm.Image;
@@ -18,37 +17,30 @@ namespace Iridium.Palladium;
 /// </remarks>
 internal sealed class PythonInterface
 {
-    private readonly Dictionary<string, PythonFunction> _byName;
-    private readonly SchemaWriter _schemas;
+    private readonly Dictionary<string, FunctionSignature> _byName;
 
-    private PythonInterface(
-        string? documentation,
-        ImmutableArray<FunctionSignature> functions,
-        ImmutableArray<ClassHint> classes
-    )
+    private PythonInterface(ImmutableArray<ModuleCode> modules)
     {
-        _schemas = new SchemaWriter(classes);
-        Documentation = documentation;
-        Functions = [.. functions.Select(function => new PythonFunction(function, _schemas))];
+        var reader = new SignatureReader(modules);
+        Documentation = reader.Documentation;
+        Functions = reader.ReadFunctions();
+        Schemas = new SchemaWriter(reader.Classes);
         _byName = Functions.ToDictionary(function => function.Name);
     }
 
     /// <summary>An interface without functions, whose <see cref="Bind"/> passes JSON on unchecked.</summary>
-    public static PythonInterface Empty { get; } = new(null, [], []);
+    public static PythonInterface Empty { get; } = new([]);
 
     /// <summary>The main module's docstring, if it has one.</summary>
     public string? Documentation { get; }
 
     /// <summary>The functions whose names do not start with an underscore, in source order.</summary>
-    public ImmutableArray<PythonFunction> Functions { get; }
+    public ImmutableArray<FunctionSignature> Functions { get; }
+
+    public SchemaWriter Schemas { get; }
 
     /// <summary>Reads the interface of a compiled program. That of an assembly program is empty.</summary>
-    public static PythonInterface Of(VerifiedImage image)
-    {
-        var reader = new SignatureReader(OwnModulesOf(image));
-        ImmutableArray<FunctionSignature> functions = reader.ReadFunctions();
-        return new PythonInterface(reader.Documentation, functions, [.. reader.Classes]);
-    }
+    public static PythonInterface Of(VerifiedImage image) => new(OwnModulesOf(image));
 
     /// <summary>Returns the program's own modules with their names, the main module first.</summary>
     internal static IEnumerable<(string Name, PythonModule Module)> SourcesOf(VerifiedImage image) =>
@@ -70,26 +62,10 @@ internal sealed class PythonInterface
     /// An array of positional arguments, an object of named ones, or <see langword="default"/> for none. In an object,
     /// the keys <c>"0"</c>, <c>"1"</c> and so on are positional arguments.
     /// </param>
-    /// <returns>An object to pass as the only argument of a call to that function.</returns>
+    /// <returns>The serialized arguments.</returns>
     /// <exception cref="ArgumentException">
     /// The arguments do not match. The message names the argument and the expected type.
     /// </exception>
-    public PythonArguments Bind(string function, JsonElement arguments)
-    {
-        ArgumentNullException.ThrowIfNull(function);
-        return new PythonArguments(Encode(function, arguments, new HintConverter(arguments)));
-    }
-
-    internal byte[] Encode(
-        string function,
-        JsonElement arguments,
-        HintConverter converter,
-        LinkArguments? link = null
-    ) => ArgumentBinder.Bind(function, _byName.GetValueOrDefault(function)?.Definition, arguments, converter, link);
-
-    /// <summary>
-    /// Returns the JSON Schemas of the classes that the functions' schemas refer to as
-    /// <c>#/components/schemas/Name</c>, by name.
-    /// </summary>
-    public JsonObject GetClassSchemas() => _schemas.WriteClasses();
+    public byte[] Bind(string function, JsonElement arguments, HintConverter converter, LinkArguments? link = null) =>
+        new ArgumentBinder(function, converter, link).Bind(_byName.GetValueOrDefault(function), arguments);
 }

@@ -33,5 +33,5 @@ public sealed partial class PythonProgram
         ProgramFile.ListOf(CallOnFiles<(string, long, double)[]>(HostFilesModule.ListFunction));
 
     private T CallOnFiles<T>(string function, params object?[] arguments) =>
-        Call<T>(function, new PythonArguments(PythonCalls.Arguments(ValueReader.For(Naming.Default), arguments)));
+        Call<T>(function, new CallData(PythonCalls.Arguments(ValueReader.For(Naming.Default), arguments)));
 }

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Iridium.Palladium.Signatures;
 
 namespace Iridium.Palladium.Tests;
 
@@ -155,14 +156,14 @@ public sealed class PythonInterfaceTests
         ).Verified;
         var shop = PythonInterface.Of(image);
 
-        PythonFunction add = Assert.Single(shop.Functions);
-        Assert.Equal("add(item: Item, count: int = 1, note: str | None = None) -> Size", add.Signature);
+        FunctionSignature add = Assert.Single(shop.Functions);
+        Assert.Equal("add(item: Item, count: int = 1, note: str | None = None) -> Size", add.Text);
         Assert.Equal("Adds an item.\n\nTwice if asked.", add.Documentation);
         Assert.Equal(
             """{"type":"object","properties":{"item":{"$ref":"#/components/schemas/Item"},"count":{"type":"integer","format":"int64","default":1},"note":{"type":["string","null"]}},"additionalProperties":false,"required":["item"]}""",
-            add.GetArgumentsSchema().ToJsonString()
+            shop.Schemas.WriteArguments(add).ToJsonString()
         );
-        Assert.Equal("""{"type":"string","enum":["s","l"]}""", shop.GetClassSchemas()["Size"]!.ToJsonString());
+        Assert.Equal("""{"type":"string","enum":["s","l"]}""", shop.Schemas.WriteClasses()["Size"]!.ToJsonString());
         Assert.Equal(["shop.py", "models.py"], PythonInterface.SourcesOf(image).Select(source => source.Module.File));
     }
 

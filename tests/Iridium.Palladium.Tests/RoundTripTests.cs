@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Iridium.Palladium.Exchange;
 
 namespace Iridium.Palladium.Tests;
 
@@ -97,10 +98,7 @@ public sealed class RoundTripTests
         Assert.All(cases.Index(), one =>
         {
             JsonElement result = program.Call<JsonElement>($"make{one.Index}");
-            PythonArguments arguments = signatures.Bind(
-                $"take{one.Index}",
-                JsonElement.Parse($"[{result.GetRawText()}]")
-            );
+            CallData arguments = signatures.Bind($"take{one.Index}", JsonElement.Parse($"[{result.GetRawText()}]"));
             string[] both = program.Call<string[]>($"take{one.Index}", arguments);
             Assert.Equal(both[0], both[1]);
         });

@@ -1,5 +1,8 @@
+using System.Text.Json;
 using Iridium.Palladium.Errors;
+using Iridium.Palladium.Exchange;
 using Iridium.Palladium.Names;
+using Iridium.Palladium.Signatures;
 using Iridium.Palladium.Syntax;
 
 namespace Iridium.Palladium.Tests;
@@ -24,4 +27,8 @@ internal static class Sources
         errors = list.Sorted();
         return names;
     }
+
+    /// <summary>Binds JSON as a worker does. Pass the result as the only argument of a call.</summary>
+    public static CallData Bind(this PythonInterface code, string function, JsonElement arguments) =>
+        new(code.Bind(function, arguments, new HintConverter(arguments)));
 }

@@ -63,7 +63,7 @@ internal sealed partial class FunctionCompiler
         module.CompilePending();
     }
 
-    private static string? DocstringOf(ImmutableArray<Statement> body) =>
+    public static string? DocstringOf(ImmutableArray<Statement> body) =>
         body is [Statement.Evaluation { Value: Expression.Constant { Value: string text } }, ..]
             ? WithoutIndent(text)
             : null;

@@ -78,6 +78,7 @@ internal sealed record HostResultData(byte[]? Value, string Type, string Message
 }
 
 /// <summary>
-/// A serialized value that a host function passes through, such as the result of a call to another program.
+/// A serialized value that is passed on as it is: a host function's result, such as that of a call to another program,
+/// or all arguments of a call in place of its only one.
 /// </summary>
 internal sealed record CallData(byte[] Bytes);

@@ -83,9 +83,9 @@ internal sealed class PythonCalls(
     /// <exception cref="LimitException">The arguments exceed a limit.</exception>
     public void Begin(string function, ReadOnlySpan<object?> arguments)
     {
-        if (arguments is [PythonArguments bound])
+        if (arguments is [CallData bound])
         {
-            Begin(function, new ReadOnlyMemory<byte>(bound.Data));
+            Begin(function, new ReadOnlyMemory<byte>(bound.Bytes));
             return;
         }
         Step = LoopStep.None;
@@ -322,8 +322,6 @@ internal sealed class PythonCalls(
         IEnumerable<KeyValuePair<string, object?>>? named = null
     )
     {
-        if (positional is [PythonArguments bound])
-            return bound.Data;
         Heap heap = HostHeap.Create();
         var keywords = new DictObject(heap);
         foreach ((string name, object? value) in named ?? [])

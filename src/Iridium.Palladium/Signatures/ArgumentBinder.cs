@@ -14,24 +14,10 @@ internal sealed record LinkArguments(byte[] Fixed, bool IsJson, bool IsForm);
 /// <summary>
 /// Matches JSON arguments to a function's parameters, and encodes them for <see cref="PythonCalls"/>.
 /// </summary>
-internal sealed class ArgumentBinder
+internal sealed class ArgumentBinder(string function, HintConverter converter, LinkArguments? link)
 {
     private readonly List<Given> _positional = [];
     private readonly OrderedDictionary<string, Given> _named = [];
-    private readonly LinkArguments? _link;
-
-    private ArgumentBinder(JsonElement arguments, LinkArguments? link)
-    {
-        _link = link;
-        if (link is { IsJson: true })
-            AddAll(JsonElement.Parse(link.Fixed), areFixed: true);
-        else if (link is not null)
-        {
-            foreach ((string? name, byte[] data) in DataReader.SplitArguments(link.Fixed))
-                Add(name, new Given(default, IsFixed: true, new BytesObject(data)));
-        }
-        AddAll(arguments, areFixed: false);
-    }
 
     /// <param name="Serialized">Stands in for the JSON of an argument that a program has fixed.</param>
     private readonly record struct Given(JsonElement Json, bool IsFixed, BytesObject? Serialized = null);
@@ -40,26 +26,25 @@ internal sealed class ArgumentBinder
 
     /// <param name="signature">Null if the function is unknown.</param>
     /// <exception cref="ArgumentException">The arguments do not match.</exception>
-    public static byte[] Bind(
-        string function,
-        FunctionSignature? signature,
-        JsonElement arguments,
-        HintConverter converter,
-        LinkArguments? link
-    )
+    public byte[] Bind(FunctionSignature? signature, JsonElement arguments)
     {
         try
         {
-            var binder = new ArgumentBinder(arguments, link);
+            if (link is { IsJson: true })
+                AddAll(JsonElement.Parse(link.Fixed), areFixed: true);
+            else if (link is not null)
+                foreach ((string? name, byte[] data) in DataReader.SplitArguments(link.Fixed))
+                    Add(name, new Given(default, IsFixed: true, new BytesObject(data)));
+            AddAll(arguments, areFixed: false);
             List<Argument> matched = [];
             if (signature is null)
-                return binder.Encode(function, binder.Unchecked(), converter);
-            if (binder.Match(signature, matched) is not { } problem)
-                return binder.Encode(function, matched, converter);
+                return Encode(Unchecked());
+            if (Match(signature, matched) is not { } problem)
+                return Encode(matched);
             // Whoever has a link may not see the source, such as the defaults of parameters.
             string advice = link is null ? $" Its signature is {signature.Text}." : "";
             return signature.IsDecorated
-                ? binder.Encode(function, binder.Unchecked(), converter)
+                ? Encode(Unchecked())
                 : throw new ArgumentException($"{function}() {problem}.{advice}");
         }
         catch (Exception invalid) when (invalid is ProgramError or FormatException or InvalidOperationException)
@@ -158,13 +143,13 @@ internal sealed class ArgumentBinder
             : null;
     }
 
-    private Converted Convert(string function, Argument argument, HintConverter converter)
+    private Converted Convert(Argument argument)
     {
         (JsonElement json, bool isFixed, BytesObject? serialized) = argument.Value;
         if (serialized is not null)
             return new Converted(serialized);
         Converted? value =
-            _link is { IsForm: true } && !isFixed
+            link is { IsForm: true } && !isFixed
                 ? converter.ConvertField(argument.Type, json)
                 : converter.Convert(argument.Type, json);
         if (value is not null)
@@ -175,10 +160,10 @@ internal sealed class ArgumentBinder
         throw new ArgumentException($"{function}() argument {problem}.");
     }
 
-    private byte[] Encode(string function, List<Argument> arguments, HintConverter converter)
+    private byte[] Encode(List<Argument> arguments)
     {
         HashSet<object>? serialized = null;
-        if (_link is { IsJson: false })
+        if (link is { IsJson: false })
         {
             serialized = new(
                 arguments.Select(one => one.Value.Serialized).OfType<object>(),
@@ -191,7 +176,7 @@ internal sealed class ArgumentBinder
             named = [];
         foreach (Argument argument in arguments)
         {
-            Converted value = Convert(function, argument, converter);
+            Converted value = Convert(argument);
             if (argument.IsNamed)
                 named.AddRange(new Converted(argument.Name), value);
             else

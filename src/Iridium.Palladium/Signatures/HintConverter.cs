@@ -88,53 +88,44 @@ internal sealed partial class HintConverter(JsonElement arguments)
         // A container that has a hint for its items is read item by item.
         bool isReadWhole =
             json.ValueKind is not (JsonValueKind.Array or JsonValueKind.Object)
-            || hint is TypeHint.Scalar(ScalarKind.Any);
-        Spend(
-            1
-                + (isReadWhole ? StepsToRead(json) : 0)
-                + (hint is TypeHint.Class named ? named.Definition.Fields.Length / 16 : 0)
-        );
+            || hint is TypeHint.Scalar { Kind: ScalarKind.Any };
+        int fields = hint is TypeHint.Class named ? named.Definition.Fields.Length : 0;
+        Spend(1 + (isReadWhole ? StepsToRead(json) : 0) + fields / 16);
         if (_isExact && !IsOwnType(hint, json))
             return null;
-        return (hint, json.ValueKind) switch
+        bool isArray = json.ValueKind == JsonValueKind.Array;
+        switch (hint)
         {
-            (TypeHint.Scalar(ScalarKind.Uuid), JsonValueKind.String)
-                when Guid.TryParse(json.GetString(), out Guid id) => Converted.Create(
-                "uuid",
-                "UUID",
-                null,
-                [new Converted(id.ToString())]
-            ),
-            (TypeHint.Scalar scalar, _) when ConvertScalar(scalar.Kind, json) is { IsBound: true } value =>
-                new Converted(value),
-            (TypeHint.Literal literal, _) when literal.Values.Any(value => IsEqual(value, json)) => new Converted(
-                _reader.Read(_heap, json)
-            ),
-            (TypeHint.Union union, _) => ConvertUnion(union, json),
-            (TypeHint.Collection collection, JsonValueKind.Array) => Collect(
-                collection.Type,
-                ConvertItems(json, _ => collection.Item)
-            ),
-            (TypeHint.Tuple tuple, JsonValueKind.Array) when json.GetArrayLength() == tuple.Items.Length => Collect(
-                "tuple",
-                ConvertItems(json, index => tuple.Items[index])
-            ),
-            (TypeHint.Mapping mapping, JsonValueKind.Object) => ConvertMapping(mapping, json),
-            (TypeHint.Class { Definition: { Kind: ClassKind.Enum } type }, _) => Convert(type.Values, json) is { } value
-                ? Converted.Create(type.Module, type.Name, null, [value])
-                : null,
-            (TypeHint.Class { Definition: { Kind: ClassKind.NamedTuple } type }, JsonValueKind.Array)
-                when json.GetArrayLength() is var length
-                    && length <= type.Fields.Length
-                    && length >= type.Fields.Count(field => field.IsRequired) => ConvertItems(json, index =>
-                type.Fields[index].Type
-            )
-                is { } items
-                ? Converted.Create(type.Module, type.Name, null, items)
-                : null,
-            (TypeHint.Class type, JsonValueKind.Object) => ConvertFields(type.Definition, json),
-            _ => Mismatch(hint, json),
-        };
+            case TypeHint.Scalar { Kind: ScalarKind.Uuid }
+                when json.ValueKind == JsonValueKind.String && Guid.TryParse(json.GetString(), out Guid id):
+                return Converted.Create("uuid", "UUID", null, [new Converted(id.ToString())]);
+            case TypeHint.Scalar scalar when ConvertScalar(scalar.Kind, json) is { IsBound: true } value:
+                return new Converted(value);
+            case TypeHint.Literal literal when literal.Values.Any(value => IsEqual(value, json)):
+                return new Converted(_reader.Read(_heap, json));
+            case TypeHint.Union union:
+                return ConvertUnion(union, json);
+            case TypeHint.Collection collection when isArray:
+                return Collect(collection.Type, ConvertItems(json, _ => collection.Item));
+            case TypeHint.Tuple tuple when isArray && json.GetArrayLength() == tuple.Items.Length:
+                return Collect("tuple", ConvertItems(json, index => tuple.Items[index]));
+            case TypeHint.Mapping mapping when json.ValueKind == JsonValueKind.Object:
+                return ConvertMapping(mapping, json);
+            case TypeHint.Class({ Kind: ClassKind.Enum } type):
+                return Construct(type, Convert(type.Values, json) is { } member ? [member] : null);
+            case TypeHint.Class({ Kind: ClassKind.NamedTuple } type) when isArray && Takes(type, json.GetArrayLength()):
+                return Construct(type, ConvertItems(json, index => type.Fields[index].Type));
+            case TypeHint.Class type when json.ValueKind == JsonValueKind.Object:
+                return ConvertFields(type.Definition, json);
+            default:
+                return Mismatch(hint, json);
+        }
+
+        static bool Takes(ClassHint type, int count) =>
+            count <= type.Fields.Length && count >= type.Fields.Count(field => field.IsRequired);
+
+        static Converted? Construct(ClassHint type, List<Converted>? parts) =>
+            parts is null ? null : Converted.Create(type.Module, type.Name, null, parts);
     }
 
     /// <summary>Converts a field of a form: a string, or an array of them if it occurs several times.</summary>
@@ -166,12 +157,7 @@ internal sealed partial class HintConverter(JsonElement arguments)
             if (type == "tuple")
                 return new Converted(new TupleObject([.. items.Select(item => item.Value)]));
             if (type == "list")
-            {
-                var list = new ListObject(_heap.Meter, items.Count);
-                foreach (Converted item in items)
-                    list.Add(_heap, item.Value);
-                return new Converted(list);
-            }
+                return new Converted(new ListObject(_heap.Meter, [.. items.Select(item => item.Value)]));
             if (type == "dict")
             {
                 var dict = new DictObject(_heap);
@@ -199,8 +185,9 @@ internal sealed partial class HintConverter(JsonElement arguments)
     private static bool IsOwnType(TypeHint hint, JsonElement json) =>
         hint switch
         {
-            TypeHint.Scalar(ScalarKind.Integer) => IsWrittenAsInteger(json),
-            TypeHint.Scalar(ScalarKind.Float) => json.ValueKind == JsonValueKind.Number && !IsWrittenAsInteger(json),
+            TypeHint.Scalar { Kind: ScalarKind.Integer } => IsWrittenAsInteger(json),
+            TypeHint.Scalar { Kind: ScalarKind.Float } => json.ValueKind == JsonValueKind.Number
+                && !IsWrittenAsInteger(json),
             TypeHint.Scalar scalar => scalar.Kind <= ScalarKind.String,
             TypeHint.Collection collection => collection.Type == "list",
             TypeHint.Class type => type.Definition.Kind == ClassKind.TypedDict,
@@ -289,7 +276,7 @@ internal sealed partial class HintConverter(JsonElement arguments)
     /// </summary>
     private Converted? ConvertUnion(TypeHint.Union union, JsonElement json)
     {
-        if (_isExact || union.Options is [_, TypeHint.Scalar(ScalarKind.None)])
+        if (_isExact || union.Options is [_, TypeHint.Scalar { Kind: ScalarKind.None }])
             return ConvertFirst(union, json);
         _isExact = true;
         Converted? exact = ConvertFirst(union, json);
@@ -346,7 +333,7 @@ internal sealed partial class HintConverter(JsonElement arguments)
     /// <summary>JSON keys are strings, so a number, a boolean or None arrives as its JSON text.</summary>
     private Converted? ConvertKey(TypeHint hint, string key)
     {
-        if (hint is TypeHint.Scalar(ScalarKind.Any or ScalarKind.String))
+        if (hint is TypeHint.Scalar { Kind: ScalarKind.Any or ScalarKind.String })
             return new Converted(key);
         Spend(DocumentSteps);
         if (Convert(hint, JsonSerializer.SerializeToElement(key, Naming.Default)) is { } asText)
@@ -405,34 +392,17 @@ internal sealed partial class HintConverter(JsonElement arguments)
 
     private static string Join(IEnumerable<string> items, string separator) => string.Join(separator, items.Take(20));
 
+    private static string Quote(object? constant) =>
+        JsonSerializer.Serialize(constant is string text ? Shorten(text) : constant, Naming.Default);
+
     private static string Expected(TypeHint hint) =>
         hint switch
         {
-            TypeHint.Scalar scalar => scalar.Kind switch
-            {
-                ScalarKind.None => "null",
-                ScalarKind.Boolean => "true or false",
-                ScalarKind.Integer => "an integer",
-                ScalarKind.Float => "a number",
-                ScalarKind.Decimal => "a decimal number such as 9.95 or \"9.95\"",
-                ScalarKind.Bytes => "a Base64 string",
-                ScalarKind.DateTime => "a date and time such as \"2030-01-31T09:30:00Z\"",
-                ScalarKind.Date => "a date such as \"2030-01-31\"",
-                ScalarKind.Time => "a time such as \"09:30:00\"",
-                ScalarKind.TimeDelta => "a number of seconds or a duration such as \"1.02:30:00\"",
-                ScalarKind.Uuid => "a UUID string",
-                _ => "a string",
-            },
+            TypeHint.Scalar scalar => scalar.Expected,
             TypeHint.Collection => "an array",
             TypeHint.Tuple tuple => $"an array of {tuple.Items.Length} items",
             TypeHint.Union union => Join(union.Options.Select(Expected), " or "),
-            TypeHint.Literal literal => "one of "
-                + Join(
-                    literal.Values.Select(value =>
-                        JsonSerializer.Serialize(value is string text ? Shorten(text) : value, Naming.Default)
-                    ),
-                    ", "
-                ),
+            TypeHint.Literal literal => $"one of {Join(literal.Values.Select(Quote), ", ")}",
             TypeHint.Class { Definition: { Kind: ClassKind.Enum } type } => Expected(type.Values),
             TypeHint.Class { Definition: var type } => $"an object with the fields of {type.Name}",
             _ => "an object",

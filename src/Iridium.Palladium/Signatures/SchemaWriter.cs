@@ -4,7 +4,7 @@ using Iridium.Palladium.Syntax;
 
 namespace Iridium.Palladium.Signatures;
 
-/// <summary>Writes type hints as JSON Schema. Classes are written once and referred to by name.</summary>
+/// <summary>Writes type hints as JSON Schema 2020-12. Classes are written once and referred to by name.</summary>
 internal sealed class SchemaWriter
 {
     private readonly Dictionary<ClassHint, string> _names = [];
@@ -20,9 +20,11 @@ internal sealed class SchemaWriter
         }
     }
 
+    /// <summary>Writes the classes that other schemas refer to as <c>#/components/schemas/Name</c>.</summary>
     public JsonObject WriteClasses() =>
         new(_names.Select(pair => KeyValuePair.Create<string, JsonNode?>(pair.Value, WriteClass(pair.Key))));
 
+    /// <summary>Describes an object that holds a function's arguments by name.</summary>
     public JsonObject WriteArguments(FunctionSignature function)
     {
         JsonObject schema = WriteFields([
@@ -36,14 +38,12 @@ internal sealed class SchemaWriter
     public JsonObject Write(TypeHint hint) =>
         hint switch
         {
-            TypeHint.Scalar scalar => WriteScalar(scalar.Kind),
+            TypeHint.Scalar scalar => WriteScalar(scalar),
             TypeHint.Collection collection => new() { ["type"] = "array", ["items"] = Write(collection.Item) },
             TypeHint.Tuple tuple => WriteTuple(tuple.Items, tuple.Items.Length),
             TypeHint.Mapping mapping => new() { ["type"] = "object", ["additionalProperties"] = Write(mapping.Value) },
-            TypeHint.Union
-            {
-                Options: [TypeHint.Scalar or TypeHint.Collection or TypeHint.Mapping, TypeHint.Scalar(ScalarKind.None)]
-            } optional => AllowNull(Write(optional.Options[0])),
+            TypeHint.Union([var first, TypeHint.Scalar { Kind: ScalarKind.None }])
+                when first is TypeHint.Scalar or TypeHint.Collection or TypeHint.Mapping => AllowNull(Write(first)),
             TypeHint.Union union => new() { ["anyOf"] = new JsonArray([.. union.Options.Select(Write)]) },
             TypeHint.Literal literal => WriteLiteral(literal.Values),
             _ => new() { ["$ref"] = $"#/components/schemas/{_names[((TypeHint.Class)hint).Definition]}" },
@@ -56,28 +56,12 @@ internal sealed class SchemaWriter
         return schema;
     }
 
-    private static JsonObject WriteScalar(ScalarKind kind)
+    private static JsonObject WriteScalar(TypeHint.Scalar scalar)
     {
-        (string? type, string? format) = kind switch
-        {
-            ScalarKind.None => ("null", null),
-            ScalarKind.Boolean => ("boolean", null),
-            ScalarKind.Integer => ("integer", "int64"),
-            ScalarKind.Float => ("number", "double"),
-            ScalarKind.Decimal => ("number", "decimal"),
-            ScalarKind.String => ("string", null),
-            ScalarKind.Bytes => ("string", "byte"),
-            ScalarKind.DateTime => ("string", "date-time"),
-            ScalarKind.Date => ("string", "date"),
-            ScalarKind.Time => ("string", "time"),
-            ScalarKind.TimeDelta => ("string", "time-span"),
-            ScalarKind.Uuid => ("string", "uuid"),
-            _ => ((string?)null, (string?)null),
-        };
         var schema = new JsonObject();
-        if (type is not null)
+        if (scalar.Type is { } type)
             schema["type"] = type;
-        if (format is not null)
+        if (scalar.Format is { } format)
             schema["format"] = format;
         return schema;
     }

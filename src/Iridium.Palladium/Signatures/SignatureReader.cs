@@ -1,7 +1,7 @@
-using System.Collections.Frozen;
 using System.Collections.Immutable;
 using System.Text.RegularExpressions;
 using Iridium.Palladium.Analysis;
+using Iridium.Palladium.Code;
 using Iridium.Palladium.Errors;
 using Iridium.Palladium.Syntax;
 using Iridium.Vm.Values;
@@ -23,21 +23,6 @@ internal sealed partial class SignatureReader
     /// A generic class can refer to itself with ever longer arguments. Beyond this, they accept anything.
     /// </summary>
     private const int MaxSpecializations = 1000;
-
-    private static readonly FrozenDictionary<string, ScalarKind> Scalars = new Dictionary<string, ScalarKind>
-    {
-        ["bool"] = ScalarKind.Boolean,
-        ["int"] = ScalarKind.Integer,
-        ["float"] = ScalarKind.Float,
-        ["str"] = ScalarKind.String,
-        ["bytes"] = ScalarKind.Bytes,
-        ["decimal.Decimal"] = ScalarKind.Decimal,
-        ["uuid.UUID"] = ScalarKind.Uuid,
-        ["datetime.datetime"] = ScalarKind.DateTime,
-        ["datetime.date"] = ScalarKind.Date,
-        ["datetime.time"] = ScalarKind.Time,
-        ["datetime.timedelta"] = ScalarKind.TimeDelta,
-    }.ToFrozenDictionary();
 
     private readonly Dictionary<string, Lazy<ModuleNames>> _modules = [];
     private readonly Dictionary<Statement.Class, List<Specialization>> _classes = new(
@@ -162,10 +147,10 @@ internal sealed partial class SignatureReader
                 Read(module, left, depth),
                 Read(module, right, depth),
             ]),
-            Expression.Subscript generic => Read(
+            Expression.Subscript(var head, _, _) => Read(
                 module,
-                Resolve(module, generic.Value, depth),
-                ArgumentsOf(generic),
+                Resolve(module, head, depth),
+                ArgumentsOf(hint),
                 depth
             ),
             _ => Read(module, Resolve(module, hint, depth), [], depth),
@@ -181,7 +166,7 @@ internal sealed partial class SignatureReader
     {
         return symbol switch
         {
-            Symbol.Imported(var path) when Scalars.TryGetValue(path, out ScalarKind kind) => new TypeHint.Scalar(kind),
+            Symbol.Imported(var path) when TypeHint.Scalars.GetValueOrDefault(path) is { } scalar => scalar,
             Symbol.Imported(var path) => ReadGeneric(module, TypingName(path), arguments, depth),
             Symbol.Defined(var owner, Statement.Class type) => ReadClass(owner, type, All(), depth) is { } found
                 ? new TypeHint.Class(found)
@@ -372,7 +357,7 @@ internal sealed partial class SignatureReader
         {
             if (IsExhausted(depth))
                 return null;
-            if (Scalars.ContainsKey($"{other}.{name}"))
+            if (TypeHint.Scalars.ContainsKey($"{other}.{name}"))
                 return new Symbol.Imported($"{other}.{name}");
             if (_modules.TryGetValue(other, out Lazy<ModuleNames>? own) && Find(own.Value, name, depth) is { } found)
                 return found;
@@ -402,23 +387,7 @@ internal sealed partial class SignatureReader
 
     private static string TypingName(string path) => TypingModule().Replace(path, "");
 
-    private static string? DocstringOf(ImmutableArray<Statement> body)
-    {
-        if (body is not [Statement.Evaluation(Expression.Constant { Value: string text }, _), ..])
-            return null;
-        string[] lines = text.Split('\n');
-        int indent = lines
-            .Skip(1)
-            .Where(line => line.Trim().Length > 0)
-            .Select(line => line.Length - line.TrimStart().Length)
-            .DefaultIfEmpty()
-            .Min();
-        return string.Join(
-                '\n',
-                lines.Select((line, index) => index == 0 ? line : line[Math.Min(indent, line.Length)..])
-            )
-            .Trim();
-    }
+    private static string? DocstringOf(ImmutableArray<Statement> body) => FunctionCompiler.DocstringOf(body)?.Trim();
 
     /// <returns>Null for a class that cannot be created from JSON.</returns>
     private ClassHint? ReadClass(
@@ -545,15 +514,9 @@ internal sealed partial class SignatureReader
                 Field field = FieldOf(name, With(bindings, () => Read(module, member.Type, 0)), value);
                 if (isComputed)
                     field = field with { IsComputed = true, IsRequired = false };
-                if (!TryCount(field.Default))
-                    field = field with { Default = null };
-                fields[name] =
-                    kind == ClassKind.TypedDict
-                        ? field with
-                        {
-                            IsRequired = isTotal ? qualifier != "NotRequired" : qualifier == "Required",
-                        }
-                        : field;
+                if (kind == ClassKind.TypedDict)
+                    field = field with { IsRequired = isTotal ? qualifier != "NotRequired" : qualifier == "Required" };
+                fields[name] = TryCount(field.Default) ? field : field with { Default = null };
             }
         }
         return [.. fields.Values];

@@ -72,7 +72,7 @@ internal static class CallBinder
             JsonElement arguments = document?.RootElement ?? default;
             converter = new HintConverter(arguments);
             PythonInterface code = image is null ? PythonInterface.Empty : images.InterfaceOf(image);
-            byte[] bound = code.Encode(function, arguments, converter, link);
+            byte[] bound = code.Bind(function, arguments, converter, link);
             return bound.Length <= maxBytes
                 ? new ArgumentsBound(bound, Failure: null, FuelPerStep * converter.Steps)
                 : Refuse(

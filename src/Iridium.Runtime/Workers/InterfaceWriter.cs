@@ -3,6 +3,7 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Iridium.Palladium;
+using Iridium.Palladium.Signatures;
 
 namespace Iridium.Runtime.Workers;
 
@@ -36,13 +37,13 @@ internal sealed class InterfaceWriter(PythonInterface code)
     /// <summary>Returns the schemas of the first functions, as far as the budget reaches.</summary>
     public ImmutableArray<FunctionSchemas> WriteSchemas()
     {
-        JsonObject classes = code.GetClassSchemas();
+        JsonObject classes = code.Schemas.WriteClasses();
         List<FunctionSchemas> schemas = [];
-        foreach (PythonFunction function in code.Functions)
+        foreach (FunctionSignature function in code.Functions)
         {
             if (
-                WriteAlone(function.GetArgumentsSchema(), classes) is not { } arguments
-                || WriteAlone(function.GetResultSchema(), classes) is not { } result
+                WriteAlone(code.Schemas.WriteArguments(function), classes) is not { } arguments
+                || WriteAlone(code.Schemas.Write(function.Result), classes) is not { } result
             )
                 break;
             schemas.Add(new FunctionSchemas(function.Name, arguments, result));
@@ -54,7 +55,7 @@ internal sealed class InterfaceWriter(PythonInterface code)
     /// <exception cref="RequestRejectedException">The document would be too large.</exception>
     public byte[] WriteOpenApi(string template)
     {
-        JsonObject classes = code.GetClassSchemas();
+        JsonObject classes = code.Schemas.WriteClasses();
         JsonObject document = ParseBeside(classes, template);
         JsonObject schemas = document["components"]!["schemas"]!.AsObject();
         JsonObject patterns = document["paths"]!.AsObject();
@@ -65,12 +66,12 @@ internal sealed class InterfaceWriter(PythonInterface code)
         foreach ((string name, JsonNode? schema) in classes)
             schemas[name] = Admit(schema!).DeepClone();
         HashSet<string> names = [];
-        foreach (PythonFunction function in patterns.Count > 0 ? code.Functions : [])
+        foreach (FunctionSignature function in patterns.Count > 0 ? code.Functions : [])
         {
             string name = IdentifierOf(function.Name);
             if (!names.Add(name))
                 names.Add(name = $"{name}_{names.Count}");
-            JsonObject arguments = function.GetArgumentsSchema();
+            JsonObject arguments = code.Schemas.WriteArguments(function);
             string? body = null;
             if (arguments["properties"]!.AsObject().Count > 0 || arguments["additionalProperties"] is JsonObject)
             {
@@ -89,9 +90,9 @@ internal sealed class InterfaceWriter(PythonInterface code)
         return JsonSerializer.SerializeToUtf8Bytes(document, Format);
     }
 
-    private static FunctionDescription Describe(PythonFunction function)
+    private FunctionDescription Describe(FunctionSignature function)
     {
-        JsonObject schema = function.GetArgumentsSchema();
+        JsonObject schema = code.Schemas.WriteArguments(function);
         HashSet<string> required = [.. schema["required"]?.AsArray().Select(name => (string)name!) ?? []];
         IEnumerable<ParameterDescription> parameters =
             from property in schema["properties"]!.AsObject()
@@ -101,7 +102,7 @@ internal sealed class InterfaceWriter(PythonInterface code)
                 (string?)(type is JsonArray options ? options[0] : type),
                 required.Contains(property.Key)
             );
-        return new FunctionDescription(function.Name, function.Signature, function.Documentation, [.. parameters]);
+        return new FunctionDescription(function.Name, function.Text, function.Documentation, [.. parameters]);
     }
 
     /// <summary>A program's classes can have any name, so a schema of the template gives way to a namesake.</summary>
@@ -129,10 +130,10 @@ internal sealed class InterfaceWriter(PythonInterface code)
         );
 
     /// <param name="body">The name of the arguments' schema; null if there are none.</param>
-    private static void Fill(JsonObject operation, PythonFunction function, string name, string? body)
+    private void Fill(JsonObject operation, FunctionSignature function, string name, string? body)
     {
         operation["operationId"] = ((string)operation["operationId"]!).Replace(Placeholder, name);
-        operation["summary"] = function.Signature;
+        operation["summary"] = function.Text;
         if (function.Documentation is { } text)
             operation["description"] = text;
         if (body is not null)
@@ -141,7 +142,7 @@ internal sealed class InterfaceWriter(PythonInterface code)
             operation["requestBody"] = new JsonObject { ["required"] = true, ["content"] = content };
         }
         if (operation["responses"]!["200"] is { } success)
-            success["content"] = ContentOf(function.GetResultSchema());
+            success["content"] = ContentOf(code.Schemas.Write(function.Result));
     }
 
     private static JsonObject ContentOf(JsonObject schema) =>

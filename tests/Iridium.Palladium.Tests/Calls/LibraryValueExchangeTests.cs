@@ -62,7 +62,7 @@ public sealed class LibraryValueExchangeTests
 
         Assert.Equal(
             expected,
-            program.Call<string>("take", new PythonArguments(DataWriter.ToBytes(program.Get<Value>("arguments"))))
+            program.Call<string>("take", new CallData(DataWriter.ToBytes(program.Get<Value>("arguments"))))
         );
     }
 

@@ -198,7 +198,7 @@ public sealed class HostExchangeTests
             $"from dataclasses import dataclass\n@dataclass\n"
                 + $"class B: text: str = '{new string('a', 100_000)}'\n{classes}"
         );
-        Assert.InRange(described.GetClassSchemas().ToJsonString().Length, 0, 5_000_000);
+        Assert.InRange(described.Schemas.WriteClasses().ToJsonString().Length, 0, 5_000_000);
     }
 
     private static PythonInterface Describe(string source) => PythonInterface.Of(PythonScript.Compile(source).Verified);
