@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using System.Text.RegularExpressions;
 using Iridium.Palladium.Errors;
 using Iridium.Palladium.Exchange;
 using Iridium.Palladium.Library.Modules.Programs;
@@ -18,31 +19,43 @@ namespace Iridium.Palladium;
 ///    called by shop.py:4  problems(order)
 /// </code>
 /// </summary>
-internal static class PythonTraceback
+/// <param name="raised">The exception that has ended a program, a call or a task.</param>
+/// <param name="messages">The program's own text for each exception of the chain.</param>
+/// <param name="hasFrames">Whether the machine's frames are those that the exception passed through.</param>
+internal sealed partial class PythonTraceback(
+    ValueMachine values,
+    ExceptionObject raised,
+    Value messages,
+    bool hasFrames
+)
 {
     private const int MaxCalls = 30;
     private const int MaxLineLength = 160;
     private const int MaxVariables = 100;
 
     private const int MaxFrames = 4000;
+    private const int MaxMessageLength = 100_000;
 
     private const int ExceptionFuel = 1000,
         FrameFuel = 16;
+
+    private string Message => MessageOf(raised, 0);
 
     /// <summary>Returns the traceback of a program.</summary>
     /// <param name="machine">A machine that has ended.</param>
     /// <returns>Null if the program completed normally or is not a Python program.</returns>
     public static string? Of(Machine machine)
     {
-        if (machine is not PythonMachine { Values: var values })
-            return null;
-        RunResult state = machine.State;
-        if (state.Stop == Stop.Crashed)
+        if (machine is PythonMachine { State: { Stop: Stop.Crashed } state })
             return $"{LocationOf(machine)}The program was aborted: {state.Fault.ToText()}.\n";
-        return values.Exceptions.Uncaught is { } exception
-            ? Of(values, exception, values.Exceptions.Report, hasFrames: true)
-            : null;
+        return OfUncaught(machine)?.Format();
     }
+
+    /// <returns>Null unless the machine has ended with an exception.</returns>
+    public static PythonTraceback? OfUncaught(Machine machine) =>
+        machine is PythonMachine { Values: { Exceptions.Uncaught: { } exception } values }
+            ? new(values, exception, values.Exceptions.Report, hasFrames: true)
+            : null;
 
     /// <summary>
     /// Charges for <see cref="Describe"/>, which the host calls outside the engine, as often as the program lets tasks
@@ -52,41 +65,20 @@ internal static class PythonTraceback
     {
         for (int number = 0; exception is not null && number <= MaxCalls; number++, exception = Preceding(exception))
         {
-            int length = Math.Min(
-                MaxMessageLength,
-                (ReportedMessage(messages, number) ?? ArgumentOf(exception) ?? "").Length
-            );
-            values.Meter.Work(
-                ExceptionFuel
-                    + length
-                    + FrameFuel * (long)exception.Traceback.Count
-                    + NameSuggestion.WorkFor(values, exception)
-            );
+            string message = ReportedMessage(messages, number) ?? ArgumentOf(exception) ?? "";
+            long ofText = Math.Min(MaxMessageLength, message.Length) + FrameFuel * (long)exception.Traceback.Count;
+            values.Meter.Work(ExceptionFuel + ofText + NameSuggestion.WorkFor(values, exception));
         }
     }
 
     /// <summary>Describes an exception that ended a call or a task.</summary>
-    /// <param name="messages">The program's own text for each exception of the chain.</param>
-    /// <param name="hasFrames">Whether the machine's frames are those that the exception passed through.</param>
     /// <param name="hasCaller">Whether someone receives the exception itself.</param>
-    internal static UncaughtException Describe(
-        ValueMachine values,
-        ExceptionObject exception,
-        Value messages,
-        Exception? cause,
-        bool hasFrames,
-        bool hasCaller = true
-    ) =>
-        new(
-            exception.Class.Name,
-            MessageOf(values, exception, messages, 0, hasFrames),
-            Of(values, exception, messages, hasFrames),
-            cause
-        )
+    public UncaughtException Describe(Exception? cause, bool hasCaller = true) =>
+        new(raised.Class.Name, Message, Format(), cause)
         {
             ReadAttributes = ExceptionReader.AttributesOf,
-            Serialized = hasCaller ? Serialize(values, exception, messages, hasFrames) : null,
-            FollowsTimeout = FollowsTimeout(exception),
+            Serialized = hasCaller ? ExceptionWriter.ToBytes(raised, messages, FormatFrames) : null,
+            FollowsTimeout = FollowsTimeout(raised),
         };
 
     /// <inheritdoc cref="UncaughtException.FollowsTimeout"/>
@@ -101,55 +93,40 @@ internal static class PythonTraceback
         return false;
     }
 
-    /// <summary>Serializes an exception for a caller, with the traceback of each exception in it.</summary>
-    /// <param name="hasFrames">Whether the machine's frames are those that the exception passed through.</param>
-    private static byte[] Serialize(ValueMachine values, ExceptionObject exception, Value messages, bool hasFrames) =>
-        ExceptionWriter.ToBytes(exception, messages, (one, text) =>
-        {
-            string message = string.IsNullOrEmpty(text) ? one.Class.Name : $"{one.Class.Name}: {Truncate(text)}";
-            var frames = new StringBuilder();
-            Append(frames, values, one, EscapeControls(message), isLast: hasFrames && one == exception);
-            // An exception that was never raised in the program's own code has only its message.
-            return frames.Length == EscapeControls(message).Length + 1 ? "" : frames.ToString();
-        });
+    /// <summary>Returns the traceback that one exception carries when it is serialized for a caller.</summary>
+    private string FormatFrames(ExceptionObject exception, string? text)
+    {
+        string name = exception.Class.Name;
+        string message = EscapeControls(string.IsNullOrEmpty(text) ? name : $"{name}: {Truncate(text)}");
+        var frames = new StringBuilder();
+        Append(frames, exception, message, isLast: exception == raised);
+        // An exception that was never raised in the program's own code has only its message.
+        return frames.Length == message.Length + 1 ? "" : frames.ToString();
+    }
 
-    /// <param name="hasFrames">Whether the machine's frames are those that the exception passed through.</param>
-    private static string Of(ValueMachine values, ExceptionObject? exception, Value messages, bool hasFrames)
+    private string Format()
     {
         var text = new StringBuilder();
         string before = "";
-        for (int number = 0; exception is not null && before.Length < MaxLineLength; number++)
+        ExceptionObject? exception = raised;
+        for (int number = 0; exception is not null && number <= MaxCalls; number++, exception = Preceding(exception))
         {
-            text.Append(before);
-            Append(
-                text,
-                values,
-                exception,
-                MessageOf(values, exception, messages, number, hasFrames),
-                isLast: hasFrames && number == 0
-            );
+            Append(text.Append(before), exception, MessageOf(exception, number), isLast: number == 0);
             before = exception.Cause is null ? "while handling " : "because of ";
-            exception = Preceding(exception);
-            if (number == MaxCalls)
-                break;
         }
         return text.ToString();
     }
 
     /// <summary>Returns the file and line that a Python program is at, or an empty string if there is none.</summary>
     public static string LocationOf(Machine machine) =>
-        machine is PythonMachine python && PythonLocation.Of(python) is { } place
-            ? Location(place.File, place.Line, place.Source)
-            : "";
+        machine is PythonMachine python ? Location(PythonLocation.Of(python)) : "";
 
     /// <summary>Like <see cref="LocationOf(Machine)"/>, for the line that raised an exception.</summary>
     internal static string LocationOf(ValueMachine values, ExceptionObject exception) =>
-        values.Introspection.TraceOf(exception).LastOrDefault() is { } line
-            ? Location(line.File, line.Position.Line, line.Source)
-            : "";
+        Location(values.Introspection.TraceOf(exception).LastOrDefault());
 
-    private static string Location(string file, int line, string source) =>
-        EscapeControls($"{file}:{line}  {Truncate(source.Trim())}\n");
+    private static string Location(TraceLine? line) =>
+        line is null ? "" : EscapeControls($"{line.File}:{line.Position.Line}  {Truncate(line.Source.Trim())}\n");
 
     /// <summary>
     /// Like <see cref="Of(Machine)"/>, but for a program that has not failed, returns its current line and variables.
@@ -163,17 +140,10 @@ internal static class PythonTraceback
         // Listing the globals can create the module's object, and inspection must not change the program, so use a
         // copy.
         var copy = (PythonMachine?)Snapshot.Restore(Snapshot.Take(machine), machine.Image, machine.Limits).Machine;
-        string[] lines = copy is null
-            ? []
-            :
-            [
-                .. PythonLocation
-                    .Variables(copy, withGlobals: true)
-                    .Take(MaxVariables + 1)
-                    .Select(
-                        (one, number) => number == MaxVariables ? "  …\n" : $"  {Truncate(one.Name)} = {one.Value}\n"
-                    ),
-            ];
+        var variables = copy is null ? [] : PythonLocation.Variables(copy, withGlobals: true);
+        IEnumerable<string> lines = variables
+            .Take(MaxVariables + 1)
+            .Select((one, number) => number == MaxVariables ? "  …\n" : $"  {Truncate(one.Name)} = {one.Value}\n");
         return $"{LocationOf(machine)}{EscapeControls(string.Concat(lines))}  after {machine.FuelUsed} instructions\n";
     }
 
@@ -183,33 +153,17 @@ internal static class PythonTraceback
     /// </summary>
     /// <exception cref="InvalidOperationException">The program did not end with an exception.</exception>
     public static string MessageOf(Machine machine) =>
-        machine is PythonMachine { Values: { Exceptions.Uncaught: { } exception } values }
-            ? MessageOf(values, exception, values.Exceptions.Report, 0, hasFrames: true)
-            : throw new InvalidOperationException("The program ended without an exception.");
+        OfUncaught(machine)?.Message ?? throw new InvalidOperationException("The program ended without an exception.");
 
     /// <summary>
     /// A message can be as large as the program's memory, and a report copies it several times without being charged.
     /// </summary>
     private static string Shortened(string message) => Excerpt.Within(message, MaxMessageLength);
 
-    private const int MaxMessageLength = 100_000;
-
-    private static string MessageOf(
-        ValueMachine values,
-        ExceptionObject exception,
-        Value messages,
-        int number,
-        bool hasFrames
-    )
+    private string MessageOf(ExceptionObject exception, int number)
     {
-        string message = Shortened(
-            ReportedMessage(messages, number)
-                ?? (
-                    ArgumentOf(exception) is { } text
-                        ? $"{exception.Class.Name}: {Shortened(text)}"
-                        : exception.Class.Name
-                )
-        );
+        string argument = ArgumentOf(exception) is { } text ? $": {Shortened(text)}" : "";
+        string message = Shortened(ReportedMessage(messages, number) ?? exception.Class.Name + argument);
         DictObject near =
             hasFrames && number == 0 && values.Stack.Depth > 0
                 ? values.Introspection.LocalsOf(values.Stack.Depth, HostHeap.Create())
@@ -226,29 +180,17 @@ internal static class PythonTraceback
     private static string? ArgumentOf(ExceptionObject exception) =>
         exception.Arguments.Items is [{ String: { } text }] ? text : null;
 
-    private static void Append(
-        StringBuilder text,
-        ValueMachine values,
-        ExceptionObject exception,
-        string message,
-        bool isLast
-    )
+    private void Append(StringBuilder text, ExceptionObject exception, string message, bool isLast)
     {
-        AppendFrames(text, values, exception, message, isLast);
+        AppendFrames(text, exception, message, isLast);
         if (exception.Details?.Get(TasksModule.RemoteTraceback).String is { } remote)
             text.Append(EscapeControls(remote));
     }
 
-    private static void AppendFrames(
-        StringBuilder text,
-        ValueMachine values,
-        ExceptionObject exception,
-        string message,
-        bool isLast
-    )
+    private void AppendFrames(StringBuilder text, ExceptionObject exception, string message, bool isLast)
     {
         // A traceback can have any length: raising an exception again adds to it.
-        TracedCall[] calls = [.. TracedCall.Of(values, exception, isLast).Take(MaxFrames)];
+        TracedCall[] calls = [.. TracedCall.Of(values, exception, isLast && hasFrames).Take(MaxFrames)];
         if (calls.Length == 0)
         {
             text.Append(message).Append('\n');
@@ -281,12 +223,7 @@ internal static class PythonTraceback
                 text.Append(margin).Append($"   … and {callers.Length - index} more calls\n");
                 return;
             }
-            text.Append(margin)
-                .Append("   called by ")
-                .Append(callers[index].File)
-                .Append(':')
-                .Append(callers[index].Position.Line)
-                .Append("  ");
+            text.Append($"{margin}   called by {callers[index].File}:{callers[index].Position.Line}  ");
             text.Append(EscapeControls(Truncate(callers[index].FirstLineOfCode.Trim())));
             if (next > index + 1)
                 text.Append($"  ({next - index} times)");
@@ -311,29 +248,11 @@ internal static class PythonTraceback
     private static string Truncate(string line) => Excerpt.Of(line, MaxLineLength);
 
     /// <summary>Escapes control characters so that a program's text cannot control the terminal.</summary>
-    private static string EscapeControls(string text)
-    {
-        if (!text.Any(IsHidden))
-            return text;
-        var escaped = new StringBuilder(text.Length);
-        foreach (char letter in text)
-        {
-            if (!IsHidden(letter))
-                escaped.Append(letter);
-            else if (letter < 0x100)
-                escaped.Append(CultureInfo.InvariantCulture, $"\\x{(int)letter:x2}");
-            else
-                escaped.Append(CultureInfo.InvariantCulture, $"\\u{(int)letter:x4}");
-        }
-        return escaped.ToString();
-    }
+    private static string EscapeControls(string text) => Hidden.Replace(text, match => Escape(match.ValueSpan[0]));
+
+    private static string Escape(int code) => code < 0x100 ? $"\\x{code:x2}" : $"\\u{code:x4}";
 
     /// <summary>Includes bidirectional overrides, which can make text appear different from what it is.</summary>
-    private static bool IsHidden(char letter) =>
-        letter is not ('\n' or '\t') && char.IsControl(letter)
-        || letter
-            is (>= '\u200E' and <= '\u200F')
-                or (>= '\u2028' and <= '\u202E')
-                or (>= '\u2066' and <= '\u2069')
-                or '\u061C';
+    [GeneratedRegex(@"[\p{Cc}\u200E\u200F\u2028-\u202E\u2066-\u2069\u061C-[\n\t]]")]
+    private static partial Regex Hidden { get; }
 }

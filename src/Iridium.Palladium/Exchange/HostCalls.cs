@@ -95,7 +95,10 @@ internal sealed class HostCalls(
             given,
             maxBytes,
             (error, messages, hasCaller) =>
-                PythonTraceback.Describe(machine.Values, error, messages, CauseOf(error), hasFrames: false, hasCaller)
+                new PythonTraceback(machine.Values, error, messages, hasFrames: false).Describe(
+                    CauseOf(error),
+                    hasCaller
+                )
         );
         return read is LoopRequest.StartFunction start
             ? start with

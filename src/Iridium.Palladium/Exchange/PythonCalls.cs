@@ -504,13 +504,7 @@ internal sealed class PythonCalls(
         // A request for far too much memory raises a MemoryError, which counts as the limit if it is not caught.
         if (uncaught.IsMemoryLimit)
             return AbortFor(uncaught);
-        return PythonTraceback.Describe(
-            Values,
-            uncaught,
-            Values.Exceptions.Report,
-            Host.CauseOf(uncaught),
-            hasFrames: true
-        );
+        return PythonTraceback.OfUncaught(machine)!.Describe(Host.CauseOf(uncaught));
     }
 
     /// <summary>

@@ -4,17 +4,11 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Tracebacks;
 
 /// <summary>The source location of a paused Python program.</summary>
-/// <param name="File">The file name.</param>
-/// <param name="Line">The 1-based line number.</param>
-/// <param name="Depth">The number of active calls in user code.</param>
-/// <param name="Source">The source line, if the image includes it.</param>
-internal sealed record PythonLocation(string File, int Line, int Depth, string Source)
+internal static class PythonLocation
 {
     /// <summary>Returns the current location, or null if no user code is active.</summary>
-    public static PythonLocation? Of(PythonMachine machine) =>
-        machine.Values.Introspection.TraceCalls() is [.., { Position.Line: > 0 } last] calls
-            ? new PythonLocation(last.File, last.Position.Line, calls.Count, last.Source)
-            : null;
+    public static TraceLine? Of(PythonMachine machine) =>
+        machine.Values.Introspection.TraceCalls() is [.., { Position.Line: > 0 } last] ? last : null;
 
     /// <summary>Returns the variables of the innermost call in user code, with abbreviated values.</summary>
     /// <param name="withGlobals">

@@ -18,7 +18,7 @@ internal static class WaitingPlace
         if (current.IsRunning && (kind == ProgramKind.Service || tasks.IsEmpty))
         {
             return current.Machine is PythonMachine python && PythonLocation.Of(python) is { } place
-                ? SourceLocation.Of(place.File, place.Line)
+                ? SourceLocation.Of(place.File, place.Position.Line)
                 : SourceLocation.Unknown;
         }
         if (tasks.IsEmpty)

@@ -153,7 +153,7 @@ public sealed class ProgramHistoryTests
         );
         history.GoTo(0);
         List<(long Position, int Line)> stops = [];
-        do stops.Add((history.Position, PythonLocation.Of((PythonMachine)history.Machine)!.Line));
+        do stops.Add((history.Position, PythonLocation.Of((PythonMachine)history.Machine)!.Position.Line));
         while (history.Step(StepKind.Into));
 
         Assert.Equal([1, 2, 3, 2, 3, 4, 2, 3, 2, 5], stops.Select(stop => stop.Line));
