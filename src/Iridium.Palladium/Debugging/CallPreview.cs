@@ -63,17 +63,14 @@ internal sealed class CallPreview(Machine machine)
     public static Value[] ItemsOf(Value data) => data.Ref is TupleObject items ? items.Items.ToArray() : [];
 
     /// <summary>Returns an item of a dict that <see cref="Read"/> has returned; an unbound value without one.</summary>
-    public static Value FieldOf(Value data, string name) =>
-        data.Ref is DictObject fields && fields.TryFind(Heap.Unlimited(), name, out int index) && index >= 0
-            ? fields.ItemAt(index)
-            : default;
+    public static Value FieldOf(Value data, string name) => (data.Ref as DictObject)?.Get(name) ?? default;
 
     private string Arguments(TupleObject given)
     {
         IEnumerable<string> named = given[1].Ref is DictObject keywords
             ? keywords.Indexes.Select(index => $"{keywords.KeyAt(index).String}={Of(keywords.ItemAt(index))}")
             : [];
-        return Join((given[0].Ref as TupleObject ?? TupleObject.Empty).Items.ToArray().Select(Of).Concat(named));
+        return Join(ItemsOf(given[0]).Select(Of).Concat(named));
     }
 
     /// <summary>
@@ -103,7 +100,7 @@ internal sealed class CallPreview(Machine machine)
             var plain when plain[0].Ref is DictObject dict => dict.Indexes.SelectMany(index =>
                 new[] { Of(dict.KeyAt(index)), Of(dict.ItemAt(index)) }
             ),
-            var plain => (plain[0].Ref as TupleObject ?? TupleObject.Empty).Items.ToArray().Select(Of),
+            var plain => ItemsOf(plain[0]).Select(Of),
         };
 
     private static Value[] Parts(Value plan) =>

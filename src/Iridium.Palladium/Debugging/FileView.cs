@@ -18,28 +18,23 @@ internal static class FileView
     public static string TypeOf(FileNode node) => node.Entries is null ? "file" : "directory";
 
     public static string Preview(FileNode node) =>
-        node.Entries is { Count: var count }
-            ? string.Create(CultureInfo.InvariantCulture, $"{count:N0} {(count == 1 ? "entry" : "entries")}")
-            : string.Create(
-                CultureInfo.InvariantCulture,
-                $"{node.Content.Length:N0} {(node.Content.Length == 1 ? "byte" : "bytes")}"
-            );
+        node.Entries is null ? Count(node.Content.Length, "byte", "bytes") : Count(CountOf(node), "entry", "entries");
+
+    private static string Count(int count, string singular, string plural) =>
+        string.Create(CultureInfo.InvariantCulture, $"{count:N0} {(count == 1 ? singular : plural)}");
 
     /// <summary>The number of a directory's entries, or of a file's pieces.</summary>
     public static int CountOf(FileNode node) =>
         node.Entries?.Count ?? (node.Content.Length + PieceBytes - 1) / PieceBytes;
 
     /// <summary>Returns a piece of a file as text, or in hexadecimal if it is not UTF-8.</summary>
-    public static (string Name, string Step, Value Value) PieceOf(FileNode file, int index)
+    public static VariableTree.Child PieceOf(FileNode file, int index)
     {
         int start = StartOf(file.Content, index);
         ReadOnlySpan<byte> piece = file.Content[start..StartOf(file.Content, index + 1)];
         bool isText = Utf8.IsValid(piece) && !piece.Contains((byte)0);
-        return (
-            $"[{start}:]",
-            $"{{{index}}}",
-            isText ? Encoding.UTF8.GetString(piece) : Convert.ToHexStringLower(piece)
-        );
+        string shown = isText ? Encoding.UTF8.GetString(piece) : Convert.ToHexStringLower(piece);
+        return new($"[{start}:]", $"{{{index}}}", shown);
     }
 
     /// <summary>A piece begins at the next whole character.</summary>

@@ -56,14 +56,8 @@ internal readonly record struct SourcePoint(
         if (module.IsLibrary || body.PositionOf(instruction) is not { Line: > 0 } position)
             return null;
         bool isStart = instruction == 0 || body.PositionOf(instruction - 1).Line == 0;
-        return new SourcePoint(
-            module,
-            body.Code.QualifiedName,
-            position.Line,
-            depth,
-            isStart,
-            generator is { IsCoroutine: true } ? generator : null
-        )
+        HeapObject? coroutine = generator is { IsCoroutine: true } ? generator : null;
+        return new SourcePoint(module, body.Code.QualifiedName, position.Line, depth, isStart, coroutine)
         {
             IsTopLevel = (body.Code.Kind & FunctionKind.Module) != 0,
         };

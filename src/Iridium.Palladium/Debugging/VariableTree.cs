@@ -48,7 +48,8 @@ internal sealed partial class VariableTree(ValueMachine machine, int depth)
     /// </summary>
     private long _workLeft = 5_000_000;
 
-    private delegate (string Name, string Step, Value Value) Child();
+    /// <param name="Step">What it adds to its parent's path.</param>
+    public readonly record struct Child(string Name, string Step, Value Value);
 
     /// <summary>The roots in place of a frame's variables; see <see cref="WaitingTasks.LocalsOf"/>.</summary>
     public IEnumerable<(int Level, string Function, string Name, Value Value)>? TaskLocals { get; init; }
@@ -69,23 +70,14 @@ internal sealed partial class VariableTree(ValueMachine machine, int depth)
         Value parent = steps.Length == 0 ? default : Find(steps, out _);
         if (steps.Length > 0 && !parent.IsBound)
             return null;
-        IEnumerable<Child> children = steps.Length == 0 ? Roots() : ChildrenOf(parent);
+        IEnumerable<Child> children = steps.Length == 0 ? Roots().Skip(offset) : ChildrenOf(parent, offset);
         bool isText = parent.Ref is string or FileNode { Entries: null };
-        List<VariableNode> nodes =
-        [
-            .. children
-                .Skip(offset)
-                .Take(count)
-                .Select(child => child())
-                .Select(child => new VariableNode(
-                    child.Name,
-                    path + child.Step,
-                    TypeOf(child.Value),
-                    isText ? child.Value.String! : Preview(child.Value),
-                    isText ? 0 : EstimateCount(child.Value)
-                )),
-        ];
-        return (nodes, steps.Length == 0 ? children.Count() : CountOf(parent));
+        IEnumerable<VariableNode> nodes =
+            from child in children.Take(count)
+            let preview = isText ? child.Value.String! : Preview(child.Value)
+            let parts = isText ? 0 : EstimateCount(child.Value)
+            select new VariableNode(child.Name, path + child.Step, TypeOf(child.Value), preview, parts);
+        return ([.. nodes], steps.Length == 0 ? Roots().Count() : CountOf(parent));
     }
 
     /// <summary>Formats the value at a path; null if there is none.</summary>
@@ -172,9 +164,9 @@ internal sealed partial class VariableTree(ValueMachine machine, int depth)
             if (count != 0 && cost < MaxComparisonCost)
             {
                 OrderedDictionary<string, (Value Was, Value Now)> children = [];
-                foreach ((_, string step, Value value) in ChildrenOf(was).Select(child => child()))
+                foreach ((_, string step, Value value) in ChildrenOf(was))
                     children[step] = (value, default);
-                foreach ((_, string step, Value value) in later.ChildrenOf(now).Select(child => child()))
+                foreach ((_, string step, Value value) in later.ChildrenOf(now))
                     children[step] = (children.GetValueOrDefault(step).Was, value);
                 foreach ((string step, (Value Was, Value Now) child) in children)
                     pending.Enqueue((path + step, child.Was, child.Now));
@@ -188,18 +180,16 @@ internal sealed partial class VariableTree(ValueMachine machine, int depth)
     /// itself.
     /// </remarks>
     private string Preview(Value value) =>
-        value.Ref is FileNode node
-            ? FileView.Preview(node)
-            : ValuePreview.Of(machine, value, ref _workLeft, instance =>
-                !CanScan(instance)
-                    ? null
-                    : LibraryState.Of(machine, instance)
-                        ?? (
-                            instance.Shape.IsOpen && instance.Class.Module != "builtins"
-                                ? [.. AttributesOf(instance).Take(MaxPreviewedAttributes)]
-                                : null
-                        )
-            );
+        value.Ref is FileNode node ? FileView.Preview(node) : ValuePreview.Of(machine, value, ref _workLeft, StateOf);
+
+    private (string Name, Value Value)[]? StateOf(InstanceObject instance)
+    {
+        if (!CanScan(instance))
+            return null;
+        bool hasDict = instance.Shape.IsOpen && instance.Class.Module != "builtins";
+        return LibraryState.Of(machine, instance)
+            ?? (hasDict ? [.. AttributesOf(instance).Take(MaxPreviewedAttributes)] : null);
+    }
 
     private static string TypeOf(Value value) =>
         value.Ref switch
@@ -273,7 +263,7 @@ internal sealed partial class VariableTree(ValueMachine machine, int depth)
         if (parent.Ref is ListObject list)
             return list[(int)index];
         cost += index;
-        return ChildrenOf(parent).ElementAt((int)index)().Value;
+        return ChildrenOf(parent, (int)index).First().Value;
     }
 
     /// <summary>The variable of an outer call starts with its level, which no name can.</summary>
@@ -282,22 +272,16 @@ internal sealed partial class VariableTree(ValueMachine machine, int depth)
     private IEnumerable<Child> Roots()
     {
         if (TaskLocals is not null)
-            return TaskLocals.Select(
-                Child (one) =>
-                    () =>
-                        (
-                            one.Level == 0 ? one.Name : $"{one.Name} in {one.Function}()",
-                            StepOf(one.Level, one.Name),
-                            one.Value
-                        )
-            );
+            return from local in TaskLocals
+                let name = local.Level == 0 ? local.Name : $"{local.Name} in {local.Function}()"
+                select new Child(name, StepOf(local.Level, local.Name), local.Value);
         IEnumerable<(string Name, Value Value)> variables =
             depth == 0
                 ? DataOf(machine.Modules.MainNumber)
                 : Named(machine.Introspection.LocalsOf(depth, HostHeap.Create()));
-        IEnumerable<Child> roots = variables.Select(Child (one) => () => (one.Name, one.Name, one.Value));
+        IEnumerable<Child> roots = variables.Select(one => new Child(one.Name, one.Name, one.Value));
         return depth == 0 && FileView.RootOf(machine) is { IsBound: true } files
-            ? roots.Append(() => ("(files)", HostFilesModule.Name, files))
+            ? roots.Append(new Child("(files)", HostFilesModule.Name, files))
             : roots;
     }
 
@@ -323,46 +307,53 @@ internal sealed partial class VariableTree(ValueMachine machine, int depth)
             HashTable table => table.Count,
             DequeObject deque => deque.Count,
             FileNode node => FileView.CountOf(node),
-            _ => ChildrenOf(value).Count(),
+            LibraryObject library => library.CopiedItems(Meter.Unlimited()).ToArray().Length,
+            _ => MembersOf(value).Count(),
         };
 
-    /// <remarks>Children are formatted only on demand, because most are skipped.</remarks>
-    private IEnumerable<Child> ChildrenOf(Value value) =>
-        value.Ref switch
+    /// <param name="first">The children before it are not formatted.</param>
+    private IEnumerable<Child> ChildrenOf(Value value, int first = 0)
+    {
+        return value.Ref switch
         {
-            string text => Range(CountOf(value), index =>
-                (
-                    $"[{index * StringPiece}:]",
-                    $"{{{index}}}",
-                    text.Substring(index * StringPiece, Math.Min(StringPiece, text.Length - index * StringPiece))
-                )
-            ),
-            ListObject list => Range(list.Count, index => ($"{index}", $"[{index}]", list[index])),
-            TupleObject tuple => Range(tuple.Count, index => ($"{index}", $"[{index}]", tuple[index])),
-            HashTable table => table.Indexes.Select(Child (entry, place) => () => EntryOf(table, entry, place)),
-            InstanceObject instance => Attributes(LibraryState.Of(machine, instance) ?? AttributesOf(instance)),
-            ModuleObject { IsLibrary: false } module => Attributes(DataOf(module.Number)),
-            FileNode { Entries: { } entries } => ChildrenOf(entries),
-            FileNode file => Range(FileView.CountOf(file), index => FileView.PieceOf(file, index)),
-            LibraryObject library when library.CopiedItems(Meter.Unlimited()).ToArray() is var items => Range(
-                items.Length,
-                index => ($"{index}", $"[{index}]", items[index])
-            ),
-            _ => [],
+            string text => Places().Select(place => PieceOf(text, place)),
+            ListObject list => Items(place => list[place]),
+            TupleObject tuple => Items(place => tuple[place]),
+            HashTable table => table.Indexes.Skip(first).Select((entry, index) => EntryOf(table, entry, first + index)),
+            FileNode { Entries: { } entries } => ChildrenOf(entries, first),
+            FileNode file => Places().Select(place => FileView.PieceOf(file, place)),
+            LibraryObject library => Items(library.CopiedItems(Meter.Unlimited()).ToArray().ElementAt),
+            _ => MembersOf(value).Skip(first).Select((one, index) => AttributeOf(one.Name, one.Value, first + index)),
         };
 
-    private (string, string, Value) EntryOf(HashTable table, int entry, int place)
+        IEnumerable<int> Places() => Enumerable.Range(0, CountOf(value)).Skip(first);
+        IEnumerable<Child> Items(Func<int, Value> at) =>
+            Places().Select(place => new Child($"{place}", $"[{place}]", at(place)));
+    }
+
+    private IEnumerable<(string Name, Value Value)> MembersOf(Value value) =>
+        value.Ref is InstanceObject instance ? LibraryState.Of(machine, instance) ?? AttributesOf(instance)
+        : value.Ref is ModuleObject { IsLibrary: false } module ? DataOf(module.Number)
+        : [];
+
+    private static Child PieceOf(string text, int place)
+    {
+        int start = place * StringPiece;
+        return new Child($"[{start}:]", $"{{{place}}}", text[start..Math.Min(start + StringPiece, text.Length)]);
+    }
+
+    private Child EntryOf(HashTable table, int entry, int place)
     {
         Value key = table.KeyAt(entry);
         if (table is not DictObject dict)
-            return ($"{place}", $"{{{place}}}", key);
+            return new Child($"{place}", $"{{{place}}}", key);
         string step =
             key.String is { Length: <= MaxKeyInPath } text
             && !text.Any(letter => char.IsControl(letter) || char.IsSurrogate(letter))
                 ? $"['{text.Replace(@"\", @"\\").Replace("'", @"\'")}']"
             : key.IsInteger ? $"[{key}]"
             : $"{{{place}}}";
-        return (Preview(key), step, dict.ItemAt(entry));
+        return new Child(Preview(key), step, dict.ItemAt(entry));
     }
 
     /// <summary>An instance's attributes, whichever way it stores them.</summary>
@@ -371,22 +362,13 @@ internal sealed partial class VariableTree(ValueMachine machine, int depth)
             one.Value.IsBound && one.Name != ZoneMarker
         );
 
-    private static IEnumerable<Child> Attributes(IEnumerable<(string Name, Value Value)> attributes) =>
-        attributes.Select(
-            Child (one, place) =>
-                () =>
-                    (
-                        Excerpt.Of(one.Name),
-                        one.Name.Length is > 0 and <= MemberObject.MaxNameLength
-                        && one.Name.All(letter => char.IsLetterOrDigit(letter) || letter == '_')
-                            ? $".{one.Name}"
-                            : $"{{{place}}}",
-                        one.Value
-                    )
-        );
-
-    private static IEnumerable<Child> Range(int count, Func<int, (string, string, Value)> at) =>
-        Enumerable.Range(0, count).Select(Child (index) => () => at(index));
+    private static Child AttributeOf(string name, Value value, int place)
+    {
+        bool isIdentifier =
+            name.Length is > 0 and <= MemberObject.MaxNameLength
+            && name.All(letter => char.IsLetterOrDigit(letter) || letter == '_');
+        return new Child(Excerpt.Of(name), isIdentifier ? $".{name}" : $"{{{place}}}", value);
+    }
 
     private static IEnumerable<(string Name, Value Value)> Named(DictObject variables) =>
         DictObject.NamedIn(variables).Where(one => !one.Name.StartsWith("__", StringComparison.Ordinal));

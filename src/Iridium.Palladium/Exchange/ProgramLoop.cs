@@ -189,7 +189,7 @@ internal sealed class ProgramLoop
 
     private DictObject? Tasks => PendingWork("_tasks") as DictObject;
 
-    private IEnumerable<InstanceObject> UnfinishedTasks =>
+    internal IEnumerable<InstanceObject> UnfinishedTasks =>
         Tasks is { } tasks ? tasks.Indexes.Select(index => tasks.KeyAt(index).Ref).OfType<InstanceObject>() : [];
 
     private ListObject? Timers => PendingWork("_timers") as ListObject;

@@ -35,20 +35,10 @@ internal sealed class WaitingTasks(PythonMachine machine, ProgramLoop loop)
     private ValueMachine Values => machine.Values;
 
     /// <summary>Returns the oldest tasks that wait for something.</summary>
-    public List<WaitingTask> Read(int maxCount) =>
-        [.. List().Take(maxCount).Select(one => Describe(one.Id, one.Task, one.Coroutine, one.Future))];
+    public List<WaitingTask> Read(int maxCount) => [.. List().Take(maxCount).Select(Describe)];
 
     /// <summary>Returns the waits of the oldest tasks. They can be described until the program continues.</summary>
-    public List<TaskWait> ReadWaits(int maxCount) =>
-        [
-            .. List()
-                .Take(maxCount)
-                .Select(one => new TaskWait(one.Future, NameOf(one.Task), ProgramLoop.CallOf(one.Task), () =>
-                    WaitsForWork(one.Coroutine, one.Future) ? null
-                    : Describe(one.Id, one.Task, one.Coroutine, one.Future) is { Line: > 0 } task ? task.Source
-                    : null
-                )),
-        ];
+    public List<TaskWait> ReadWaits(int maxCount) => [.. List().Take(maxCount).Select(ToWait)];
 
     /// <summary>
     /// Returns the local variables of a task's calls in the program's own code, innermost first. A task that no longer
@@ -62,6 +52,11 @@ internal sealed class WaitingTasks(PythonMachine machine, ProgramLoop loop)
         let value = Local(frame.Item, variable.Register)
         where value.IsBound && !variable.Name.StartsWith("__", StringComparison.Ordinal)
         select (frame.Index, Excerpt.Of(frame.Item.Body.Code.Name), variable.Name, value);
+
+    private TaskWait ToWait(Suspension one) =>
+        new(one.Future, NameOf(one.Task), ProgramLoop.CallOf(one.Task), () =>
+            !WaitsForWork(one.Coroutine, one.Future) && Describe(one) is { Line: > 0 } task ? task.Source : null
+        );
 
     private static string NameOf(InstanceObject task) => Excerpt.Of(task.GetAttribute("_name").String ?? "");
 
@@ -80,12 +75,11 @@ internal sealed class WaitingTasks(PythonMachine machine, ProgramLoop loop)
     private static IEnumerable<GeneratorObject> FramesOf(GeneratorObject coroutine)
     {
         GeneratorObject? frame = coroutine;
-        for (
-            int depth = 0;
-            frame is { IsCompleted: false, IsRunning: false } && depth < MaxDepth;
-            depth++, frame = frame.Awaited.Ref as GeneratorObject
-        )
+        for (int depth = 0; frame is { IsCompleted: false, IsRunning: false } && depth < MaxDepth; depth++)
+        {
             yield return frame;
+            frame = frame.Awaited.Ref as GeneratorObject;
+        }
     }
 
     private bool IsOwn(GeneratorObject frame) => !Values.Program.Modules[frame.Body.Code.Module].IsLibrary;
@@ -95,15 +89,13 @@ internal sealed class WaitingTasks(PythonMachine machine, ProgramLoop loop)
         || future.GetAttribute("_coro").IsBound
         || FramesOf(coroutine).Any(frame => !IsOwn(frame) && frame.Body.Code.Name is "call_host" or "to_thread");
 
-    private IEnumerable<(string Id, InstanceObject Task, GeneratorObject Coroutine, InstanceObject Future)> List()
+    private sealed record Suspension(string Id, InstanceObject Task, GeneratorObject Coroutine, InstanceObject Future);
+
+    private IEnumerable<Suspension> List()
     {
-        if (loop.Instance?.GetAttribute("_tasks").Ref is not DictObject tasks)
-            yield break;
         Dictionary<string, int> namesakes = [];
-        foreach (int index in tasks.Indexes)
+        foreach (InstanceObject task in loop.UnfinishedTasks)
         {
-            if (tasks.KeyAt(index).Ref is not InstanceObject task)
-                continue;
             if (task.GetAttribute("_waits_for").Ref is not InstanceObject future)
                 continue;
             if (
@@ -112,12 +104,13 @@ internal sealed class WaitingTasks(PythonMachine machine, ProgramLoop loop)
                 continue;
             string name = NameOf(task);
             int count = namesakes[name] = namesakes.GetValueOrDefault(name) + 1;
-            yield return ($"{name}#{count}", task, coroutine, future);
+            yield return new Suspension($"{name}#{count}", task, coroutine, future);
         }
     }
 
-    private WaitingTask Describe(string id, InstanceObject task, GeneratorObject coroutine, InstanceObject future)
+    private WaitingTask Describe(Suspension suspension)
     {
+        (string id, InstanceObject task, GeneratorObject coroutine, InstanceObject future) = suspension;
         GeneratorObject? own = null;
         string? waitsFor = null;
         long? deadline = null;
