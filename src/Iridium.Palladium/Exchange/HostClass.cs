@@ -22,11 +22,8 @@ internal sealed class HostClass
         Type = type;
         _find = find;
         _naming = naming;
-        foreach (
-            MethodInfo method in type.GetMethods(
-                BindingFlags.Public | BindingFlags.Instance | BindingFlags.DeclaredOnly
-            )
-        )
+        const BindingFlags declared = BindingFlags.Public | BindingFlags.Instance | BindingFlags.DeclaredOnly;
+        foreach (MethodInfo method in type.GetMethods(declared))
         {
             bool isOffered =
                 !method.IsSpecialName
@@ -73,23 +70,10 @@ internal sealed class HostClass
             return null;
         object? original = target.Original,
             copy = original is null ? writer.Write(target.Fields, Type) : null;
-        var unbound = HostFunction.Of(Name, name, method, null, _naming);
-        return new HostFunction(
-            Name,
-            name,
-            unbound.Parameters,
-            unbound.Result,
-            async (arguments, context, cancellationToken) =>
-            {
-                object self = original ?? _find(copy!);
-                return (
-                    await HostFunction
-                        .Of(Name, name, method, self, _naming)
-                        .Call(arguments, context, cancellationToken)
-                        .ConfigureAwait(false),
-                    self
-                );
-            }
-        );
+        return HostFunction.Of(Name, name, method, target: null, _naming, async call =>
+        {
+            object self = original ?? _find(copy!);
+            return (await call(self).ConfigureAwait(false), self);
+        });
     }
 }

@@ -9,8 +9,12 @@ namespace Iridium.Palladium.Host;
 /// </summary>
 internal static class BlockingThreads
 {
+    /// <summary>Nothing but the call itself may hold a thread that is counted as idle afterwards.</summary>
+    private const TaskCreationOptions Options =
+        TaskCreationOptions.RunContinuationsAsynchronously | TaskCreationOptions.DenyChildAttach;
+
     private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(20);
-    private static readonly BlockingCollection<WorkItem> Queue = [];
+    private static readonly BlockingCollection<Task> Queue = [];
 
     /// <summary>The threads that wait for work and that no queued item has claimed.</summary>
     private static int _idle;
@@ -18,23 +22,34 @@ internal static class BlockingThreads
     /// <summary>Runs a call in the caller's execution context, which carries <c>Activity.Current</c>.</summary>
     public static Task<object?> Run(Func<Task<object?>> call)
     {
-        var item = new WorkItem(call, ExecutionContext.Capture());
+        var item = new Task<Task<object?>>(() => Invoke(call), Options);
         if (TryClaimIdleThread())
             Queue.Add(item);
         else
             new Thread(() => Work(item)) { IsBackground = true, Name = "Iridium host call" }.UnsafeStart();
-        return item.Task;
+        return item.Unwrap();
     }
 
-    private static void Work(WorkItem? item)
+    private static Task<object?> Invoke(Func<Task<object?>> call)
+    {
+        try
+        {
+            return call();
+        }
+        finally
+        {
+            // Counted as idle before the task completes, so that the caller's next call finds this thread.
+            Interlocked.Increment(ref _idle);
+        }
+    }
+
+    private static void Work(Task? item)
     {
         ExecutionContext empty = ExecutionContext.Capture()!;
         while (item is not null)
         {
-            Task<object?> result = item.Invoke(empty);
-            // Counted as idle first, so that the caller's next call finds this thread.
-            Interlocked.Increment(ref _idle);
-            item.Complete(result);
+            item.RunSynchronously(TaskScheduler.Default);
+            ExecutionContext.Restore(empty);
             while (!Queue.TryTake(out item, IdleTimeout))
                 if (TryClaimIdleThread())
                     return;
@@ -47,31 +62,5 @@ internal static class BlockingThreads
             if (Interlocked.CompareExchange(ref _idle, idle - 1, idle) == idle)
                 return true;
         return false;
-    }
-
-    private sealed class WorkItem(Func<Task<object?>> call, ExecutionContext? context)
-        : TaskCompletionSource<object?>(TaskCreationOptions.RunContinuationsAsynchronously)
-    {
-        public Task<object?> Invoke(ExecutionContext fallback)
-        {
-            Task<object?> result = null!;
-            try
-            {
-                ExecutionContext.Run(context ?? fallback, _ => result = call(), null);
-                return result;
-            }
-            catch (Exception failure)
-            {
-                return System.Threading.Tasks.Task.FromException<object?>(failure);
-            }
-        }
-
-        public void Complete(Task<object?> result) =>
-            result.ContinueWith(
-                SetFromTask,
-                CancellationToken.None,
-                TaskContinuationOptions.ExecuteSynchronously,
-                TaskScheduler.Default
-            );
     }
 }
