@@ -37,7 +37,6 @@ public sealed class HostFunctions
     private readonly Dictionary<string, HostFunction> _served = [];
     private readonly SortedDictionary<string, Type> _events = new(StringComparer.Ordinal);
     private ValueReader? _reader;
-    private SemaphoreSlim? _callSlots;
     private ValueWriter? _writer;
 
     /// <summary>
@@ -246,18 +245,14 @@ public sealed class HostFunctions
             select module[(name.Length + 1)..],
         ];
         string path = name.Replace('.', '/');
-        return new PythonModule(
-            StubWriter.Write(
-                _functions.Values.Where(function => function.Module == name),
-                _classes.Values,
-                within,
-                _events.Where(_ => name == MainModule),
-                Writer
-            ),
-            within.Length > 0 ? $"{path}/__init__.pyi" : $"{path}.pyi",
-            within.Length > 0
-        );
+        IEnumerable<HostFunction> functions = _functions.Values.Where(function => function.Module == name);
+        string text = StubWriter.Write(functions, _classes.Values, within, name == MainModule ? _events : [], Writer);
+        bool isPackage = within.Length > 0;
+        return new PythonModule(text, isPackage ? $"{path}/__init__.pyi" : $"{path}.pyi", isPackage);
     }
+
+    private SemaphoreSlim CallSlots =>
+        field ?? LazyInitializer.EnsureInitialized(ref field, () => new(MaxConcurrentCalls));
 
     internal ValueReader Reader => ReaderOr(Json);
 
@@ -291,17 +286,15 @@ public sealed class HostFunctions
         CancellationToken cancellationToken
     )
     {
-        SemaphoreSlim places = _callSlots
-            ?? Interlocked.CompareExchange(ref _callSlots, new SemaphoreSlim(MaxConcurrentCalls), null)
-            ?? _callSlots;
+        SemaphoreSlim slots = CallSlots;
         using CancellationTokenSource? late =
             function.IsAsynchronous || !mayBlock
                 ? CancellationTokenSource.CreateLinkedTokenSource(cancellationToken)
                 : null;
         late?.CancelAfter(Timeout);
         if (
-            !places.Wait(0, CancellationToken.None)
-            && !await places.WaitAsync(Timeout, cancellationToken).ConfigureAwait(false)
+            !slots.Wait(0, CancellationToken.None)
+            && !await slots.WaitAsync(Timeout, cancellationToken).ConfigureAwait(false)
         )
             throw TimedOut(
                 function,
@@ -315,10 +308,10 @@ public sealed class HostFunctions
         context.Started?.Invoke(call);
         // A call that times out keeps its slot until it completes.
         if (call.IsCompleted)
-            places.Release();
+            slots.Release();
         else
             _ = call.ContinueWith(
-                _ => places.Release(),
+                _ => slots.Release(),
                 CancellationToken.None,
                 TaskContinuationOptions.ExecuteSynchronously,
                 TaskScheduler.Default
@@ -385,12 +378,7 @@ public sealed class HostFunctions
         if (_classes.Count + _events.Count > 0)
             modules.Add(MainModule);
         foreach (HostFunction function in _functions.Values.Where(function => !IsHidden(function.Module)))
-            for (
-                string module = function.Module;
-                module.Length > 0;
-                module = module[..Math.Max(0, module.LastIndexOf('.'))]
-            )
-                modules.Add(module);
+            modules.UnionWith(ReachableCode.PackagesAround(function.Module).Append(function.Module));
         return modules;
     }
 }

@@ -31,8 +31,6 @@ internal sealed class InteractivePython
         PythonScript.Compile("if 0: exec('')", File).Verified
     );
 
-    private readonly Vm.Isa.Limits? _limits;
-    private readonly Guid _id;
     private byte[]? _state;
     private int _lines;
 
@@ -41,9 +39,7 @@ internal sealed class InteractivePython
     /// <param name="id">The machine's identifier in events.</param>
     public InteractivePython(Vm.Isa.Limits? limits = null, Guid id = default)
     {
-        _limits = limits;
-        _id = id;
-        Machine = NewMachine();
+        Machine = new PythonMachine(Image.Value, limits) { Id = id };
         while (!Interpreter.Instance.Run(Machine, long.MaxValue / 64, []).Ended) { }
     }
 
@@ -82,7 +78,7 @@ internal sealed class InteractivePython
             SnapshotWriter.Write(Machine.Values, state);
             _state = state.ToBytes();
         }
-        Machine = NewMachine();
+        Machine = new PythonMachine(Image.Value, Machine.Limits) { Id = Machine.Id };
         SnapshotReader.Fill(Machine.Values, new ByteReader(_state));
         Machine.Begin(Machine.Values.Prelude.Get("run_input"), [source, File]);
         return [];
@@ -92,10 +88,7 @@ internal sealed class InteractivePython
     public ImmutableArray<(string Name, string Value)> Variables()
     {
         ValueMachine values = Machine.Values;
-        DictObject globals = values.Modules.GlobalsOf(
-            values.Modules.Find(ProgramCompiler.MainModule)!,
-            HostHeap.Create()
-        );
+        DictObject globals = values.Modules.GlobalsOf(values.Modules.Main, HostHeap.Create());
         return
         [
             .. from variable in DictObject.NamedIn(globals)
@@ -177,8 +170,6 @@ internal sealed class InteractivePython
     }
 
     private bool ExceededMemory => Machine.State.Fault == Fault.HeapLimit || Machine.Values.IsOutOfMemory;
-
-    private PythonMachine NewMachine() => new(Image.Value, _limits) { Id = _id };
 
     /// <summary>Finds syntax errors, and uses of what the library lacks.</summary>
     private static ImmutableArray<SourceError> Check(string source)

@@ -92,7 +92,7 @@ public sealed partial class PythonProgram : ILoopHost<Exception>
             Fuel = Math.Min(_limits.Fuel, long.MaxValue / 2) - (_fuelEnd - _machine.FuelUsed),
             Output = _machine.Values.Output,
         };
-        var caller = new LocalTasks.Caller(value => Convert<T>(value)) { Usage = usage };
+        var caller = new LocalTasks.Caller(value => _calls.Convert<T>(value)) { Usage = usage };
         long call = Tasks.Add(caller);
         long began = _callBegan;
         BeginStep(LoopStep.Adopt, call);
@@ -252,9 +252,9 @@ public sealed partial class PythonProgram : ILoopHost<Exception>
                 break;
             case LoopRequest.StartCall call when _host.Time is VirtualEnvironment environment:
                 var replied = new TaskCompletionSource<object?>();
-                Tasks.Start(_calls.HostCallCount + 1, _ => replied.Task);
-                environment.StartCall(_calls.HostCallCount + 1, call, replied.SetResult);
-                reply = HostResultData.OfNumber(_calls.HostCallCount + 1);
+                Tasks.Start(_calls.Host.Count + 1, _ => replied.Task);
+                environment.StartCall(_calls.Host.Count + 1, call, replied.SetResult);
+                reply = HostResultData.OfNumber(_calls.Host.Count + 1);
                 break;
             case LoopRequest.Cancel cancel when _host.Time is VirtualEnvironment environment:
                 environment.CancelCall(cancel.Number);
@@ -267,10 +267,7 @@ public sealed partial class PythonProgram : ILoopHost<Exception>
                 reply = ofProgram;
                 break;
             case LoopRequest.StartCall:
-                reply = HostResultData.Error(
-                    "HostError",
-                    "call() needs a node that runs programs, and this one runs alone"
-                );
+                reply = HostResultData.HostError("call() needs a node that runs programs, and this one runs alone");
                 break;
             case LoopRequest.StartFunction when Tasks.OperationCount >= MaxTasks:
                 reply = HostResultData.LimitExceeded(
@@ -279,8 +276,8 @@ public sealed partial class PythonProgram : ILoopHost<Exception>
                 break;
             case LoopRequest.StartFunction start:
                 _calls.Effects.Add(start.Name);
-                Tasks.Start(_calls.HostCallCount + 1, token => StartHostCall(start, token));
-                reply = HostResultData.OfNumber(_calls.HostCallCount + 1);
+                Tasks.Start(_calls.Host.Count + 1, token => StartHostCall(start, token));
+                reply = HostResultData.OfNumber(_calls.Host.Count + 1);
                 break;
             case LoopRequest.Wait wait:
                 reply = await WaitForResult(wait.Timeout, left, blocks, cancellationToken).ConfigureAwait(false);
@@ -299,7 +296,7 @@ public sealed partial class PythonProgram : ILoopHost<Exception>
                 break;
             case LoopRequest.Checkpoint:
                 _calls.Checkpoint();
-                Tasks.Mark(_calls.HostCallCount);
+                Tasks.Mark(_calls.Host.Count);
                 break;
             case LoopRequest.Returned returned when Tasks.Remove(returned.CallNumber) is { } caller:
                 caller.Return(returned.Result);
@@ -336,10 +333,8 @@ public sealed partial class PythonProgram : ILoopHost<Exception>
                 return HostResultData.OfNumber(number);
             if (timeout == TimeSpan.Zero)
                 return HostResultData.None;
-            if (
-                await Wait(changed, timeout < left ? timeout.Value : left, blocks, cancellationToken)
-                    .ConfigureAwait(false)
-            )
+            TimeSpan time = timeout < left ? timeout.Value : left;
+            if (await Wait(changed, time, blocks, cancellationToken).ConfigureAwait(false))
                 return timeout < left ? HostResultData.None : throw TooLate();
             if (!cancellationToken.IsCancellationRequested)
                 continue;

@@ -122,36 +122,18 @@ public sealed partial class PythonProgram
     /// <exception cref="KeyNotFoundException">The variable does not exist.</exception>
     public T Get<T>(string variable)
     {
-        Enter(variable);
-        try
-        {
-            RollBackIfNeeded();
-            return _calls.Get<T>(variable);
-        }
-        catch (InvalidCastException invalid)
-        {
-            throw new InvalidResultException(invalid.Message, invalid);
-        }
-        finally
-        {
-            _callLock.Release();
-        }
+        using HeldLock held = Enter(variable);
+        RollBackIfNeeded();
+        return _calls.Get<T>(variable);
     }
 
     /// <summary>Sets a module variable, creating it if necessary.</summary>
     public void Set(string variable, object? value)
     {
-        Enter(variable);
-        try
-        {
-            RollBackIfNeeded();
-            _calls.Set(variable, value);
-            _calls.Loop.NoteChange();
-        }
-        finally
-        {
-            _callLock.Release();
-        }
+        using HeldLock held = Enter(variable);
+        RollBackIfNeeded();
+        _calls.Set(variable, value);
+        _calls.Loop.NoteChange();
     }
 
     /// <summary>
@@ -175,44 +157,41 @@ public sealed partial class PythonProgram
     public UpgradeReport Upgrade(PythonScript script, bool prune = false, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(script);
-        Enter(nameof(Upgrade));
-        try
-        {
-            RollBackIfNeeded();
-            _calls.EndCall();
-            UpgradeResult result = Upgrader.Run(
-                new UpgradeRequest(_machine, script.Verified, new StandaloneUpgradeHost(ReplyTo))
-                {
-                    OldVersionNumber = _version,
-                    Fuel = _limits.Fuel,
-                    Prune = prune,
-                    CancellationToken = cancellationToken,
-                }
-            );
-            if (result is UpgradeResult.Rejected rejected)
-                throw new UpgradeRejectedException(rejected.Reason, rejected.Traceback);
-            var upgraded = (UpgradeResult.Upgraded)result;
-            upgraded.Machine.Backstop = _machine.Backstop;
-            _calls = new PythonCalls(upgraded.Machine, _limits, _host.Json, script.Host)
+        using HeldLock held = Enter(nameof(Upgrade));
+        RollBackIfNeeded();
+        _calls.EndCall();
+        UpgradeResult result = Upgrader.Run(
+            new UpgradeRequest(_machine, script.Verified, new StandaloneUpgradeHost(ReplyTo))
             {
-                Program = _calls.Host.Program,
-                HostCallCount = _calls.HostCallCount,
-            };
-            _machine = upgraded.Machine;
-            _version = _version + 1;
-            _calls.Loop.NoteChange();
-            return upgraded.Report;
-        }
-        finally
-        {
-            _callLock.Release();
-        }
+                OldVersionNumber = _version,
+                Fuel = _limits.Fuel,
+                Prune = prune,
+                CancellationToken = cancellationToken,
+            }
+        );
+        if (result is UpgradeResult.Rejected rejected)
+            throw new UpgradeRejectedException(rejected.Reason, rejected.Traceback);
+        var upgraded = (UpgradeResult.Upgraded)result;
+        upgraded.Machine.Backstop = _machine.Backstop;
+        HostCalls before = _calls.Host;
+        _calls = new PythonCalls(upgraded.Machine, _limits, _host.Json, script.Host);
+        (_calls.Host.Program, _calls.Host.Count) = (before.Program, before.Count);
+        _machine = upgraded.Machine;
+        _version = _version + 1;
+        _calls.Loop.NoteChange();
+        return upgraded.Report;
     }
 
-    private void Enter(string wanted)
+    private HeldLock Enter(string wanted)
     {
         RejectNested(wanted);
         _callLock.Wait();
+        return new HeldLock(_callLock);
+    }
+
+    private readonly struct HeldLock(SemaphoreSlim semaphore) : IDisposable
+    {
+        public void Dispose() => semaphore.Release();
     }
 
     private void RejectNested(string wanted)
@@ -249,7 +228,7 @@ public sealed partial class PythonProgram
             T result =
                 state == TurnState.ReturnedCoroutine
                     ? await RunTask<T>(blocks, cancellationToken).ConfigureAwait(false)
-                    : Convert<T>(_machine.Values.Result);
+                    : _calls.Convert<T>(_machine.Values.Result);
             if (_calls.Loop.Exists)
                 await CatchUp(fuelBefore, blocks).ConfigureAwait(false);
             if (_calls.ChargedBytes - bytesBefore >= LargeCallBytes)
@@ -275,18 +254,6 @@ public sealed partial class PythonProgram
         }
     }
 
-    private T Convert<T>(Value result)
-    {
-        try
-        {
-            return _calls.Convert<T>(result);
-        }
-        catch (InvalidCastException invalid)
-        {
-            throw new InvalidResultException(invalid.Message, invalid);
-        }
-    }
-
     private void RollBackIfNeeded()
     {
         if (!_needsRollBack)
@@ -300,7 +267,7 @@ public sealed partial class PythonProgram
     {
         _fuelEnd = _machine.FuelUsed + Math.Min(fuel, long.MaxValue / 2);
         _callBegan = _host.Time.GetTimestamp();
-        _tasks?.Mark(_calls.HostCallCount);
+        _tasks?.Mark(_calls.Host.Count);
     }
 
     /// <summary>Runs the machine and replies to its requests, until the driver ends the call or step.</summary>
@@ -332,32 +299,24 @@ public sealed partial class PythonProgram
                 _machine.Reply(ReplyTo(request));
                 continue;
             }
-            if (
-                _calls.Host.ReadLoopRequest(
-                    request,
-                    maxBytes: _host.Time is VirtualEnvironment ? int.MaxValue : null
-                ) is
-                { } ofLoop
-            )
+            var environment = _host.Time as VirtualEnvironment;
+            if (_calls.Host.ReadLoopRequest(request, maxBytes: environment is null ? null : int.MaxValue) is { } ofLoop)
             {
                 await Serve(ofLoop, left, blocks, cancellationToken).ConfigureAwait(false);
                 continue;
             }
-            if (
-                _host.Time is VirtualEnvironment environment
-                && request.Call![0].String is { } name
-                && name.StartsWith("iridium.", StringComparison.Ordinal)
-            )
+            string name = request.Call![0].String ?? "";
+            if (environment is not null && name.StartsWith("iridium.", StringComparison.Ordinal))
             {
                 _calls.CompleteHostCall(environment.Perform(name, _calls));
                 continue;
             }
             if (_calls.Sleep is null)
-                _calls.Effects.Add(request.Call![0].String ?? "");
+                _calls.Effects.Add(name);
             using var late = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
             Task<object?> call = _calls.Sleep is { } time
                 ? HostCalls.Sleep(time, _host.Time, cancellationToken)
-                : CallHost(late.Token);
+                : CallHost(request, late.Token);
             if (!call.IsCompleted && left.TotalMilliseconds < int.MaxValue)
                 late.CancelAfter(left);
             if (blocks)
@@ -393,10 +352,10 @@ public sealed partial class PythonProgram
         new(nameof(Limits.Time), $"The call timed out after {_limits.Time.TotalSeconds} s: see Limits.Time.{effects}");
 
     // A separate async method, so that its change to the AsyncLocal is undone when it returns.
-    private async Task<object?> CallHost(CancellationToken cancellationToken)
+    private async Task<object?> CallHost(HostRequest request, CancellationToken cancellationToken)
     {
         Calling.Value = this;
-        return await _calls.CallHost(cancellationToken, _host.Time).ConfigureAwait(false);
+        return await _calls.Host.Begin(request, _host.Time, cancellationToken).ConfigureAwait(false);
     }
 
     private void Perform()

@@ -4,6 +4,7 @@ using Iridium.Palladium.Code;
 using Iridium.Palladium.Errors;
 using Iridium.Palladium.Names;
 using Iridium.Palladium.Syntax;
+using TestCase = (string Name, string[] Path, int Number, string? Problem);
 
 namespace Iridium.Palladium;
 
@@ -35,12 +36,8 @@ internal sealed class PythonTests(PythonScript script, PythonModule source)
     )
     {
         (string, PythonModule) tests = (NameOf(Path.GetFileNameWithoutExtension(file)), new PythonModule(text, file));
-        return Compile(
-            find?.Invoke(ConftestModule) is { } shared ? [(ConftestModule, shared), tests] : [tests],
-            find,
-            host,
-            files
-        );
+        PythonModule? shared = find?.Invoke(ConftestModule);
+        return Compile(shared is null ? [tests] : [(ConftestModule, shared), tests], find, host, files);
     }
 
     /// <param name="modules">The modules with shared fixtures, outermost first, followed by the test module.</param>
@@ -59,18 +56,8 @@ internal sealed class PythonTests(PythonScript script, PythonModule source)
             def import_all():
                 {string.Join("; ", names.Select(name => $"import {name} as module; yield module"))}
             """;
-        return new(
-            PythonScript.Compile(
-                text,
-                "<tests>",
-                name => Array.Find(modules, module => module.Name == name).Source ?? find?.Invoke(name),
-                host,
-                shape: null,
-                names,
-                files
-            ),
-            modules[^1].Source
-        );
+        PythonModule? Find(string name) => Array.Find(modules, one => one.Name == name).Source ?? find?.Invoke(name);
+        return new(PythonScript.Compile(text, "<tests>", Find, host, shape: null, names, files), modules[^1].Source);
     }
 
     /// <summary>Whether a file's name says that it has tests.</summary>
@@ -95,6 +82,7 @@ internal sealed class PythonTests(PythonScript script, PythonModule source)
     /// <summary>Runs the tests in file order.</summary>
     /// <param name="limits">The resource limits for each test.</param>
     /// <param name="host">The environment of the tests. Output is captured in each outcome.</param>
+    /// <param name="isChosen">Selects tests by name; null for all.</param>
     /// <param name="cancellationToken">Aborts the current test and skips the rest.</param>
     /// <exception cref="PythonException">
     /// The file's top-level code failed, or a test cannot run, for example because a fixture is missing.
@@ -102,17 +90,12 @@ internal sealed class PythonTests(PythonScript script, PythonModule source)
     public IEnumerable<TestOutcome> Run(
         Limits? limits = null,
         PythonHost? host = null,
+        Func<string, bool>? isChosen = null,
         CancellationToken cancellationToken = default
-    ) => Run(_ => true, limits ?? Limits.Default, host ?? PythonHost.Default, cancellationToken);
-
-    /// <param name="isChosen">Selects tests by name.</param>
-    internal IEnumerable<TestOutcome> Run(
-        Func<string, bool> isChosen,
-        Limits limits,
-        PythonHost host,
-        CancellationToken cancellationToken
     )
     {
+        limits ??= Limits.Default;
+        host ??= PythonHost.Default;
         // The fuel limit applies to one test, not to discovering all of them.
         Limits forDiscovery = limits with { Fuel = Math.Max(limits.Fuel, Limits.Default.Fuel) };
         PythonProgram all = Start(forDiscovery, host, cancellationToken);
@@ -121,19 +104,15 @@ internal sealed class PythonTests(PythonScript script, PythonModule source)
             yield return new TestOutcome(AllTests, null, null, "") { Skipped = reason };
             yield break;
         }
-        var tests = all.Call<List<(string Name, string[] Path, int Case, string? Problem)>>(
-                "collect",
-                cancellationToken,
-                FindDeclaredTests()
-            )
-            .FindAll(test => isChosen(test.Name));
+        List<TestCase> tests = all.Call<List<TestCase>>("collect", cancellationToken, FindDeclaredTests());
+        tests.RemoveAll(test => isChosen?.Invoke(test.Name) == false);
         string problems = string.Join('\n', from test in tests where test.Problem is not null select test.Problem);
         if (problems.Length > 0)
             throw new UncaughtException("Failed", problems, problems);
-        foreach ((string name, string[] path, int number, _) in tests)
+        foreach (TestCase test in tests)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            yield return Run(name, path, number, limits, host, cancellationToken);
+            yield return Run(test, limits, host, cancellationToken);
         }
     }
 
@@ -166,14 +145,7 @@ internal sealed class PythonTests(PythonScript script, PythonModule source)
         PythonListing.Imports(script.Verified, "iridium")
         || PythonListing.Imports(script.Verified, Library.Modules.Programs.TestingModule.Name);
 
-    private TestOutcome Run(
-        string name,
-        string[] path,
-        int number,
-        Limits limits,
-        PythonHost host,
-        CancellationToken cancellationToken
-    )
+    private TestOutcome Run(TestCase test, Limits limits, PythonHost host, CancellationToken cancellationToken)
     {
         var output = new StringBuilder();
         try
@@ -181,16 +153,16 @@ internal sealed class PythonTests(PythonScript script, PythonModule source)
             PythonHost capturing = host with { Output = text => output.Append(text), Errors = null };
             PythonProgram program = Start(limits, capturing, cancellationToken);
             string? reason = program.Call<string?>("load", cancellationToken)
-                ?? program.Call<string?>("run", cancellationToken, path, number);
-            return new TestOutcome(name, null, null, output.ToString()) { Skipped = reason };
+                ?? program.Call<string?>("run", cancellationToken, test.Path, test.Number);
+            return new TestOutcome(test.Name, null, null, output.ToString()) { Skipped = reason };
         }
         catch (UncaughtException failed)
         {
-            return new TestOutcome(name, failed.Message, failed.Traceback, output.ToString());
+            return new TestOutcome(test.Name, failed.Message, failed.Traceback, output.ToString());
         }
         catch (PythonException ended)
         {
-            return new TestOutcome(name, ended.Message, null, output.ToString());
+            return new TestOutcome(test.Name, ended.Message, null, output.ToString());
         }
     }
 }

@@ -16,7 +16,11 @@ internal sealed class StandaloneCalls(Machine machine, ConsoleHost host)
     {
         host.Flush();
         _calls ??= new PythonCalls((PythonMachine)machine, Palladium.Limits.Default, Naming.Default, host: null);
-        Task<object?> call = _calls.CallHost(CancellationToken.None);
+        Task<object?> call = _calls.Host.Begin(
+            machine.PendingRequest!.Value,
+            TimeProvider.System,
+            CancellationToken.None
+        );
         Task.WaitAny([call], interrupted);
         _calls.CompleteHostCall(call);
     }

@@ -115,7 +115,7 @@ internal sealed class TestCommand(TextWriter output, TextWriter errors, bool jso
         try
         {
             foreach (
-                TestOutcome outcome in tests.Run(IsChosen, limits, PythonHost.Default.WithVirtualTime(), interrupted)
+                TestOutcome outcome in tests.Run(limits, PythonHost.Default.WithVirtualTime(), IsChosen, interrupted)
             )
                 Report(path, outcome);
         }

@@ -59,12 +59,10 @@ internal sealed class ExceptionReader(ValueMachine values, Func<string, ClassObj
         var writer = new ValueWriter(Naming.Default);
         long bytesLeft = MaxAttributeBytes;
         int rejected = 0;
-        foreach (
-            (string name, Value written) in MembersOf(entry, ExceptionPart.Details)
-                .Concat(MembersOf(entry, ExceptionPart.Attributes))
-                .Where(member => PublicForm.IsPublic(member.Name) && member.Value.Ref is BytesObject)
-                .Take(MaxAttributes)
-        )
+        var candidates = MembersOf(entry, ExceptionPart.Details)
+            .Concat(MembersOf(entry, ExceptionPart.Attributes))
+            .Where(member => PublicForm.IsPublic(member.Name) && member.Value.Ref is BytesObject);
+        foreach ((string name, Value written) in candidates.Take(MaxAttributes))
         {
             var data = (BytesObject)written.Ref!;
             JsonElement? json = TryConvert<JsonElement?>(() =>

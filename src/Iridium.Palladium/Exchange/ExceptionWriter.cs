@@ -153,13 +153,7 @@ internal sealed class ExceptionWriter
                 break;
             written.Add(one);
         }
-        if (value.Ref is TupleObject)
-            return new TupleObject([.. written]);
-        var heap = Heap.Unlimited();
-        var copy = new ListObject(heap.Meter, written.Count);
-        foreach (Value item in written)
-            copy.Add(heap, item);
-        return copy;
+        return value.Ref is TupleObject ? new TupleObject([.. written]) : new ListObject([.. written]);
     }
 
     private Value WriteItem(Value value)

@@ -68,19 +68,10 @@ internal sealed class FunctionContract
         Dictionary<string, Members?> records = InOrder(
             from record in types.Objects()
             let fields = writer.Check.FieldsOf(record.Info)
-            let members = record.Members.Select(one =>
-                (
-                    one.Property.Name,
-                    NewMember(
-                        one.Type,
-                        fields[one.Property.Name].IsRequired ? null : "...",
-                        RecordFields.FormerNamesOf(one.Property)
-                    ) with
-                    {
-                        Source = one.Property.AttributeProvider as MemberInfo,
-                    }
-                )
-            )
+            let members = from one in record.Members
+            let @default = fields[one.Property.Name].IsRequired ? null : "..."
+            let member = NewMember(one.Type, @default, RecordFields.FormerNamesOf(one.Property))
+            select (one.Property.Name, member with { Source = one.Property.AttributeProvider as MemberInfo })
             select (record.Name, (Members?)InOrder(members))
         );
         return new FunctionContract

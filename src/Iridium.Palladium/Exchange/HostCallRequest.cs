@@ -97,45 +97,34 @@ internal abstract record HostCallRequest
                 "me" => new Me(),
                 "info" => new Info(),
                 // The argument `durable` is obsolete, but stored images and the checksums in journals have it.
-                "start" when given.Items[3].Bits == 0 => new Invalid(
+                "start" when given[3].Bits == 0 => new Invalid(
                     HostResultData.Error("ValueError", "start() always starts a durable program. Remove durable=False")
                 ),
                 "start" => new Start(Text(0), Text(1), Text(2)),
                 "find" or "testing.find_link" or "testing.use_link" => new Find(Text(0)),
                 "call" => new Call(Text(0), Text(1), Bytes(2)),
-                "send" => new Send(
-                    given.Items[1].String,
-                    Text(2),
-                    Bytes(3),
-                    given.Items[4].IsFloat ? HostCalls.TimeOf(given.Items[4]) : TimeSpan.Zero
-                )
+                "send" => new Send(given[1].String, Text(2), Bytes(3), Duration(4) ?? TimeSpan.Zero)
                 {
-                    ReturnsTimer = !given.Items[4].IsNone || !given.Items[5].IsNone,
-                    At = given.Items[5].IsInteger ? given.Items[5].Bits : null,
+                    ReturnsTimer = !given[4].IsNone || !given[5].IsNone,
+                    At = given[5].IsInteger ? given[5].Bits : null,
                 },
-                "schedule" => new Send(given.Items[1].String, Text(2), Bytes(3), TimeSpan.Zero)
+                "schedule" => new Send(given[1].String, Text(2), Bytes(3), TimeSpan.Zero)
                 {
                     ReturnsTimer = true,
                     Schedule = new ScheduleOptions(
-                        given.Items[4].String,
-                        given.Items[5].IsFloat ? HostCalls.TimeOf(given.Items[5]) : TimeSpan.Zero,
+                        given[4].String,
+                        Duration(5) ?? TimeSpan.Zero,
                         Text(6),
-                        given.Items[7].String,
-                        (Overlap)Math.Clamp(given.Items[8].Bits, 0, (long)Overlap.Allow)
+                        given[7].String,
+                        (Overlap)Math.Clamp(given[8].Bits, 0, (long)Overlap.Allow)
                     ),
                 },
                 "timers" => new ListTimers(),
-                "cancel" => new CancelTimer(Text(0), given.Items[1].Bits),
-                "watch" => new Watch(Text(0), given.Items[1].String, Text(2), Bytes(3)),
-                "publish" or "testing.deliver" => new Publish(Text(0), Bytes(1), given.Items[2].String),
-                "link" => new Link(
-                    given.Items[1].String,
-                    Text(2),
-                    Bytes(3),
-                    given.Items[4].IsFloat ? HostCalls.TimeOf(given.Items[4]) : null,
-                    given.Items[5].Bits != 0
-                ),
-                "end" => new End(Text(0), given.Items[1].Bits != 0),
+                "cancel" => new CancelTimer(Text(0), given[1].Bits),
+                "watch" => new Watch(Text(0), given[1].String, Text(2), Bytes(3)),
+                "publish" or "testing.deliver" => new Publish(Text(0), Bytes(1), given[2].String),
+                "link" => new Link(given[1].String, Text(2), Bytes(3), Duration(4), given[5].Bits != 0),
+                "end" => new End(Text(0), given[1].Bits != 0),
                 _ => throw new InvalidCastException(),
             };
         }
@@ -146,16 +135,13 @@ internal abstract record HostCallRequest
         // A hand-made image can ask in ways that the compiler never does.
         catch (Exception malformed) when (malformed is InvalidCastException or IndexOutOfRangeException)
         {
-            return new Invalid(
-                HostResultData.Error(
-                    ProgramsModule.HostError.Name,
-                    $"iridium.{function}() was called with invalid arguments"
-                )
-            );
+            return new Invalid(HostResultData.HostError($"iridium.{function}() was called with invalid arguments"));
         }
 
-        string Text(int index) => given.Items[index].String ?? throw new InvalidCastException();
+        string Text(int index) => given[index].String ?? throw new InvalidCastException();
 
-        byte[] Bytes(int index) => DataWriter.ToBytes(given.Items[index], maxBytes);
+        TimeSpan? Duration(int index) => given[index].IsFloat ? HostCalls.TimeOf(given[index]) : null;
+
+        byte[] Bytes(int index) => DataWriter.ToBytes(given[index], maxBytes);
     }
 }

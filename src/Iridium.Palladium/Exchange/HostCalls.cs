@@ -14,13 +14,7 @@ namespace Iridium.Palladium.Exchange;
 /// <param name="machine">Pays for the results.</param>
 /// <param name="functions">Null if the host has none.</param>
 /// <param name="findClass">Returns the program's class of a name, or null if it has none.</param>
-/// <param name="program">Identifies a program that runs alone in its idempotency keys.</param>
-internal sealed class HostCalls(
-    PythonMachine machine,
-    HostFunctions? functions,
-    Func<string, ClassObject?> findClass,
-    Guid program
-)
+internal sealed class HostCalls(PythonMachine machine, HostFunctions? functions, Func<string, ClassObject?> findClass)
 {
     private const int MaxNameLength = 2000;
 
@@ -29,8 +23,8 @@ internal sealed class HostCalls(
     /// </summary>
     private (WeakReference Seen, Exception Cause)? _lastFailure;
 
-    /// <summary>Identifies the program in idempotency keys.</summary>
-    public Guid Program => program;
+    /// <summary>Identifies a program that runs alone in its idempotency keys.</summary>
+    public Guid Program { get; set; } = Guid.NewGuid();
 
     /// <summary>The calls that have completed. One that has not is made again under the same number.</summary>
     public long Count { get; set; }
@@ -39,28 +33,30 @@ internal sealed class HostCalls(
     /// <param name="request">A <see cref="HostRequestKind.Function"/>.</param>
     /// <param name="clock">Times a sleep, and the delay before a retry.</param>
     /// <param name="cancellationToken">Signals that the program no longer waits.</param>
-    public Task<object?> Begin(HostRequest request, TimeProvider clock, CancellationToken cancellationToken) =>
-        SleepOf(request) is { } time
-            ? Sleep(time, clock, cancellationToken)
-            : Retry(Prepare(request, NextContext(), mayBlock: true), clock, cancellationToken);
+    public Task<object?> Begin(HostRequest request, TimeProvider clock, CancellationToken cancellationToken)
+    {
+        if (SleepOf(request) is { } time)
+            return Sleep(time, clock, cancellationToken);
+        string name = request.Call![0].String ?? "";
+        HostObject? target = HostMethod.TargetOf(request);
+        // A script without a host cannot start a host call either, and its error names what it tried to call.
+        if (name.StartsWith(TasksModule.Prefix, StringComparison.Ordinal))
+            name = request.Call![1].Ref is TupleObject { Items: [{ String: { } function }, _] }
+                ? function
+                : $"{ProgramsModule.Prefix}call";
+        return Retry(Prepare(functions, name, Given, NextContext(), mayBlock: true), clock, cancellationToken);
+
+        GivenArguments Given() =>
+            new((TupleObject)request.Call![1].Ref!, target is null, target, SignatureOf(name, target));
+    }
 
     /// <summary>Starts a host function on another thread, for a task of a program that runs alone.</summary>
-    public Task<object?> Begin(
-        LoopRequest.StartFunction start,
-        TimeProvider clock,
-        CancellationToken cancellationToken
-    ) =>
-        Retry(
-            Prepare(
-                functions,
-                start.Name,
-                () => new(start.Arguments, IsArranged: false, Target: null, start.Signature),
-                NextContext(),
-                mayBlock: false
-            ),
-            clock,
-            cancellationToken
-        );
+    public Task<object?> Begin(LoopRequest.StartFunction call, TimeProvider clock, CancellationToken cancellationToken)
+    {
+        var given = new GivenArguments(call.Arguments, IsArranged: false, Target: null, call.Signature);
+        var prepared = Prepare(functions, call.Name, () => given, NextContext(), mayBlock: false);
+        return Retry(prepared, clock, cancellationToken);
+    }
 
     /// <summary>Describes a call for a runtime that hosts the program among others.</summary>
     public HostCallRequest Read(HostRequest request, int maxBytes)
@@ -69,14 +65,17 @@ internal sealed class HostCalls(
             return new HostCallRequest.Sleep(time);
         if (ReadLoopRequest(request, maxBytes) is { } ofLoop)
             return ofLoop;
-        string name = request.Call![0].String ?? "";
-        if (
-            name.StartsWith(ProgramsModule.Prefix, StringComparison.Ordinal)
-            && request.Call![1].Ref is TupleObject given
-        )
-            return HostCallRequest.Read(name[ProgramsModule.Prefix.Length..], given, maxBytes);
-        return Describe(Shorten(name), request, maxBytes);
+        return Match(request, ProgramsModule.Prefix) is var (function, given)
+            ? HostCallRequest.Read(function, given, maxBytes)
+            : Describe(Shorten(request.Call![0].String ?? ""), request, maxBytes);
     }
+
+    /// <summary>Returns the rest of a request's name and its arguments; null if the name lacks a prefix.</summary>
+    private static (string, TupleObject)? Match(HostRequest request, string prefix) =>
+        request.Call!.Items is [{ String: { } name }, { Ref: TupleObject given }, ..]
+        && name.StartsWith(prefix, StringComparison.Ordinal)
+            ? (name[prefix.Length..], given)
+            : null;
 
     /// <param name="maxBytes">
     /// The limit for the arguments of a call to another program; null if the host has no others.
@@ -84,28 +83,14 @@ internal sealed class HostCalls(
     /// <returns>Null if the request is not the event loop's.</returns>
     public HostCallRequest? ReadLoopRequest(HostRequest request, int? maxBytes)
     {
-        if (
-            request.Call![0].String is not { } name
-            || !name.StartsWith(TasksModule.Prefix, StringComparison.Ordinal)
-            || request.Call![1].Ref is not TupleObject given
-        )
+        if (Match(request, TasksModule.Prefix) is not var (function, given))
             return null;
-        HostCallRequest read = LoopRequest.Read(
-            name[TasksModule.Prefix.Length..],
-            given,
-            maxBytes,
-            (error, messages, hasCaller) =>
-                new PythonTraceback(machine.Values, error, messages, hasFrames: false).Describe(
-                    CauseOf(error),
-                    hasCaller
-                )
+        HostCallRequest read = LoopRequest.Read(function, given, maxBytes, (error, messages, hasCaller) =>
+            new PythonTraceback(machine.Values, error, messages, hasFrames: false).Describe(CauseOf(error), hasCaller)
         );
-        return read is LoopRequest.StartFunction start
-            ? start with
-            {
-                Signature = start.Signature ?? SignatureOf(start.Name, null),
-            }
-            : read;
+        if (read is LoopRequest.StartFunction { Signature: null } start)
+            return start with { Signature = SignatureOf(start.Name, null) };
+        return read;
     }
 
     /// <summary>
@@ -156,10 +141,7 @@ internal sealed class HostCalls(
             string place = mismatch is JsonException { Path.Length: > 1 } inner
                 ? $" (at {ValueWriter.PathOf(inner)})"
                 : "";
-            return HostResultData.Error(
-                ProgramsModule.HostError.Name,
-                $"the result of {name}() must be {PythonTypes.Of(type)}{place}"
-            );
+            return HostResultData.HostError($"the result of {name}() must be {PythonTypes.Of(type)}{place}");
         }
         if (signature is not null)
             result = new ValueReader.Renamed(
@@ -172,7 +154,7 @@ internal sealed class HostCalls(
     /// <summary>Returns the context of the next call of a program that runs alone.</summary>
     private HostCallContext NextContext()
     {
-        UInt128 first = Unsafe.BitCast<Guid, UInt128>(program);
+        UInt128 first = Unsafe.BitCast<Guid, UInt128>(Program);
         var key = new IdempotencyKey(Unsafe.BitCast<UInt128, Guid>(unchecked(first + (ulong)Count)));
         return new HostCallContext(key) { CallNumber = Count + 1 };
     }
@@ -214,14 +196,13 @@ internal sealed class HostCalls(
 
     private static GivenArguments Decode(HostCallRequest.HostFunction request)
     {
-        var arguments = (TupleObject)DataReader.ToHostValue(request.Arguments, isPublic: true).Ref!;
+        static object? Read(byte[] data) => DataReader.ToHostValue(data, isPublic: true).Ref;
+        var arguments = (TupleObject)Read(request.Arguments)!;
         if (request.IsArranged)
             arguments = new TupleObject(
                 Array.ConvertAll(arguments.Items.ToArray(), item => item.IsBound ? item : SingletonObject.Ellipsis)
             );
-        var target = (HostObject?)(
-            request.Target is null ? null : DataReader.ToHostValue(request.Target, isPublic: true).Ref
-        );
+        var target = request.Target is null ? null : (HostObject?)Read(request.Target);
         // Without a signature, nobody knows what a position meant. Only Iridium's own functions never change theirs.
         bool isOwn = target is null && HostFunctions.IsHidden(request.Name.Split('.', 2)[0]);
         TupleObject positional = request.IsArranged ? arguments : (TupleObject)arguments[0].Ref!;
@@ -252,24 +233,6 @@ internal sealed class HostCalls(
         }
     }
 
-    private Func<CancellationToken, Task<object?>> Prepare(HostRequest request, HostCallContext context, bool mayBlock)
-    {
-        string name = request.Call![0].String ?? "";
-        HostObject? target = HostMethod.TargetOf(request);
-        // A script without a host cannot start a host call either, and its error names what it tried to call.
-        if (name.StartsWith(TasksModule.Prefix, StringComparison.Ordinal))
-            name = request.Call![1].Ref is TupleObject { Items: [{ String: { } function }, _] }
-                ? function
-                : $"{ProgramsModule.Prefix}call";
-        return Prepare(
-            functions,
-            name,
-            () => new((TupleObject)request.Call![1].Ref!, target is null, target, SignatureOf(name, target)),
-            context,
-            mayBlock
-        );
-    }
-
     /// <summary>Copies the arguments, so that the function can run while the program changes.</summary>
     private static Func<CancellationToken, Task<object?>> Prepare(
         HostFunctions? functions,
@@ -284,14 +247,10 @@ internal sealed class HostCalls(
         {
             if (name.StartsWith(ProgramsModule.Prefix, StringComparison.Ordinal))
             {
-                throw new HostException(
-                    $"{name[ProgramsModule.Prefix.Length..]}()"
-                        + (
-                            functions is { AllowsPrograms: false }
-                                ? ": this host does not allow programs to call each other"
-                                : " needs a node that runs programs, and this one runs alone"
-                        )
-                );
+                string reason = functions is { AllowsPrograms: false }
+                    ? ": this host does not allow programs to call each other"
+                    : " needs a node that runs programs, and this one runs alone";
+                throw new HostException($"{name[ProgramsModule.Prefix.Length..]}(){reason}");
             }
             (TupleObject values, bool isArranged, HostObject? target, string? signature) = read();
             HostFunction function = (target is null ? functions?.Function(name) : functions?.Method(target, name))
@@ -401,12 +360,9 @@ internal sealed class HostCalls(
         }
         catch (Exception failure) when (failure is HostException or ArgumentException or InvalidDataException)
         {
-            var seen = new ExceptionObject(
-                (failure as HostException)?.Class ?? ProgramsModule.HostError,
-                failure.Message
-            );
+            ClassObject type = (failure as HostException)?.Class ?? ProgramsModule.HostError;
             cause = failure.InnerException ?? failure;
-            return new FunctionReply.Failure(seen);
+            return new FunctionReply.Failure(new ExceptionObject(type, failure.Message));
         }
     }
 
@@ -420,7 +376,7 @@ internal sealed class HostCalls(
         }
         catch (ProgramError wrong)
         {
-            return new HostResultData(null, ProgramsModule.HostError.Name, wrong.Message);
+            return HostResultData.HostError(wrong.Message);
         }
     }
 

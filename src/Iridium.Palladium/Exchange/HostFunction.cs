@@ -1,6 +1,4 @@
-using System.Buffers;
 using System.Reflection;
-using System.Text.Encodings.Web;
 using System.Text.Json;
 using Iridium.Palladium.Host;
 using Iridium.Palladium.Library.Modules.Programs;
@@ -197,26 +195,19 @@ internal sealed class HostFunction(
     /// <exception cref="HostException">An argument has no form in JSON.</exception>
     public JsonElement Describe(ValueWriter writer, Value[] given)
     {
-        var buffer = new ArrayBufferWriter<byte>();
-        var readable = new JsonWriterOptions { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+        var heap = Heap.Unlimited();
+        var arguments = new DictObject(heap);
+        for (int index = 0; index < Math.Min(parameters.Count, given.Length); index++)
+        {
+            Value value = parameters[index].IsRest ? new TupleObject(given[index..]) : given[index];
+            if (value.Ref != SingletonObject.Ellipsis)
+                arguments.Set(heap, parameters[index].Name, value);
+        }
         try
         {
-            using (var json = new Utf8JsonWriter(buffer, readable))
-            {
-                json.WriteStartObject();
-                for (int index = 0; index < Math.Min(parameters.Count, given.Length); index++)
-                {
-                    Value value = parameters[index].IsRest ? new TupleObject(given[index..]) : given[index];
-                    if (value.Ref == SingletonObject.Ellipsis)
-                        continue;
-                    json.WritePropertyName(parameters[index].Name);
-                    writer.Write<JsonElement>(value).WriteTo(json);
-                }
-                json.WriteEndObject();
-            }
-            return JsonElement.Parse(buffer.WrittenSpan);
+            return writer.Write<JsonElement>(arguments);
         }
-        catch (Exception invalid) when (invalid is InvalidCastException or InvalidOperationException or JsonException)
+        catch (InvalidCastException invalid)
         {
             throw new HostException($"{name}() was not called: its arguments cannot be shown as JSON", invalid);
         }

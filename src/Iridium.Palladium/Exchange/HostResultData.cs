@@ -46,6 +46,9 @@ internal sealed record HostResultData(byte[]? Value, string Type, string Message
     /// <summary>Raises <c>iridium.LimitExceeded</c>.</summary>
     public static HostResultData LimitExceeded(string message) => Error(ProgramsModule.LimitExceeded.Name, message);
 
+    /// <summary>Raises <c>iridium.HostError</c>.</summary>
+    public static HostResultData HostError(string message) => Error(ProgramsModule.HostError.Name, message);
+
     public static HostResultData Error(string type, string message) => new(null, type, message);
 
     public static HostResultData OfProgram(string name) => Of((Value)new ProgramObject(name));

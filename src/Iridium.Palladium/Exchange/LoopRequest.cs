@@ -99,14 +99,14 @@ internal abstract record LoopRequest : HostCallRequest
         {
             return (what, given.Items.ToArray()) switch
             {
-                (
-                    "start",
-                    [
-                        { String: { } name },
-                        { Ref: TupleObject { Items: [{ Ref: TupleObject }, { Ref: DictObject }] } arguments },
-                        .. var older,
-                    ]
-                ) => new StartFunction(name, arguments) { Signature = older is [var only] ? only.String : null },
+                ("start", [{ String: { } name }, { Ref: TupleObject arguments }, .. var older])
+                    when arguments.Items is [{ Ref: TupleObject }, { Ref: DictObject }] => new StartFunction(
+                    name,
+                    arguments
+                )
+                {
+                    Signature = older is [var only] ? only.String : null,
+                },
                 ("call", [{ String: { } program }, { String: { } function }, var arguments]) => new StartCall(
                     program,
                     function,
@@ -119,25 +119,17 @@ internal abstract record LoopRequest : HostCallRequest
                 ("absorbed", [var number]) => new WasAbsorbed(number.Bits),
                 ("checkpoint", []) => new Checkpoint(),
                 ("limit", [var name]) => new ReadLimit(name.String == "tasks"),
-                ("returned", [var call, var result, var absorbed]) => new Returned(
-                    call.Bits,
-                    result,
-                    absorbed.Bits != 0
-                ),
-                (
-                    "failed",
-                    [var call, { String: { } function }, { Ref: ExceptionObject error }, var messages, var absorbed]
-                ) => new Failed(
-                    call.Bits,
-                    function.Length > 200 ? function[..200] : function,
-                    error,
-                    describe(error, messages, call.Bits != 0),
-                    absorbed.Bits != 0
-                ),
+                ("returned", [var call, var value, var absorbed]) => new Returned(call.Bits, value, absorbed.Bits != 0),
+                ("failed", [var call, { String: { } name }, { Ref: ExceptionObject error }, var texts, var absorbed]) =>
+                    new Failed(
+                        call.Bits,
+                        name.Length > 200 ? name[..200] : name,
+                        error,
+                        describe(error, texts, call.Bits != 0),
+                        absorbed.Bits != 0
+                    ),
                 // A hand-made image can ask in ways that the library never does.
-                _ => new Invalid(
-                    HostResultData.Error(ProgramsModule.HostError.Name, "the event loop made an invalid request")
-                ),
+                _ => new Invalid(HostResultData.HostError("the event loop made an invalid request")),
             };
         }
         catch (ProgramError unsendable)

@@ -243,8 +243,8 @@ internal sealed class ProgramLoop
             MarkCancelled(task, new ExceptionObject(TasksModule.CancelledError));
             Replace(loop, name, Value.None);
         }
-        Clear(TasksModule.LoopModule, "_running");
-        Clear("_current", "task");
+        Assign(TasksModule.LoopModule, "_running", Value.None);
+        Assign("_current", "task", Value.None);
     }
 
     /// <summary>
@@ -265,8 +265,7 @@ internal sealed class ProgramLoop
         Replace(loop, "_dead_timers", 0);
         foreach (string name in (string[])["_tasks", "_calls", "_unretrieved", "_conditions"])
             Replace(loop, name, new DictObject(Heap.Unlimited()));
-        if (SlotOf(TasksModule.LoopModule, "operations") is >= 0 and var slot)
-            Values.Globals[slot] = new DictObject(Heap.Unlimited());
+        Assign(TasksModule.LoopModule, "operations", new DictObject(Heap.Unlimited()));
     }
 
     /// <summary>Converts a time of the loop's clock to microseconds on the monotonic clock.</summary>
@@ -358,9 +357,9 @@ internal sealed class ProgramLoop
     private Value Variable(string module, string name) =>
         SlotOf(module, name) is >= 0 and var slot ? Values.Globals[slot] : default;
 
-    private void Clear(string module, string name)
+    private void Assign(string module, string name, Value value)
     {
         if (SlotOf(module, name) is >= 0 and var slot)
-            Values.Globals[slot] = Value.None;
+            Values.Globals[slot] = value;
     }
 }

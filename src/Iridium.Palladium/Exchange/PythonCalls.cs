@@ -28,7 +28,6 @@ internal sealed class PythonCalls(
 
     private readonly ValueReader _reader = host?.ReaderOr(options) ?? ValueReader.For(options);
     private readonly ValueWriter _writer = new(options);
-    private HostCalls? _host;
     private UndoLog? _undo;
     private Func<string, ClassObject?>? _findClass;
     private string _module = "";
@@ -66,17 +65,7 @@ internal sealed class PythonCalls(
 
     private CallScope Scope => field ??= new CallScope(machine);
 
-    public HostCalls Host => _host ??= new HostCalls(machine, host, FindClass, Program ?? Guid.NewGuid());
-
-    /// <summary>Identifies a program that runs alone in its idempotency keys; null generates an identifier.</summary>
-    public Guid? Program { get; init; }
-
-    /// <summary>The number of completed host calls. Set it after restoring a program.</summary>
-    public long HostCallCount
-    {
-        get => Host.Count;
-        set => Host.Count = value;
-    }
+    public HostCalls Host => field ??= new HostCalls(machine, host, FindClass);
 
     /// <exception cref="MissingFunctionException">The program has no such function.</exception>
     /// <exception cref="ArgumentException">An argument cannot be copied.</exception>
@@ -153,7 +142,7 @@ internal sealed class PythonCalls(
             if (reply is not (FunctionReply.Result or FunctionReply.Failure))
                 _undo!.Add(copy => copy.Reply(reply), reply is HostReply.Text text ? 2 * text.Value.Length : 0);
         };
-        return _undo = new UndoLog(machine, limits.Fuel);
+        return _undo = new UndoLog(machine, limits.Fuel, CallsOfCopy);
     }
 
     private void Reply(HostReply reply)
@@ -166,7 +155,7 @@ internal sealed class PythonCalls(
     /// <summary>
     /// Returns a snapshot from before the current call, to store with one taken during it; null during top-level code.
     /// </summary>
-    public byte[]? BeforeCall() => _undo?.BeforeCall(CallsOfCopy);
+    public byte[]? BeforeCall() => _undo?.BeforeCall();
 
     private PythonCalls CallsOfCopy(PythonMachine copy)
     {
@@ -229,12 +218,6 @@ internal sealed class PythonCalls(
         }
     }
 
-    /// <summary>Calls the host function that the program is blocked on.</summary>
-    /// <param name="cancellationToken">Signals that the program no longer waits.</param>
-    /// <param name="clock">Times sleeps and retries; null for the system's.</param>
-    public Task<object?> CallHost(CancellationToken cancellationToken, TimeProvider? clock = null) =>
-        Host.Begin(machine.PendingRequest!.Value, clock ?? TimeProvider.System, cancellationToken);
-
     /// <summary>The duration of the sleep that the program is blocked in, if any.</summary>
     public TimeSpan? Sleep => machine.PendingRequest is { } request ? HostCalls.SleepOf(request) : null;
 
@@ -291,7 +274,7 @@ internal sealed class PythonCalls(
             data.Value?.Length ?? 2 * data.Message.Length + (data.Exception?.Length ?? 0)
         );
 
-    /// <summary>Completes the pending host call with the outcome of <see cref="CallHost"/>.</summary>
+    /// <summary>Completes the pending host call with the outcome of a call that <see cref="Host"/> has begun.</summary>
     /// <param name="call">A completed host call.</param>
     /// <exception cref="OperationCanceledException">
     /// The host call was canceled, and the program's call is aborted.
@@ -465,8 +448,18 @@ internal sealed class PythonCalls(
         Loop.DropAll();
     }
 
-    /// <exception cref="InvalidCastException">The value cannot be copied as that type.</exception>
-    public T Convert<T>(Value value) => _writer.Write<T>(value);
+    /// <exception cref="InvalidResultException">The value cannot be copied as that type.</exception>
+    public T Convert<T>(Value value)
+    {
+        try
+        {
+            return _writer.Write<T>(value);
+        }
+        catch (InvalidCastException invalid)
+        {
+            throw new InvalidResultException(invalid.Message, invalid);
+        }
+    }
 
     public T Get<T>(string variable)
     {
@@ -474,7 +467,7 @@ internal sealed class PythonCalls(
             ? GrowingString.Peek(growing, Meter.Unlimited())
             : Values.FindVariable(variable);
         return value.IsBound
-            ? _writer.Write<T>(value)
+            ? Convert<T>(value)
             : throw new KeyNotFoundException($"The program has no variable '{variable}'.");
     }
 
@@ -569,7 +562,7 @@ internal sealed class PythonCalls(
         if (_undo is not { CanUndo: true })
             return;
         HostControl.Discard(Values);
-        machine.RollBackTo(_undo.Rebuild(CallsOfCopy));
+        machine.RollBackTo(_undo.Rebuild());
         ResumeAt(_module);
         _undo.Close();
         EndCall();
@@ -579,39 +572,27 @@ internal sealed class PythonCalls(
 
     public LimitException LimitFor(Fault fault, string location = "", string effects = "")
     {
-        (string limit, string message) = fault switch
+        (string limit, string problem) = fault switch
         {
-            Fault.HeapLimit => (
-                nameof(Limits.Memory),
-                $"The program needs more than {limits.Memory} bytes of memory: see Limits.Memory."
-            ),
-            Fault.OutputLimit => (
-                nameof(Limits.Output),
-                $"The program prints more than {limits.Output} bytes: see Limits.Output."
-            ),
-            _ => (nameof(Limits.Fuel), $"The program was ended after {limits.Fuel} instructions: see Limits.Fuel."),
+            Fault.HeapLimit => (nameof(Limits.Memory), $"needs more than {limits.Memory} bytes of memory"),
+            Fault.OutputLimit => (nameof(Limits.Output), $"prints more than {limits.Output} bytes"),
+            _ => (nameof(Limits.Fuel), $"was ended after {limits.Fuel} instructions"),
         };
-        return new LimitException(limit, message + effects) { FaultCode = (int)fault, Location = location };
+        string message = $"The program {problem}: see Limits.{limit}.{effects}";
+        return new LimitException(limit, message) { FaultCode = (int)fault, Location = location };
     }
 
     private MissingFunctionException Missing(string function, Value found)
     {
         if (found.IsBound)
-            return new MissingFunctionException(
-                function,
-                $"'{function}' is a {Classes.Of(found).FullName} and cannot be called."
-            );
+            return new(function, $"'{function}' is a {Classes.Of(found).FullName} and cannot be called.");
         string[] known = [.. Functions];
         string? near = Suggestion.For(function, known);
-        return new MissingFunctionException(
-            function,
-            $"The program has no function '{function}'."
-                + (
-                    near is not null ? $" Did you mean '{near}'?"
-                    : known.Length > 10 ? $" It has {string.Join(", ", known.Take(10))}, and {known.Length - 10} more."
-                    : known.Length > 0 ? $" It has {string.Join(", ", known)}."
-                    : ""
-                )
-        );
+        string advice =
+            near is not null ? $" Did you mean '{near}'?"
+            : known.Length > 10 ? $" It has {string.Join(", ", known.Take(10))}, and {known.Length - 10} more."
+            : known.Length > 0 ? $" It has {string.Join(", ", known)}."
+            : "";
+        return new(function, $"The program has no function '{function}'.{advice}");
     }
 }

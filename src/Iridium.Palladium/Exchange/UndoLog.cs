@@ -10,7 +10,8 @@ namespace Iridium.Palladium.Exchange;
 /// </summary>
 /// <param name="machine">Runs the program.</param>
 /// <param name="callFuel">The fuel of one call. Undoing a call replays no more than that.</param>
-internal sealed class UndoLog(PythonMachine machine, long callFuel)
+/// <param name="callsOf">Creates the object through which steps are applied to a copy.</param>
+internal sealed class UndoLog(PythonMachine machine, long callFuel, Func<PythonMachine, PythonCalls> callsOf)
 {
     /// <summary>The overhead of a step in bytes, excluding its data.</summary>
     private const int StepBytes = 100;
@@ -121,17 +122,12 @@ internal sealed class UndoLog(PythonMachine machine, long callFuel)
     }
 
     /// <summary>Returns a snapshot of the program before its latest call, or null if there was no call.</summary>
-    /// <param name="callsOf">Creates the object through which steps are applied to a copy.</param>
-    public byte[]? BeforeCall(Func<PythonMachine, PythonCalls> callsOf)
+    public byte[]? BeforeCall()
     {
         if (_stepsBeforeCall > 0)
-            Reset(Snapshot.Take(Rebuild(callsOf)));
+            Reset(Snapshot.Take(Rebuild()));
         return _snapshot;
     }
-
-    /// <summary>Returns a new machine in the state before the latest call.</summary>
-    /// <param name="callsOf">Creates the object through which steps are applied to that machine.</param>
-    public PythonMachine Rebuild(Func<PythonMachine, PythonCalls> callsOf) => Replay(_stepsBeforeCall, callsOf);
 
     private void Open()
     {
@@ -141,17 +137,18 @@ internal sealed class UndoLog(PythonMachine machine, long callFuel)
         _fuelEnd = machine.FuelUsed + Math.Min(FuelPerByte * _bytesLeft, Math.Min(callFuel / 2, MaxFuel));
     }
 
-    private PythonMachine Replay(int steps, Func<PythonMachine, PythonCalls> callsOf)
+    /// <summary>Returns a new machine in the state before the latest call.</summary>
+    public PythonMachine Rebuild()
     {
         PythonMachine copy = _snapshot is null
             ? new PythonMachine(machine.Image, machine.Limits) { Id = machine.Id }
             : Restore(_snapshot);
-        if (steps == 0)
+        if (_stepsBeforeCall == 0)
             return copy;
         PythonCalls calls = callsOf(copy);
         List<VmEffect> printed = [];
         ReadOnlyMemory<byte> arguments = _arguments.ToArray();
-        foreach ((object what, int bytes) in _steps.Take(steps))
+        foreach ((object what, int bytes) in _steps.Take(_stepsBeforeCall))
         {
             if (what is string function)
                 calls.Begin(function, arguments[..bytes], isInternal: true);
@@ -168,7 +165,7 @@ internal sealed class UndoLog(PythonMachine machine, long callFuel)
     }
 
     /// <exception cref="InvalidDataException">The snapshot does not belong to this program.</exception>
-    public PythonMachine Restore(byte[] snapshot)
+    private PythonMachine Restore(byte[] snapshot)
     {
         RestoreResult restored = Snapshot.Restore(snapshot, machine.Image, machine.Limits);
         return (PythonMachine?)restored.Machine ?? throw new InvalidDataException(restored.ToText());

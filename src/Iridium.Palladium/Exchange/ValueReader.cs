@@ -18,7 +18,7 @@ namespace Iridium.Palladium.Exchange;
 /// <summary>
 /// Copies .NET objects into Python values. Members become dict items that can also be read as attributes.
 /// </summary>
-internal sealed class ValueReader
+internal sealed class ValueReader(JsonSerializerOptions options)
 {
     private static readonly ConditionalWeakTable<JsonSerializerOptions, ValueReader> Known = [];
 
@@ -30,7 +30,6 @@ internal sealed class ValueReader
 
     private const long TicksOfMicrosecond = TimeSpan.TicksPerMicrosecond;
 
-    private readonly JsonSerializerOptions _options;
     private readonly ConcurrentDictionary<Type, Member[]?> _members = new();
 
     /// <summary>
@@ -38,8 +37,6 @@ internal sealed class ValueReader
     /// kinds.
     /// </summary>
     private readonly ConcurrentDictionary<Type, Layout> _recordsAndLists = new();
-
-    public ValueReader(JsonSerializerOptions options) => _options = options;
 
     /// <summary>The classes whose methods programs can call.</summary>
     public HostClass[] HostClasses { get; init; } = [];
@@ -105,7 +102,7 @@ internal sealed class ValueReader
         switch (item)
         {
             case Renamed renamed:
-                var reader = new ValueReader(_options) { HostClasses = HostClasses, FormerNames = renamed.FormerNames };
+                var reader = new ValueReader(options) { HostClasses = HostClasses, FormerNames = renamed.FormerNames };
                 return reader.Read(heap, renamed.Item, depth);
             case float number:
                 return (double)number;
@@ -120,21 +117,17 @@ internal sealed class ValueReader
             case char or Guid or Uri:
                 return NewString(heap.Meter, item.ToString()!);
             case Enum:
-                return Read(heap, JsonSerializer.SerializeToElement(item, item.GetType(), _options), depth);
+                return ReadJson(heap, JsonSerializer.SerializeToElement(item, item.GetType(), options));
             case byte[] bytes:
                 return NewBytes(heap.Meter, bytes);
             case ReadOnlyMemory<byte> bytes:
                 return NewBytes(heap.Meter, bytes.Span);
             case DateTime time:
-                return new DateTimeObject(
-                    time.Ticks / TicksOfMicrosecond,
-                    time.Kind == DateTimeKind.Utc ? FixedZone.Utc : null
-                );
+                ZoneObject? zone = time.Kind == DateTimeKind.Utc ? FixedZone.Utc : null;
+                return new DateTimeObject(time.Ticks / TicksOfMicrosecond, zone);
             case DateTimeOffset time:
-                return new DateTimeObject(
-                    time.Ticks / TicksOfMicrosecond,
-                    new FixedZone(time.Offset.Ticks / TicksOfMicrosecond, null)
-                );
+                var offset = new FixedZone(time.Offset.Ticks / TicksOfMicrosecond, null);
+                return new DateTimeObject(time.Ticks / TicksOfMicrosecond, offset);
             case DateOnly date:
                 return new DateObject(date.DayNumber);
             case TimeOnly time:
@@ -142,11 +135,11 @@ internal sealed class ValueReader
             case TimeSpan time:
                 return TimeDeltaObject.Of(0, time.Ticks / TicksOfMicrosecond);
             case JsonElement json:
-                return ReadDocument(heap, json, depth);
+                return ReadDocument(heap, json);
             case JsonDocument json:
-                return ReadDocument(heap, json.RootElement, depth);
+                return ReadDocument(heap, json.RootElement);
             case JsonNode json:
-                return ReadDocument(heap, JsonSerializer.SerializeToElement(json, _options), depth);
+                return ReadDocument(heap, JsonSerializer.SerializeToElement(json, options));
         }
         if (depth == MaxDepth)
             throw new ArgumentException(
@@ -169,18 +162,18 @@ internal sealed class ValueReader
         Member[]? members = MembersOf(item.GetType());
         // Let the type's JSON converter decide.
         if (members is null && item is not IEnumerable)
-            return Read(heap, JsonSerializer.SerializeToElement(item, item.GetType(), _options), depth + 1);
+            return ReadJson(heap, JsonSerializer.SerializeToElement(item, item.GetType(), options));
         if (members is null && IsSet(item.GetType()))
             return ReadSet(heap, (IEnumerable)item, depth + 1);
         _recordsAndLists[item.GetType()] = new Layout(item.GetType(), members);
         return Read(heap, item, depth);
     }
 
-    private Value ReadDocument(Heap heap, JsonElement json, int depth)
+    private static Value ReadDocument(Heap heap, JsonElement json)
     {
         try
         {
-            return Read(heap, json, depth);
+            return ReadJson(heap, json);
         }
         // A document can hold an escape of half a surrogate pair, which is found only when the string is read.
         catch (InvalidOperationException invalid) when (invalid is not ObjectDisposedException)
@@ -189,7 +182,7 @@ internal sealed class ValueReader
         }
     }
 
-    private Value Read(Heap heap, JsonElement json, int depth, DictObject? before = null)
+    private static Value ReadJson(Heap heap, JsonElement json, DictObject? before = null)
     {
         switch (json.ValueKind)
         {
@@ -207,23 +200,23 @@ internal sealed class ValueReader
             case JsonValueKind.Array:
                 var list = new ListObject(heap.Meter, json.GetArrayLength());
                 foreach (JsonElement item in json.EnumerateArray())
-                    list.Add(heap, Read(heap, item, depth + 1, list.Count > 0 ? list[^1].Ref as DictObject : null));
+                    list.Add(heap, ReadJson(heap, item, list.Count > 0 ? list[^1].Ref as DictObject : null));
                 return list;
             case JsonValueKind.Object:
-                return ReadObject(heap, json, depth, before);
+                return ReadObject(heap, json, before);
             default:
                 return Value.None;
         }
     }
 
     /// <summary>Reuses the keys of the previous object, because most objects in an array have the same ones.</summary>
-    private DictObject ReadObject(Heap heap, JsonElement json, int depth, DictObject? before)
+    private static DictObject ReadObject(Heap heap, JsonElement json, DictObject? before)
     {
         var record = new DictObject(heap, Classes.Record);
         record.Reserve(heap.Meter, json.GetPropertyCount());
         foreach (JsonProperty member in json.EnumerateObject())
         {
-            Value item = Read(heap, member.Value, depth + 1);
+            Value item = ReadJson(heap, member.Value);
             ReadOnlySpan<byte> name = JsonMarshal.GetRawUtf8PropertyName(member);
             bool hasSameKey =
                 before is not null
@@ -309,7 +302,7 @@ internal sealed class ValueReader
     /// </summary>
     private Member[]? MembersOf(Type type) => _members.GetOrAdd(type, type =>
         {
-            JsonTypeInfo shape = _options.GetTypeInfo(type);
+            JsonTypeInfo shape = options.GetTypeInfo(type);
             return shape.Kind != JsonTypeInfoKind.Object
                 ? null
                 :

@@ -60,7 +60,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options, bool followsSch
         public Value Enter(Value value)
         {
             if (Depth == MaxDepth)
-                throw TooDeep();
+                throw new InvalidCastException($"The result is more than {MaxDepth} objects deep, or contains itself.");
             value = FieldsOrContentOf(value);
             if (value.Ref is InstanceObject instance && PublicText(instance) is { } text)
                 value = text;
@@ -127,7 +127,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options, bool followsSch
             if (value.IsNone && (!type.IsValueType || Nullable.GetUnderlyingType(type) is not null))
                 return null;
             if (type == typeof(DateTime) && value.Ref is DateTimeObject { Offset: not null } moment)
-                return new DateTime(moment.Utc * TimeSpan.TicksPerMicrosecond, DateTimeKind.Utc);
+                return new DateTime(Ticks(moment.Utc), DateTimeKind.Utc);
             return ConvertThroughJson(value, type);
         }
         catch (JsonException wrong)
@@ -224,18 +224,15 @@ internal sealed class ValueWriter(JsonSerializerOptions options, bool followsSch
             case BytesObject bytes:
                 return bytes.Bytes.ToArray();
             case DateTimeObject { Offset: { } offset } time:
-                return new DateTimeOffset(
-                    time.Microseconds * TimeSpan.TicksPerMicrosecond,
-                    new TimeSpan(offset * TimeSpan.TicksPerMicrosecond)
-                );
+                return new DateTimeOffset(Ticks(time.Microseconds), new TimeSpan(Ticks(offset)));
             case DateTimeObject time:
-                return new DateTime(time.Microseconds * TimeSpan.TicksPerMicrosecond);
+                return new DateTime(Ticks(time.Microseconds));
             case DateObject date:
                 return date.Date;
             case TimeObject time:
-                return new TimeOnly(time.Microseconds * TimeSpan.TicksPerMicrosecond);
+                return new TimeOnly(Ticks(time.Microseconds));
             case TimeDeltaObject duration:
-                return Ticks(duration);
+                return DurationOf(duration);
             case SetObject set:
                 var items = new HashSet<object?>(set.Count, SeededComparer<object?>.Instance);
                 foreach (int index in set.Indexes)
@@ -258,14 +255,14 @@ internal sealed class ValueWriter(JsonSerializerOptions options, bool followsSch
                 }
                 return mixed;
             case DecimalObject number:
-                return decimal.TryParse(
-                    TextOf(number),
+                string digits = TextOf(number);
+                bool fits = decimal.TryParse(
+                    digits,
                     NumberStyles.Float,
                     CultureInfo.InvariantCulture,
                     out decimal exact
-                )
-                    ? exact
-                    : TextOf(number);
+                );
+                return fits ? exact : digits;
             case InstanceObject instance when HasContent(instance):
                 return ToObject(value, walk.Deeper);
             case InstanceObject instance:
@@ -295,11 +292,11 @@ internal sealed class ValueWriter(JsonSerializerOptions options, bool followsSch
     private static void WriteJson(Utf8JsonWriter json, Value value, Walk walk)
     {
         value = walk.Enter(value);
-        Fitting(json, "");
+        CheckRoom(json, "");
         switch (value.Ref)
         {
             case string text:
-                WriteString(json, Fitting(json, text));
+                WriteString(json, CheckRoom(json, text));
                 break;
             case BigIntegerObject big:
                 json.WriteRawValue(DigitsOf(big, walk));
@@ -316,14 +313,11 @@ internal sealed class ValueWriter(JsonSerializerOptions options, bool followsSch
                 json.WriteStringValue(TextOf(day));
                 break;
             case TimeObject time:
-                string clock = new TimeOnly(time.Microseconds * TimeSpan.TicksPerMicrosecond).ToString(
-                    "O",
-                    CultureInfo.InvariantCulture
-                );
+                string clock = new TimeOnly(Ticks(time.Microseconds)).ToString("O", CultureInfo.InvariantCulture);
                 json.WriteStringValue(time.Offset is { } offset ? clock + IsoText.Offset(offset) : clock);
                 break;
             case TimeDeltaObject duration:
-                json.WriteStringValue(Ticks(duration).ToString("c", CultureInfo.InvariantCulture));
+                json.WriteStringValue(DurationOf(duration).ToString("c", CultureInfo.InvariantCulture));
                 break;
             case DecimalObject { IsFinite: true } number:
                 json.WriteRawValue(TextOf(number));
@@ -342,7 +336,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options, bool followsSch
                 json.WriteStartObject();
                 foreach ((string name, Value member) in MembersOf(instance))
                 {
-                    json.WritePropertyName(Fitting(json, name));
+                    json.WritePropertyName(CheckRoom(json, name));
                     WriteJson(json, member, walk.Deeper);
                 }
                 json.WriteEndObject();
@@ -399,7 +393,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options, bool followsSch
         json.WriteStartObject();
         foreach (int index in dict.Indexes)
         {
-            string name = Fitting(json, KeyOf(dict.KeyAt(index), walk));
+            string name = CheckRoom(json, KeyOf(dict.KeyAt(index), walk));
             if (names?.Add(name) == false)
                 throw PublicForm.EqualKeys();
             json.WritePropertyName(name);
@@ -537,7 +531,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options, bool followsSch
     }
 
     /// <summary>Returns the text if the document stays within <see cref="MaxJsonBytes"/> with it.</summary>
-    private static string Fitting(Utf8JsonWriter json, string text)
+    private static string CheckRoom(Utf8JsonWriter json, string text)
     {
         const int escapeBytes = 6;
         long length = text.Length;
@@ -549,8 +543,9 @@ internal sealed class ValueWriter(JsonSerializerOptions options, bool followsSch
             : throw new InvalidCastException($"A copy would take more than {MaxJsonBytes} bytes as JSON.");
     }
 
-    private static TimeSpan Ticks(TimeDeltaObject duration) =>
-        new(checked((long)duration.Total * TimeSpan.TicksPerMicrosecond));
+    private static long Ticks(long microseconds) => checked(microseconds * TimeSpan.TicksPerMicrosecond);
+
+    private static TimeSpan DurationOf(TimeDeltaObject duration) => new(Ticks(checked((long)duration.Total)));
 
     private static string TextOf(DecimalObject number) => DecimalText.Of(Heap.Unlimited(), number);
 
@@ -573,7 +568,4 @@ internal sealed class ValueWriter(JsonSerializerOptions options, bool followsSch
             $"A {Classes.Of(value).FullName} cannot be copied out of the program: return numbers, strings, "
                 + $"lists, dicts or dataclasses."
         );
-
-    private static InvalidCastException TooDeep() =>
-        new($"The result is more than {MaxDepth} objects deep, or contains itself.");
 }

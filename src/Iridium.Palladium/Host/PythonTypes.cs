@@ -60,19 +60,13 @@ internal sealed class PythonTypes(JsonSerializerOptions options)
     {
         while (_toWrite.TryDequeue(out Type? type))
         {
-            yield return (
-                _objects[type],
-                options.GetTypeInfo(type),
-                [
-                    .. from member in options.GetTypeInfo(type).Properties
-                    where member.Get is not null && !member.IsExtensionData
-                    select (
-                        member,
-                        ForStub(member.PropertyType, isTaken: false)
-                            + (member.IsGetNullable && !member.PropertyType.IsValueType ? " | None" : "")
-                    ),
-                ]
-            );
+            JsonTypeInfo info = options.GetTypeInfo(type);
+            var members =
+                from member in info.Properties
+                where member.Get is not null && !member.IsExtensionData
+                let orNone = member.IsGetNullable && !member.PropertyType.IsValueType ? " | None" : ""
+                select (member, ForStub(member.PropertyType, isTaken: false) + orNone);
+            yield return (_objects[type], info, [.. members]);
         }
     }
 

@@ -1,5 +1,4 @@
 using Iridium.Palladium.Exchange;
-using Iridium.Palladium.Library.Modules.Programs;
 using Iridium.Vm.Execution;
 
 namespace Iridium.Palladium.Upgrades;
@@ -12,10 +11,7 @@ internal sealed class StandaloneUpgradeHost(Func<HostRequest, HostReply> read) :
     public HostReply Read(HostRequest request) => read(request);
 
     public HostResultData ResultOf(HostCallRequest request, UpgradeStep step) =>
-        HostResultData.Error(
-            ProgramsModule.HostError.Name,
-            "this function needs a node that runs programs, and this one runs alone"
-        );
+        HostResultData.HostError("this function needs a node that runs programs, and this one runs alone");
 
     public IEnumerable<HeldCall> ListHeldCalls() => [];
 

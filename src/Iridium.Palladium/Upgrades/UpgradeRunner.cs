@@ -219,7 +219,7 @@ internal sealed class UpgradeRunner(UpgradeRequest request)
             return;
         }
         FuelUsed += 200;
-        var calls = new PythonCalls(machine, Limits.Default, Naming.Default, host: null) { Program = machine.Id };
+        var calls = new PythonCalls(machine, Limits.Default, Naming.Default, host: null);
         calls.ResumeAt(request.Module);
         HostCallRequest call = calls.ReadHostCall(request.MaxPayloadBytes);
         string? action = call switch

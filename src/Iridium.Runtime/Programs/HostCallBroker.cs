@@ -411,7 +411,7 @@ internal sealed class HostCallBroker(
         log.Step([], machine.Fuel);
         machine.EndWait(context.Template.ProgramKind);
         machine.Calls.CompleteHostCall(result.ToData());
-        machine.Calls.HostCallCount += numbersUsed;
+        machine.Calls.Host.Count += numbersUsed;
     }
 
     /// <summary>The highest number that a host call, a timer or a deferred request has had.</summary>

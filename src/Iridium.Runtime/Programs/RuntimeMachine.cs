@@ -52,7 +52,7 @@ internal sealed class RuntimeMachine
             return;
         Calls = new PythonCalls(python, Limits.Default, Naming.Default, host: null);
         Calls.ResumeAt(module);
-        Calls.HostCallCount = state.HostCalls;
+        Calls.Host.Count = state.HostCalls;
         Calls.Step = (LoopStep)state.Step;
         Calls.StepArgument = state.StepArgument;
         HostCallsBefore = state.HostCallsBefore;
@@ -97,7 +97,7 @@ internal sealed class RuntimeMachine
     /// <summary>The fuel of the <see cref="VersionBase"/> that it has started from; otherwise 0.</summary>
     public long BaseFuel { get; private init; }
 
-    public long HostCalls => Calls?.HostCallCount ?? 0;
+    public long HostCalls => Calls?.Host.Count ?? 0;
 
     /// <summary>How long a blocking call to another program waits, in milliseconds.</summary>
     public long CallTimeout => _limits.CallTimeout;
@@ -256,7 +256,7 @@ internal sealed class RuntimeMachine
         IsRunning = false;
         // An earlier activation got further into the call than the journal shows, and its idempotency keys must not be
         // used again.
-        Calls!.HostCallCount += 1L << 32;
+        Calls!.Host.Count += 1L << 32;
     }
 
     /// <summary>

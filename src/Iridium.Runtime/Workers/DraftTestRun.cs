@@ -89,7 +89,7 @@ internal sealed class DraftTestRun
         };
         // A test that slept in real time would hold up the tenant's other tools.
         PythonHost host = new PythonHost { Engine = copies, IsAlwaysSimulated = true }.WithVirtualTime();
-        foreach (TestOutcome outcome in tests.Run(limits, host, copies.Cancellation))
+        foreach (TestOutcome outcome in tests.Run(limits, host, isChosen: null, copies.Cancellation))
         {
             Add(outcome with { Name = $"{path}::{outcome.Name}" });
             copies.Spend(FuelPerTest);
