@@ -70,10 +70,12 @@ internal sealed class HostClass
             return null;
         object? original = target.Original,
             copy = original is null ? writer.Write(target.Fields, Type) : null;
-        return HostFunction.Of(Name, name, method, target: null, _naming, async call =>
+        var bound = HostFunction.Of(Name, name, method, target: null, _naming, async call =>
         {
             object self = original ?? _find(copy!);
             return (await call(self).ConfigureAwait(false), self);
         });
+        // The wrapper counts as asynchronous, so the timeout cancels the token of a method that blocks, too.
+        return new HostFunction(Name, name, bound.Parameters, bound.Result, bound.Call);
     }
 }

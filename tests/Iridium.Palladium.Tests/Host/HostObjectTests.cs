@@ -35,6 +35,25 @@ public sealed class HostObjectTests
     public void Misuse_of_a_host_object_is_reported(string line, string error) =>
         Assert.StartsWith(error, Assert.Throws<UncaughtException>(() => Run(line)).Message);
 
+    public sealed class Database
+    {
+        public void Fetch(CancellationToken cancellationToken) =>
+            new ManualResetEventSlim().Wait(TimeSpan.FromMinutes(1), cancellationToken);
+    }
+
+    [Fact]
+    public void The_timeout_cancels_a_method_that_blocks()
+    {
+        var host = new HostFunctions { Timeout = TimeSpan.FromMilliseconds(1) }.AddObject<Database>("database");
+        PythonProgram program = PythonScript
+            .Compile("from host import Database\ndef run(database: Database): database.fetch()", host: host)
+            .Start();
+
+        var failure = Assert.Throws<UncaughtException>(() => program.Call("run", new Database()));
+
+        Assert.Contains("fetch() timed out", failure.Message);
+    }
+
     private object? Run(string line) =>
         PythonScript
             .Compile($"from host import Cart\ndef run(cart: Cart): {line}", host: _host)
