@@ -72,17 +72,24 @@ internal static class ColumnCodec
             writer.Write(crashes.NeededLevel);
         });
 
-    public static CrashRecord? DecodeCrashes(byte[]? bytes) => Read(bytes, static reader => new CrashRecord(
-            reader.ReadInt32(),
-            ReadTime(reader),
-            reader.ReadInt32(),
-            reader.ReadBoolean(),
-            reader.ReadBoolean()
-        )
+    public static CrashRecord? DecodeCrashes(byte[]? bytes) => Read(bytes, static reader =>
         {
-            Group = reader.ReadInt32(),
-            IsAtRest = reader.ReadBoolean(),
-            NeededLevel = reader.ReadInt32(),
+            var crashes = new CrashRecord(
+                reader.ReadInt32(),
+                ReadTime(reader),
+                reader.ReadInt32(),
+                reader.ReadBoolean(),
+                reader.ReadBoolean()
+            );
+            // Earlier builds wrote no more.
+            return reader.BaseStream.Position == reader.BaseStream.Length
+                ? crashes
+                : crashes with
+                {
+                    Group = reader.ReadInt32(),
+                    IsAtRest = reader.ReadBoolean(),
+                    NeededLevel = reader.BaseStream.Position < reader.BaseStream.Length ? reader.ReadInt32() : 0,
+                };
         });
 
     private static DateTimeOffset ReadTime(BinaryReader reader) => new(reader.ReadInt64(), TimeSpan.Zero);

@@ -294,17 +294,18 @@ internal sealed class EventTable(SqlDatabase database)
     public Task<IReadOnlyList<DueLane>> ListDueLanesAsync(TimeSpan ahead = default)
     {
         SqlText timed = $"FROM iridium_delivery d {Db.Index("iridium_delivery_due")} WHERE d.due_at IS NOT NULL";
-        return database.QueryAsync<DueLane>(
+        return database.QueryAsync(
             $"""
             WITH RECURSIVE lanes (id) AS (
                 SELECT (SELECT MIN(d.lane) {timed})
                 UNION ALL
                 SELECT (SELECT MIN(d.lane) {timed} AND d.lane > lanes.id) FROM lanes WHERE lanes.id IS NOT NULL)
-            SELECT lanes.id, t.name AS tenant FROM lanes JOIN iridium_tenant t ON t.id = (
+            SELECT lanes.id, t.name FROM lanes JOIN iridium_tenant t ON t.id = (
                 SELECT d.tenant {timed} AND d.lane = lanes.id AND d.due_at <= {Db.Now} + {ahead.Ticks}
                 ORDER BY d.due_at LIMIT 1)
             WHERE t.name NOT LIKE '#%'
-            """
+            """,
+            row => new DueLane(row.Long("id"), row.Text("name"))
         );
     }
 
@@ -419,11 +420,12 @@ internal sealed class EventTable(SqlDatabase database)
 
     /// <summary>Reads the next page of a tenant's ids, in the order of their keys.</summary>
     public Task<IReadOnlyList<RecentEvent>> ExportIdsAsync(string tenant, string after, int limit) =>
-        database.QueryAsync<RecentEvent>(
+        database.QueryAsync(
             $"""
             SELECT key, expires_at FROM iridium_event d
             WHERE tenant = {TenantTable.IdOf(tenant)} AND key > {after} AND {IsPublished} ORDER BY key LIMIT {limit}
-            """
+            """,
+            row => new RecentEvent(row.Text("key"), row.Time("expires_at"))
         );
 
     /// <summary>Keeps a deletion or a move waiting until it can see the new rows.</summary>
