@@ -130,7 +130,7 @@ internal sealed class CallChains(ProgramContext context, Journal log, Inbox inbo
         int visits = MaxVisits + VisitsPerCall * host.Operations.PythonCalls.Count;
         foreach (Operation awaited in host.Operations.PythonCalls.Where(one => one.Chain.Contains(origin)))
         {
-            (long task, bool isMain) = machine.Calls!.Loop.FindWaiterOf(awaited.Number, ref visits);
+            (long task, bool isMain) = machine.Loop.FindWaiterOf(awaited.Number, ref visits);
             if (isMain ? awaitsMain : call is not null && ReferenceEquals(inbox.FindTask(task), call))
                 found.Add(awaited.Message);
         }
@@ -161,7 +161,7 @@ internal sealed class CallChains(ProgramContext context, Journal log, Inbox inbo
         int visits = MaxVisits;
         foreach (Operation call in awaited.Where(call => hasExtensions || call.Chain.Count == 0))
         {
-            (long Call, bool IsMain) waiter = machine.Calls!.Loop.FindWaiterOf(call.Number, ref visits);
+            (long Call, bool IsMain) waiter = machine.Loop.FindWaiterOf(call.Number, ref visits);
             Compare(call.Message, call.Chain, OfAwaitedCall(machine, waiter));
             if (visits <= 0)
                 break;

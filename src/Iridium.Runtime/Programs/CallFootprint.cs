@@ -56,7 +56,7 @@ internal sealed class CallFootprint(CallKey call, CopyRunner copies)
     {
         if (_before is null)
             return;
-        RuntimeMachine machine = program.Execution.Current!;
+        RuntimeMachine machine = program.Current;
         if (machine.Step == LoopStep.Adopt)
             _task = machine.Calls!.StepArgument;
         Dictionary<string, (long Digest, string Preview)> after = Read(program);
@@ -68,7 +68,12 @@ internal sealed class CallFootprint(CallKey call, CopyRunner copies)
                 _changes[name] =
                     old == current ? $"changed {name}" : $"changed {name}: {old ?? "unset"} -> {current ?? "unset"}";
         }
-        foreach (Call scheduled in program.ScheduledInTurn)
+        // A call that the turn has scheduled is still a timer, or is queued already.
+        long before = machine.HostCallsBefore;
+        IEnumerable<Call> timers = program
+            .Host.Schedule.Timers.Where(one => one.SetBy > before)
+            .Select(one => one.Call);
+        foreach (Call scheduled in timers.Concat(program.Inbox.Queued.Where(queued => queued.Timer > before)))
             _changes[$"{scheduled.Function}()"] = $"scheduled {scheduled.Function}()";
         foreach (string name in ListTasks(program))
             _tasks[name] = _tasks.GetValueOrDefault(name) + 1;
@@ -85,14 +90,14 @@ internal sealed class CallFootprint(CallKey call, CopyRunner copies)
 
     private string[] ListTasks(ProgramRuntime program)
     {
-        ProgramLoop loop = program.Execution.Current!.Calls!.Loop;
+        ProgramLoop loop = program.Current.Loop;
         copies.Spend(loop.TaskCount);
         return loop.ListFunctions();
     }
 
     private Dictionary<string, (long Digest, string Preview)> Read(ProgramRuntime program)
     {
-        var variables = new VariableTree(program.Execution.Current!.Python.Values, depth: 0);
+        var variables = new VariableTree(program.Current.Python.Values, depth: 0);
         Dictionary<string, (long, string)> all = variables.FingerprintAll(out long cost);
         copies.Spend(cost);
         return all;

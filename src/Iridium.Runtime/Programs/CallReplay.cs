@@ -104,9 +104,7 @@ internal sealed class CallReplay
     /// <summary>Whether the new code waits for the result of a request that the old code did not make.</summary>
     public bool LacksResult => _baseline is not null && _pending.Exists(exchange => exchange.Match is null);
 
-    private CallPreview Preview => new(Runtime.Execution.Current!.Machine);
-
-    private DataDifference Difference => new(Runtime.Execution.Current!.Python.Values);
+    private DataDifference Difference => new(Runtime.Current.Python.Values);
 
     public static DateTimeOffset StartOf(JournalRecord[] records) =>
         records.Select(TimeOf).FirstOrDefault(time => time is not null) ?? DateTimeOffset.UnixEpoch;
@@ -166,7 +164,7 @@ internal sealed class CallReplay
     /// </summary>
     private (string, int?, uint?)[] KeysOf(Exchange exchange)
     {
-        var renames = HostRenames.Of(Runtime.Execution.Current!.Python.Values.Program);
+        var renames = HostRenames.Of(Runtime.Current.Python.Values.Program);
         string name = exchange.Effect is ProgramEffect.Send ? exchange.Name : renames.FunctionOf(exchange.Name);
         return
         [
@@ -312,15 +310,15 @@ internal sealed class CallReplay
 
     private void Begin(string label, bool isTimer = false)
     {
-        bool isSkipped = _inputs is [.., { IsSkipped: true }] || (Runtime.Execution.Current!.IsRunning && LacksResult);
+        bool isSkipped = _inputs is [.., { IsSkipped: true }] || (Runtime.Current.IsRunning && LacksResult);
         _inputs.Add(new Input(label) { IsSkipped = isSkipped, IsTimer = isTimer });
-        if (!Runtime.Execution.Current!.IsRunning)
+        if (!Runtime.Current.IsRunning)
             _current = _inputs.Count - 1;
     }
 
     private void Invoke(Call call)
     {
-        Begin(_baseline is null ? $"{call.Function}({Preview.Arguments(call.Arguments.Memory)})" : "");
+        Begin(_baseline is null ? $"{call.Function}({Runtime.Current.Preview.Arguments(call.Arguments.Memory)})" : "");
         var invoke = new Invoke(call.Function, call.Arguments.ToByteArray(), CallMode.Call)
         {
             Cause = Causation.Of(call),
@@ -349,7 +347,7 @@ internal sealed class CallReplay
             _copies.Drain(Runtime, Now);
             while (Runtime.TryTakeEffect(out ProgramEffect? effect))
                 Observe(effect);
-            foreach ((_, ProgramFailure failure) in Runtime.TakeFailures())
+            foreach ((_, ProgramFailure failure) in Runtime.Execution.Failures.Take())
                 Observe(failure);
         } while (_pending.Find(HasResult) is { } ready && Complete(ready));
     }
@@ -413,10 +411,10 @@ internal sealed class CallReplay
                 Input input = _inputs[(int)respond.Requester - 1];
                 Respond(input, respond.Response);
                 bool isCurrent = _current >= 0 && ReferenceEquals(_inputs[_current], input);
-                if (isCurrent && _current + 1 < _inputs.Count && Runtime.Execution.Current!.IsRunning)
+                if (isCurrent && _current + 1 < _inputs.Count && Runtime.Current.IsRunning)
                     _current++;
                 break;
-            case ProgramEffect.CallHost or ProgramEffect.Send when Runtime.Describe(effect) is { } call:
+            case ProgramEffect.CallHost or ProgramEffect.Send when OutgoingCall.Of(Runtime, effect) is { } call:
                 Add(new Exchange(_current, call, effect));
                 break;
             case ProgramEffect.Send { Invoke.Cancels: var message }:
@@ -428,7 +426,9 @@ internal sealed class CallReplay
     private void Respond(Input input, IResponse response)
     {
         input.Response = response;
-        input.Result = response is Returned returned ? Preview.Value(returned.Value) : FirstLineOf((Failed)response);
+        input.Result = response is Returned returned
+            ? Runtime.Current.Preview.Value(returned.Value)
+            : FirstLineOf((Failed)response);
         input.HasDoubtfulFailure = response is Failed failure && IsDoubtful(failure);
     }
 

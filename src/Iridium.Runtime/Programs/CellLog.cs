@@ -165,9 +165,7 @@ internal sealed class CellLog(NotebookState state, Inbox inbox, ProgramClock clo
         string message = result.Message.StartsWith("call()", StringComparison.Ordinal)
             ? call.Tool + result.Message["call".Length..]
             : result.Message;
-        call.Result = Preview(
-            result.Type.Length == 0 ? new CallPreview(machine.Machine).Value(result.Value.Memory) : message
-        );
+        call.Result = Preview(result.Type.Length == 0 ? machine.Preview.Value(result.Value.Memory) : message);
     }
 
     /// <summary>Forgets the latest call of a tool, because it was refused before it had left the program.</summary>

@@ -58,7 +58,7 @@ internal sealed class Ending(ProgramClock clock, ProgramSnapshot snapshot)
         {
             Status = (int)ProgramStatus.Completed,
             Deadline = clock.After(TimeSpan.FromMilliseconds(machine.CallTimeout) - CleanupTime(machine.CallTimeout)),
-            Caller = machine.Calls!.Loop.FindWaiter().Call,
+            Caller = machine.Loop.FindWaiter().Call,
             Began = clock.Monotonic,
             HostCall = machine.HostCalls + 1,
             IsUndoable = true,

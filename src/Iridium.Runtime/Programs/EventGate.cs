@@ -180,7 +180,7 @@ internal sealed class EventGate(ProgramContext context, ProgramClock clock, Inbo
     /// <summary>Returns the depth of an event that the running code publishes.</summary>
     /// <remarks>A task can outlive the handler that has created it.</remarks>
     public int DepthOf(RuntimeMachine machine) =>
-        inbox.RunningCall(machine)?.Depth ?? (_isOwn || machine.Calls!.Loop.CurrentCall != 0 ? _state.Depth : 0);
+        inbox.RunningCall(machine)?.Depth ?? (_isOwn || machine.Loop.CurrentCall != 0 ? _state.Depth : 0);
 
     /// <summary>The instance starts again, and its predecessor's failure holds nothing.</summary>
     public void Restart() => (_state.Failure, _state.HasStarted) = (0, false);

@@ -66,10 +66,10 @@ internal sealed class HistoryCursor : IEngine, IRuntimeObserver
 
     public long Position => Runtime.Execution.Fuel;
 
-    public Machine Machine => Runtime.Execution.Current!.Machine;
+    public Machine Machine => Runtime.Current.Machine;
 
     /// <inheritdoc cref="RuntimeMachine.Python"/>
-    public PythonMachine Python => Runtime.Execution.Current!.Python;
+    public PythonMachine Python => Runtime.Current.Python;
 
     public int Version => Runtime.Version;
 
@@ -209,7 +209,7 @@ internal sealed class HistoryCursor : IEngine, IRuntimeObserver
     {
         _segment = segment;
         Runtime = runtime;
-        runtime.Observer = this;
+        runtime.Journal.Observer = this;
         _output.Clear().Append(output);
         Generation++;
     }

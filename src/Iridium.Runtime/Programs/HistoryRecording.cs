@@ -73,7 +73,7 @@ internal sealed class HistoryRecording : IRequestTracker
     {
         ProgramRuntime copy = Open(_segments[start.Segment], out Queue<JournalEntry> entries, out _);
         var rewinder = new Rewinder(copy, start.Ordinal);
-        copy.Observer = rewinder;
+        copy.Journal.Observer = rewinder;
         while (rewinder.Found is null && TryAdvance(copy, entries, end: long.MaxValue))
             copy.TakeEffects();
         return rewinder.Found ?? throw new InvalidOperationException("A replay has not repeated the previous one.");
@@ -106,7 +106,7 @@ internal sealed class HistoryRecording : IRequestTracker
         bool isKnown = _byCause.TryGetValue(request.Cause, out RecordedStep? step);
         if (step is null)
         {
-            RuntimeMachine program = Present.Execution.Current!;
+            RuntimeMachine program = Present.Current;
             step = new RecordedStep(request, request.ToText(program))
             {
                 Handling = program.Calls!.HandledException,
@@ -132,7 +132,9 @@ internal sealed class HistoryRecording : IRequestTracker
 
     public void HostCallStarted(long number)
     {
-        if (Items is not [.., RecordedItem.Requested { Step: var step }] || !Present.IsWaitingForDelivery(step.Request))
+        if (Items is not [.., RecordedItem.Requested { Step: { Request.IsMessage: true } step }])
+            return;
+        if (Present.Host.Pending?.Message != step.Request.Message)
             return;
         step.IsAwaited = true;
         _byNumber[number] = step;
@@ -152,10 +154,8 @@ internal sealed class HistoryRecording : IRequestTracker
 
     public void CallStarted(Call call)
     {
-        HashSet<string> tasks = Present.Execution.Current!.Calls!.Loop is { TaskCount: > 0 } loop
-            ? [.. loop.ListFunctions()]
-            : NoTasks;
-        _copies.Spend(Present.Execution.Current.Calls.Loop.TaskCount);
+        HashSet<string> tasks = Present.Current.Loop is { TaskCount: > 0 } loop ? [.. loop.ListFunctions()] : NoTasks;
+        _copies.Spend(Present.Current.Loop.TaskCount);
         Items.Add(new RecordedItem.Started(call, _segment, _started, tasks) { Version = Present.Version });
         _started++;
         _footprint?.BeginTurn(Present, call.Key);
@@ -229,7 +229,7 @@ internal sealed class HistoryRecording : IRequestTracker
             return true;
         if (!entries.TryDequeue(out JournalEntry? entry))
             return copy.Execution.Fuel <= end && _copies.ReplaySlice(copy);
-        copy.Load(entry);
+        copy.Journal.Load(entry);
         return true;
     }
 
@@ -265,7 +265,7 @@ internal sealed class HistoryRecording : IRequestTracker
         }
     }
 
-    private bool TryRunOn() => Present.Execution.Current!.IsRunning && _copies.ReplaySlice(Present);
+    private bool TryRunOn() => Present.Current.IsRunning && _copies.ReplaySlice(Present);
 
     private void Answer(RecordedStep step, HostResult result)
     {
@@ -334,9 +334,11 @@ internal sealed class HistoryRecording : IRequestTracker
 
         public void CallStarted(Call call)
         {
-            if (_started == ordinal)
-                Found = copy.ForkBeforeCall();
-            _started++;
+            if (_started++ != ordinal)
+                return;
+            // The copy chooses the call again, for which it may need the time once more.
+            int choice = copy.Execution.Service.HasChoice(copy.Current.Loop) ? 1 : 0;
+            Found = (copy.ForkState(), copy.Journal.ReadsLeft + choice);
         }
     }
 }

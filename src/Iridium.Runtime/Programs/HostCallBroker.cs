@@ -565,7 +565,7 @@ internal sealed class HostCallBroker(
         if (!isInterruptible || inbox.RunningCall(machine) is not { } call)
             return false;
         bool isRequested = inbox.IsCancellationRequested(call) || IsCancelledByEnding(machine, call);
-        return isRequested && (machine.Calls!.Loop.CurrentCall == 0 || machine.Calls.Loop.IsInTaskOfCall);
+        return isRequested && (machine.Loop.CurrentCall == 0 || machine.Loop.IsInTaskOfCall);
     }
 
     /// <summary>Each call is cancelled once, so that its <c>finally</c> blocks can make requests.</summary>
@@ -581,7 +581,7 @@ internal sealed class HostCallBroker(
         switch (request)
         {
             case LoopRequest.StartCall call:
-                (long Call, bool IsMain) waiter = machine.Calls!.Loop.FindWaiter();
+                (long Call, bool IsMain) waiter = machine.Loop.FindWaiter();
                 return Validate(call.Program, call.Function)
                     ?? (waiter.IsMain ? FindSelfCall(call.Program) : null)
                     ?? Start(Chains.OfAwaitedCall(machine, waiter));

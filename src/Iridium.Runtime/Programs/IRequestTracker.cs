@@ -141,7 +141,7 @@ internal sealed record OutsideRequest(string Program, string Function, ByteStrin
     /// <summary>Formats it as a call. The program must still be blocked on a request that blocks.</summary>
     public string ToText(RuntimeMachine program)
     {
-        var preview = new CallPreview(program.Machine);
+        CallPreview preview = program.Preview;
         string arguments =
             IsCancellation ? ""
             : Pending is null ? preview.Arguments(Arguments.Memory)

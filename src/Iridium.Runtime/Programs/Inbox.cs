@@ -77,6 +77,9 @@ internal sealed class Inbox
         public FuelDeadline? Deadline { get; set; }
     }
 
+    /// <summary>
+    /// What the program remembers of its callers. Forgetting one is not journaled, and changes no replay.
+    /// </summary>
     public DeduplicationTable Deduplication { get; }
 
     public Occurrences Occurrences { get; } = new();
@@ -138,6 +141,7 @@ internal sealed class Inbox
     /// <summary>Returns the call in the queue that one of the program's own timers has made.</summary>
     public Call? FindCallOfTimer(long number) => _queuedByTimer.GetValueOrDefault(number);
 
+    /// <summary>Returns a result that the store may not have yet.</summary>
     public CallResult? FindResult(CallKey key) =>
         _unstored.GetValueOrDefault(key) ?? Deduplication.Find(key.Sender, key.Number);
 
@@ -245,7 +249,7 @@ internal sealed class Inbox
 
     /// <summary>The call that the running code belongs to; null for top-level code and background tasks.</summary>
     public Call? RunningCall(RuntimeMachine machine) =>
-        machine.Calls!.Loop.CurrentCall is not 0 and var task ? FindTask(task)
+        machine.Loop.CurrentCall is not 0 and var task ? FindTask(task)
         : machine.IsInPlainCall ? First
         : null;
 

@@ -1,3 +1,5 @@
+using Iridium.Vm.Execution;
+
 namespace Iridium.Runtime.Programs;
 
 /// <summary>
@@ -8,10 +10,6 @@ internal sealed class ProgramClock(ClockReading? restored)
 {
     private long _wall = restored?.Wall ?? 0;
     private long _skew = restored?.Skew ?? 0;
-
-    public double WallMilliseconds => _wall / 1000.0;
-
-    public double MonotonicMilliseconds => (_wall + _skew) / 1000.0;
 
     /// <summary>The monotonic clock in microseconds, which is the unit of deadlines.</summary>
     public long Monotonic => _wall + _skew;
@@ -54,6 +52,10 @@ internal sealed class ProgramClock(ClockReading? restored)
         if (reading.HasLatestDeletion)
             LatestDeletion = reading.LatestDeletion;
     }
+
+    /// <summary>Answers a machine that reads the wall clock or, by the index 1, the monotonic one.</summary>
+    public HostReply ReplyTo(HostRequest request) =>
+        new HostReply.Milliseconds((request.Index == 1 ? Monotonic : _wall) / 1000.0);
 
     public long After(TimeSpan delay) => Monotonic + Math.Max(0, delay.Ticks / TimeSpan.TicksPerMicrosecond);
 

@@ -96,11 +96,6 @@ internal abstract record ProgramEffect
     public sealed record Exited(ProgramExit Exit, bool IsFinal) : ProgramEffect;
 }
 
-/// <summary>The call to a host function or another program that an effect makes.</summary>
-/// <param name="Preview">The arguments as Python would print them, in parentheses.</param>
-/// <param name="Number">That of the host call that waits for the result; 0 if none does.</param>
-internal sealed record OutgoingCall(string Name, byte[] Arguments, string Preview, long Number);
-
 /// <summary>Says which of the programs that have had a name may run a request.</summary>
 /// <param name="LatestDeletion">As in <see cref="Request.LatestDeletion"/>.</param>
 /// <param name="IsRepeated">Whether an earlier activation may have sent the request.</param>

@@ -28,6 +28,9 @@ internal sealed class ProgramOutput(OutputGate gate, bool isDurable, long end, l
     public long PrintedEnd =>
         Printed.Count == 0 ? End : End + Printed.OfType<VmEffect.Print>().Sum(print => (long)print.Text.Length);
 
+    /// <summary>
+    /// The characters of output that have not been taken by a commit. They do not hold back any effect.
+    /// </summary>
     public long UntakenCharacters { get; private set; }
 
     /// <summary>Turns <see cref="Printed"/> into chunks.</summary>

@@ -46,13 +46,7 @@ internal sealed class ProgramRuntime
 
     private readonly ProgramContext _context;
     private readonly OutputGate _gate;
-    private readonly Journal _log;
-    private readonly Inbox _inbox;
     private readonly ScriptInput _input;
-    private readonly ProgramOutput _output;
-    private readonly HostCallBroker _host;
-    private readonly RequestHandler _requests;
-    private readonly RuntimeExecutor _executor;
     private RuntimeCommit? _inFlight;
 
     private ProgramRuntime(ProgramContext context, ProgramSnapshot snapshot, long sequenceNr, long storedOutputEnd)
@@ -60,179 +54,139 @@ internal sealed class ProgramRuntime
         Template template = context.Template;
         _context = context;
         _gate = new OutputGate(context.IsDurable);
-        _log = new Journal(_gate, snapshot, sequenceNr);
-        _inbox = new Inbox(_gate, _log, snapshot);
+        Journal = new Journal(_gate, snapshot, sequenceNr);
+        Inbox = new Inbox(_gate, Journal, snapshot);
         _input = new ScriptInput(snapshot, template.IsInputClosed || template.ProgramKind == ProgramKind.Service);
-        _output = new ProgramOutput(_gate, context.IsDurable, snapshot.OutputEnd, storedOutputEnd);
-        _host = new HostCallBroker(context, _log, _gate, _inbox, snapshot);
-        _requests = new RequestHandler(context, _inbox, _host.Schedule, _host.Ending, _log.Clock);
-        _executor = new RuntimeExecutor(context, _log, _gate, _inbox, _input, _output, _host, snapshot);
-        Upgrades = new ProgramUpgrades(context, _log, _gate, _inbox, _input, _host, _executor, snapshot);
-        if (snapshot.Loop is not null && _executor.Current?.Machine.Image is { } image)
-            _host.Operations.RecordSignatures(image);
+        Output = new ProgramOutput(_gate, context.IsDurable, snapshot.OutputEnd, storedOutputEnd);
+        Host = new HostCallBroker(context, Journal, _gate, Inbox, snapshot);
+        Requests = new RequestHandler(context, Inbox, Host.Schedule, Host.Ending, Journal.Clock);
+        Execution = new RuntimeExecutor(context, Journal, _gate, Inbox, _input, Output, Host, snapshot);
+        Upgrades = new ProgramUpgrades(context, Journal, _gate, Inbox, _input, Host, Execution, snapshot);
+        if (snapshot.Loop is not null && Execution.Current?.Machine.Image is { } image)
+            Host.Operations.RecordSignatures(image);
     }
 
-    /// <summary>The state of the program's runs, for reading.</summary>
-    public IExecutionState Execution => _executor;
+    public Journal Journal { get; }
+
+    public Inbox Inbox { get; }
+
+    public ProgramOutput Output { get; }
+
+    public HostCallBroker Host { get; }
+
+    public RequestHandler Requests { get; }
+
+    public RuntimeExecutor Execution { get; }
 
     public ProgramUpgrades Upgrades { get; }
 
-    /// <inheritdoc cref="HostCallBroker.Cells"/>
-    public CellLog? Cells => _host.Cells;
+    /// <summary>The machine of the current run. A prompt has none before its first evaluation.</summary>
+    public RuntimeMachine Current => Execution.Current!;
 
     /// <summary>Whether <see cref="Activate"/> has been called.</summary>
-    public bool IsLive => _log.IsLive;
+    public bool IsLive => Journal.IsLive;
 
-    public bool IsRecovering => !_log.IsLive && _log.HasMoreToReplay;
+    public bool IsRecovering => !Journal.IsLive && Journal.HasMoreToReplay;
 
     /// <summary>Whether <see cref="RunSlice"/> would make progress.</summary>
     public bool CanRun =>
-        _log.IsLive
-            ? (_executor.CanRun || Upgrades.IsDue)
+        Journal.IsLive
+            ? (Execution.CanRun || Upgrades.IsDue)
                 && !Upgrades.IsUntaken
                 && _gate.UntakenRecords < MaxUntakenRecords
-                && _output.UntakenCharacters < MaxUntakenOutput
-            : _log.HasMoreToReplay;
+                && Output.UntakenCharacters < MaxUntakenOutput
+            : Journal.HasMoreToReplay;
 
     /// <summary>
     /// Whether so many bytes of effects and results wait to be taken that it should pause. Returning a large value
     /// costs little fuel, so one slice could otherwise emit gigabytes.
     /// </summary>
-    public bool IsFull => _log.IsLive && _gate.Bytes + _inbox.UntakenResultBytes >= MaxUntakenBytes;
+    public bool IsFull => Journal.IsLive && _gate.Bytes + Inbox.UntakenResultBytes >= MaxUntakenBytes;
 
     /// <summary>Whether <see cref="RunSlice"/> ends early once it <see cref="IsFull"/>. A copy runs on.</summary>
     public bool PausesWhenFull { get; set; }
 
     /// <summary>Whether effects or results wait for a commit that has not been taken.</summary>
-    public bool NeedsCommit => _gate.NeedsCommit || _inbox.HasUntakenResults;
-
-    /// <summary>
-    /// The characters of output that have not been taken by a commit. They do not hold back any effect.
-    /// </summary>
-    public long UnstoredOutput => _output.UntakenCharacters;
+    public bool NeedsCommit => _gate.NeedsCommit || Inbox.HasUntakenResults;
 
     /// <summary>
     /// Whether only a request, a timer or an awaited call to another program can give the program something to do.
     /// </summary>
     public bool IsIdle =>
-        !_executor.CanRun
-        && !_executor.IsWaitingForCommit
-        && (_host.Pending is null || _host.IsSleeping)
-        && _host.Schedule.Outgoing.Count == 0
-        && !_host.Operations.IsCallingHost
+        !Execution.CanRun
+        && !Execution.IsWaitingForCommit
+        && (Host.Pending is null || Host.IsSleeping)
+        && Host.Schedule.Outgoing.Count == 0
+        && !Host.Operations.IsCallingHost
         && !Upgrades.IsDue
         && !Upgrades.HasDeferredRequests;
 
-    /// <summary>
-    /// What the program remembers of its callers. Forgetting one is not journaled, and changes no replay.
-    /// </summary>
-    public DeduplicationTable Callers => _inbox.Deduplication;
-
     /// <summary>Whether a host function is in flight, which another activation would have to call again.</summary>
-    public bool IsCallingHost => _host.IsCallingHost || _host.Operations.IsCallingHost;
-
-    /// <summary>
-    /// Whether a <see cref="Palladium.RetryPolicy"/> begins a further attempt by this time. The journal does not record
-    /// that.
-    /// </summary>
-    public bool HasAttemptDueBy(DateTimeOffset time)
-    {
-        IEnumerable<long> due = _host
-            .Operations.InFlight.Where(one => one is { FailedAttempts: > 0, IsDeferred: false })
-            .Select(one => one.RetryDue);
-        if (_host.Pending is { FailedAttempts: > 0, Deferred: 0 } blocking)
-            due = due.Append(blocking.Deadline);
-        return due.Any(at => _log.Clock.ToWall(at) <= time);
-    }
+    public bool IsCallingHost => Host.IsCallingHost || Host.Operations.IsCallingHost;
 
     /// <summary>
     /// When the latest of the calls to other programs that tasks await was started; null if there is none.
     /// </summary>
     public DateTimeOffset? AwaitsProgramSince =>
-        _host.Operations.PythonCalls is { Count: > 0 } calls
-            ? _log.Clock.ToWall(calls.Max(call => call.StartedAt))
+        Host.Operations.PythonCalls is { Count: > 0 } calls
+            ? Journal.Clock.ToWall(calls.Max(call => call.StartedAt))
             : null;
-
-    /// <summary>Whether a task awaits a call to another program whose end would not wake this one.</summary>
-    public bool AwaitsUnwatchedCall => _host.Operations.PythonCalls.Any(call => !call.WakesCaller);
 
     /// <summary>
     /// The calls and lines that are accepted and not completed, and the sends that are not delivered.
     /// </summary>
-    public int Pending => _inbox.Count + _inbox.TaskCount + _input.Count + _host.Schedule.Outgoing.Count;
-
-    /// <summary>Whether the program continues only when a commit has been confirmed.</summary>
-    public bool IsWaitingForCommit => _executor.IsWaitingForCommit;
+    public int Pending => Inbox.Count + Inbox.TaskCount + _input.Count + Host.Schedule.Outgoing.Count;
 
     /// <summary>Whether the program is blocked on another program.</summary>
-    public bool IsWaitingForProgram => _host.Pending is { Message: > 0 };
+    public bool IsWaitingForProgram => Host.Pending is { Message: > 0 };
 
     /// <summary>Whether the program has done all that it can without a new record.</summary>
-    public bool IsBlocked => !_executor.CanRun && !Upgrades.IsDue && !_executor.IsWaitingForCommit;
+    public bool IsBlocked => !Execution.CanRun && !Upgrades.IsDue && !Execution.IsWaitingForCommit;
 
     /// <summary>
     /// Whether the state is one that a query may see although the program could continue. A script has no calls to wait
     /// for.
     /// </summary>
     public bool IsBetweenSteps =>
-        !Upgrades.IsDue && (_context.Template.ProgramKind != ProgramKind.Service || !_executor.Current!.IsRunning);
+        !Upgrades.IsDue && (_context.Template.ProgramKind != ProgramKind.Service || !Current.IsRunning);
 
     /// <summary>Whether a plain call or a step of the event loop has begun, and has not ended.</summary>
-    public bool IsInCall => _executor.Current is { IsRunning: true, Function: not null };
+    public bool IsInCall => Execution.Current is { IsRunning: true, Function: not null };
 
     /// <summary>The results that the commit in flight stores. <see cref="Committed"/> drops them from memory.</summary>
     public IReadOnlyList<(CallKey Key, CallResult Result)> ResultsInFlight => _inFlight?.Results ?? [];
 
-    public RecordedLimits Limits => _executor.Limits;
-
-    public long OutputEnd => _output.End;
-
-    /// <inheritdoc cref="ProgramOutput.PrintedEnd"/>
-    public long PrintedEnd => _output.PrintedEnd;
-
-    /// <inheritdoc cref="Journal.IsAtEnd"/>
-    public bool IsAtJournalEnd => _log.IsAtEnd;
+    public RecordedLimits Limits => Execution.Limits;
 
     /// <summary>The program's time. In a replay, it is the latest that the journal has recorded.</summary>
-    public DateTimeOffset Now => _log.Clock.Now;
+    public DateTimeOffset Now => Journal.Clock.Now;
 
     /// <inheritdoc cref="ProgramClock.Monotonic"/>
-    public long Monotonic => _log.Clock.Monotonic;
+    public long Monotonic => Journal.Clock.Monotonic;
 
     /// <inheritdoc cref="Progress.Steps"/>
-    public long Steps => _log.Progress.Steps;
+    public long Steps => Journal.Progress.Steps;
 
     /// <summary>The deployment's version that the program runs.</summary>
     public int Version => _context.Template.Version;
 
-    public IRuntimeObserver? Observer
-    {
-        set => _log.Observer = value;
-    }
-
-    /// <inheritdoc cref="Journal.LatestDeletion"/>
-    public long? LatestDeletion
-    {
-        set => _log.LatestDeletion = value;
-    }
-
     /// <summary>When <see cref="Tick"/> next has something to do.</summary>
     public DateTimeOffset? NextWakeUp =>
-        NextDeadline is var next and < long.MaxValue ? _log.Clock.ToWall(next) : Expiry;
+        NextDeadline is var next and < long.MaxValue ? Journal.Clock.ToWall(next) : Expiry;
 
     /// <summary>When an instance ends, if it stays without a call, a timer, a task and an open failure.</summary>
     private DateTimeOffset? Expiry =>
-        _host.Events.FindExpiry(_executor.Failures.Count) is { } expiry
-        && _executor.MayComplete
+        Host.Events.FindExpiry(Execution.Failures.Count) is { } expiry
+        && Execution.MayComplete
         && IsIdle
-        && _host.Schedule.TimerCount + _host.Operations.Count + _executor.Current!.Calls!.Loop.TaskCount == 0
+        && Host.Schedule.TimerCount + Host.Operations.Count + Current.Loop.TaskCount == 0
         && NextDeadline == long.MaxValue
             ? expiry
             : null;
 
     /// <summary>The oldest tasks of a service that wait for something.</summary>
     public ImmutableArray<ProgramTask> Tasks =>
-        _executor is { RunExit: null, Current: { Calls.Loop: { TaskCount: > 0 } loop } current }
+        Execution is { RunExit: null, Current: { Calls.Loop: { TaskCount: > 0 } loop } current }
             ?
             [
                 .. new WaitingTasks(current.Python, loop)
@@ -240,7 +194,7 @@ internal sealed class ProgramRuntime
                     .Select(task => new ProgramTask
                     {
                         Name = task.Name,
-                        Call = _inbox.FindTask(task.Call) is { Sender: not 0 } call
+                        Call = Inbox.FindTask(task.Call) is { Sender: not 0 } call
                             ? new CallId(_context.Id.Name, call.Key.ToString()).ToString()
                             : null,
                         Function = task.Function,
@@ -248,61 +202,39 @@ internal sealed class ProgramRuntime
                         Line = task.Line,
                         Source = task.Source,
                         WaitsFor = task.WaitsFor,
-                        Until = task.Deadline is { } due ? _log.Clock.ToWall(due) : null,
+                        Until = task.Deadline is { } due ? Journal.Clock.ToWall(due) : null,
                         Id = task.Id,
                     }),
             ]
             : [];
 
     /// <summary>The call that the running code belongs to; null for top-level code and background tasks.</summary>
-    public Call? RunningCall => _executor.Current is { Calls: not null } current ? _inbox.RunningCall(current) : null;
+    public Call? RunningCall => Execution.Current is { Calls: not null } current ? Inbox.RunningCall(current) : null;
 
     /// <summary>The calls that have started and have no result, the oldest first.</summary>
     public IEnumerable<Call> StartedCalls =>
-        _inbox.Tasks.Concat(_inbox.Queued.Take(_executor.Current is { IsInPlainCall: true } ? 1 : 0));
+        Inbox.Tasks.Concat(Inbox.Queued.Take(Execution.Current is { IsInPlainCall: true } ? 1 : 0));
 
     /// <summary>A time before the start of each of the <see cref="StartedCalls"/>; null if there are none.</summary>
-    public DateTimeOffset? WaitingSince => StartedCalls.Min(_executor.Service.ArrivalOf);
-
-    /// <inheritdoc cref="RuntimeCallRunner.FailedSince"/>
-    public DateTimeOffset? FailedSince => _executor.Service.FailedSince;
-
-    /// <summary>The calls that the latest call or step has scheduled, and that have not started.</summary>
-    public IEnumerable<Call> ScheduledInTurn =>
-        _host
-            .Schedule.Timers.Where(timer => timer.SetBy > _executor.Current!.HostCallsBefore)
-            .Select(timer => timer.Call)
-            .Concat(_inbox.Queued.Where(call => call.Timer > _executor.Current!.HostCallsBefore));
-
-    /// <inheritdoc cref="HostCallBroker.Request"/>
-    public HostCallRequest? BlockingRequest => _host.Request;
+    public DateTimeOffset? WaitingSince => StartedCalls.Min(Execution.Service.ArrivalOf);
 
     /// <summary>The waits of the oldest tasks, each with the call that it belongs to.</summary>
     public IEnumerable<(TaskWait Wait, Call? Call)> Waits =>
-        _executor.Current is { Calls.Loop: { TaskCount: > 0 } loop } current
+        Execution.Current is { Calls.Loop: { TaskCount: > 0 } loop } current
             ? new WaitingTasks(current.Python, loop)
                 .ReadWaits(MaxListed)
-                .Select(wait => (wait, _inbox.FindTask(wait.Call)))
+                .Select(wait => (wait, Inbox.FindTask(wait.Call)))
             : [];
 
     /// <summary>The earliest timers.</summary>
     public IEnumerable<ProgramTimer> Timers =>
-        _host
+        Host
             .Schedule.Timers.Take(MaxListed)
             .Select(timer => new ProgramTimer(
-                _log.Clock.ToWall(timer.Due),
+                Journal.Clock.ToWall(timer.Due),
                 timer.Program.Length > 0 ? timer.Program : _context.Id.Name,
                 timer.Call.Function
             ));
-
-    /// <summary>
-    /// Whether the progress is committed before each call starts, so that a call that crashes the node can be
-    /// identified.
-    /// </summary>
-    public bool IsCautious
-    {
-        set => _executor.Service.IsCautious = value && _context.IsDurable;
-    }
 
     /// <summary>
     /// Whether schedules wait, because a limit keeps the program from running. They would write records all the while.
@@ -313,13 +245,13 @@ internal sealed class ProgramRuntime
     public bool OmitsHeap { get; set; }
 
     private ScheduledCall? DueTimer =>
-        _host.NextTimer is { } timer && timer.Due <= _log.Clock.Monotonic && !IsHeld(timer) ? timer : null;
+        Host.NextTimer is { } timer && timer.Due <= Journal.Clock.Monotonic && !IsHeld(timer) ? timer : null;
 
     private bool IsHeld(ScheduledCall timer) => HoldsSchedules && timer.Recurrence is not null;
 
     private long NextDeadline =>
         Math.Min(
-            Math.Min(_host.NextTimer?.Due ?? long.MaxValue, _host.Chains.NextProbe ?? long.MaxValue),
+            Math.Min(Host.NextTimer?.Due ?? long.MaxValue, Host.Chains.NextProbe ?? long.MaxValue),
             NextDeadlineWithoutTimers
         );
 
@@ -327,12 +259,12 @@ internal sealed class ProgramRuntime
         Math.Min(
             Math.Min(
                 Math.Min(
-                    _host.Operations.NextOverdue?.OverdueAt ?? long.MaxValue,
-                    _executor.EndingDeadline ?? long.MaxValue
+                    Host.Operations.NextOverdue?.OverdueAt ?? long.MaxValue,
+                    Execution.EndingDeadline ?? long.MaxValue
                 ),
-                Math.Min(_host.Deadline ?? long.MaxValue, _executor.RestartDue ?? long.MaxValue)
+                Math.Min(Host.Deadline ?? long.MaxValue, Execution.RestartDue ?? long.MaxValue)
             ),
-            Math.Min(_host.Operations.NextRetry ?? long.MaxValue, _executor.LoopDeadline ?? long.MaxValue)
+            Math.Min(Host.Operations.NextRetry ?? long.MaxValue, Execution.LoopDeadline ?? long.MaxValue)
         );
 
     /// <summary>Starts a new program.</summary>
@@ -349,7 +281,7 @@ internal sealed class ProgramRuntime
             Tenant = Identity.TenantOf(context.Id.Tenant),
         };
         var runtime = new ProgramRuntime(context.For(identity), new ProgramSnapshot { Identity = identity }, 0, 0);
-        runtime._log.Record(new JournalRecord { Created = identity });
+        runtime.Journal.Record(new JournalRecord { Created = identity });
         return runtime;
     }
 
@@ -385,7 +317,7 @@ internal sealed class ProgramRuntime
                 throw new InvalidDataException("It has data that this release does not know.");
             var runtime = new ProgramRuntime(context.For(state.Identity), state, sequenceNr, storedOutputEnd);
             foreach (JournalEntry entry in parsed)
-                runtime._log.Load(entry);
+                runtime.Journal.Load(entry);
             return runtime;
         }
         catch (InvalidProtocolBufferException corrupt)
@@ -412,34 +344,25 @@ internal sealed class ProgramRuntime
     {
         Invariant.Require(!IsRecovering, "A program takes new inputs only after all recorded ones.");
         _gate.RequireCommit();
-        _log.GoLive();
+        Journal.GoLive();
         if (_context.Node.Length > 0)
-            _log.NoteOwner(_context.Node, _context.IsFailover, _executor.Fuel);
-        if (_context.Node.Length > 0 && _log.Tenant != _context.Id.Tenant)
+            Journal.NoteOwner(_context.Node, _context.IsFailover, Execution.Fuel);
+        if (_context.Node.Length > 0 && Journal.Tenant != _context.Id.Tenant)
         {
             // No replay should have to cross the point at which the name changes.
-            _log.Tenant = _context.Id.Tenant;
-            _executor.Service.RequireSnapshot();
+            Journal.Tenant = _context.Id.Tenant;
+            Execution.Service.RequireSnapshot();
         }
-        _log.Advance(now);
-        _inbox.DropResultsBefore((now - _context.Options.ResultRetention).ToUnixTimeMilliseconds());
+        Journal.Advance(now);
+        Inbox.DropResultsBefore((now - _context.Options.ResultRetention).ToUnixTimeMilliseconds());
         if (_context.IsFailover)
-            _host.Ending.Extend(Limits.CallTimeout);
+            Host.Ending.Extend(Limits.CallTimeout);
         if (skipsCall)
-            _executor.SkipCall();
-        _executor.Resume();
+            Execution.SkipCall();
+        Execution.Resume();
         Upgrades.Resume();
         AnnounceLateWaits();
     }
-
-    /// <summary>Changes a service's limits as soon as it is between calls.</summary>
-    public void SetLimits(RecordedLimits limits) => _executor.SetLimits(limits);
-
-    /// <inheritdoc cref="RequestHandler.KeyToLookUp"/>
-    public CallKey? KeyToLookUp(Request request) => _requests.KeyToLookUp(request);
-
-    /// <inheritdoc cref="RequestHandler.WouldTakeEffect"/>
-    public bool WouldTakeEffect(Request request, CallResult? stored) => _requests.WouldTakeEffect(request, stored);
 
     /// <summary>
     /// Handles an <see cref="Invoke"/>, <see cref="WriteLine"/>, <see cref="GetResult"/>, <see cref="CancelCall"/> or
@@ -448,44 +371,44 @@ internal sealed class ProgramRuntime
     public void Handle(DeliveredRequest delivery, DateTimeOffset now)
     {
         Invariant.Require(IsLive, "Only a live program takes requests.");
-        _log.Advance(now);
+        Journal.Advance(now);
         Request request = delivery.Request;
-        if (_executor.IsNameFree && TryStartAgain(request, delivery.Stored) is { } notYet)
+        if (Execution.IsNameFree && TryStartAgain(request, delivery.Stored) is { } notYet)
         {
             Respond(delivery, notYet);
             return;
         }
-        IResponse? ended = _executor.EndedResponse;
+        IResponse? ended = Execution.EndedResponse;
         RequestHandler.Decision decision = request.Body switch
         {
-            _ when ended is null && _requests.IsOutOfOrder(request) => new(null, new Resend()),
+            _ when ended is null && Requests.IsOutOfOrder(request) => new(null, new Resend()),
             Invoke { Cancels: not 0 } cancellation => new(null, CancelForCaller(request, cancellation, ended is null)),
-            Invoke invoke => _requests.OnInvoke(delivery, invoke, ended),
-            WriteLine line => _requests.OnLine(request, line, _input, ended),
-            GetResult get => _requests.OnGetResult(delivery, get),
-            CancelCall cancel => _requests.OnCancel(CallKey.Parse(cancel.Key), delivery.Stored, _executor),
+            Invoke invoke => Requests.OnInvoke(delivery, invoke, ended),
+            WriteLine line => Requests.OnLine(request, line, _input, ended),
+            GetResult get => Requests.OnGetResult(delivery, get),
+            CancelCall cancel => Requests.OnCancel(CallKey.Parse(cancel.Key), delivery.Stored, Execution),
             Terminate { Graceful: { } end } when _context.Template.ProgramKind == ProgramKind.Service => new(
                 null,
-                _executor.End(end)
+                Execution.End(end)
             ),
-            Terminate => new(null, _executor.Terminate() || request.Attempt > 1 ? new Done() : ended),
+            Terminate => new(null, Execution.Terminate() || request.Attempt > 1 ? new Done() : ended),
             _ => throw new ArgumentException(
                 $"The runtime does not handle {request.Body.GetType().Name}.",
                 nameof(delivery)
             ),
         };
         if (decision.Record is { CallAccepted.Due: > 0 })
-            _log.RecordTime();
+            Journal.RecordTime();
         decision.Record?.CallAccepted?.AwaitsVersion = Upgrades.AwaitedVersion;
         if (decision.Record?.CallAccepted is { } marked)
-            _host.Events.Mark(marked, (Invoke)request.Body, _executor.Failures.Count);
+            Host.Events.Mark(marked, (Invoke)request.Body, Execution.Failures.Count);
         if (decision.Record is { } accepted)
             Record(accepted);
         if (decision.Response is { } response)
             Respond(delivery, response);
         else if (decision.Record?.CallAccepted is { } call)
-            _inbox.Await(call.Key, delivery);
-        if (_inbox.HasCancellations || _executor.EndingDeadline is not null)
+            Inbox.Await(call.Key, delivery);
+        if (Inbox.HasCancellations || Execution.EndingDeadline is not null)
             Tick(now);
         SendProbes();
     }
@@ -496,9 +419,9 @@ internal sealed class ProgramRuntime
     /// </param>
     public void HandleEvent(DeliveredRequest delivery, DateTimeOffset now, Action runTopLevel)
     {
-        _log.Advance(now);
+        Journal.Advance(now);
         var call = (Invoke)delivery.Request.Body;
-        bool isNew = _requests.IsNew(delivery.Request, call, delivery.Stored);
+        bool isNew = Requests.IsNew(delivery.Request, call, delivery.Stored);
         if (isNew && FindObstacle() is { } obstacle)
         {
             Respond(delivery, obstacle);
@@ -508,60 +431,57 @@ internal sealed class ProgramRuntime
         if (!isNew)
             _gate.RequireCommit();
         Handle(delivery with { Request = delivery.Request with { Body = EventGate.Bind(call) } }, now);
-        if (!isNew || _inbox.Knows(CallKey.Of(0, 0, call.IdempotencyKey)))
-            _host.Events.Acknowledge(call);
+        if (!isNew || Inbox.Knows(CallKey.Of(0, 0, call.IdempotencyKey)))
+            Host.Events.Acknowledge(call);
 
         IResponse? FindObstacle()
         {
             // A successor in the same row keeps the undelivered messages of its predecessor.
             if (
-                _executor is { HasEnded: true, HasFailedToInitialize: false }
+                Execution is { HasEnded: true, HasFailedToInitialize: false }
                 && TryStartAgain(delivery.Request, delivery.Stored) is { } notYet
             )
                 return notYet;
-            if (_executor.IsStarting)
+            if (Execution.IsStarting)
             {
-                _host.Events.StartFor(call);
+                Host.Events.StartFor(call);
                 runTopLevel();
             }
-            return _executor.HasEnded ? _executor.EndedResponse
-                : _executor.IsStarting ? _host.Events.AwaitTurn("its top-level code has not succeeded yet")
-                : _host.Ending.HasBegun ? new Busy("it is ending")
-                : _host.Events.FindObstacle(call, IsInCall ? RunningCall : null);
+            return Execution.HasEnded ? Execution.EndedResponse
+                : Execution.IsStarting ? Host.Events.AwaitTurn("its top-level code has not succeeded yet")
+                : Host.Ending.HasBegun ? new Busy("it is ending")
+                : Host.Events.FindObstacle(call, IsInCall ? RunningCall : null);
         }
     }
-
-    /// <inheritdoc cref="EventGate.CloseFailures"/>
-    public void CloseFailures(long number) => _host.Events.CloseFailures(number);
 
     /// <summary>Continues what has waited for a failure to be closed.</summary>
     public void ReleaseEvents()
     {
-        _inbox.WakeEvents();
+        Inbox.WakeEvents();
         TryComplete();
     }
 
     /// <summary>Drops the results that a request without a number acknowledges, in later replays too.</summary>
     public void Acknowledge(Request request, DateTimeOffset now)
     {
-        if (_executor.HasEnded || !Callers.KeepsResultBefore(request.Sender, request.Acknowledged))
+        if (Execution.HasEnded || !Inbox.Deduplication.KeepsResultBefore(request.Sender, request.Acknowledged))
             return;
-        _log.Advance(now);
-        Record(_requests.RecordForMessage(request with { Number = 0 }));
+        Journal.Advance(now);
+        Record(Requests.RecordForMessage(request with { Number = 0 }));
     }
 
     /// <summary>Turns a call away in its turn, because its sender's earlier calls may not have arrived.</summary>
     public void Refuse(DeliveredRequest delivery, Failed failure) =>
         Respond(
             delivery,
-            _executor.EndedResponse is null && _requests.IsOutOfOrder(delivery.Request) ? new Resend() : failure
+            Execution.EndedResponse is null && Requests.IsOutOfOrder(delivery.Request) ? new Resend() : failure
         );
 
     /// <summary>Performs the action of a batch on a program that has not ended.</summary>
     /// <returns>A <see cref="BatchReceipt"/>, or <see cref="Busy"/> if nothing was done.</returns>
     public IResponse Perform(BatchRequest batch, DateTimeOffset now)
     {
-        _log.Advance(now);
+        Journal.Advance(now);
         switch (batch.Operation)
         {
             case BatchOperation.Call:
@@ -569,58 +489,39 @@ internal sealed class ProgramRuntime
             case BatchOperation.Cancel:
                 return CancelCalls(now);
             default:
-                _executor.Terminate();
+                Execution.Terminate();
                 return new BatchReceipt(BatchVerdict.Done, "");
         }
-    }
-
-    /// <inheritdoc cref="RuntimeCallRunner.ArrivalOf"/>
-    public DateTimeOffset? ArrivalOf(Call call) => _executor.Service.ArrivalOf(call);
-
-    /// <summary>Returns a result that the store may not have yet.</summary>
-    public CallResult? FindResult(CallKey key) => _inbox.FindResult(key);
-
-    /// <summary>
-    /// Stores a result that belongs to no call, and holds back later responses until it is committed.
-    /// </summary>
-    public void KeepResult(CallKey key, CallResult result)
-    {
-        _inbox.Store(key, result);
-        _gate.RequireCommit();
     }
 
     /// <summary>Sends a response once everything that has happened so far is committed.</summary>
     public void Respond(DeliveredRequest delivery, IResponse response) => _gate.Emit(delivery.RespondWith(response));
 
-    /// <inheritdoc cref="HostCallBroker.ResultWithoutEffect"/>
-    public HostResultData? ResultWithoutEffect(HostCallRequest request) => _host.ResultWithoutEffect(request);
-
-    /// <summary>Returns what a clock of the program would show, in milliseconds, without recording it.</summary>
-    public double PeekClock(DateTimeOffset now, bool isMonotonic)
+    /// <summary>Stores a result that belongs to no call. Later responses wait until it is committed.</summary>
+    public void KeepResult(CallKey key, CallResult result)
     {
-        var clock = new ProgramClock(_log.Clock.Reading);
-        clock.Advance(now);
-        return isMonotonic ? clock.MonotonicMilliseconds : clock.WallMilliseconds;
+        Inbox.Store(key, result);
+        _gate.RequireCommit();
     }
 
     /// <summary>Fires the timers and deadlines that are due.</summary>
     public void Tick(DateTimeOffset now)
     {
         Invariant.Require(IsLive, "In a replay, only the journal fires timers.");
-        _log.Advance(now);
-        if (DueTimer is not null || NextDeadlineWithoutTimers <= _log.Clock.Monotonic)
-            _log.RecordTime();
+        Journal.Advance(now);
+        if (DueTimer is not null || NextDeadlineWithoutTimers <= Journal.Clock.Monotonic)
+            Journal.RecordTime();
         while (DueTimer is { } timer)
-            Record(_host.Timers.RecordFor(timer));
-        while (_host.Operations.NextOverdue is { } call && call.OverdueAt <= _log.Clock.Monotonic)
+            Record(Host.Timers.RecordFor(timer));
+        while (Host.Operations.NextOverdue is { } call && call.OverdueAt <= Journal.Clock.Monotonic)
             Record(new JournalRecord { CancellationOverdue = call.Number });
-        _executor.EnforceEndingDeadline();
+        Execution.EnforceEndingDeadline();
         TryComplete();
         // A script can be upgraded only while it waits, so its sleep must not end first.
         if (Upgrades.IsDue && _context.Template.ProgramKind == ProgramKind.Script)
             return;
         Poll();
-        if (_executor.RestartDue <= _log.Clock.Monotonic)
+        if (Execution.RestartDue <= Journal.Clock.Monotonic)
             Record(new JournalRecord { Restarted = true });
         SendProbes();
     }
@@ -629,28 +530,28 @@ internal sealed class ProgramRuntime
     /// <exception cref="ReplayDivergenceException">The replay differs from the journal.</exception>
     public void RunSlice(IEngine engine, long fuel, DateTimeOffset now, bool pausesBetweenSteps = false)
     {
-        _log.Advance(now);
-        for (long granted = fuel; fuel > 0 && !Upgrades.IsUntaken && _log.Tracker is not { IsPaused: true }; )
+        Journal.Advance(now);
+        for (long granted = fuel; fuel > 0 && !Upgrades.IsUntaken && Journal.Tracker is not { IsPaused: true }; )
         {
             if (pausesBetweenSteps && fuel < granted && IsBetweenSteps)
                 break;
             if (Upgrades.TryUpgrade(engine) || (PausesWhenFull && IsFull))
                 break;
-            if (!_log.IsLive && _log.TryReplay(isBlocked: false, out JournalRecord? input))
+            if (!Journal.IsLive && Journal.TryReplay(isBlocked: false, out JournalRecord? input))
                 Apply(input);
-            else if (!_log.IsLive && !_log.HasMoreToReplay)
+            else if (!Journal.IsLive && !Journal.HasMoreToReplay)
                 break;
-            else if (TryComplete() || _executor.TryStep(engine, ref fuel))
+            else if (TryComplete() || Execution.TryStep(engine, ref fuel))
                 continue;
-            else if (_log.IsLive)
+            else if (Journal.IsLive)
                 break;
-            else if (_log.TryReplay(isBlocked: true, out JournalRecord? recorded))
+            else if (Journal.TryReplay(isBlocked: true, out JournalRecord? recorded))
                 Apply(recorded);
             else
-                throw _log.Diverged("it waits where it had continued");
+                throw Journal.Diverged("it waits where it had continued");
             fuel -= RecordFuel;
         }
-        _output.Flush(_log.IsLive ? now : _log.Clock.Now);
+        Output.Flush(Journal.IsLive ? now : Journal.Clock.Now);
         AnnounceLateWaits();
     }
 
@@ -659,32 +560,26 @@ internal sealed class ProgramRuntime
     /// </summary>
     public void CompleteHostCall(long number, HostResultData result, DateTimeOffset now)
     {
-        _log.Advance(now);
+        Journal.Advance(now);
         // A deadline must not be later than any time that the journal knows by more than its delay.
         if (result.Retry is not null || result.DeferredFor is not null || _context.Template.ExpireAfter > 0)
-            _log.RecordTime();
+            Journal.RecordTime();
         bool isApplied = true;
         if (number < 0)
             Record(new JournalRecord { DeferredCompleted = number });
-        else if (_host.IsCallingHost && number == _executor.Current!.HostCalls + 1)
+        else if (Host.IsCallingHost && number == Current.HostCalls + 1)
             CompleteHostCall(result);
-        else if (_host.Operations.Find(number) is { Message: 0, RetryDue: 0 } operation)
+        else if (Host.Operations.Find(number) is { Message: 0, RetryDue: 0 } operation)
             CompleteOperation(operation, result);
         else
             isApplied = false;
-        _host.EndAttempt(_executor.Current, number, result, isApplied);
+        Host.EndAttempt(Execution.Current, number, result, isApplied);
     }
-
-    /// <inheritdoc cref="HostCallBroker.Check"/>
-    public void CheckHostCall(long number) => _host.Check(_executor.Current, number);
-
-    /// <summary>Returns whether a task awaits the result of a <see cref="ProgramEffect.Send"/>.</summary>
-    public bool Awaits(long message) => _host.Operations.FindByMessage(message) is not null;
 
     /// <summary>Records which instance has accepted a <see cref="ProgramEffect.Send"/> without a result yet.</summary>
     public void NoteCallee(Acceptance accepted)
     {
-        if (_host.IsNews(accepted))
+        if (Host.IsNews(accepted))
             Record(new JournalRecord { CalleeNoted = accepted });
     }
 
@@ -692,25 +587,25 @@ internal sealed class ProgramRuntime
     public void CompleteMessage(long number, IResponse response, DateTimeOffset now)
     {
         // A replay would otherwise count the time until the expiry from the start of a call that has blocked for long.
-        if (_context.Template.ExpireAfter > 0 && _host.IsWaitingForReply(number))
+        if (_context.Template.ExpireAfter > 0 && Host.IsWaitingForReply(number))
         {
-            _log.Advance(now);
-            _log.RecordTime();
+            Journal.Advance(now);
+            Journal.RecordTime();
         }
-        if (_host.IsWaitingForReply(number))
-            CompleteHostCall(HostCallBroker.ToResult(response, _host.Callee));
-        if (_host.Operations.FindByMessage(number) is { } operation)
+        if (Host.IsWaitingForReply(number))
+            CompleteHostCall(HostCallBroker.ToResult(response, Host.Callee));
+        if (Host.Operations.FindByMessage(number) is { } operation)
         {
-            _log.Advance(now);
+            Journal.Advance(now);
             CompleteOperation(operation, HostCallBroker.ToResult(response, operation.Program));
         }
-        if (_host.Schedule.FindUndelivered(number) is not { } message)
+        if (Host.Schedule.FindUndelivered(number) is not { } message)
             return;
-        if (_host.Operations.FindByMessage(message.Cancels) is { } cancelled)
+        if (Host.Operations.FindByMessage(message.Cancels) is { } cancelled)
         {
             // The callee's time to end counts from here.
-            _log.Advance(now);
-            _log.RecordTime();
+            Journal.Advance(now);
+            Journal.RecordTime();
             if (message.IsInquiry && response is not Done)
                 GiveUp(cancelled);
         }
@@ -718,14 +613,8 @@ internal sealed class ProgramRuntime
         Tick(now);
     }
 
-    /// <inheritdoc cref="RuntimeExecutor.Evaluate"/>
-    public int Evaluate(Machine machine, IReadOnlyList<string> arguments) => _executor.Evaluate(machine, arguments);
-
-    /// <inheritdoc cref="RuntimeExecutor.Interrupt"/>
-    public void Interrupt() => _executor.Interrupt();
-
     /// <summary>Returns a snapshot that is not committed, together with the records that it has yet to apply.</summary>
-    public (byte[] Snapshot, byte[] Entry) Fork() => (TakeSnapshot(), _log.Remaining().ToByteArray());
+    public (byte[] Snapshot, byte[] Entry) Fork() => (TakeSnapshot(), Journal.Remaining().ToByteArray());
 
     /// <summary>Returns such a snapshot, for a copy to change.</summary>
     public ProgramSnapshot ForkState() => ProgramSnapshot.Parser.ParseFrom(TakeSnapshot());
@@ -734,26 +623,26 @@ internal sealed class ProgramRuntime
     /// <returns>False if it is blocked.</returns>
     public bool RunCopy(IEngine engine, long fuel)
     {
-        if (_log.HasMoreToReplay)
+        if (Journal.HasMoreToReplay)
         {
             RunSlice(engine, fuel, default);
             return true;
         }
-        bool progressed = _executor.TryStep(engine, ref fuel);
-        _output.Flush(_log.Clock.Now);
+        bool progressed = Execution.TryStep(engine, ref fuel);
+        Output.Flush(Journal.Clock.Now);
         return progressed;
     }
 
     /// <summary>Estimates the memory that the program holds, in bytes.</summary>
     public long EstimateBytes() =>
-        (_executor.Current?.EstimateLiveBytes() ?? 0)
-        + _inbox.Bytes
-        + _inbox.Deduplication.Bytes
+        (Execution.Current?.EstimateLiveBytes() ?? 0)
+        + Inbox.Bytes
+        + Inbox.Deduplication.Bytes
         + _input.Bytes
-        + _host.Schedule.Bytes
-        + _host.Operations.Bytes
-        + (_host.Cells?.Bytes ?? 0)
-        + (long)TaskBytes * (_inbox.TaskCount + _host.Operations.Count);
+        + Host.Schedule.Bytes
+        + Host.Operations.Bytes
+        + (Host.Cells?.Bytes ?? 0)
+        + (long)TaskBytes * (Inbox.TaskCount + Host.Operations.Count);
 
     /// <summary>Takes everything that has to be stored. Only one commit may be in flight.</summary>
     /// <param name="withSnapshot">
@@ -761,27 +650,27 @@ internal sealed class ProgramRuntime
     /// </param>
     public RuntimeCommit TakeCommit(bool withSnapshot)
     {
-        _inbox.ConfirmAccepted();
+        Inbox.ConfirmAccepted();
         Upgrades.CommitTaken();
-        withSnapshot = _context.IsDurable && (_executor.Service.TakeSnapshotRequest() || withSnapshot);
+        withSnapshot = _context.IsDurable && (Execution.Service.TakeSnapshotRequest() || withSnapshot);
         byte[]? snapshot = withSnapshot ? TakeSnapshot() : null;
         if (withSnapshot)
-            _log.RequireEntry();
+            Journal.RequireEntry();
         // A termination must not overtake a call whose result or output this commit stores.
         else if (_context.IsDurable)
-            _log.RecordProgress();
-        byte[]? entry = _log.TakeEntry();
+            Journal.RecordProgress();
+        byte[]? entry = Journal.TakeEntry();
         if (!_context.IsDurable)
             entry = null;
-        return _inFlight = new RuntimeCommit(_log.SequenceNr, entry, snapshot, _inbox.TakeResults(), _output.Take())
+        return _inFlight = new RuntimeCommit(Journal.SequenceNr, entry, snapshot, Inbox.TakeResults(), Output.Take())
         {
-            SettledHostCalls = _host.Settlements.Take(),
-            AnsweredHostCalls = _host.Settlements.TakeAnswered(),
-            CallWatches = _inbox.TakeWatches(),
-            AcceptedEvents = _host.Events.TakeAccepted(),
-            WakesEvents = _inbox.TakeWakesEvents(),
+            SettledHostCalls = Host.Settlements.Take(),
+            AnsweredHostCalls = Host.Settlements.TakeAnswered(),
+            CallWatches = Inbox.TakeWatches(),
+            AcceptedEvents = Host.Events.TakeAccepted(),
+            WakesEvents = Inbox.TakeWakesEvents(),
             WaitingSince = withSnapshot ? WaitingSince : null,
-            FailedSince = withSnapshot ? _executor.Service.TakeFailedSince() : null,
+            FailedSince = withSnapshot ? Execution.Service.TakeFailedSince() : null,
         };
     }
 
@@ -793,24 +682,25 @@ internal sealed class ProgramRuntime
     public RuntimeCommit RestoreTo(ProgramSnapshot past, long[]? started, VersionChange change, DateTimeOffset now)
     {
         foreach (
-            JournalRecord unreached in _log.Remaining()
+            JournalRecord unreached in Journal
+                .Remaining()
                 .Records.Where(one =>
                     one is { CallAccepted: not null } or { LineAccepted: not null } or { MessageAccepted: not null }
                 )
         )
             Apply(unreached);
-        _log.GoLive();
-        _log.Advance(now);
+        Journal.GoLive();
+        Journal.Advance(now);
         change.At = now.ToUnixTimeMilliseconds();
-        _executor.Service.FailPendingCalls(
+        Execution.Service.FailPendingCalls(
             CallResult.Failed(
                 FailureKind.Rejected,
                 $"'{_context.Id}' was restored to an earlier point before the call completed."
             ),
             change.At
         );
-        _output.SkipStored();
-        _log.Record(new JournalRecord { Restored = change });
+        Output.SkipStored();
+        Journal.Record(new JournalRecord { Restored = change });
         RuntimeCommit commit = TakeCommit(withSnapshot: true);
         RestoreMerge.Combine(past, ProgramSnapshot.Parser.ParseFrom(commit.Snapshot), started);
         return commit with { Snapshot = past.ToByteArray() };
@@ -822,46 +712,29 @@ internal sealed class ProgramRuntime
     /// </summary>
     public RuntimeCommit EndForRetry(VersionChange change, DateTimeOffset now)
     {
-        _log.GoLive();
-        _log.Advance(now);
-        _inbox.DropResultsBefore((now - _context.Options.ResultRetention).ToUnixTimeMilliseconds());
+        Journal.GoLive();
+        Journal.Advance(now);
+        Inbox.DropResultsBefore((now - _context.Options.ResultRetention).ToUnixTimeMilliseconds());
         change.At = now.ToUnixTimeMilliseconds();
-        _log.Record(new JournalRecord { Restored = change });
+        Journal.Record(new JournalRecord { Restored = change });
         return TakeCommit(withSnapshot: true);
     }
-
-    /// <summary>Gives a replay its next entry.</summary>
-    public void Load(JournalEntry entry) => _log.Load(entry);
 
     /// <summary>Has a tracker follow a copy, beginning with the requests that it has in flight.</summary>
     public void Track(IRequestTracker tracker, bool includesMessages)
     {
-        _log.Observer = tracker;
-        _log.Tracker = tracker;
-        _host.TrackInFlight(_executor.Current!, includesMessages);
+        Journal.Observer = tracker;
+        Journal.Tracker = tracker;
+        Host.TrackInFlight(Current, includesMessages);
     }
 
     /// <summary>Returns whether a call has been accepted, and has no result yet.</summary>
-    public bool IsPending(CallKey key) => _inbox.FindPending(key) is not null;
-
-    public bool IsWaitingForDelivery(OutsideRequest message) =>
-        message.IsMessage && _host.Pending?.Message == message.Message;
-
-    /// <summary>
-    /// Returns the state of a replay whose observer is being told that a call starts, and how often a copy of it would
-    /// read the current time.
-    /// </summary>
-    public (ProgramSnapshot State, int Reads) ForkBeforeCall()
-    {
-        // The copy chooses the call again, for which it may need the time once more.
-        int choice = _executor.Service.HasChoice(_executor.Current!.Calls!.Loop) ? 1 : 0;
-        return (ForkState(), _log.ReadsLeft + choice);
-    }
+    public bool IsPending(CallKey key) => Inbox.FindPending(key) is not null;
 
     /// <summary>Sets a live copy's clock to a recorded time, and fires what is due then.</summary>
     public void Repeat(ClockReading reading)
     {
-        _log.Clock.Replay(reading);
+        Journal.Clock.Replay(reading);
         Tick(Now);
     }
 
@@ -870,85 +743,47 @@ internal sealed class ProgramRuntime
     {
         if (input.CallWithdrawn is not { } withdrawn || IsPending(CallKey.Parse(withdrawn.Key)))
             Apply(input);
-        if (_inbox.HasCancellations)
+        if (Inbox.HasCancellations)
             Poll();
     }
 
     /// <summary>Gives a host call of a live copy a recorded result, unless the copy no longer waits for it.</summary>
     public void Repeat(long number, HostResult recorded)
     {
-        if (_host.Operations.Find(number) is { } operation)
+        if (Host.Operations.Find(number) is { } operation)
         {
-            HostResult result = _host.Operations.ToRecord(operation, recorded.ToData());
+            HostResult result = Host.Operations.ToRecord(operation, recorded.ToData());
             // The event loop takes results, timers and calls in the order of their times.
             result.At = Math.Max(recorded.At, operation.StartedAt);
             Record(new JournalRecord { OperationCompleted = result });
             Poll();
         }
-        else if (_host.Pending is not null && number == _executor.Current!.HostCalls + 1)
+        else if (Host.Pending is not null && number == Current.HostCalls + 1)
         {
             CompleteHostCall(recorded.ToData());
         }
     }
 
-    /// <summary>Lets a copy draw the same random numbers as another one.</summary>
-    public void SetRandomPosition(long position) => _executor.SetRandomPosition(position);
-
     /// <summary>Lets a copy continue as if everything so far had been committed.</summary>
     public void DiscardCommit()
     {
-        _executor.Service.TakeSnapshotRequest();
+        Execution.Service.TakeSnapshotRequest();
         TakeCommit(withSnapshot: false);
         Committed();
-    }
-
-    /// <summary>Describes a call that a copy has just made; null for any other effect.</summary>
-    public OutgoingCall? Describe(ProgramEffect effect)
-    {
-        RuntimeMachine current = _executor.Current!;
-        var preview = new CallPreview(current.Machine);
-        if (effect is ProgramEffect.Send { Invoke: { Cancels: 0 } invoke } send)
-        {
-            long number = _host.IsWaitingForReply(send.Number)
-                ? current.HostCalls + 1
-                : _host.Operations.FindByMessage(send.Number)?.Number ?? 0;
-            return new(
-                $"{send.Program}.{invoke.Function}",
-                invoke.Arguments,
-                $"({preview.Arguments(invoke.Arguments)})",
-                number
-            );
-        }
-        if (effect is not ProgramEffect.CallHost { Number: > 0 } call)
-            return null;
-        bool isBlocking = _host.IsCallingHost && call.Number == current.HostCalls + 1;
-        if (_host.Operations.Find(call.Number) is { Arguments: var given } awaited)
-            return new(awaited.Function, given.ToByteArray(), $"({preview.Arguments(given.Memory)})", call.Number);
-        (string name, byte[] arguments) =
-            isBlocking && current.Python.PendingCall is { } request
-                ? (request[0].String!, DataWriter.TryToBytes(request[1]) ?? [])
-                : ((call.Request as HostCallRequest.HostFunction)?.Name ?? "", []);
-        string tuple = preview.Value(arguments);
-        return new(
-            name,
-            arguments,
-            tuple.EndsWith(",)", StringComparison.Ordinal) ? $"{tuple[..^2]})" : tuple,
-            call.Number
-        );
     }
 
     /// <summary>Notes that the store has confirmed the commit in flight.</summary>
     public void Committed()
     {
         _gate.Committed();
-        _inbox.Stored(_inFlight!.Results);
+        Inbox.Stored(_inFlight!.Results);
         _inFlight = null;
     }
 
     /// <summary>Takes the next effect whose causes are in a commit that has been taken.</summary>
     public bool TryTakeEffect([NotNullWhen(true)] out ProgramEffect? effect)
     {
-        _inbox.ConfirmAccepted();
+        Inbox.ConfirmAccepted();
         return _gate.TryRelease(out effect);
     }
 
@@ -961,34 +796,31 @@ internal sealed class ProgramRuntime
         return effects;
     }
 
-    /// <inheritdoc cref="FailureLog.Take"/>
-    public IReadOnlyList<ReportedFailure> TakeFailures() => _executor.Failures.Take();
-
     private byte[] TakeSnapshot()
     {
         var snapshot = new ProgramSnapshot
         {
-            Progress = _log.Progress.Current,
-            Clock = _log.Clock.Save(),
-            OutputEnd = _output.End,
+            Progress = Journal.Progress.Current,
+            Clock = Journal.Clock.Save(),
+            OutputEnd = Output.End,
         };
-        snapshot.Machine = _executor.Current!.Save(OmitsHeap);
-        _executor.Save(snapshot);
-        _inbox.Save(snapshot);
+        snapshot.Machine = Current.Save(OmitsHeap);
+        Execution.Save(snapshot);
+        Inbox.Save(snapshot);
         _input.Save(snapshot);
-        _host.Save(snapshot);
+        Host.Save(snapshot);
         Upgrades.Save(snapshot);
-        return _host.Events.ToStored(snapshot).ToByteArray();
+        return Host.Events.ToStored(snapshot).ToByteArray();
     }
 
     /// <summary>Ends an instance whose one event is done with, or that has expired. That frees its name.</summary>
     private bool TryComplete()
     {
-        bool isFinished = _host.Events.IsFinished && _executor.MayComplete;
+        bool isFinished = Host.Events.IsFinished && Execution.MayComplete;
         // A version that is about to arrive may have another expiry.
         if (Upgrades.IsUntaken || !(isFinished || (!Upgrades.IsPending && Expiry <= Now)))
             return false;
-        _executor.Complete(freesName: !isFinished);
+        Execution.Complete(freesName: !isFinished);
         return true;
     }
 
@@ -998,10 +830,10 @@ internal sealed class ProgramRuntime
     {
         if (
             request is not { Creation: not null, Body: Invoke { Cancels: 0 } invoke }
-            || !_requests.IsNew(request, invoke, stored)
+            || !Requests.IsNew(request, invoke, stored)
         )
             return null;
-        if (_requests.IsOutOfOrder(request))
+        if (Requests.IsOutOfOrder(request))
             return new Resend();
         // The store must have seen the end, because that notifies the watchers.
         if (_gate.NeedsCommit)
@@ -1020,7 +852,7 @@ internal sealed class ProgramRuntime
     private IResponse CancelForCaller(Request request, Invoke cancellation, bool isInOrder)
     {
         var key = CallKey.Of(request.Sender, cancellation.Cancels, null);
-        bool isNew = _requests.IsNew(request, cancellation, stored: null);
+        bool isNew = Requests.IsNew(request, cancellation, stored: null);
         if (isNew && cancellation is { Probe: not 0, Chain: [_, ..] path })
         {
             FollowProbe(key, cancellation.Probe, path);
@@ -1034,13 +866,13 @@ internal sealed class ProgramRuntime
             Cancel(key);
         }
         if (isNew && isInOrder)
-            Record(_requests.RecordForMessage(request));
+            Record(Requests.RecordForMessage(request));
         return cancellation.IsInquiry && !OutlastsCancellation(key) ? new Done() : new Accepted();
     }
 
     private void Cancel(CallKey key)
     {
-        if (_requests.OnCancel(key, stored: null, _executor).Record is { } withdrawn)
+        if (Requests.OnCancel(key, stored: null, Execution).Record is { } withdrawn)
             Record(withdrawn);
     }
 
@@ -1061,18 +893,18 @@ internal sealed class ProgramRuntime
     /// <summary>Passes a probe on, or fails the queued call by which it has returned.</summary>
     private void FollowProbe(CallKey key, long blocking, string[] path)
     {
-        if (_inbox.FindPending(key) is not { } call)
+        if (Inbox.FindPending(key) is not { } call)
             return;
-        RuntimeMachine current = _executor.Current!;
-        CallChains chains = _host.Chains;
-        if (_executor.Service.HasStarted(call, current))
+        RuntimeMachine current = Current;
+        CallChains chains = Host.Chains;
+        if (Execution.Service.HasStarted(call, current))
         {
-            long[] waits = chains.FindWaits(current, _host, call, path[0]);
+            long[] waits = chains.FindWaits(current, Host, call, path[0]);
             Announce([.. waits.Select(message => chains.Probe(message, blocking, path))]);
         }
         else if (
             path[0] == _context.Id.Name
-            && chains.FindWaits(current, _host, RunningCall, path[0]).Contains(blocking)
+            && chains.FindWaits(current, Host, RunningCall, path[0]).Contains(blocking)
         )
         {
             var withdrawal = new Withdrawal
@@ -1088,24 +920,24 @@ internal sealed class ProgramRuntime
     private void AnnounceLateWaits()
     {
         if (Announcer is { } current)
-            Announce(_host.FindLateWaits(current));
+            Announce(Host.FindLateWaits(current));
         SendProbes();
     }
 
     private void SendProbes()
     {
         if (Announcer is { } current)
-            Announce(_host.Chains.TakeProbes(current, _host));
+            Announce(Host.Chains.TakeProbes(current, Host));
     }
 
     /// <summary>The machine, unless it is a replay or the copy that a retry steers.</summary>
-    private RuntimeMachine? Announcer => _log.IsLive && _log.Tracker is null ? _executor.Current : null;
+    private RuntimeMachine? Announcer => Journal.IsLive && Journal.Tracker is null ? Execution.Current : null;
 
     private void Announce(IReadOnlyList<LateWait> waits)
     {
         // The number of a message depends on the time.
         if (waits.Count > 0)
-            _log.RecordTime();
+            Journal.RecordTime();
         for (int index = 0; index < waits.Count; index++)
             Record(new JournalRecord { WaitNoticed = waits[index] });
     }
@@ -1115,7 +947,7 @@ internal sealed class ProgramRuntime
     /// cancellation, as after an outage.
     /// </summary>
     private bool OutlastsCancellation(CallKey key) =>
-        _inbox.FindPending(key) is { } call && !(_inbox.IsCancellationRequested(call) && _executor.CanRun);
+        Inbox.FindPending(key) is { } call && !(Inbox.IsCancellationRequested(call) && Execution.CanRun);
 
     private void GiveUp(Operation cancelled)
     {
@@ -1127,7 +959,7 @@ internal sealed class ProgramRuntime
     {
         var invoke = new Invoke(batch.Function, batch.Arguments, CallMode.Send);
         var request = new Request(_context.Id, invoke) { Sender = batch.Job, Number = BatchRequest.CallNumber };
-        RequestHandler.Decision decision = _requests.OnInvoke(new DeliveredRequest(0, request), invoke, ended: null);
+        RequestHandler.Decision decision = Requests.OnInvoke(new DeliveredRequest(0, request), invoke, ended: null);
         decision.Record?.CallAccepted?.AwaitsVersion = Upgrades.AwaitedVersion;
         if (decision.Record is { } accepted)
             Record(accepted);
@@ -1141,7 +973,7 @@ internal sealed class ProgramRuntime
 
     private BatchReceipt CancelCalls(DateTimeOffset now)
     {
-        CallKey[] calls = _inbox.CallsInFlight;
+        CallKey[] calls = Inbox.CallsInFlight;
         if (calls.Length == 0)
             return new BatchReceipt(BatchVerdict.NothingToDo, "It had no call in flight.");
         foreach (CallKey call in calls)
@@ -1151,38 +983,38 @@ internal sealed class ProgramRuntime
     }
 
     private void CompleteHostCall(HostResultData result) =>
-        Record(new JournalRecord { HostCallCompleted = _host.ToRecord(_executor.Current!, result) });
+        Record(new JournalRecord { HostCallCompleted = Host.ToRecord(Current, result) });
 
     private void CompleteOperation(Operation operation, HostResultData result)
     {
-        Record(new JournalRecord { OperationCompleted = _host.Operations.ToRecord(operation, result) });
+        Record(new JournalRecord { OperationCompleted = Host.Operations.ToRecord(operation, result) });
         Poll();
     }
 
     private void Poll()
     {
-        if (_host.Poll(_executor.Current, _executor.Limits) is { } result)
+        if (Host.Poll(Execution.Current, Execution.Limits) is { } result)
             CompleteHostCall(result);
     }
 
     private void Withdraw(Withdrawal withdrawn)
     {
-        Call call = _inbox.FindPending(CallKey.Parse(withdrawn.Key))
-            ?? throw _log.Diverged("it has run a call that was cancelled before it started");
-        if (!_host.Schedule.RemoveDelayed(call))
-            _inbox.Remove(call);
+        Call call = Inbox.FindPending(CallKey.Parse(withdrawn.Key))
+            ?? throw Journal.Diverged("it has run a call that was cancelled before it started");
+        if (!Host.Schedule.RemoveDelayed(call))
+            Inbox.Remove(call);
         // The result's retention would otherwise count from the time at which the call was due.
         call.Due = 0;
         (string type, string message) =
             withdrawn.Deadlock.Length > 0
                 ? ("RuntimeError", withdrawn.Deadlock)
                 : (CallResult.Cancelled, $"{call.Function}() was cancelled before it started");
-        _inbox.Complete(call, CallResult.Failed(FailureKind.Raised, $"{type}: {message}", type), withdrawn.At);
+        Inbox.Complete(call, CallResult.Failed(FailureKind.Raised, $"{type}: {message}", type), withdrawn.At);
     }
 
     private void Record(JournalRecord record)
     {
-        _log.Record(_host.Events.ToStored(record));
+        Journal.Record(Host.Events.ToStored(record));
         Apply(record);
     }
 
@@ -1192,81 +1024,81 @@ internal sealed class ProgramRuntime
         switch (record)
         {
             case { CallAccepted: { } call }:
-                _inbox.Accept(call);
-                _host.Events.Accept(call);
-                _host.Chains.Examine(call.Chain);
+                Inbox.Accept(call);
+                Host.Events.Accept(call);
+                Host.Chains.Examine(call.Chain);
                 if (call.Due > 0)
-                    _host.Schedule.AddDelayed(call);
+                    Host.Schedule.AddDelayed(call);
                 else
-                    _inbox.Enqueue(call);
+                    Inbox.Enqueue(call);
                 break;
             case { MessageAccepted: { } message }:
-                _inbox.Accept(message);
+                Inbox.Accept(message);
                 break;
             case { BlockingCallCancelled: true }:
-                _host.CancelBlockingCall(_executor.Current);
+                Host.CancelBlockingCall(Execution.Current);
                 break;
             case { EndRequested: { } request }:
-                _host.Ending.Apply(request);
+                Host.Ending.Apply(request);
                 break;
             case { LineAccepted: { } line }:
-                _inbox.Deduplication.Accept(line.Sender, line.Number, acknowledged: 0, line.At);
+                Inbox.Deduplication.Accept(line.Sender, line.Number, acknowledged: 0, line.At);
                 _input.Add(line);
                 break;
             case { ResultRetained: { } retained }:
-                _inbox.Retain(CallKey.Of(retained.Sender, retained.Number, null));
+                Inbox.Retain(CallKey.Of(retained.Sender, retained.Number, null));
                 break;
             case { CallWithdrawn: { } withdrawn }:
                 Withdraw(withdrawn);
                 break;
             case { HostCallCompleted: { } result }:
-                _host.Events.NoteActivity();
-                _host.Complete(_executor.Current, result);
+                Host.Events.NoteActivity();
+                Host.Complete(Execution.Current, result);
                 break;
             case { OperationCompleted: { } result }:
-                _host.Operations.Complete(result);
-                _host.Cells?.Complete(_executor.Current!, result);
+                Host.Operations.Complete(result);
+                Host.Cells?.Complete(Current, result);
                 break;
             case { HasCancellationRequested: true }:
-                _inbox.RequestCancellation(CallKey.Parse(record.CancellationRequested));
+                Inbox.RequestCancellation(CallKey.Parse(record.CancellationRequested));
                 break;
             case { CancellationEnforced: { } deadline }:
-                _inbox.EnforceCancellation(deadline);
+                Inbox.EnforceCancellation(deadline);
                 break;
             case { HasOccurrenceSkipped: true }:
-                _host.TakeDue(record.OccurrenceSkipped);
+                Host.TakeDue(record.OccurrenceSkipped);
                 break;
             case { HasTimerFired: true }:
-                _host.Fire(record.TimerFired, _executor.Current);
+                Host.Fire(record.TimerFired, Execution.Current);
                 break;
             case { HasMessageDelivered: true }:
-                _host.NoteDelivered(record.MessageDelivered, Limits);
+                Host.NoteDelivered(record.MessageDelivered, Limits);
                 break;
             case { CalleeNoted: { } accepted }:
-                _host.NoteCallee(accepted);
+                Host.NoteCallee(accepted);
                 break;
             case { HasProgramAddressed: true }:
-                _host.NoteAddressed(record.ProgramAddressed);
+                Host.NoteAddressed(record.ProgramAddressed);
                 break;
             case { HasCancellationOverdue: true }:
-                _host.Inquire(record.CancellationOverdue);
+                Host.Inquire(record.CancellationOverdue);
                 break;
             case { WaitNoticed: { } wait }:
-                _host.AnnounceWait(_executor.Current, wait);
+                Host.AnnounceWait(Execution.Current, wait);
                 break;
             case { ChainExtended: { } extension }:
-                _host.Chains.Extend(extension);
+                Host.Chains.Extend(extension);
                 break;
             case { Exited: { } exit }:
-                _executor.Exit(exit);
+                Execution.Exit(exit);
                 break;
             case { HasDeferredCompleted: true }:
                 Upgrades.Complete(record.DeferredCompleted);
                 break;
             case { ReplacesState: true }:
-                throw _log.Diverged("the snapshot of an upgrade or restore is missing");
+                throw Journal.Diverged("the snapshot of an upgrade or restore is missing");
             case { Restarted: true }:
-                _executor.Restart();
+                Execution.Restart();
                 break;
         }
     }

@@ -29,7 +29,7 @@ internal sealed class RetryPreview : IRequestTracker
     /// <summary>The call's result, if it ends without waiting.</summary>
     public CallResult? Result { get; private set; }
 
-    public void Requested(OutsideRequest request) => Requests.Add(request.ToText(_copy.Execution.Current!));
+    public void Requested(OutsideRequest request) => Requests.Add(request.ToText(_copy.Current));
 
     public void CallFinished(Call? call, CallResult result)
     {
@@ -42,11 +42,6 @@ internal sealed class RetryPreview : IRequestTracker
         if (_failure.Call is null && function == _failure.Function)
             Result = result;
     }
-
-    public string Describe(CallResult result) =>
-        result.Failure == 0
-            ? new CallPreview(_copy.Execution.Current!.Machine).Value(result.Value.Memory)
-            : result.Message.Split('\n')[0];
 
     /// <summary>
     /// Returns the length of the whole lines with which the output repeats that of the failed attempt.

@@ -114,7 +114,7 @@ internal sealed class RetryReplay : IRequestTracker
     private IEnumerable<JournalRecord> Inputs =>
         _attempt.Items.OfType<RecordedItem.Input>().Select(input => input.Record);
 
-    private DataDifference Difference => new(_copy.Execution.Current!.Python.Values);
+    private DataDifference Difference => new(_copy.Current.Python.Values);
 
     /// <param name="reads">How often the failed attempt read its first time.</param>
     public void Run(int reads, DateTimeOffset now)
@@ -167,7 +167,7 @@ internal sealed class RetryReplay : IRequestTracker
         }
         if (_candidates.GetValueOrDefault(Renamed(request).Content) is not { Count: > 0 } same)
         {
-            _new.Add((request, request.ToText(_copy.Execution.Current!)));
+            _new.Add((request, request.ToText(_copy.Current)));
             if (!request.IsCancellation)
                 Departure ??= _wokenAt;
             return;
@@ -229,7 +229,7 @@ internal sealed class RetryReplay : IRequestTracker
     {
         if (request is not { Program: "", Target.IsEmpty: true })
             return request;
-        var renames = HostRenames.Of(_copy.Execution.Current!.Python.Values.Program);
+        var renames = HostRenames.Of(_copy.Current.Python.Values.Program);
         var awaited = request.Operation is null ? default : CallPreview.Read(request.Arguments.Memory);
         return request with
         {
@@ -280,7 +280,7 @@ internal sealed class RetryReplay : IRequestTracker
                 Continue(ReadsAt(reading.Count));
                 break;
             case RecordedItem.Postponed postponed when !isOver:
-                _copy.Execution.Current!.Calls!.Loop.Postpone(postponed.Delay);
+                _copy.Current.Loop.Postpone(postponed.Delay);
                 break;
             case RecordedItem.Input { Record: { CallWithdrawn: null } input } when !_attempt.IsCancellation(item):
                 if (input.CallAccepted is not { } call || !_withdrawn.Contains(call.Key.ToString()))
@@ -347,17 +347,12 @@ internal sealed class RetryReplay : IRequestTracker
         string difference =
             was.Failure == 0 && result.Failure == 0
                 ? Difference.Of("result", was.Value.Memory, result.Value.Memory)
-                : $"{Describe(was)} -> {Describe(result)}";
+                : $"{_copy.Current.Describe(was)} -> {_copy.Current.Describe(result)}";
         _refusal ??= new RetryRefusal(
             RetryRejection.EffectNotRepeated,
             $"{before.Function}() has already replied to its caller, and the new code would reply differently",
             difference
         );
-
-        string Describe(CallResult outcome) =>
-            outcome.Failure == 0
-                ? new CallPreview(_copy.Execution.Current!.Machine).Value(outcome.Value.Memory)
-                : outcome.Message.Split('\n')[0];
     }
 
     private void RefuseFailure(RecordedItem.Ended ended) =>

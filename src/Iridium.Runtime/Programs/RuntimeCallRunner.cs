@@ -65,7 +65,10 @@ internal sealed class RuntimeCallRunner : ILoopHost<CallResult>
     /// <summary>A time before the start of each call that has failed or been cancelled since the snapshot.</summary>
     public DateTimeOffset? FailedSince { get; private set; }
 
-    /// <inheritdoc cref="ProgramRuntime.IsCautious"/>
+    /// <summary>
+    /// Whether the progress is committed before each call starts, so that a call that crashes the node can be
+    /// identified.
+    /// </summary>
     public bool IsCautious { get; set; }
 
     public bool IsWaitingForCommit => _cautionBarrier is { } barrier && !_gate.HasCommitted(barrier);
@@ -275,7 +278,7 @@ internal sealed class RuntimeCallRunner : ILoopHost<CallResult>
             return true;
         }
         _cautionBarrier = null;
-        ProgramLoop loop = current.Calls!.Loop;
+        ProgramLoop loop = current.Loop;
         _inbox.ReleaseParked();
         if (HasLeftovers(loop))
             return TryDropLeftovers(current);
@@ -396,11 +399,11 @@ internal sealed class RuntimeCallRunner : ILoopHost<CallResult>
                 _inbox.DropParked(_ => true);
                 break;
             case LoopStep.Run:
-                _log.Tracker?.TaskResumed(current.Calls!.Loop.FirstReady.Call);
+                _log.Tracker?.TaskResumed(current.Loop.FirstReady.Call);
                 break;
             case LoopStep.Fire:
                 _log.Tracker?.LoopTimerFired();
-                _host.Causation.BeginLoopTimer(current, current.Calls!.Loop.NextTimer!.Value);
+                _host.Causation.BeginLoopTimer(current, current.Loop.NextTimer!.Value);
                 break;
         }
         // The end of a step is not in the journal, so each activation would take it for new activity.
@@ -504,7 +507,7 @@ internal sealed class RuntimeCallRunner : ILoopHost<CallResult>
     /// <summary>Treats the step of the event loop that is running or next as if it had exceeded a limit.</summary>
     private bool TrySkipStep(RuntimeMachine current)
     {
-        if (_context.Template.ProgramKind != ProgramKind.Service || current.Calls!.Loop is not { } loop)
+        if (_context.Template.ProgramKind != ProgramKind.Service || current.Loop is not { } loop)
             return false;
         bool hasStep = current.IsRunning ? current.Step != LoopStep.None : loop.HasReady;
         if (!hasStep)

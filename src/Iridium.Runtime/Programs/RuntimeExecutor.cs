@@ -9,7 +9,7 @@ namespace Iridium.Runtime.Programs;
 /// Drives a program's machine: it runs it, replies to its requests, and ends and restarts runs. A service's calls are
 /// left to <see cref="RuntimeCallRunner"/>.
 /// </summary>
-internal sealed class RuntimeExecutor : IExecutionState
+internal sealed class RuntimeExecutor
 {
     /// <summary>What starting or finishing a call counts against a slice's fuel.</summary>
     private const int StepFuel = 200;
@@ -70,12 +70,16 @@ internal sealed class RuntimeExecutor : IExecutionState
 
     public FailureLog Failures { get; }
 
+    /// <summary>The machine of the current run; null for an interactive session before its first evaluation.</summary>
     public RuntimeMachine? Current { get; private set; }
 
+    /// <summary>The exit of the current run, if it has ended.</summary>
     public RunExit? RunExit { get; private set; }
 
+    /// <summary>The number of the current run, from 1.</summary>
     public int Run { get; private set; }
 
+    /// <summary>The calls that have completed.</summary>
     public long Calls => Service.Calls;
 
     public RecordedLimits Limits => _identity.Limits;
@@ -83,6 +87,7 @@ internal sealed class RuntimeExecutor : IExecutionState
     /// <inheritdoc cref="Causation.Input"/>
     public Guid LatestInput => _host.Causation.Input;
 
+    /// <summary>The fuel used by all runs.</summary>
     /// <remarks>After an evaluation, a prompt may reset its machine.</remarks>
     public long Fuel => IsInRun ? Current!.Fuel : _finalFuel;
 
@@ -90,8 +95,12 @@ internal sealed class RuntimeExecutor : IExecutionState
 
     public bool HasEnded => Kind == ProgramKind.Interactive ? _isClosed : RunExit is { RestartDue: 0 };
 
+    /// <summary>Whether the program is a service whose top-level code failed.</summary>
     public bool HasFailedToInitialize => Service.InitializationFailure is not null;
 
+    /// <summary>
+    /// Whether it is an instance that has ended with <c>delete=True</c>, which a new call starts again.
+    /// </summary>
     /// <remarks>A child program is started again only by <c>start()</c>.</remarks>
     public bool IsNameFree =>
         HasEnded && _host.Ending.FreesName && _context.Id.Name.Split('/')[0] == _context.Template.Deployment;
@@ -104,6 +113,7 @@ internal sealed class RuntimeExecutor : IExecutionState
     /// <summary>When a graceful end is cut short, on the monotonic clock.</summary>
     public long? EndingDeadline => IsInRun ? _host.Ending.Deadline : null;
 
+    /// <summary>Running, Waiting, Restarting, or how the program ended.</summary>
     public ProgramStatus Status =>
         HasEnded ? (ProgramStatus)RunExit!.Status
         : RestartDue is not null ? ProgramStatus.Restarting
@@ -117,8 +127,10 @@ internal sealed class RuntimeExecutor : IExecutionState
         || (_host.Pending is not null && !_host.IsSleeping)
         || _host.Operations.IsCallingHost;
 
+    /// <summary>Not 0 while a script waits for a line; different for each wait.</summary>
     public long InputRequest => IsInRun && IsWaitingForLine ? _log.Progress.Steps + 1 : 0;
 
+    /// <summary>The call that is running and how many are queued; null if none is.</summary>
     public string? Detail =>
         Kind != ProgramKind.Service || !IsInRun || !Current!.IsRunning
             ? null
@@ -136,6 +148,7 @@ internal sealed class RuntimeExecutor : IExecutionState
                 var (place, queued) => $"{place}, {queued:N0} calls queued",
             };
 
+    /// <summary>Whether the program continues only when a commit has been confirmed.</summary>
     public bool IsWaitingForCommit => Service.IsWaitingForCommit;
 
     public bool CanRun => IsInRun && !IsBlocked && HasWork;
@@ -183,7 +196,7 @@ internal sealed class RuntimeExecutor : IExecutionState
     private ProgramKind Kind => _context.Template.ProgramKind;
 
     /// <summary>A script runs its loop itself.</summary>
-    private ProgramLoop? Loop => Kind == ProgramKind.Service ? Current!.Calls!.Loop : null;
+    private ProgramLoop? Loop => Kind == ProgramKind.Service ? Current!.Loop : null;
 
     private bool IsInRun => Current is not null && RunExit is null;
 
@@ -251,6 +264,7 @@ internal sealed class RuntimeExecutor : IExecutionState
         return true;
     }
 
+    /// <summary>Changes a service's limits as soon as it is between calls.</summary>
     public void SetLimits(RecordedLimits limits)
     {
         _newLimits = Kind == ProgramKind.Service && !limits.Equals(Limits) ? limits : null;
@@ -276,7 +290,7 @@ internal sealed class RuntimeExecutor : IExecutionState
             HostCalls = hostCalls,
         };
         Current = new RuntimeMachine(machine, Limits, _context.Id.Tenant, old.Module, state);
-        Current.Calls!.Loop.NoteChange();
+        Current.Loop.NoteChange();
         _identity = new Identity(_identity) { Template = _context.Template.Hash };
         _random.Position = randomNumbers;
         _arguments = [_context.Template.File, .. _context.Template.Arguments];
@@ -294,6 +308,7 @@ internal sealed class RuntimeExecutor : IExecutionState
         Service.RequireSnapshot();
     }
 
+    /// <summary>Lets a copy draw the same random numbers as another one.</summary>
     public void SetRandomPosition(long position) => _random.Position = position;
 
     public RandomSequence CopyRandomSequence() => new(_identity.Secret.Memory, _random.Position);
@@ -441,6 +456,7 @@ internal sealed class RuntimeExecutor : IExecutionState
             StartedRun();
     }
 
+    /// <summary>Describes the current machine.</summary>
     public CrashReport Report()
     {
         Machine machine = Current!.Machine;
@@ -484,7 +500,7 @@ internal sealed class RuntimeExecutor : IExecutionState
     {
         if (HasFailedToInitialize)
             return TryExit(ProgramStatus.Failed, 1);
-        if (Service.HasFinishedPhase(current.Calls!.Loop))
+        if (Service.HasFinishedPhase(current.Loop))
         {
             if (_host.Ending.IsCancelling)
                 return TryExit(_host.Ending.Status, 0);
@@ -557,11 +573,7 @@ internal sealed class RuntimeExecutor : IExecutionState
             case HostRequestKind.Clock:
                 if (!_log.TrySynchronize())
                     return false;
-                current.Machine.Reply(
-                    new HostReply.Milliseconds(
-                        request.Index == 1 ? _log.Clock.MonotonicMilliseconds : _log.Clock.WallMilliseconds
-                    )
-                );
+                current.Machine.Reply(_log.Clock.ReplyTo(request));
                 return true;
             case HostRequestKind.Random:
                 current.Machine.Reply(new HostReply.Number(_random.Next(LatestInput)));

@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Iridium.Palladium;
+using Iridium.Palladium.Debugging;
 using Iridium.Palladium.Exchange;
 using Iridium.Runtime.Protocol;
 using Iridium.Vm.Execution;
@@ -67,6 +68,10 @@ internal sealed class RuntimeMachine
 
     /// <summary>The machine of a program that is known to be written in Python.</summary>
     public PythonMachine Python => (PythonMachine)Machine;
+
+    public ProgramLoop Loop => Calls!.Loop;
+
+    public CallPreview Preview => new(Machine);
 
     /// <summary>The module whose functions are called; empty for the first.</summary>
     public string Module { get; }
@@ -247,6 +252,10 @@ internal sealed class RuntimeMachine
             );
         }
     }
+
+    /// <summary>Returns a result as Python would print it, or the first line of its failure.</summary>
+    public string Describe(CallResult result) =>
+        result.Failure == 0 ? Preview.Value(result.Value.Memory) : result.Message.Split('\n')[0];
 
     /// <summary>Drops the call that is running or next. No handler runs, and the variables stay as they are.</summary>
     public void Skip()

@@ -220,7 +220,7 @@ internal sealed class Timeline(
                 foreach (JournalRecord record in entry.Records.Where(record => record.Moved is not null))
                     _moves.Enqueue((record.Moved, item.Timestamp));
             }
-            _runtime.Observer = this;
+            _runtime.Journal.Observer = this;
             _preview = new CallPreview(Machine.Create(Machine.Image));
             if (segment.Snapshot is null)
                 Begin(TopLevelKey, _now, Entry(TimelineEntryKind.TopLevel, segment.Context.Template.File));
@@ -233,7 +233,7 @@ internal sealed class Timeline(
 
         public List<Mark> Marks { get; } = [];
 
-        private Machine Machine => _runtime.Execution.Current!.Machine;
+        private Machine Machine => _runtime.Current.Machine;
 
         private long Position => Math.Min(_runtime.Execution.Fuel, _limit.Position);
 
@@ -249,7 +249,7 @@ internal sealed class Timeline(
             Call? call = loop
                 .Tasks.OrderByDescending(task => task.Key)
                 .Select(task => task.Value)
-                .Concat(state.Queue.Take(_runtime.Execution.Current!.IsInPlainCall ? 1 : 0))
+                .Concat(state.Queue.Take(_runtime.Current.IsInPlainCall ? 1 : 0))
                 .FirstOrDefault(started =>
                     retry.Call.Length > 0 ? started.Key.ToString() == retry.Call : started.Function == retry.Function
                 );
@@ -264,10 +264,7 @@ internal sealed class Timeline(
             foreach (Operation operation in loop.Operations.Where(one => IsNew(one.Number)))
                 Begin(operation, StepOf(operation) with { Call = IdOf(call) });
             if (state.Pending is not null)
-                BeginBlocking(
-                    state.Machine.HostCalls + 1,
-                    _runtime.Execution.Current!.Calls!.ReadHostCall(int.MaxValue)
-                );
+                BeginBlocking(state.Machine.HostCalls + 1, _runtime.Current.Calls!.ReadHostCall(int.MaxValue));
             foreach (((object Future, object Key) id, TimelineEntry? wait) in _waits)
             {
                 if (call is not null && wait is not null && wait.Call == IdOf(call))
@@ -339,7 +336,7 @@ internal sealed class Timeline(
         public void HostCallStarted(long number)
         {
             NoteWaits();
-            BeginBlocking(number, _runtime.BlockingRequest);
+            BeginBlocking(number, _runtime.Host.Request);
         }
 
         public void OperationStarted(Operation operation)

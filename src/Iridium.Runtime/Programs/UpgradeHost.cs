@@ -54,9 +54,7 @@ internal sealed class UpgradeHost(
     public HostReply Read(HostRequest request) =>
         request.Kind switch
         {
-            HostRequestKind.Clock => new HostReply.Milliseconds(
-                request.Index == 1 ? clock.MonotonicMilliseconds : clock.WallMilliseconds
-            ),
+            HostRequestKind.Clock => clock.ReplyTo(request),
             HostRequestKind.Random => new HostReply.Number(_random.Next(executor.LatestInput)),
             _ => StringAt(request.Index) is { } text ? new HostReply.Text(text) : new HostReply.End(),
         };

@@ -32,7 +32,7 @@ internal sealed class PromptHandler(ProgramRuntime runtime, Guid id)
             case PromptRequest.View view:
                 return new PromptViewed(_machines.View(view.Part));
             case PromptRequest.Interrupt:
-                runtime.Interrupt();
+                runtime.Execution.Interrupt();
                 return new Done();
             case PromptRequest.Evaluate evaluate when !IsEvaluating:
                 return new PromptEvaluated(Evaluate(evaluate));
@@ -52,6 +52,6 @@ internal sealed class PromptHandler(ProgramRuntime runtime, Guid id)
         if (machine is null)
             return outcome!;
         IReadOnlyList<string> arguments = (request.Source as PromptSource.AssemblyFile)?.Arguments ?? [];
-        return new PromptOutcome.Started(runtime.Evaluate(machine, arguments));
+        return new PromptOutcome.Started(runtime.Execution.Evaluate(machine, arguments));
     }
 }

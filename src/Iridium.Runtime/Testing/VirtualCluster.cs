@@ -232,7 +232,7 @@ internal sealed class VirtualCluster(
             recorded
         );
         program.Activate(Now);
-        program.CloseFailures(0);
+        program.Host.Events.CloseFailures(0);
         _senders[program] = Test + 1 + _senders.Count;
         return _programs[name] = program;
     }
@@ -356,7 +356,7 @@ internal sealed class VirtualCluster(
                 nameof(Limits.Fuel),
                 $"The programs of the test were ended after {limits.Fuel} instructions: see Limits.Fuel."
             );
-        program.TakeFailures();
+        program.Execution.Failures.Take();
         if (program.NeedsCommit)
             program.DiscardCommit();
         for (; program.TryTakeEffect(out ProgramEffect? effect); isBusy = true)

@@ -24,7 +24,7 @@ internal sealed class BatchRunner(ProgramRuntime runtime, ProgramKind kind, Imag
     public IResponse Run(BatchRequest batch, CallResult? stored, DateTimeOffset now)
     {
         CallKey key = BatchRequest.ReceiptKeyOf(batch.Job);
-        if ((runtime.FindResult(key) ?? stored) is { } earlier)
+        if ((runtime.Inbox.FindResult(key) ?? stored) is { } earlier)
             return earlier.ToReceipt();
         IResponse response = Check(batch, now) ?? runtime.Perform(batch, now);
         if (response is BatchReceipt receipt)

@@ -67,7 +67,7 @@ internal sealed class CallTrial(TryCall request, ImageCache images, CopyRunner c
         new(new DraftResult { Error = error, Traceback = Shorten(traceback) });
 
     private static ImmutableArray<ProgramVariable> VariablesOf(ProgramRuntime copy) =>
-        VariableReader.Read(copy.Execution.Current!.Machine, 0, new VariableQuery()).Variables;
+        VariableReader.Read(copy.Current.Machine, 0, new VariableQuery()).Variables;
 
     private CallTried Call(ProgramRuntime copy)
     {
@@ -78,7 +78,7 @@ internal sealed class CallTrial(TryCall request, ImageCache images, CopyRunner c
         CopyRunner.Call(copy, call, number: 1, request.Now);
         Settle(copy);
         var failure = _response as Failed;
-        var preview = new CallPreview(copy.Execution.Current!.Machine);
+        CallPreview preview = copy.Current.Preview;
         IEnumerable<DraftVariable> variables =
             from now in VariablesOf(copy)
             select new DraftVariable(now.Name, before.FirstOrDefault(was => was.Name == now.Name)?.Value, now.Value);
@@ -111,7 +111,7 @@ internal sealed class CallTrial(TryCall request, ImageCache images, CopyRunner c
 
     private void Observe(ProgramRuntime copy, ProgramEffect effect)
     {
-        if (_requests.Count < MaxRequests && copy.Describe(effect) is { } call)
+        if (_requests.Count < MaxRequests && OutgoingCall.Of(copy, effect) is { } call)
             _requests.Add(
                 effect is ProgramEffect.Send other && !request.IsDraft
                     ? $"{other.Invoke.Function}() of '{other.Program}'"

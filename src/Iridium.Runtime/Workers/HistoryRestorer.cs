@@ -97,7 +97,7 @@ internal sealed class HistoryRestorer(RecordedHistory history, ImageCache images
         long start = copy.Execution.Fuel;
         while (copy.Execution.Fuel - start < copy.Limits.CallFuel)
         {
-            bool belongsToEntry = !isBeforeUpgrade || copy.Execution.Current!.IsRunning;
+            bool belongsToEntry = !isBeforeUpgrade || copy.Current.IsRunning;
             if (!belongsToEntry || !copies.ReplaySlice(copy))
                 break;
         }

@@ -221,7 +221,7 @@ internal sealed class HistoryRetrier(TryRetry request, ImageCache images, CopyRu
             return FailedAttempt.Find(recording.Items, RecordedItem.Ended.NotYet(call, call.Function));
         if (request.Order.Call is not null)
             throw new RetryRefusal(RetryRejection.NoFailure, "the call has not started yet");
-        HashSet<string> tasks = [.. present.Execution.Current!.Calls!.Loop.ListFunctions()];
+        HashSet<string> tasks = [.. present.Current.Loop.ListFunctions()];
         return tasks.Count == 0
             ? throw new RetryRefusal(RetryRejection.NoFailure, "none of its calls is waiting")
             : tasks

@@ -66,7 +66,7 @@ internal sealed class HostedProgram
         if (opening.Stored is null)
             _snapshots.Snapshot(_runtime.Execution.Fuel, 0, now);
         _observer = new StepObserver(_runtime);
-        _runtime.Observer = _observer;
+        _runtime.Journal.Observer = _observer;
         _runtime.PausesWhenFull = true;
     }
 
@@ -78,9 +78,9 @@ internal sealed class HostedProgram
     {
         _observer.IsTracing = step.IsTracing;
         _observer.Runs.ListsAll = step.ListsAllRuns;
-        _runtime.IsCautious = step.IsCautious;
+        _runtime.Execution.Service.IsCautious = step.IsCautious && _context.IsDurable;
         _runtime.HoldsSchedules = step.HoldsSchedules;
-        _runtime.LatestDeletion = step.LatestDeletion;
+        _runtime.Journal.LatestDeletion = step.LatestDeletion;
         _newLimits = step.Limits ?? _newLimits;
         _newOffer = step.Offer ?? _newOffer;
         if (step.IsCommitted)
@@ -146,7 +146,7 @@ internal sealed class HostedProgram
     private void Apply(Step step)
     {
         ApplySettings();
-        _runtime.CloseFailures(step.ClosedFailures);
+        _runtime.Host.Events.CloseFailures(step.ClosedFailures);
         foreach (StepInput input in step.Inputs)
             Apply(input, step.Now);
         FireTimers(step);
@@ -157,7 +157,7 @@ internal sealed class HostedProgram
         if (_newOffer is { } offer)
             _runtime.Upgrades.Offer(_images.Load(offer));
         if (_newLimits is { } limits)
-            _runtime.SetLimits(limits);
+            _runtime.Execution.SetLimits(limits);
         _newOffer = null;
         _newLimits = null;
     }
@@ -183,10 +183,10 @@ internal sealed class HostedProgram
                 );
                 break;
             case StepInput.FindSilentCallers find:
-                _observer.Note(new StepNotice.CallersFound(_runtime.Callers.FindSilent(find.Since)));
+                _observer.Note(new StepNotice.CallersFound(_runtime.Inbox.Deduplication.FindSilent(find.Since)));
                 break;
             case StepInput.ForgetCallers forget:
-                _runtime.Callers.Forget(forget.Callers);
+                _runtime.Inbox.Deduplication.Forget(forget.Callers);
                 break;
         }
     }
@@ -202,7 +202,7 @@ internal sealed class HostedProgram
     {
         DateTimeOffset now = step.Now;
         Request request = delivery.Request;
-        bool needsResult = _runtime.KeyToLookUp(request) is not null;
+        bool needsResult = _runtime.Requests.KeyToLookUp(request) is not null;
         if ((needsResult && !delivery.IsLookedUp) || _bindingFuel >= MaxBindingFuel)
             return false;
         if (_runtime.Execution.HasEnded && request.ReplacesEnded(_context.Template.ProgramKind))
@@ -213,7 +213,7 @@ internal sealed class HostedProgram
         switch (request.Body)
         {
             // A request that this program has accepted is its own, even if a later copy has an earlier deletion.
-            case var _ when delivery.IsOutdated && _runtime.WouldTakeEffect(request, delivery.Stored):
+            case var _ when delivery.IsOutdated && _runtime.Requests.WouldTakeEffect(request, delivery.Stored):
                 _runtime.Respond(delivery, new Outdated());
                 break;
             case Invoke { Event.Delivery: not 0 }:
@@ -256,7 +256,7 @@ internal sealed class HostedProgram
     private void BindAndHandle(DeliveredRequest delivery, Invoke call, ArgumentsBound? bound, DateTimeOffset now)
     {
         Request request = delivery.Request;
-        bool isNew = _runtime.WouldTakeEffect(request, delivery.Stored);
+        bool isNew = _runtime.Requests.WouldTakeEffect(request, delivery.Stored);
         // The arguments of a repetition matter only for the comparison that guards an idempotency key.
         if (isNew || call.IdempotencyKey is not null)
             bound ??= CallBinder.Bind(_images, _runtime.Upgrades.CodeOfNewCalls, call, _runtime.Limits.PayloadBytes);
@@ -299,13 +299,14 @@ internal sealed class HostedProgram
         switch (request)
         {
             case CheckHostCall check:
-                _runtime.CheckHostCall(check.Number);
+                _runtime.Host.Check(_runtime.Execution.Current, check.Number);
                 return new Done();
             case FailuresClosed:
                 _runtime.ReleaseEvents();
                 return new Done();
             case CheckCall check:
-                return _runtime.Awaits(check.Message) ? new Busy("it is asking for the result") : new Done();
+                bool isAwaited = _runtime.Host.Operations.FindByMessage(check.Message) is not null;
+                return isAwaited ? new Busy("it is asking for the result") : new Done();
             case Upgrade:
                 return UpgradeNow(now);
             case Inspect inspect when _runtime.Execution.Current is not null:
@@ -317,7 +318,7 @@ internal sealed class HostedProgram
                 );
             case ReadVariables read when _runtime.Execution.Current is { } current:
                 return new Variables(VariableReader.Read(current.Machine, 0, read.Query));
-            case ReadCells read when _runtime.Cells is { } cells:
+            case ReadCells read when _runtime.Host.Cells is { } cells:
                 return new Returned(cells.Read(read.Key));
             case PromptRequest prompt when _context.Template.ProgramKind == ProgramKind.Interactive:
                 _prompt ??= new PromptHandler(_runtime, Guid.NewGuid());
@@ -345,7 +346,7 @@ internal sealed class HostedProgram
     {
         for (int slice = 0; slice < step.Slices && CanRun; slice++)
         {
-            long outputEnd = _runtime.OutputEnd;
+            long outputEnd = _runtime.Output.End;
             if (_runtime.CanRun)
                 _queries?.CountSlice();
             RunSlice(_context.Options.SliceFuel, step.Now);
@@ -353,7 +354,7 @@ internal sealed class HostedProgram
                 _observer.Note(new StepNotice.QueryRan(fuel));
             TakeEffects();
             bool isCommitDue = _runtime.IsLive && _runtime.NeedsCommit && step.Commit != CommitRule.Never;
-            if (isCommitDue || _effects.Count > 0 || _runtime.OutputEnd > outputEnd)
+            if (isCommitDue || _effects.Count > 0 || _runtime.Output.End > outputEnd)
                 return;
         }
     }
@@ -383,7 +384,7 @@ internal sealed class HostedProgram
         bool withSnapshot = rule switch
         {
             // Only a snapshot pins history, and the sweep could prune the start of a call that began before the last.
-            CommitRule.Passivation when _runtime.FailedSince <= _snapshotAt => true,
+            CommitRule.Passivation when _runtime.Execution.Service.FailedSince <= _snapshotAt => true,
             CommitRule.Passivation => _snapshots.IsWorthItAtPassivation(fuel, _liveBytes),
             CommitRule.Shutdown => _snapshots.HasChanged(fuel) || _runtime.NeedsCommit,
             _ => IsSnapshotDue(now),
@@ -399,7 +400,7 @@ internal sealed class HostedProgram
     }
 
     private bool NeedsCommit(DateTimeOffset now) =>
-        _runtime.NeedsCommit || IsSnapshotDue(now) || _runtime.UnstoredOutput >= OutputBatch;
+        _runtime.NeedsCommit || IsSnapshotDue(now) || _runtime.Output.UntakenCharacters >= OutputBatch;
 
     private bool IsSnapshotDue(DateTimeOffset now) =>
         _context.IsDurable && _snapshots.IsDue(_runtime.Execution.Fuel, _liveBytes, now);
@@ -412,7 +413,7 @@ internal sealed class HostedProgram
 
     private void NoteChanges()
     {
-        foreach (ReportedFailure reported in _runtime.TakeFailures())
+        foreach (ReportedFailure reported in _runtime.Execution.Failures.Take())
             _observer.Note(new StepNotice.Failed(reported.Count, reported.Failure, reported.IsUnobserved));
         // Tasks change only while the program runs, or when it ends.
         if (_runtime.Execution.Fuel == _tasksDescribedAt && !_runtime.Execution.HasEnded)
@@ -428,7 +429,7 @@ internal sealed class HostedProgram
     /// <param name="isLasting">Whether the step has taken a snapshot, or is the activation's last.</param>
     private ProgramState StateAt(DateTimeOffset now, bool isLasting)
     {
-        IExecutionState execution = _runtime.Execution;
+        RuntimeExecutor execution = _runtime.Execution;
         bool holdsLargeResults = _runtime.ResultsInFlight.Sum(one => (long)one.Result.Size) > MaxUnconfirmedResultBytes;
         SourceLocation? place = WaitingPlace.Of(_runtime, _context.Template.ProgramKind, _tasks);
         return new ProgramState
@@ -437,7 +438,7 @@ internal sealed class HostedProgram
             IsRecovering = _runtime.IsRecovering,
             CanRun = CanRun,
             NeedsCommit = _runtime.IsLive && NeedsCommit(now),
-            AwaitsConfirmation = _runtime.IsWaitingForCommit || holdsLargeResults,
+            AwaitsConfirmation = _runtime.Execution.IsWaitingForCommit || holdsLargeResults,
             IsIdle = _runtime.IsIdle && _results.WantedRoom == 0,
             IsCallingHost = _runtime.IsCallingHost,
             IsWaitingForProgram = _runtime.IsWaitingForProgram,
@@ -463,14 +464,14 @@ internal sealed class HostedProgram
             Fuel = execution.Fuel,
             Calls = execution.Calls,
             Pending = _runtime.Pending,
-            Callers = _runtime.Callers.Count,
+            Callers = _runtime.Inbox.Deduplication.Count,
             InputRequest = execution.InputRequest,
             NextWakeUp = _runtime.IsLive ? _runtime.NextWakeUp : null,
             AwaitsProgramSince = _runtime.AwaitsProgramSince,
-            AwaitsUnwatchedCall = _runtime.AwaitsUnwatchedCall,
+            AwaitsUnwatchedCall = _runtime.Host.Operations.PythonCalls.Any(call => !call.WakesCaller),
             LiveBytes = _liveBytes,
-            OutputEnd = _runtime.OutputEnd,
-            HasUnstoredOutput = _runtime.UnstoredOutput > 0,
+            OutputEnd = _runtime.Output.End,
+            HasUnstoredOutput = _runtime.Output.UntakenCharacters > 0,
         };
     }
 }

@@ -20,7 +20,7 @@ internal static class ProgramInspector
             slice++
         )
             runtime.RunSlice(debugger, 1, now);
-        RuntimeMachine current = runtime.Execution.Current!;
+        RuntimeMachine current = runtime.Current;
         return new StateInspected(
             kind == ProgramKind.Service ? [.. current.Calls!.Functions] : [],
             [.. runtime.Timers],

@@ -92,7 +92,7 @@ internal sealed class QueryRunner(ProgramRuntime runtime, ProgramContext context
         {
             if (_evaluation is null)
             {
-                RuntimeMachine current = runtime.Execution.Current!;
+                RuntimeMachine current = runtime.Current;
                 CompiledQuery query = images.Compile(
                     current.Machine.Image,
                     current.Module,
@@ -136,22 +136,22 @@ internal sealed class QueryRunner(ProgramRuntime runtime, ProgramContext context
     )
     {
         var host = new QueryHost(
-            program.ResultWithoutEffect,
+            program.Host.ResultWithoutEffect,
             request => Reply(program, request, now()),
             fuel,
             program.Limits.PayloadBytes
         );
-        return new QueryEvaluation(query, program.Execution.Current!.Python, host);
+        return new QueryEvaluation(query, program.Current.Python, host);
     }
 
     /// <remarks>The program's own random numbers are not used, because a query must not predict them.</remarks>
-    private static HostReply Reply(ProgramRuntime program, HostRequest request, DateTimeOffset now) =>
-        request.Kind switch
-        {
-            HostRequestKind.Clock => new HostReply.Milliseconds(
-                program.PeekClock(now, isMonotonic: request.Index == 1)
-            ),
-            HostRequestKind.Random => new HostReply.Number((int)Random.Shared.NextInt64()),
-            _ => new HostReply.End(),
-        };
+    private static HostReply Reply(ProgramRuntime program, HostRequest request, DateTimeOffset now)
+    {
+        if (request.Kind == HostRequestKind.Random)
+            return new HostReply.Number((int)Random.Shared.NextInt64());
+        // The time is not recorded, so only a copy of the clock advances.
+        var clock = new ProgramClock(program.Journal.Clock.Reading);
+        clock.Advance(now);
+        return request.Kind == HostRequestKind.Clock ? clock.ReplyTo(request) : new HostReply.End();
+    }
 }

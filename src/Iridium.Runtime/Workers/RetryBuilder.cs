@@ -123,19 +123,19 @@ internal sealed class RetryBuilder(
             throw new RetryRefusal(
                 RetryRejection.EffectNotRepeated,
                 "the call would fail at once on the new code",
-                preview.Describe(outcome)
+                next.Current.Describe(outcome)
             );
         summary = summary with
         {
             Next = Lines(preview.Requests),
-            Outcome = outcome is null ? null : Shorten(preview.Describe(outcome)),
+            Outcome = outcome is null ? null : Shorten(next.Current.Describe(outcome)),
             FailsAgain = outcome is { Failure: not 0 },
         };
         commit = commit with { Snapshot = state.ToByteArray() };
         return new RetryVerdict.Prepared(summary, commit, start.Template, IsUpgraded: upgrade is not null)
         {
             LinkedImage = upgrade?.LinkedImage,
-            IsCallingHost = Present.IsCallingHost || Present.HasAttemptDueBy(request.Now + CommitTime),
+            IsCallingHost = Present.IsCallingHost || HasAttemptDueBy(request.Now + CommitTime),
             Resting = attempt.IsWaiting && outcome is null ? DescribeRest(next, state) : null,
             SourceHash = upgraded.Template.SourceHash,
             Callees = [.. reopened.Where(step => step.Request.Message != 0).Select(ReopenedCall.Of)],
@@ -149,7 +149,7 @@ internal sealed class RetryBuilder(
         if (next.Execution.Fuel != state.Machine.Fuel || next is not { IsIdle: true, AwaitsProgramSince: null })
             return null;
         ImmutableArray<ProgramTask> tasks = next.Tasks;
-        string labels = ProgramLabels.Of(next.Execution.Current!.Python.Values);
+        string labels = ProgramLabels.Of(next.Current.Python.Values);
         return new RestingProgram(tasks, WaitingPlace.Of(next, ProgramKind.Service, tasks), next.NextWakeUp, labels);
     }
 
@@ -190,7 +190,7 @@ internal sealed class RetryBuilder(
 
     private static Dictionary<string, ProgramVariable> VariablesOf(ProgramRuntime program) =>
         VariableReader
-            .Read(program.Execution.Current!.Machine, 0, new VariableQuery(Count: MaxComparedVariables))
+            .Read(program.Current.Machine, 0, new VariableQuery(Count: MaxComparedVariables))
             .Variables.DistinctBy(variable => variable.Name)
             .ToDictionary(variable => variable.Name);
 
@@ -212,7 +212,7 @@ internal sealed class RetryBuilder(
             yield return RunLog.End(Present, RunOf(call), result);
 
         ProgramRun RunOf(Call call) =>
-            RunLog.Describe(Present, call, Present.OutputEnd) with
+            RunLog.Describe(Present, call, Present.Output.End) with
             {
                 StartedAt = request.Now,
             };
@@ -266,14 +266,14 @@ internal sealed class RetryBuilder(
         if (Failure is { IsCancelled: true, Call: { } cancelled })
             past.Loop?.Cancellations.Remove(cancelled.Key.ToString());
         ProgramRuntime copy = CopyRunner.Open(context, past);
-        copy.LatestDeletion = request.LatestDeletion;
+        copy.Journal.LatestDeletion = request.LatestDeletion;
         RetrySummary summary = Summarize(copy, attempt.Steps.Except(attempt.FailedSteps));
 
         // A call that never reads the clock leaves no time in the journal but that of its arrival.
         var arrival = DateTimeOffset.FromUnixTimeMilliseconds(attempt.Start.Call.At);
         copy.Activate(arrival > copy.Now && reads == 0 ? arrival : copy.Now);
         UpgradeOutcome? upgrade = target?.Version > copy.Version ? Upgrade(copy, target) : null;
-        copy.SetRandomPosition(past.RandomNumbers);
+        copy.Execution.SetRandomPosition(past.RandomNumbers);
         var replay = new RetryReplay(copy, attempt, inFlight, turn, copies);
         replay.Run(reads, request.Now);
         return new Rehearsal(copy, replay, summary, past.Identity, upgrade);
@@ -285,9 +285,8 @@ internal sealed class RetryBuilder(
     /// </summary>
     private void RequireTimeForNewSteps(RetryReplay replay, ProgramRuntime copy, ProgramSnapshot state)
     {
-        long? due = copy.Execution.Current!.Calls!.Loop.NextTimer;
-        bool isOverdue =
-            due <= copy.Monotonic + DelayOf(copy) && due != Present.Execution.Current!.Calls!.Loop.NextTimer;
+        long? due = copy.Current.Loop.NextTimer;
+        bool isOverdue = due <= copy.Monotonic + DelayOf(copy) && due != Present.Current.Loop.NextTimer;
         HashSet<long> open = NumbersInFlight(state);
         foreach ((OutsideRequest step, string text) in replay.NewSteps.Where(one => !one.Request.IsMessage))
         {
@@ -303,6 +302,20 @@ internal sealed class RetryBuilder(
     /// <summary>Returns the microseconds by which a copy's clock is behind.</summary>
     private long DelayOf(ProgramRuntime copy) =>
         Math.Max(0, (request.Now - copy.Now).Ticks / TimeSpan.TicksPerMicrosecond);
+
+    /// <summary>
+    /// Whether a <see cref="Palladium.RetryPolicy"/> begins a further attempt by this time. The journal does not record
+    /// that.
+    /// </summary>
+    private bool HasAttemptDueBy(DateTimeOffset time)
+    {
+        IEnumerable<long> due = Present
+            .Host.Operations.InFlight.Where(one => one is { FailedAttempts: > 0, IsDeferred: false })
+            .Select(one => one.RetryDue);
+        if (Present.Host.Pending is { FailedAttempts: > 0, Deferred: 0 } blocking)
+            due = due.Append(blocking.Deadline);
+        return due.Any(at => Present.Journal.Clock.ToWall(at) <= time);
+    }
 
     private RetrySummary Summarize(ProgramRuntime past, IEnumerable<RecordedStep> steps)
     {
@@ -383,10 +396,10 @@ internal sealed class RetryBuilder(
         // The time until the retry does not count against a failed call's timeouts. The event loop has one clock, so
         // the timers of other tasks are spared unless a timeout would end the call at once. A call that waits keeps its
         // deadlines, and so does a cancelled one, unless it has a step to make again.
-        ProgramLoop loop = copy.Execution.Current!.Calls!.Loop;
+        ProgramLoop loop = copy.Current.Loop;
         long delay = DelayOf(copy);
         bool keepsDeadlines = !Failure.IsFailure && attempt.FailedSteps.Count == 0;
-        bool isAlone = Failure.IsFailure && Present.Execution.Current!.Calls!.Loop.NextTimer is null;
+        bool isAlone = Failure.IsFailure && Present.Current.Loop.NextTimer is null;
         if (!keepsDeadlines && loop.NextTimer is { } due && (isAlone || due <= copy.Monotonic + delay))
         {
             record.Postponed = delay;

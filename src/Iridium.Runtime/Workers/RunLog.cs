@@ -23,7 +23,7 @@ internal sealed class RunLog(ProgramRuntime runtime)
     private readonly Dictionary<long, (long OutputStart, bool IsListed)> _started = [];
 
     private readonly OrderedDictionary<long, ProgramRun> _changed = [];
-    private readonly long _restoredOutputEnd = runtime.OutputEnd;
+    private readonly long _restoredOutputEnd = runtime.Output.End;
     private Call? _running;
 
     /// <inheritdoc cref="Step.ListsAllRuns"/>
@@ -39,12 +39,17 @@ internal sealed class RunLog(ProgramRuntime runtime)
         if (call.Sender != 0)
             (cause.Trigger, cause.Call) = (call.Event is null ? "Call" : "Event", Excerpt.Of($"{call.Key}"));
         // A task has no arguments any more, but the store keeps the cause that it has got first.
-        PythonMachine machine = program.Execution.Current!.Python;
+        PythonMachine machine = program.Current.Python;
         if (call is { Event: null, Arguments.Length: > 0 and <= MaxPreviewedBytes })
             cause.Input = Excerpt.Of(new CallPreview(machine).Arguments(call.Arguments.Memory), MaxMessage);
         else if (call is { Event: not null, Arguments.IsEmpty: false })
             ReadEvent(machine, call, cause);
-        return new ProgramRun(KeyOf(call), cause, program.ArrivalOf(call) ?? program.Now, outputStart);
+        return new ProgramRun(
+            KeyOf(call),
+            cause,
+            program.Execution.Service.ArrivalOf(call) ?? program.Now,
+            outputStart
+        );
     }
 
     public static ProgramRun End(ProgramRuntime program, ProgramRun run, CallResult result) =>
@@ -55,17 +60,17 @@ internal sealed class RunLog(ProgramRuntime runtime)
                 : result.Type == CallResult.Cancelled ? RunStatus.Cancelled
                 : RunStatus.Failed,
             EndedAt = program.Now > run.StartedAt ? program.Now : run.StartedAt,
-            OutputEnd = program.PrintedEnd,
+            OutputEnd = program.Output.PrintedEnd,
             Outcome =
                 result.Failure != 0 ? Excerpt.Of(result.Message, MaxMessage)
                 : result.Value.Length > MaxPreviewedBytes ? "…"
-                : new CallPreview(program.Execution.Current!.Python).Value(result.Value.Memory),
+                : program.Current.Preview.Value(result.Value.Memory),
             Traceback = Excerpt.Of(result.Traceback, MaxTraceback),
         };
 
     public void Start(Call call)
     {
-        _started[KeyOf(call)] = (runtime.PrintedEnd, ListsAll || call.Event is not null || !runtime.IsLive);
+        _started[KeyOf(call)] = (runtime.Output.PrintedEnd, ListsAll || call.Event is not null || !runtime.IsLive);
         Report(call, hasFailed: false);
     }
 
@@ -118,7 +123,7 @@ internal sealed class RunLog(ProgramRuntime runtime)
         long key = KeyOf(call);
         (long outputStart, bool isListed) = _started.GetValueOrDefault(key, (_restoredOutputEnd, true));
         // A notebook has its own record of its cells.
-        if (!(isListed || hasFailed) || !runtime.IsAtJournalEnd || runtime.Cells is not null)
+        if (!(isListed || hasFailed) || !runtime.Journal.IsAtEnd || runtime.Host.Cells is not null)
             return null;
         if (!_changed.TryGetValue(key, out ProgramRun? run))
             _changed[key] = run = Describe(runtime, call, outputStart);

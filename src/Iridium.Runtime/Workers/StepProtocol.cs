@@ -51,7 +51,7 @@ internal sealed record Step(long Program, DateTimeOffset Now) : WorkerRequest
     /// <inheritdoc cref="ProgramRuntime.HoldsSchedules"/>
     public bool HoldsSchedules { get; init; }
 
-    /// <inheritdoc cref="ProgramRuntime.IsCautious"/>
+    /// <inheritdoc cref="RuntimeCallRunner.IsCautious"/>
     public bool IsCautious { get; init; }
 
     /// <summary>Whether the node records spans, and so wants to know when calls start and end.</summary>
@@ -213,7 +213,7 @@ internal sealed record ProgramState
     /// <summary>The number of senders that it remembers.</summary>
     public int Callers { get; init; }
 
-    /// <inheritdoc cref="IExecutionState.InputRequest"/>
+    /// <inheritdoc cref="RuntimeExecutor.InputRequest"/>
     public long InputRequest { get; init; }
 
     /// <summary>When its next timer or deadline is due.</summary>
@@ -222,7 +222,7 @@ internal sealed record ProgramState
     /// <inheritdoc cref="ProgramRuntime.AwaitsProgramSince"/>
     public DateTimeOffset? AwaitsProgramSince { get; init; }
 
-    /// <inheritdoc cref="ProgramRuntime.AwaitsUnwatchedCall"/>
+    /// <summary>Whether a task awaits a call to another program whose end would not wake this one.</summary>
     public bool AwaitsUnwatchedCall { get; init; }
 
     /// <summary>An estimate of the memory that it holds.</summary>
@@ -238,7 +238,7 @@ internal sealed record ProgramState
 /// <param name="HasFailedToInitialize">Whether it is a service whose top-level code failed.</param>
 internal sealed record ProgramEnd(int Code, DateTimeOffset At, bool HasFailedToInitialize)
 {
-    /// <inheritdoc cref="IExecutionState.IsNameFree"/>
+    /// <inheritdoc cref="RuntimeExecutor.IsNameFree"/>
     public bool IsNameFree { get; init; }
 }
 

@@ -36,9 +36,9 @@ internal sealed class UpgradeTrial(TryUpgrade request, ImageCache images, CopyRu
         while (copy is { CanRun: true, Execution.Current: { IsRunning: true, HostCalls: 0 } })
             copies.RunSlice(copy, request.Now);
         // After a host call, the failure might depend on the instance's key.
-        if (!copy.Execution.HasFailedToInitialize || copy.Execution.Current!.HostCalls > 0)
+        if (!copy.Execution.HasFailedToInitialize || copy.Current.HostCalls > 0)
             return new StartTried(Failure: null);
-        ProgramFailure failure = copy.TakeFailures()[0].Failure;
+        ProgramFailure failure = copy.Execution.Failures.Take()[0].Failure;
         return new StartTried(
             failure.Traceback.Length > 0
                 ? $"The top-level code raised {failure.Message}.\n{failure.Traceback}".TrimEnd()
@@ -63,9 +63,9 @@ internal sealed class UpgradeTrial(TryUpgrade request, ImageCache images, CopyRu
             return tried;
         if (_context.Template.ProgramKind != ProgramKind.Service)
             return tried with { Report = outcome.Report };
-        RuntimeMachine upgraded = present.Execution.Current!;
+        RuntimeMachine upgraded = present.Current;
         _upgraded = isInCall ? null : upgraded.Python;
-        bool waitsOnOldCode = isBlocked || (outcome.Report.OldCode.Length > 0 && upgraded.Calls!.Loop.TaskCount > 0);
+        bool waitsOnOldCode = isBlocked || (outcome.Report.OldCode.Length > 0 && upgraded.Loop.TaskCount > 0);
         ReplayResult? replay = request.Calls > 0 ? Replay() : null;
         return tried with
         {
@@ -184,7 +184,7 @@ internal sealed class UpgradeTrial(TryUpgrade request, ImageCache images, CopyRu
                 copies.Drain(old, created);
             }
             copies.CatchUp(old, old.Limits.CallFuel);
-            if (old.Execution.Current!.IsRunning || old.Execution.HasEnded)
+            if (old.Current.IsRunning || old.Execution.HasEnded)
                 continue;
             ProgramSnapshot start = old.ForkState();
             var before = new CallReplay(CopyRunner.Open(_context, start), records, baseline: null, copies);
@@ -246,7 +246,7 @@ internal sealed class UpgradeTrial(TryUpgrade request, ImageCache images, CopyRu
             if (copies.Upgrade(copy, version, after.Now, copy.Limits.CallFuel) is not { Rejection: null })
                 return null;
         }
-        copy.SetRandomPosition(recording.Start.RandomNumbers);
+        copy.Execution.SetRandomPosition(recording.Start.RandomNumbers);
         after.Run();
         return after;
     }

@@ -81,7 +81,7 @@ internal sealed class DrivenProgram
             _ when IsDown => null,
             { IsRecovering: true } => RunSlice,
             { IsLive: false } => Activate,
-            _ when Runtime.NeedsCommit || Runtime.UnstoredOutput > 0 || WantsSnapshot() => Commit,
+            _ when Runtime.NeedsCommit || Runtime.Output.UntakenCharacters > 0 || WantsSnapshot() => Commit,
             _ when _inputs.Count > 0 => () => _inputs.Dequeue()(),
             { CanRun: true } when _hasTicked => RunSlice,
             _ when Runtime.NextWakeUp <= _driver.Now => Tick,
@@ -110,7 +110,7 @@ internal sealed class DrivenProgram
     {
         _limits = new RecordedLimits(_limits) { CallFuel = fuel };
         if (Runtime.IsLive)
-            Runtime.SetLimits(_limits);
+            Runtime.Execution.SetLimits(_limits);
     }
 
     /// <summary>Offers a version, also after a restart.</summary>
@@ -152,7 +152,9 @@ internal sealed class DrivenProgram
     private void Enqueue(DrivenRequest request) =>
         _inputs.Enqueue(() =>
         {
-            CallResult? stored = Runtime.KeyToLookUp(request.Request) is { } key ? Journal.FindResult(key) : null;
+            CallResult? stored = Runtime.Requests.KeyToLookUp(request.Request) is { } key
+                ? Journal.FindResult(key)
+                : null;
             Runtime.Handle(
                 new DeliveredRequest(_received.IndexOf(request), request.Request, Stored: stored),
                 _driver.Now
@@ -174,7 +176,7 @@ internal sealed class DrivenProgram
     private void Activate()
     {
         Runtime.Activate(_driver.Now, _skipsCall);
-        Runtime.SetLimits(_limits);
+        Runtime.Execution.SetLimits(_limits);
         if (_offer is not null)
             Runtime.Upgrades.Offer(_offer);
     }

@@ -241,7 +241,7 @@ internal sealed partial class StoryRunner
         try
         {
             var host = new QueryHost(
-                runtime.ResultWithoutEffect,
+                runtime.Host.ResultWithoutEffect,
                 _ => new HostReply.Milliseconds(0),
                 runtime.Limits.CallFuel,
                 runtime.Limits.PayloadBytes
