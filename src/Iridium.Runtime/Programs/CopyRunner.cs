@@ -70,7 +70,7 @@ internal sealed class CopyRunner(IEngine engine, CancellationToken cancellationT
             Number = number,
             Creation = Creation.FromDeployment,
         };
-        copy.Handle(new DeliveredRequest(number, request), now);
+        copy.Requests.Handle(new DeliveredRequest(number, request), now);
     }
 
     /// <summary>Makes the work fail once it has used this much more fuel.</summary>

@@ -117,13 +117,13 @@ internal sealed class HostCallBroker(
             HostCallRequest.CancelTimer cancel => Timers.Cancel(
                 cancel,
                 machine.IsInPlainCall ? inbox.First : null,
-                IsService && cancel.Number <= machine.HostCallsBefore ? _cancelledTimers : null
+                context.IsService && cancel.Number <= machine.HostCallsBefore ? _cancelledTimers : null
             ),
             HostCallRequest.Call call => Call(machine, call, limits),
             LoopRequest ofLoop => Serve(machine, ofLoop, limits),
-            HostCallRequest.Watch { Program: null } when !IsService => NotCallable("watch"),
-            HostCallRequest.Link { Program: null } when !IsService => NotCallable("link"),
-            HostCallRequest.End end when IsService && end.Program == _id.Name => EndSelf(machine, end),
+            HostCallRequest.Watch { Program: null } when !context.IsService => NotCallable("watch"),
+            HostCallRequest.Link { Program: null } when !context.IsService => NotCallable("link"),
+            HostCallRequest.End end when context.IsService && end.Program == _id.Name => EndSelf(machine, end),
             _ => Block(machine, request, new PendingHostCall()),
         };
         if (result is { Value: null })
@@ -281,15 +281,6 @@ internal sealed class HostCallBroker(
             throw log.Diverged("it does not make a call that it had cancelled");
         Pending.IsCancelling = true;
         Emit(Schedule.PostCancellation(call.Program, call.Function, Pending.Message));
-    }
-
-    /// <inheritdoc cref="CallChains.FindLateWaits"/>
-    public IReadOnlyList<LateWait> FindLateWaits(RuntimeMachine machine)
-    {
-        bool isInCall = _request is HostCallRequest.Call;
-        return isInCall || Operations.PythonCalls.Count > 0
-            ? Chains.FindLateWaits(machine, Pending, isInCall, Operations.PythonCalls)
-            : [];
     }
 
     /// <summary>Tells a callee which programs are now blocked on its call, or sends it a probe.</summary>
@@ -542,8 +533,6 @@ internal sealed class HostCallBroker(
             _ => HostResultData.None,
         };
 
-    private bool IsService => context.Template.ProgramKind == ProgramKind.Service;
-
     public string? TraceParentOf(RuntimeMachine machine) =>
         inbox.RunningCall(machine) is { } call ? log.Observer?.TraceParentOf(call) : null;
 
@@ -683,7 +672,7 @@ internal sealed class HostCallBroker(
         if (Validate(send.Program, send.Function) is { } invalid)
             return invalid;
         bool isOwn = send.Program is null || (send.Program == _id.Name && _id.Node is null);
-        if (isOwn && !IsService)
+        if (isOwn && !context.IsService)
             return NotCallable(send.Schedule is null ? "send" : "schedule");
         var call = new Call
         {
@@ -744,10 +733,10 @@ internal sealed class HostCallBroker(
             return HostResultData.LimitExceeded(
                 $"the program has {limits.MaxTimers:N0} timers, which is its limit (iridium.limits.max-timers)"
             );
-        timer.Recurrence?.IsTopLevel = IsService && machine.Function is null;
+        timer.Recurrence?.IsTopLevel = context.IsService && machine.Function is null;
         HostResultData result = Timers.Set(timer, send);
         bool isFirstChange = replaced?.SetBy <= machine.HostCallsBefore && result.Value is not null;
-        if (IsService && isFirstChange)
+        if (context.IsService && isFirstChange)
             _cancelledTimers.Add(replaced!);
         return result;
     }
@@ -770,7 +759,9 @@ internal sealed class HostCallBroker(
 
     /// <summary>The one deadlock that a program which is about to block can tell without asking another.</summary>
     private HostResultData? FindSelfCall(string callee) =>
-        IsService && callee == _id.Name ? HostResultData.Error("RuntimeError", CallChains.Describe([callee])) : null;
+        context.IsService && callee == _id.Name
+            ? HostResultData.Error("RuntimeError", CallChains.Describe([callee]))
+            : null;
 
     private HostResultData? Block(RuntimeMachine machine, HostCallRequest request, PendingHostCall pending)
     {

@@ -17,6 +17,8 @@ internal sealed record ProgramContext(ProgramId Id, Template Template, VerifiedI
     /// <summary>Whether the program has a journal. A named one has, except in the tests of scripts.</summary>
     public bool IsDurable { get; init; } = Id.Node is null;
 
+    public bool IsService => Template.ProgramKind == ProgramKind.Service;
+
     /// <summary>The alias of the owner node; empty for a copy.</summary>
     public string Node { get; init; } = "";
 

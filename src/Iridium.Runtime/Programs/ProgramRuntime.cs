@@ -17,7 +17,7 @@ namespace Iridium.Runtime.Programs;
 /// <code>
 /// Create, or Recover and RunSlice while IsRecovering; then Activate
 ///
-/// Handle, Tick, RunSlice, Complete…  --records-->  TakeCommit  --output gate-->  TryTakeEffect
+/// Requests.Handle, Tick, RunSlice, Complete…  --records-->  TakeCommit  --output gate-->  TryTakeEffect
 /// </code>
 /// An exception from any method is a failure of the host or of the replay, never the program's result. The runtime must
 /// then be discarded.
@@ -59,9 +59,10 @@ internal sealed class ProgramRuntime
         _input = new ScriptInput(snapshot, template.IsInputClosed || template.ProgramKind == ProgramKind.Service);
         Output = new ProgramOutput(_gate, context.IsDurable, snapshot.OutputEnd, storedOutputEnd);
         Host = new HostCallBroker(context, Journal, _gate, Inbox, snapshot);
-        Requests = new RequestHandler(context, Inbox, Host.Schedule, Host.Ending, Journal.Clock);
         Execution = new RuntimeExecutor(context, Journal, _gate, Inbox, _input, Output, Host, snapshot);
         Upgrades = new ProgramUpgrades(context, Journal, _gate, Inbox, _input, Host, Execution, snapshot);
+        Requests = new RequestHandler(this, context, _gate, Inbox, _input, Host, Execution);
+        Deadlocks = new DeadlockDetector(this, context, Journal, Inbox, Host);
         if (snapshot.Loop is not null && Execution.Current?.Machine.Image is { } image)
             Host.Operations.RecordSignatures(image);
     }
@@ -79,6 +80,8 @@ internal sealed class ProgramRuntime
     public RuntimeExecutor Execution { get; }
 
     public ProgramUpgrades Upgrades { get; }
+
+    public DeadlockDetector Deadlocks { get; }
 
     /// <summary>The machine of the current run. A prompt has none before its first evaluation.</summary>
     public RuntimeMachine Current => Execution.Current!;
@@ -147,8 +150,7 @@ internal sealed class ProgramRuntime
     /// Whether the state is one that a query may see although the program could continue. A script has no calls to wait
     /// for.
     /// </summary>
-    public bool IsBetweenSteps =>
-        !Upgrades.IsDue && (_context.Template.ProgramKind != ProgramKind.Service || !Current.IsRunning);
+    public bool IsBetweenSteps => !Upgrades.IsDue && (!_context.IsService || !Current.IsRunning);
 
     /// <summary>Whether a plain call or a step of the event loop has begun, and has not ended.</summary>
     public bool IsInCall => Execution.Current is { IsRunning: true, Function: not null };
@@ -251,7 +253,7 @@ internal sealed class ProgramRuntime
 
     private long NextDeadline =>
         Math.Min(
-            Math.Min(Host.NextTimer?.Due ?? long.MaxValue, Host.Chains.NextProbe ?? long.MaxValue),
+            Math.Min(Host.NextTimer?.Due ?? long.MaxValue, Deadlocks.NextProbe ?? long.MaxValue),
             NextDeadlineWithoutTimers
         );
 
@@ -361,97 +363,7 @@ internal sealed class ProgramRuntime
             Execution.SkipCall();
         Execution.Resume();
         Upgrades.Resume();
-        AnnounceLateWaits();
-    }
-
-    /// <summary>
-    /// Handles an <see cref="Invoke"/>, <see cref="WriteLine"/>, <see cref="GetResult"/>, <see cref="CancelCall"/> or
-    /// <see cref="Terminate"/>.
-    /// </summary>
-    public void Handle(DeliveredRequest delivery, DateTimeOffset now)
-    {
-        Invariant.Require(IsLive, "Only a live program takes requests.");
-        Journal.Advance(now);
-        Request request = delivery.Request;
-        if (Execution.IsNameFree && TryStartAgain(request, delivery.Stored) is { } notYet)
-        {
-            Respond(delivery, notYet);
-            return;
-        }
-        IResponse? ended = Execution.EndedResponse;
-        RequestHandler.Decision decision = request.Body switch
-        {
-            _ when ended is null && Requests.IsOutOfOrder(request) => new(null, new Resend()),
-            Invoke { Cancels: not 0 } cancellation => new(null, CancelForCaller(request, cancellation, ended is null)),
-            Invoke invoke => Requests.OnInvoke(delivery, invoke, ended),
-            WriteLine line => Requests.OnLine(request, line, _input, ended),
-            GetResult get => Requests.OnGetResult(delivery, get),
-            CancelCall cancel => Requests.OnCancel(CallKey.Parse(cancel.Key), delivery.Stored, Execution),
-            Terminate { Graceful: { } end } when _context.Template.ProgramKind == ProgramKind.Service => new(
-                null,
-                Execution.End(end)
-            ),
-            Terminate => new(null, Execution.Terminate() || request.Attempt > 1 ? new Done() : ended),
-            _ => throw new ArgumentException(
-                $"The runtime does not handle {request.Body.GetType().Name}.",
-                nameof(delivery)
-            ),
-        };
-        if (decision.Record is { CallAccepted.Due: > 0 })
-            Journal.RecordTime();
-        decision.Record?.CallAccepted?.AwaitsVersion = Upgrades.AwaitedVersion;
-        if (decision.Record?.CallAccepted is { } marked)
-            Host.Events.Mark(marked, (Invoke)request.Body, Execution.Failures.Count);
-        if (decision.Record is { } accepted)
-            Record(accepted);
-        if (decision.Response is { } response)
-            Respond(delivery, response);
-        else if (decision.Record?.CallAccepted is { } call)
-            Inbox.Await(call.Key, delivery);
-        if (Inbox.HasCancellations || Execution.EndingDeadline is not null)
-            Tick(now);
-        SendProbes();
-    }
-
-    /// <summary>Handles an <see cref="Invoke"/> that has an event from the store.</summary>
-    /// <param name="runTopLevel">
-    /// Lets a new instance start. It accepts nothing before, because it would drop the event if that code failed.
-    /// </param>
-    public void HandleEvent(DeliveredRequest delivery, DateTimeOffset now, Action runTopLevel)
-    {
-        Journal.Advance(now);
-        var call = (Invoke)delivery.Request.Body;
-        bool isNew = Requests.IsNew(delivery.Request, call, delivery.Stored);
-        if (isNew && FindObstacle() is { } obstacle)
-        {
-            Respond(delivery, obstacle);
-            return;
-        }
-        // The row of a copy is gone too, unless an import has brought it back.
-        if (!isNew)
-            _gate.RequireCommit();
-        Handle(delivery with { Request = delivery.Request with { Body = EventGate.Bind(call) } }, now);
-        if (!isNew || Inbox.Knows(CallKey.Of(0, 0, call.IdempotencyKey)))
-            Host.Events.Acknowledge(call);
-
-        IResponse? FindObstacle()
-        {
-            // A successor in the same row keeps the undelivered messages of its predecessor.
-            if (
-                Execution is { HasEnded: true, HasFailedToInitialize: false }
-                && TryStartAgain(delivery.Request, delivery.Stored) is { } notYet
-            )
-                return notYet;
-            if (Execution.IsStarting)
-            {
-                Host.Events.StartFor(call);
-                runTopLevel();
-            }
-            return Execution.HasEnded ? Execution.EndedResponse
-                : Execution.IsStarting ? Host.Events.AwaitTurn("its top-level code has not succeeded yet")
-                : Host.Ending.HasBegun ? new Busy("it is ending")
-                : Host.Events.FindObstacle(call, IsInCall ? RunningCall : null);
-        }
+        Deadlocks.AnnounceLateWaits();
     }
 
     /// <summary>Continues what has waited for a failure to be closed.</summary>
@@ -461,47 +373,14 @@ internal sealed class ProgramRuntime
         TryComplete();
     }
 
-    /// <summary>Drops the results that a request without a number acknowledges, in later replays too.</summary>
-    public void Acknowledge(Request request, DateTimeOffset now)
-    {
-        if (Execution.HasEnded || !Inbox.Deduplication.KeepsResultBefore(request.Sender, request.Acknowledged))
-            return;
-        Journal.Advance(now);
-        Record(Requests.RecordForMessage(request with { Number = 0 }));
-    }
-
-    /// <summary>Turns a call away in its turn, because its sender's earlier calls may not have arrived.</summary>
-    public void Refuse(DeliveredRequest delivery, Failed failure) =>
-        Respond(
-            delivery,
-            Execution.EndedResponse is null && Requests.IsOutOfOrder(delivery.Request) ? new Resend() : failure
-        );
-
-    /// <summary>Performs the action of a batch on a program that has not ended.</summary>
-    /// <returns>A <see cref="BatchReceipt"/>, or <see cref="Busy"/> if nothing was done.</returns>
-    public IResponse Perform(BatchRequest batch, DateTimeOffset now)
-    {
-        Journal.Advance(now);
-        switch (batch.Operation)
-        {
-            case BatchOperation.Call:
-                return AcceptCall(batch);
-            case BatchOperation.Cancel:
-                return CancelCalls(now);
-            default:
-                Execution.Terminate();
-                return new BatchReceipt(BatchVerdict.Done, "");
-        }
-    }
-
     /// <summary>Sends a response once everything that has happened so far is committed.</summary>
     public void Respond(DeliveredRequest delivery, IResponse response) => _gate.Emit(delivery.RespondWith(response));
 
-    /// <summary>Stores a result that belongs to no call. Later responses wait until it is committed.</summary>
-    public void KeepResult(CallKey key, CallResult result)
+    /// <summary>Journals a new input, and applies it.</summary>
+    public void Record(JournalRecord record)
     {
-        Inbox.Store(key, result);
-        _gate.RequireCommit();
+        Journal.Record(Host.Events.ToStored(record));
+        Apply(record);
     }
 
     /// <summary>Fires the timers and deadlines that are due.</summary>
@@ -523,7 +402,7 @@ internal sealed class ProgramRuntime
         Poll();
         if (Execution.RestartDue <= Journal.Clock.Monotonic)
             Record(new JournalRecord { Restarted = true });
-        SendProbes();
+        Deadlocks.SendProbes();
     }
 
     /// <summary>Runs the program, or its replay, for about this much fuel.</summary>
@@ -552,7 +431,7 @@ internal sealed class ProgramRuntime
             fuel -= RecordFuel;
         }
         Output.Flush(Journal.IsLive ? now : Journal.Clock.Now);
-        AnnounceLateWaits();
+        Deadlocks.AnnounceLateWaits();
     }
 
     /// <summary>
@@ -824,162 +703,10 @@ internal sealed class ProgramRuntime
         return true;
     }
 
-    /// <summary>Starts an instance whose name is free again, if the request is a new call that may create it.</summary>
-    /// <returns>The response if the request must be repeated first; otherwise null.</returns>
-    private IResponse? TryStartAgain(Request request, CallResult? stored)
-    {
-        if (
-            request is not { Creation: not null, Body: Invoke { Cancels: 0 } invoke }
-            || !Requests.IsNew(request, invoke, stored)
-        )
-            return null;
-        if (Requests.IsOutOfOrder(request))
-            return new Resend();
-        // The store must have seen the end, because that notifies the watchers.
-        if (_gate.NeedsCommit)
-            return new Busy("it is being deleted");
-        Record(new JournalRecord { Restarted = true });
-        return null;
-    }
-
-    /// <summary>
-    /// Handles <see cref="Invoke.Cancels"/>. The outcome is the response to the cancelled call itself.
-    /// </summary>
-    /// <param name="isInOrder">
-    /// False while the program rejects calls. The message's number is then not recorded, because it would make earlier
-    /// calls look accepted.
-    /// </param>
-    private IResponse CancelForCaller(Request request, Invoke cancellation, bool isInOrder)
-    {
-        var key = CallKey.Of(request.Sender, cancellation.Cancels, null);
-        bool isNew = Requests.IsNew(request, cancellation, stored: null);
-        if (isNew && cancellation is { Probe: not 0, Chain: [_, ..] path })
-        {
-            FollowProbe(key, cancellation.Probe, path);
-        }
-        else if (isNew && cancellation.Chain is { } chain)
-        {
-            ExtendChain(key, chain);
-        }
-        else if (isNew && !cancellation.IsInquiry)
-        {
-            Cancel(key);
-        }
-        if (isNew && isInOrder)
-            Record(Requests.RecordForMessage(request));
-        return cancellation.IsInquiry && !OutlastsCancellation(key) ? new Done() : new Accepted();
-    }
-
-    private void Cancel(CallKey key)
-    {
-        if (Requests.OnCancel(key, stored: null, Execution).Record is { } withdrawn)
-            Record(withdrawn);
-    }
-
-    private void ExtendChain(CallKey key, string[] chain)
-    {
-        if (!IsPending(key))
-            return;
-        var extension = new ChainExtension
-        {
-            Key = key.ToString(),
-            Chain = { chain },
-            At = Now.ToUnixTimeMilliseconds(),
-        };
-        Record(new JournalRecord { ChainExtended = extension });
-        AnnounceLateWaits();
-    }
-
-    /// <summary>Passes a probe on, or fails the queued call by which it has returned.</summary>
-    private void FollowProbe(CallKey key, long blocking, string[] path)
-    {
-        if (Inbox.FindPending(key) is not { } call)
-            return;
-        RuntimeMachine current = Current;
-        CallChains chains = Host.Chains;
-        if (Execution.Service.HasStarted(call, current))
-        {
-            long[] waits = chains.FindWaits(current, Host, call, path[0]);
-            Announce([.. waits.Select(message => chains.Probe(message, blocking, path))]);
-        }
-        else if (
-            path[0] == _context.Id.Name
-            && chains.FindWaits(current, Host, RunningCall, path[0]).Contains(blocking)
-        )
-        {
-            var withdrawal = new Withdrawal
-            {
-                Key = key.ToString(),
-                At = Now.ToUnixTimeMilliseconds(),
-                Deadlock = CallChains.Describe(path),
-            };
-            Record(new JournalRecord { CallWithdrawn = withdrawal });
-        }
-    }
-
-    private void AnnounceLateWaits()
-    {
-        if (Announcer is { } current)
-            Announce(Host.FindLateWaits(current));
-        SendProbes();
-    }
-
-    private void SendProbes()
-    {
-        if (Announcer is { } current)
-            Announce(Host.Chains.TakeProbes(current, Host));
-    }
-
-    /// <summary>The machine, unless it is a replay or the copy that a retry steers.</summary>
-    private RuntimeMachine? Announcer => Journal.IsLive && Journal.Tracker is null ? Execution.Current : null;
-
-    private void Announce(IReadOnlyList<LateWait> waits)
-    {
-        // The number of a message depends on the time.
-        if (waits.Count > 0)
-            Journal.RecordTime();
-        for (int index = 0; index < waits.Count; index++)
-            Record(new JournalRecord { WaitNoticed = waits[index] });
-    }
-
-    /// <summary>
-    /// Whether a cancelled call is still running. It does not count as such while the program has yet to run up to the
-    /// cancellation, as after an outage.
-    /// </summary>
-    private bool OutlastsCancellation(CallKey key) =>
-        Inbox.FindPending(key) is { } call && !(Inbox.IsCancellationRequested(call) && Execution.CanRun);
-
     private void GiveUp(Operation cancelled)
     {
         CompleteOperation(cancelled, HostResultData.Cancelled);
         _gate.Emit(new ProgramEffect.Abandon(cancelled.Message, IsWithdrawn: true));
-    }
-
-    private IResponse AcceptCall(BatchRequest batch)
-    {
-        var invoke = new Invoke(batch.Function, batch.Arguments, CallMode.Send);
-        var request = new Request(_context.Id, invoke) { Sender = batch.Job, Number = BatchRequest.CallNumber };
-        RequestHandler.Decision decision = Requests.OnInvoke(new DeliveredRequest(0, request), invoke, ended: null);
-        decision.Record?.CallAccepted?.AwaitsVersion = Upgrades.AwaitedVersion;
-        if (decision.Record is { } accepted)
-            Record(accepted);
-        return decision.Response switch
-        {
-            Busy busy => busy,
-            Failed failed => new BatchReceipt(BatchVerdict.Failed, failed.Message),
-            _ => new BatchReceipt(BatchVerdict.Done, ""),
-        };
-    }
-
-    private BatchReceipt CancelCalls(DateTimeOffset now)
-    {
-        CallKey[] calls = Inbox.CallsInFlight;
-        if (calls.Length == 0)
-            return new BatchReceipt(BatchVerdict.NothingToDo, "It had no call in flight.");
-        foreach (CallKey call in calls)
-            Cancel(call);
-        Tick(now);
-        return new BatchReceipt(BatchVerdict.Done, calls.Length == 1 ? "1 call" : $"{calls.Length} calls");
     }
 
     private void CompleteHostCall(HostResultData result) =>
@@ -1012,12 +739,6 @@ internal sealed class ProgramRuntime
         Inbox.Complete(call, CallResult.Failed(FailureKind.Raised, $"{type}: {message}", type), withdrawn.At);
     }
 
-    private void Record(JournalRecord record)
-    {
-        Journal.Record(Host.Events.ToStored(record));
-        Apply(record);
-    }
-
     /// <summary>The one path by which records change the program, live and in a replay.</summary>
     private void Apply(JournalRecord record)
     {
@@ -1026,7 +747,7 @@ internal sealed class ProgramRuntime
             case { CallAccepted: { } call }:
                 Inbox.Accept(call);
                 Host.Events.Accept(call);
-                Host.Chains.Examine(call.Chain);
+                Deadlocks.Examine(call.Chain);
                 if (call.Due > 0)
                     Host.Schedule.AddDelayed(call);
                 else
@@ -1088,6 +809,7 @@ internal sealed class ProgramRuntime
                 break;
             case { ChainExtended: { } extension }:
                 Host.Chains.Extend(extension);
+                Deadlocks.Examine(extension.Chain);
                 break;
             case { Exited: { } exit }:
                 Execution.Exit(exit);

@@ -6,11 +6,13 @@ namespace Iridium.Runtime.Programs;
 /// Decides what becomes of a call, a line or a query for a result: it is new, a duplicate, out of order, or rejected.
 /// </summary>
 internal sealed class RequestHandler(
+    ProgramRuntime runtime,
     ProgramContext context,
+    OutputGate gate,
     Inbox inbox,
-    Schedule schedule,
-    Ending ending,
-    ProgramClock clock
+    ScriptInput input,
+    HostCallBroker host,
+    RuntimeExecutor executor
 )
 {
     /// <summary>Three hundred years. A longer delay would not be a valid date.</summary>
@@ -25,28 +27,12 @@ internal sealed class RequestHandler(
     /// </summary>
     private Dictionary<long, long>? _latestRetries;
 
-    /// <summary>
-    /// Either a record that accepts the request, or a response, or neither if the requester now waits for a pending
-    /// call.
-    /// </summary>
-    public readonly record struct Decision(JournalRecord? Record, IResponse? Response);
-
     /// <summary>Returns the key to look up among the stored results before the request can be handled.</summary>
     public CallKey? KeyToLookUp(Request request)
     {
         CallKey? key = request.ResultKey(mayBeRepeated: IsDuplicate(request));
         return key is { } wanted && !inbox.Knows(wanted) ? key : null;
     }
-
-    public bool IsOutOfOrder(Request request) =>
-        request.Previous > inbox.Deduplication.Latest(request.Sender)
-        && request.Previous > (_latestRetries?.GetValueOrDefault(request.Sender) ?? 0);
-
-    /// <summary>Whether a request is not a repetition of one that the program has accepted.</summary>
-    public bool IsNew(Request request, Invoke invoke, CallResult? stored) =>
-        invoke.IdempotencyKey is null
-            ? !IsDuplicate(request)
-            : stored is null && !inbox.Knows(CallKey.Of(0, 0, invoke.IdempotencyKey));
 
     /// <summary>
     /// Returns whether a request would change the program. One without a function only waits for the top-level code.
@@ -59,23 +45,105 @@ internal sealed class RequestHandler(
             var other => other is Terminate,
         };
 
-    /// <summary>Returns the record by which a message that starts no call is recognized when it is repeated.</summary>
-    public JournalRecord RecordForMessage(Request request) =>
-        new()
+    /// <summary>
+    /// Handles an <see cref="Invoke"/>, <see cref="WriteLine"/>, <see cref="GetResult"/>, <see cref="CancelCall"/> or
+    /// <see cref="Terminate"/>.
+    /// </summary>
+    public void Handle(DeliveredRequest delivery, DateTimeOffset now)
+    {
+        Invariant.Require(runtime.IsLive, "Only a live program takes requests.");
+        runtime.Journal.Advance(now);
+        Request request = delivery.Request;
+        if (executor.IsNameFree && TryStartAgain(request, delivery.Stored) is { } notYet)
         {
-            MessageAccepted = new Call
-            {
-                Sender = request.Sender,
-                Number = request.Number,
-                Acknowledged = request.Acknowledged,
-                IsFromNamedProgram = request.Body is Invoke { IsFromNamedProgram: true },
-                At = clock.Now.ToUnixTimeMilliseconds(),
-                Mode = (int)CallMode.OneWay,
-            },
+            runtime.Respond(delivery, notYet);
+            return;
+        }
+        IResponse? ended = executor.EndedResponse;
+        IResponse? response = request.Body switch
+        {
+            _ when ended is null && IsOutOfOrder(request) => new Resend(),
+            Invoke { Cancels: not 0 } cancellation => CancelForCaller(request, cancellation, ended is null),
+            Invoke invoke => OnInvoke(delivery, invoke, ended),
+            WriteLine line => OnLine(request, line, ended),
+            GetResult get => OnGetResult(delivery, get),
+            CancelCall cancel => OnCancel(CallKey.Parse(cancel.Key), delivery.Stored),
+            Terminate { Graceful: { } end } when context.IsService => executor.End(end),
+            Terminate => executor.Terminate() || request.Attempt > 1 ? new Done() : ended,
+            var other => throw new ArgumentException($"The runtime does not handle {other.GetType().Name}."),
         };
+        if (response is not null)
+            runtime.Respond(delivery, response);
+        if (inbox.HasCancellations || executor.EndingDeadline is not null)
+            runtime.Tick(now);
+        runtime.Deadlocks.SendProbes();
+    }
+
+    /// <summary>Handles an <see cref="Invoke"/> that has an event from the store.</summary>
+    /// <param name="runTopLevel">
+    /// Lets a new instance start. It accepts nothing before, because it would drop the event if that code failed.
+    /// </param>
+    public void HandleEvent(DeliveredRequest delivery, DateTimeOffset now, Action runTopLevel)
+    {
+        runtime.Journal.Advance(now);
+        var call = (Invoke)delivery.Request.Body;
+        bool isNew = IsNew(delivery.Request, call, delivery.Stored);
+        if (isNew && FindObstacle() is { } obstacle)
+        {
+            runtime.Respond(delivery, obstacle);
+            return;
+        }
+        // The row of a copy is gone too, unless an import has brought it back.
+        if (!isNew)
+            gate.RequireCommit();
+        Handle(delivery with { Request = delivery.Request with { Body = EventGate.Bind(call) } }, now);
+        if (!isNew || inbox.Knows(CallKey.Of(0, 0, call.IdempotencyKey)))
+            host.Events.Acknowledge(call);
+
+        IResponse? FindObstacle()
+        {
+            // A successor in the same row keeps the undelivered messages of its predecessor.
+            bool needsSuccessor = executor is { HasEnded: true, HasFailedToInitialize: false };
+            if (needsSuccessor && TryStartAgain(delivery.Request, delivery.Stored) is { } notYet)
+                return notYet;
+            if (executor.IsStarting)
+            {
+                host.Events.StartFor(call);
+                runTopLevel();
+            }
+            return executor.HasEnded ? executor.EndedResponse
+                : executor.IsStarting ? host.Events.AwaitTurn("its top-level code has not succeeded yet")
+                : host.Ending.HasBegun ? new Busy("it is ending")
+                : host.Events.FindObstacle(call, runtime.IsInCall ? runtime.RunningCall : null);
+        }
+    }
+
+    /// <summary>Drops the results that a request without a number acknowledges, in later replays too.</summary>
+    public void Acknowledge(Request request, DateTimeOffset now)
+    {
+        if (executor.HasEnded || !inbox.Deduplication.KeepsResultBefore(request.Sender, request.Acknowledged))
+            return;
+        runtime.Journal.Advance(now);
+        runtime.Record(RecordForMessage(request with { Number = 0 }));
+    }
+
+    /// <summary>Turns a call away in its turn, because its sender's earlier calls may not have arrived.</summary>
+    public void Refuse(DeliveredRequest delivery, Failed failure) =>
+        runtime.Respond(
+            delivery,
+            executor.EndedResponse is null && IsOutOfOrder(delivery.Request) ? new Resend() : failure
+        );
+
+    /// <summary>Stores a result that belongs to no call. Later responses wait until it is committed.</summary>
+    public void KeepResult(CallKey key, CallResult result)
+    {
+        inbox.Store(key, result);
+        gate.RequireCommit();
+    }
 
     /// <param name="ended">The response to new calls if the program has ended.</param>
-    public Decision OnInvoke(DeliveredRequest delivery, Invoke invoke, IResponse? ended)
+    /// <returns>Null if the requester now waits for the result.</returns>
+    public IResponse? OnInvoke(DeliveredRequest delivery, Invoke invoke, IResponse? ended)
     {
         Request request = delivery.Request;
         var key = CallKey.Of(request.Sender, request.Number, invoke.IdempotencyKey);
@@ -86,38 +154,32 @@ internal sealed class RequestHandler(
             && !context.Template.HasSource(source)
             && request.Creation.Lineage != context.Template.Lineage;
         if (isOfOtherSource)
-            return Respond(
-                new Failed(FailureKind.Rejected, $"The name '{context.Id}' is taken by a program with other source.")
+            return new Failed(
+                FailureKind.Rejected,
+                $"The name '{context.Id}' is taken by a program with other source."
             );
-        if (context.Template.ProgramKind != ProgramKind.Service)
+        if (!context.IsService)
         {
-            return Respond(
-                invoke.Function.Length == 0
-                    ? new Done()
-                    : new Failed(
-                        FailureKind.MissingFunction,
-                        $"'{context.Id}' is a script, and has no functions to call. Deploy it as a service.",
-                        invoke.Function
-                    )
-            );
+            string message = $"'{context.Id}' is a script, and has no functions to call. Deploy it as a service.";
+            return invoke.Function is ""
+                ? new Done()
+                : new Failed(FailureKind.MissingFunction, message, invoke.Function);
         }
         if (ended is not null)
-            return Respond(ended);
+            return ended;
         // If the call that ends the program is undone, the program continues.
-        if (ending.HasBegun)
-            return Respond(new Busy("it is ending"));
+        if (host.Ending.HasBegun)
+            return new Busy("it is ending");
         // A call that may close a deadlock must be queued to be found, and a blocked program's queue never shrinks.
         bool isSuspect = invoke.Chain?.Contains(context.Id.Name) == true;
         if (inbox.IsFull(isSuspect ? CallMode.OneWay : invoke.Mode, context.Options.MaxQueuedCalls))
-            return Respond(new Busy($"{inbox.Count:N0} calls are queued"));
+            return new Busy($"{inbox.Count:N0} calls are queued");
         // Room for a delayed call may be days away, so Busy would hold up everything behind it.
-        if (invoke.DelayMilliseconds > 0 && schedule.Bytes >= Schedule.MaxBytes)
-            return Respond(
-                new Failed(
-                    FailureKind.Rejected,
-                    $"The timers and delayed calls of '{context.Id}' exceed {Schedule.MaxBytes:N0} bytes. "
-                        + $"Send the call again when some have fired."
-                )
+        if (invoke.DelayMilliseconds > 0 && host.Schedule.Bytes >= Schedule.MaxBytes)
+            return new Failed(
+                FailureKind.Rejected,
+                $"The timers and delayed calls of '{context.Id}' exceed {Schedule.MaxBytes:N0} bytes. "
+                    + $"Send the call again when some have fired."
             );
         var call = new Call
         {
@@ -125,7 +187,7 @@ internal sealed class RequestHandler(
             Number = request.Number,
             Acknowledged = request.Acknowledged,
             IsFromNamedProgram = invoke.IsFromNamedProgram,
-            At = clock.Now.ToUnixTimeMilliseconds(),
+            At = runtime.Now.ToUnixTimeMilliseconds(),
             Function = invoke.Function,
             Arguments = invoke.Arguments.ToByteString(),
             Mode = (int)invoke.Mode,
@@ -135,10 +197,13 @@ internal sealed class RequestHandler(
             // The key is all that remembers the use of a link, so it must outlast the link.
             KeptFrom = invoke.Link is { Nonce: not 0 } once ? once.ExpiresAt : 0,
             Cause = Causation.ToBytes(invoke.Cause),
+            AwaitsVersion = runtime.Upgrades.AwaitedVersion,
             IsRetained = invoke.Mode == CallMode.Send || invoke.IdempotencyKey is not null,
             Due =
                 invoke.DelayMilliseconds > 0
-                    ? clock.After(TimeSpan.FromMilliseconds(Math.Min(invoke.DelayMilliseconds, MaxDelayMilliseconds)))
+                    ? runtime.Journal.Clock.After(
+                        TimeSpan.FromMilliseconds(Math.Min(invoke.DelayMilliseconds, MaxDelayMilliseconds))
+                    )
                     : 0,
         };
         if (invoke is { Schedule: not 0, Mode: CallMode.OneWay, IdempotencyKey: null })
@@ -146,7 +211,7 @@ internal sealed class RequestHandler(
             call.Schedule = invoke.Schedule;
             call.Overlap = (int)invoke.Overlap;
             if (inbox.Occurrences.MustSkip(call))
-                return new Decision(RecordForMessage(request), new Accepted());
+                return Accept(RecordForMessage(request));
         }
         if (invoke.Caller is { } caller)
             call.Caller = caller;
@@ -154,72 +219,145 @@ internal sealed class RequestHandler(
             call.Kept = KeptKey.Parser.ParseFrom(kept);
         if (invoke.Chain is { } chain)
             call.Chain.AddRange(chain);
-        return new Decision(
-            new JournalRecord { CallAccepted = call },
-            invoke.Mode == CallMode.Call ? null : new Accepted()
-        );
+        if (call.Due > 0)
+            runtime.Journal.RecordTime();
+        host.Events.Mark(call, invoke, executor.Failures.Count);
+        runtime.Record(new JournalRecord { CallAccepted = call });
+        if (invoke.Mode != CallMode.Call)
+            return new Accepted();
+        inbox.Await(call.Key, delivery);
+        return null;
     }
 
-    public Decision OnLine(Request request, WriteLine write, ScriptInput input, IResponse? ended)
+    public IResponse OnCancel(CallKey key, CallResult? stored)
+    {
+        if (inbox.FindPending(key) is not { } call)
+            return (inbox.FindResult(key) ?? stored)?.ToResponse() ?? NotFound();
+        if (executor.Service.HasStarted(call, executor.Current!))
+            return executor.Service.RequestCancel(call);
+        var withdrawal = new Withdrawal { Key = key.ToString(), At = runtime.Now.ToUnixTimeMilliseconds() };
+        return Accept(new JournalRecord { CallWithdrawn = withdrawal });
+    }
+
+    private IResponse OnLine(Request request, WriteLine write, IResponse? ended)
     {
         if (IsDuplicate(request))
-            return Respond(new Accepted());
-        if (context.Template.ProgramKind == ProgramKind.Service)
-            return Respond(
-                new Failed(
-                    FailureKind.Rejected,
-                    $"'{context.Id}' is a service, and reads no input. Call one of its functions."
-                )
+            return new Accepted();
+        if (context.IsService)
+            return new Failed(
+                FailureKind.Rejected,
+                $"'{context.Id}' is a service, and reads no input. Call one of its functions."
             );
         if (ended is not null)
-            return Respond(ended);
+            return ended;
         if (input.IsClosed && write.Line is not null)
-            return Respond(new Failed(FailureKind.Rejected, $"The input of '{context.Id}' is closed."));
+            return new Failed(FailureKind.Rejected, $"The input of '{context.Id}' is closed.");
         if (input.IsFull(context.Options.MaxQueuedCalls))
-            return Respond(new Busy($"{input.Count:N0} lines are queued"));
+            return new Busy($"{input.Count:N0} lines are queued");
         var line = new Line
         {
             Sender = request.Sender,
             Number = request.Number,
-            At = clock.Now.ToUnixTimeMilliseconds(),
+            At = runtime.Now.ToUnixTimeMilliseconds(),
         };
         if (write.Line is not null)
             line.Text = write.Line.AsStored();
-        return new Decision(new JournalRecord { LineAccepted = line }, new Accepted());
+        return Accept(new JournalRecord { LineAccepted = line });
     }
 
-    public Decision OnGetResult(DeliveredRequest delivery, GetResult get)
+    private IResponse? OnGetResult(DeliveredRequest delivery, GetResult get)
     {
         var key = CallKey.Parse(get.Key);
         if (inbox.FindPending(key) is null)
-            return Respond((inbox.FindResult(key) ?? delivery.Stored)?.ToResponse() ?? NotFound());
+            return (inbox.FindResult(key) ?? delivery.Stored)?.ToResponse() ?? NotFound();
         if (!get.Waits)
         {
             CallKey? first = inbox.First?.Key;
-            return Respond(new Accepted { BlockedBy = first == key ? null : first?.IdempotencyKey });
+            return new Accepted { BlockedBy = first == key ? null : first?.IdempotencyKey };
         }
         if (delivery.Request.Sender == key.Sender)
             inbox.Watch(key);
         inbox.Await(key, delivery);
-        return default;
+        return null;
     }
 
-    public Decision OnCancel(CallKey key, CallResult? stored, RuntimeExecutor executor)
+    /// <summary>Starts an instance whose name is free again, if the request is a new call that may create it.</summary>
+    /// <returns>The response if the request must be repeated first; otherwise null.</returns>
+    private IResponse? TryStartAgain(Request request, CallResult? stored)
     {
-        if (inbox.FindPending(key) is not { } call)
-            return Respond((inbox.FindResult(key) ?? stored)?.ToResponse() ?? NotFound());
-        if (executor.Service.HasStarted(call, executor.Current!))
-            return Respond(executor.Service.RequestCancel(call));
-        return new Decision(
-            new JournalRecord
-            {
-                CallWithdrawn = new Withdrawal { Key = key.ToString(), At = clock.Now.ToUnixTimeMilliseconds() },
-            },
-            new Accepted()
-        );
+        if (
+            request is not { Creation: not null, Body: Invoke { Cancels: 0 } invoke }
+            || !IsNew(request, invoke, stored)
+        )
+            return null;
+        if (IsOutOfOrder(request))
+            return new Resend();
+        // The store must have seen the end, because that notifies the watchers.
+        if (gate.NeedsCommit)
+            return new Busy("it is being deleted");
+        runtime.Record(new JournalRecord { Restarted = true });
+        return null;
     }
 
-    private static Decision Respond(IResponse response) => new(null, response);
+    /// <summary>
+    /// Handles <see cref="Invoke.Cancels"/>. The outcome is the response to the cancelled call itself.
+    /// </summary>
+    /// <param name="isInOrder">
+    /// False while the program rejects calls. The message's number is then not recorded, because it would make earlier
+    /// calls look accepted.
+    /// </param>
+    private IResponse CancelForCaller(Request request, Invoke cancellation, bool isInOrder)
+    {
+        var key = CallKey.Of(request.Sender, cancellation.Cancels, null);
+        bool isNew = IsNew(request, cancellation, stored: null);
+        if (isNew && cancellation is { Probe: not 0, Chain: [_, ..] path })
+            runtime.Deadlocks.FollowProbe(key, cancellation.Probe, path);
+        else if (isNew && cancellation.Chain is { } chain)
+            runtime.Deadlocks.ExtendChain(key, chain);
+        else if (isNew && !cancellation.IsInquiry)
+            OnCancel(key, stored: null);
+        if (isNew && isInOrder)
+            runtime.Record(RecordForMessage(request));
+        return cancellation.IsInquiry && !OutlastsCancellation(key) ? new Done() : new Accepted();
+    }
+
+    /// <summary>
+    /// Whether a cancelled call is still running. It does not count as such while the program has yet to run up to the
+    /// cancellation, as after an outage.
+    /// </summary>
+    private bool OutlastsCancellation(CallKey key) =>
+        inbox.FindPending(key) is { } call && !(inbox.IsCancellationRequested(call) && executor.CanRun);
+
+    private bool IsOutOfOrder(Request request) =>
+        request.Previous > inbox.Deduplication.Latest(request.Sender)
+        && request.Previous > (_latestRetries?.GetValueOrDefault(request.Sender) ?? 0);
+
+    /// <summary>Whether a request is not a repetition of one that the program has accepted.</summary>
+    private bool IsNew(Request request, Invoke invoke, CallResult? stored) =>
+        invoke.IdempotencyKey is null
+            ? !IsDuplicate(request)
+            : stored is null && !inbox.Knows(CallKey.Of(0, 0, invoke.IdempotencyKey));
+
+    /// <summary>Returns the record by which a message that starts no call is recognized when it is repeated.</summary>
+    private JournalRecord RecordForMessage(Request request) =>
+        new()
+        {
+            MessageAccepted = new Call
+            {
+                Sender = request.Sender,
+                Number = request.Number,
+                Acknowledged = request.Acknowledged,
+                IsFromNamedProgram = request.Body is Invoke { IsFromNamedProgram: true },
+                At = runtime.Now.ToUnixTimeMilliseconds(),
+                Mode = (int)CallMode.OneWay,
+            },
+        };
+
+    private Accepted Accept(JournalRecord record)
+    {
+        runtime.Record(record);
+        return new Accepted();
+    }
 
     /// <summary>
     /// The lower half identifies a call by its converted arguments, and the upper half by its JSON if it has any.
@@ -237,7 +375,7 @@ internal sealed class RequestHandler(
 
     private bool IsDuplicate(Request request) => request.Number <= inbox.Deduplication.Latest(request.Sender);
 
-    private Decision OnDuplicate(DeliveredRequest delivery, Invoke invoke, CallKey key)
+    private IResponse? OnDuplicate(DeliveredRequest delivery, Invoke invoke, CallKey key)
     {
         Call? pending = inbox.FindPending(key);
         CallResult? result = inbox.FindResult(key) ?? delivery.Stored;
@@ -249,12 +387,10 @@ internal sealed class RequestHandler(
             && !SharesHalf(HashOf(invoke), pending is null ? result!.Request : pending.RequestHash);
         if (reusesKey)
         {
-            return Respond(
-                new Failed(
-                    FailureKind.IdempotencyConflict,
-                    $"The idempotency key '{key.IdempotencyKey}' was already used on '{context.Id}' for "
-                        + $"another function or other arguments. Use a new key for a new request."
-                )
+            return new Failed(
+                FailureKind.IdempotencyConflict,
+                $"The idempotency key '{key.IdempotencyKey}' was already used on '{context.Id}' for "
+                    + $"another function or other arguments. Use a new key for a new request."
             );
         }
         if (invoke.Mode == CallMode.Call)
@@ -264,15 +400,8 @@ internal sealed class RequestHandler(
             invoke.Mode == CallMode.Send
             && key.IdempotencyKey is null
             && (pending is null ? result is not null : !pending.IsRetained);
-        return new Decision(
-            retains
-                ? new JournalRecord
-                {
-                    ResultRetained = new CallNumber { Sender = key.Sender, Number = key.Number },
-                }
-                : null,
-            new Accepted()
-        );
+        var number = new CallNumber { Sender = key.Sender, Number = key.Number };
+        return retains ? Accept(new JournalRecord { ResultRetained = number }) : new Accepted();
     }
 
     private void NoteRetry(Request request)

@@ -507,7 +507,7 @@ internal sealed class RuntimeCallRunner : ILoopHost<CallResult>
     /// <summary>Treats the step of the event loop that is running or next as if it had exceeded a limit.</summary>
     private bool TrySkipStep(RuntimeMachine current)
     {
-        if (_context.Template.ProgramKind != ProgramKind.Service || current.Loop is not { } loop)
+        if (!_context.IsService || current.Loop is not { } loop)
             return false;
         bool hasStep = current.IsRunning ? current.Step != LoopStep.None : loop.HasReady;
         if (!hasStep)

@@ -82,8 +82,7 @@ internal sealed class UpgradeHost(
                 HostCallRequest.Link => HostResultData.OfObject(""),
                 HostCallRequest.Start start => Start(start, step),
                 HostCallRequest.Send send when step == UpgradeStep.Migration => Send(send),
-                HostCallRequest.Send { Schedule: not null } send
-                    when context.Template.ProgramKind == ProgramKind.Service => Declare(send, step),
+                HostCallRequest.Send { Schedule: not null } send when context.IsService => Declare(send, step),
                 HostCallRequest.ListTimers => ProgramTimers.List(
                     step == UpgradeStep.Migration ? PendingTimers.OrderBy(timer => timer.Due) : [],
                     Id,

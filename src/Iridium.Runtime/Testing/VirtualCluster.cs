@@ -290,9 +290,9 @@ internal sealed class VirtualCluster(
         _unanswered.Add(request.Correlation, (request, done));
         var delivery = new DeliveredRequest(request.Correlation, request);
         if (body is Invoke { Event: not null })
-            program.HandleEvent(delivery, Now, runTopLevel: () => program.RunSlice(Engine, SliceFuel, Now));
+            program.Requests.HandleEvent(delivery, Now, runTopLevel: () => program.RunSlice(Engine, SliceFuel, Now));
         else
-            program.Handle(delivery, Now);
+            program.Requests.Handle(delivery, Now);
     }
 
     private void RunAt(DateTimeOffset time)

@@ -9,7 +9,7 @@ namespace Iridium.Runtime.Workers;
 /// <summary>
 /// Handles one <see cref="BatchRequest"/>. The program does not run between the check of the filter and the action.
 /// </summary>
-internal sealed class BatchRunner(ProgramRuntime runtime, ProgramKind kind, ImageCache images, IEngine engine)
+internal sealed class BatchRunner(ProgramRuntime runtime, ProgramContext context, ImageCache images, IEngine engine)
 {
     private readonly CopyRunner _copies = new(engine, CancellationToken.None);
 
@@ -26,9 +26,9 @@ internal sealed class BatchRunner(ProgramRuntime runtime, ProgramKind kind, Imag
         CallKey key = BatchRequest.ReceiptKeyOf(batch.Job);
         if ((runtime.Inbox.FindResult(key) ?? stored) is { } earlier)
             return earlier.ToReceipt();
-        IResponse response = Check(batch, now) ?? runtime.Perform(batch, now);
+        IResponse response = Check(batch, now) ?? Perform(batch, now);
         if (response is BatchReceipt receipt)
-            runtime.KeepResult(key, CallResult.Of(receipt, now));
+            runtime.Requests.KeepResult(key, CallResult.Of(receipt, now));
         return response;
     }
 
@@ -42,10 +42,12 @@ internal sealed class BatchRunner(ProgramRuntime runtime, ProgramKind kind, Imag
             return BatchReceipt.NoMatch;
         if (runtime.Execution.HasEnded)
             return BatchReceipt.Ended;
-        SourceLocation? place = ReadsStatus(batch) ? WaitingPlace.Of(runtime, kind, runtime.Tasks) : null;
+        SourceLocation? place = ReadsStatus(batch)
+            ? WaitingPlace.Of(runtime, context.Template.ProgramKind, runtime.Tasks)
+            : null;
         ProgramStatus status = WaitingPlace.StatusOf(runtime.Execution.Status, place);
         // A script need never block, so it is checked while it computes.
-        bool isServing = kind == ProgramKind.Service && !runtime.IsBlocked;
+        bool isServing = context.IsService && !runtime.IsBlocked;
         // An activation repeats the host calls that a program waits for, and it is running until they are pending
         // again.
         bool hasUnknownStatus = ReadsStatus(batch) && status == ProgramStatus.Running;
@@ -59,6 +61,41 @@ internal sealed class BatchRunner(ProgramRuntime runtime, ProgramKind kind, Imag
         if (!hasStatus || batch.Labels.Except(labels).Any())
             return BatchReceipt.NoMatch;
         return batch.Filter is null ? null : Evaluate(batch.Filter, now);
+    }
+
+    /// <returns>A <see cref="BatchReceipt"/>, or <see cref="Busy"/> if nothing was done.</returns>
+    private IResponse Perform(BatchRequest batch, DateTimeOffset now)
+    {
+        runtime.Journal.Advance(now);
+        if (batch.Operation == BatchOperation.Call)
+            return AcceptCall(batch);
+        if (batch.Operation == BatchOperation.Cancel)
+            return CancelCalls(now);
+        runtime.Execution.Terminate();
+        return new BatchReceipt(BatchVerdict.Done, "");
+    }
+
+    private IResponse AcceptCall(BatchRequest batch)
+    {
+        var invoke = new Invoke(batch.Function, batch.Arguments, CallMode.Send);
+        var request = new Request(context.Id, invoke) { Sender = batch.Job, Number = BatchRequest.CallNumber };
+        return runtime.Requests.OnInvoke(new DeliveredRequest(0, request), invoke, ended: null) switch
+        {
+            Busy busy => busy,
+            Failed failed => new BatchReceipt(BatchVerdict.Failed, failed.Message),
+            _ => new BatchReceipt(BatchVerdict.Done, ""),
+        };
+    }
+
+    private BatchReceipt CancelCalls(DateTimeOffset now)
+    {
+        CallKey[] calls = runtime.Inbox.CallsInFlight;
+        if (calls.Length == 0)
+            return new BatchReceipt(BatchVerdict.NothingToDo, "It had no call in flight.");
+        foreach (CallKey call in calls)
+            runtime.Requests.OnCancel(call, stored: null);
+        runtime.Tick(now);
+        return new BatchReceipt(BatchVerdict.Done, calls.Length == 1 ? "1 call" : $"{calls.Length} calls");
     }
 
     private BatchReceipt? Evaluate(string filter, DateTimeOffset now)

@@ -217,13 +217,13 @@ internal sealed class HostedProgram
                 _runtime.Respond(delivery, new Outdated());
                 break;
             case Invoke { Event.Delivery: not 0 }:
-                _runtime.HandleEvent(delivery, now, runTopLevel: () => CatchUp(step));
+                _runtime.Requests.HandleEvent(delivery, now, runTopLevel: () => CatchUp(step));
                 break;
             case Invoke { IsJson: true } call:
                 BindAndHandle(delivery, call, bound, now);
                 break;
             case Invoke or WriteLine or GetResult or CancelCall or Terminate:
-                _runtime.Handle(delivery, now);
+                _runtime.Requests.Handle(delivery, now);
                 break;
             case BatchRequest batch:
                 _runtime.Respond(delivery, RunBatch(batch, delivery.Stored, step));
@@ -239,7 +239,7 @@ internal sealed class HostedProgram
                 _queries.Add(delivery);
                 break;
             case Wake:
-                _runtime.Acknowledge(request, now);
+                _runtime.Requests.Acknowledge(request, now);
                 _runtime.Respond(delivery, new Done());
                 break;
             default:
@@ -263,7 +263,7 @@ internal sealed class HostedProgram
         _bindingFuel += bound?.Fuel ?? 0;
         if (isNew && (call.Link?.FindRefusal(_runtime.Execution.Run, now) ?? bound!.Failure) is { } failure)
         {
-            _runtime.Refuse(delivery, failure);
+            _runtime.Requests.Refuse(delivery, failure);
             return;
         }
         Invoke converted = call with
@@ -272,7 +272,7 @@ internal sealed class HostedProgram
             IsJson = false,
             JsonHash = call.IdempotencyKey is null ? 0 : CallBinder.HashOf(call),
         };
-        _runtime.Handle(delivery with { Request = request with { Body = converted } }, now);
+        _runtime.Requests.Handle(delivery with { Request = request with { Body = converted } }, now);
     }
 
     private IResponse RunBatch(BatchRequest batch, CallResult? stored, Step step)
@@ -280,7 +280,7 @@ internal sealed class HostedProgram
         // A program that gets a call in every step would otherwise never be found between its calls.
         if (BatchRunner.ReadsState(batch))
             CatchUp(step);
-        var runner = new BatchRunner(_runtime, _context.Template.ProgramKind, _images, _engine);
+        var runner = new BatchRunner(_runtime, _context, _images, _engine);
         IResponse response = runner.Run(batch, stored, step.Now);
         if (runner.Fuel > 0)
             _observer.Note(new StepNotice.QueryRan(runner.Fuel));

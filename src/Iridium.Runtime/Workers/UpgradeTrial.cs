@@ -61,7 +61,7 @@ internal sealed class UpgradeTrial(TryUpgrade request, ImageCache images, CopyRu
         var tried = new UpgradeTried { Rejection = outcome?.Rejection, UpgradeFuel = outcome?.Fuel ?? 0 };
         if (outcome is not { Rejection: null })
             return tried;
-        if (_context.Template.ProgramKind != ProgramKind.Service)
+        if (!_context.IsService)
             return tried with { Report = outcome.Report };
         RuntimeMachine upgraded = present.Current;
         _upgraded = isInCall ? null : upgraded.Python;

@@ -155,7 +155,7 @@ internal sealed class DrivenProgram
             CallResult? stored = Runtime.Requests.KeyToLookUp(request.Request) is { } key
                 ? Journal.FindResult(key)
                 : null;
-            Runtime.Handle(
+            Runtime.Requests.Handle(
                 new DeliveredRequest(_received.IndexOf(request), request.Request, Stored: stored),
                 _driver.Now
             );
