@@ -11,11 +11,16 @@ namespace Iridium.Runtime.Programs;
 /// An event that is turned away stays in the store, so a held instance has no queue that a retry would have to replay.
 /// The numbers here only rise. It therefore does not matter that a replay accepts a call earlier than the program did.
 /// </remarks>
-internal sealed class EventGate(ProgramContext context, ProgramClock clock, Inbox inbox, EventState? restored)
+internal sealed class EventGate(
+    ProgramContext context,
+    ProgramClock clock,
+    OutputGate gate,
+    Inbox inbox,
+    EventState? restored
+)
 {
     private readonly bool _isOwn = EventNames.IsOwnName(context.Id.Name);
     private readonly EventState _state = restored ?? new EventState();
-    private List<AcceptedEvent>? _accepted;
 
     /// <summary>Whether a node says which failures are closed. A copy of the program never ends by itself.</summary>
     private bool _isInformed;
@@ -83,7 +88,7 @@ internal sealed class EventGate(ProgramContext context, ProgramClock clock, Inbo
     public void EndTurn()
     {
         if (_isTurnAwaited)
-            inbox.WakeEvents();
+            gate.WakeEvents();
         _isTurnAwaited = false;
     }
 
@@ -151,17 +156,6 @@ internal sealed class EventGate(ProgramContext context, ProgramClock clock, Inbo
     }
 
     public void Accept(Call call) => Close(call.Event?.ClosedFailures ?? 0);
-
-    /// <summary>Has the next commit remove an event from the store, because the program has it.</summary>
-    public void Acknowledge(Invoke call) =>
-        (_accepted ??= []).Add(new AcceptedEvent(call.Event!.Delivery, call.IdempotencyKey!));
-
-    public IReadOnlyList<AcceptedEvent> TakeAccepted()
-    {
-        IReadOnlyList<AcceptedEvent> accepted = _accepted ?? [];
-        _accepted = null;
-        return accepted;
-    }
 
     public void Begin(Call call)
     {

@@ -46,11 +46,8 @@ internal sealed class HostCallBroker(
 
     public CallChains Chains { get; } = new(context, log, inbox, snapshot);
 
-    public Settlements Settlements { get; } = new(log, gate);
-
     /// <summary>The host calls that tasks await.</summary>
-    public Operations Operations =>
-        field ??= new Operations(context, log, gate, Schedule, Causation, Settlements, _restoredLoop);
+    public Operations Operations => field ??= new Operations(context, log, gate, Schedule, Causation, _restoredLoop);
 
     /// <summary>The host call that has started and not completed.</summary>
     public PendingHostCall? Pending { get; private set; } = snapshot.Pending;
@@ -62,7 +59,7 @@ internal sealed class HostCallBroker(
     public CellLog? Cells { get; } =
         Names.IsNotebook(context.Id.Name) ? new CellLog(snapshot.Notebook ?? new(), inbox, log.Clock) : null;
 
-    public EventGate Events { get; } = new(context, log.Clock, inbox, snapshot.Events);
+    public EventGate Events { get; } = new(context, log.Clock, gate, inbox, snapshot.Events);
 
     public Ending Ending { get; } = new(log.Clock, snapshot);
 
@@ -263,11 +260,8 @@ internal sealed class HostCallBroker(
     {
         bool continues =
             (Pending is not null && number == machine!.HostCalls + 1) || Operations.Find(number) is not null;
-        bool closesRows = result.HasRows && !continues;
-        if (closesRows && isApplied)
-            Settlements.AddAnswered(number);
-        else if (closesRows)
-            Settlements.Add(number);
+        if (result.HasRows && !continues)
+            gate.Settle(number, isAnswered: isApplied);
         if (_decidedInFlight?.Remove(number) == true)
             Check(machine, number);
     }
@@ -361,8 +355,8 @@ internal sealed class HostCallBroker(
         if (result.RetryDue > 0)
         {
             // A restore gives the call a new number, under which it has now asked again.
-            if (Pending.Deferred > 0 && Pending.Deferred != result.Number)
-                Settlements.Add(Pending.Deferred);
+            if (Pending.Deferred > 0 && Pending.Deferred != result.Number && log.IsLive)
+                gate.Settle(Pending.Deferred);
             Pending = new PendingHostCall
             {
                 Deadline = result.RetryDue,
@@ -427,8 +421,8 @@ internal sealed class HostCallBroker(
     {
         if (log.IsLive && _request is HostCallRequest.Call)
             gate.Emit(new ProgramEffect.Abandon(Pending!.Message, IsWithdrawn: Pending.IsCancelling));
-        if (Pending is { Deferred: > 0 })
-            Settlements.Add(Pending.Deferred);
+        if (Pending is { Deferred: > 0 } && log.IsLive)
+            gate.Settle(Pending.Deferred);
         Pending = null;
         _request = null;
     }

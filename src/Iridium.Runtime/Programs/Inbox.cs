@@ -21,9 +21,7 @@ internal sealed class Inbox
     private readonly Dictionary<long, Call> _tasks = [];
     private readonly List<CallKey> _cancellations = [];
     private List<(CallKey Key, CallResult Result)> _untaken = [];
-    private List<CallWatch>? _watches;
     private HashSet<CallKey>? _serial;
-    private bool _wakesEvents;
     private long _tasksStarted;
     private int _tasksWithChain;
 
@@ -305,33 +303,11 @@ internal sealed class Inbox
         if (pending.IsWatched || pending.Call.Caller.Length == 0)
             return;
         pending.IsWatched = true;
-        WriteWatch(pending.Call, isDue: false);
+        _gate.WriteWatch(pending.Call, isDue: false);
     }
 
     /// <summary>Has the commit that ends one of the <see cref="SerialCalls"/> wake the program's events.</summary>
     public void WakeEventsAfter(Call call) => _pending[call.Key].IsWatched = true;
-
-    /// <summary>Has the next commit wake the program's events.</summary>
-    public void WakeEvents()
-    {
-        _wakesEvents = true;
-        _gate.RequireCommit();
-    }
-
-    public bool TakeWakesEvents()
-    {
-        bool wakes = _wakesEvents;
-        _wakesEvents = false;
-        return wakes;
-    }
-
-    /// <summary>Returns the watches for the next commit.</summary>
-    public IReadOnlyList<CallWatch> TakeWatches()
-    {
-        IReadOnlyList<CallWatch> watches = _watches ?? [];
-        _watches = null;
-        return watches;
-    }
 
     /// <summary>
     /// Confirms the calls that have not completed in the turn in which they arrived. For the others, the result is
@@ -368,9 +344,9 @@ internal sealed class Inbox
         // A replay can run on beyond its journal. No commit has made the watch of a call due that ends there.
         bool isAwaited = (pending.IsWatched || pending.IsInherited) && _log.IsBeyondJournal;
         if (call.Caller.Length > 0 && isAwaited)
-            WriteWatch(call, isDue: true);
+            _gate.WriteWatch(call, isDue: true);
         if (_serial?.Remove(call.Key) == true && isAwaited)
-            WakeEvents();
+            _gate.WakeEvents();
         result.Number = call.Number;
         result.At = Math.Max(
             Math.Max(call.At, call.Due / TimeSpan.MicrosecondsPerMillisecond),
@@ -437,12 +413,6 @@ internal sealed class Inbox
         loop.Cancellations.AddRange(_cancellations.Select(key => key.ToString()));
         loop.Deadlines.AddRange(deadlines);
         loop.TasksStarted = _tasksStarted;
-    }
-
-    private void WriteWatch(Call call, bool isDue)
-    {
-        (_watches ??= []).Add(new CallWatch(call.Caller, call.Sender, call.Number, isDue));
-        _gate.RequireCommit();
     }
 
     private void AddTask(long number, Call call)

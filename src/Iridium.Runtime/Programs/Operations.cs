@@ -22,7 +22,6 @@ internal sealed class Operations
     private readonly OutputGate _gate;
     private readonly Schedule _schedule;
     private readonly Causation _causes;
-    private readonly Settlements _settlements;
     private readonly Dictionary<long, Operation> _inFlight = [];
     private readonly Dictionary<long, Operation> _byMessage = [];
     private readonly Dictionary<string, SortedSet<long>> _messagesTo = [];
@@ -39,7 +38,6 @@ internal sealed class Operations
         OutputGate gate,
         Schedule schedule,
         Causation causes,
-        Settlements settlements,
         LoopState? restored
     )
     {
@@ -48,7 +46,6 @@ internal sealed class Operations
         _gate = gate;
         _schedule = schedule;
         _causes = causes;
-        _settlements = settlements;
         if (restored is null)
             return;
         foreach (Operation operation in restored.Operations)
@@ -407,8 +404,8 @@ internal sealed class Operations
     private void Remove(Operation operation)
     {
         _inFlight.Remove(operation.Number);
-        if (operation.IsDeferred)
-            _settlements.Add(operation.Number);
+        if (operation.IsDeferred && _log.IsLive)
+            _gate.Settle(operation.Number);
         _argumentBytes -= operation.Arguments.Length;
         SetRetry(operation, 0);
         if (!_byMessage.Remove(operation.Message))

@@ -13,6 +13,11 @@ internal sealed class OutputGate(bool isDurable)
 {
     private readonly Queue<(long Commit, ProgramEffect Effect)> _effects = [];
     private List<JournalRecord> _records = [];
+    private List<long>? _settled;
+    private List<long>? _answered;
+    private List<CallWatch>? _watches;
+    private List<AcceptedEvent>? _accepted;
+    private bool _wakesEvents;
     private long _taken;
     private long _committed;
 
@@ -39,6 +44,52 @@ internal sealed class OutputGate(bool isDurable)
 
     /// <summary>Holds back later effects until a commit, even one without records.</summary>
     public void RequireCommit() => NeedsCommit = true;
+
+    /// <summary>
+    /// Has the next commit close the rows of a host call, such as its approval, for which a live program no longer
+    /// waits. They thus change together with the program. For a replay, the commit that it replays has closed them.
+    /// </summary>
+    /// <param name="isAnswered">Whether the same commit journals the call's outcome.</param>
+    public void Settle(long number, bool isAnswered = false)
+    {
+        (_settled ??= []).Add(number);
+        if (isAnswered)
+            (_answered ??= []).Add(number);
+        RequireCommit();
+    }
+
+    public void WriteWatch(Call call, bool isDue)
+    {
+        (_watches ??= []).Add(new CallWatch(call.Caller, call.Sender, call.Number, isDue));
+        RequireCommit();
+    }
+
+    /// <summary>Has the next commit wake the program's events.</summary>
+    public void WakeEvents()
+    {
+        _wakesEvents = true;
+        RequireCommit();
+    }
+
+    /// <summary>Has the next commit remove an event from the store, because the program has it.</summary>
+    public void AcceptEvent(Invoke call) => (_accepted ??= []).Add(new(call.Event!.Delivery, call.IdempotencyKey!));
+
+    /// <summary>Moves the changes of those rows into a commit.</summary>
+    public RuntimeCommit TakeRows(RuntimeCommit commit)
+    {
+        if ((_settled, _watches, _accepted, _wakesEvents) is (null, null, null, false))
+            return commit;
+        commit = commit with
+        {
+            SettledHostCalls = [.. _settled?.Distinct() ?? []],
+            AnsweredHostCalls = _answered ?? [],
+            CallWatches = _watches ?? [],
+            AcceptedEvents = _accepted ?? [],
+            WakesEvents = _wakesEvents,
+        };
+        (_settled, _answered, _watches, _accepted, _wakesEvents) = (null, null, null, null, false);
+        return commit;
+    }
 
     public void Emit(ProgramEffect effect)
     {

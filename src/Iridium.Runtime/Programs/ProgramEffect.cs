@@ -129,7 +129,7 @@ internal sealed record RuntimeCommit(
     IReadOnlyList<OutputChunk> Output
 )
 {
-    /// <summary>The numbers of host calls whose rows the commit closes; see <see cref="Settlements"/>.</summary>
+    /// <summary>The numbers of host calls whose rows the commit closes; see <see cref="OutputGate.Settle"/>.</summary>
     public IReadOnlyList<long> SettledHostCalls { get; init; } = [];
 
     /// <summary>Those of the <see cref="SettledHostCalls"/> whose outcomes are in the journal.</summary>

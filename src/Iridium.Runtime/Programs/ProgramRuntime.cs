@@ -369,7 +369,7 @@ internal sealed class ProgramRuntime
     /// <summary>Continues what has waited for a failure to be closed.</summary>
     public void ReleaseEvents()
     {
-        Inbox.WakeEvents();
+        _gate.WakeEvents();
         TryComplete();
     }
 
@@ -541,16 +541,12 @@ internal sealed class ProgramRuntime
         byte[]? entry = Journal.TakeEntry();
         if (!_context.IsDurable)
             entry = null;
-        return _inFlight = new RuntimeCommit(Journal.SequenceNr, entry, snapshot, Inbox.TakeResults(), Output.Take())
+        var commit = new RuntimeCommit(Journal.SequenceNr, entry, snapshot, Inbox.TakeResults(), Output.Take())
         {
-            SettledHostCalls = Host.Settlements.Take(),
-            AnsweredHostCalls = Host.Settlements.TakeAnswered(),
-            CallWatches = Inbox.TakeWatches(),
-            AcceptedEvents = Host.Events.TakeAccepted(),
-            WakesEvents = Inbox.TakeWakesEvents(),
             WaitingSince = withSnapshot ? WaitingSince : null,
             FailedSince = withSnapshot ? Execution.Service.TakeFailedSince() : null,
         };
+        return _inFlight = _gate.TakeRows(commit);
     }
 
     /// <summary>

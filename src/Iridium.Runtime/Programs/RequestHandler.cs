@@ -98,7 +98,7 @@ internal sealed class RequestHandler(
             gate.RequireCommit();
         Handle(delivery with { Request = delivery.Request with { Body = EventGate.Bind(call) } }, now);
         if (!isNew || inbox.Knows(CallKey.Of(0, 0, call.IdempotencyKey)))
-            host.Events.Acknowledge(call);
+            gate.AcceptEvent(call);
 
         IResponse? FindObstacle()
         {
