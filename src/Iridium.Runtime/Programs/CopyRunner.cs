@@ -40,7 +40,7 @@ internal sealed class CopyRunner(IEngine engine, CancellationToken cancellationT
 
     /// <summary>Returns a copy of a state, which has no journal to replay.</summary>
     public static ProgramRuntime Open(ProgramContext context, ProgramSnapshot state) =>
-        ProgramRuntime.Recover(context, state.ToByteArray(), 0, [], storedOutputEnd: 0);
+        ProgramRuntime.Recover(context, new StoredProgram(StoredEntry.Of(state), [], OutputEnd: 0));
 
     /// <summary>Activates a copy at a point where it can be upgraded. A call that it is in is undone.</summary>
     /// <returns>The live copy, which may be another one.</returns>

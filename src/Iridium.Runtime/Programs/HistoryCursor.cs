@@ -56,7 +56,7 @@ internal sealed class HistoryCursor : IEngine, IRuntimeObserver
     /// <summary>
     /// A snapshot that the cursor took itself, so that the next step back need not replay a long segment again.
     /// </summary>
-    private sealed record Bookmark(int Segment, long Position, byte[] Snapshot, byte[] Remaining, string Output);
+    private sealed record Bookmark(int Segment, long Position, StoredProgram State, string Output);
 
     public ProgramRuntime Runtime { get; private set; } = null!;
 
@@ -97,7 +97,7 @@ internal sealed class HistoryCursor : IEngine, IRuntimeObserver
         if (segment != _segment || position < Position)
         {
             if (_near is { } near && near.Segment == segment && near.Position <= position)
-                Resume(near);
+                Adopt(segment, ProgramRuntime.Recover(_segments[segment].Context, near.State), near.Output);
             else
                 Enter(segment);
         }
@@ -105,8 +105,7 @@ internal sealed class HistoryCursor : IEngine, IRuntimeObserver
         {
             while (position - Position > 2 * Overrun && Run(_engine, position - Position - 2 * Overrun))
                 continue;
-            (byte[] snapshot, byte[] remaining) = Runtime.Fork();
-            _near = new Bookmark(_segment, Position, snapshot, remaining, Output);
+            _near = new Bookmark(_segment, Position, Runtime.Fork(), Output);
         }
         Scan(() => Position >= position, CancellationToken.None);
     }
@@ -179,31 +178,15 @@ internal sealed class HistoryCursor : IEngine, IRuntimeObserver
     {
         int[] counts = new int[_segments.Count];
         for (int index = 1; index < counts.Length; index++)
-            counts[index] =
-                counts[index - 1]
-                + (
-                    _segments[index - 1].Version != _segments[index].Version
-                    || _segments[index - 1].FinalRestore is not null
-                        ? 1
-                        : 0
-                );
+        {
+            HistorySegment previous = _segments[index - 1];
+            bool isReplaced = previous.Version != _segments[index].Version || previous.FinalRestore is not null;
+            counts[index] = counts[index - 1] + (isReplaced ? 1 : 0);
+        }
         return counts;
     }
 
     private void Enter(int segment, string output = "") => Adopt(segment, _segments[segment].Restore(), output);
-
-    private void Resume(Bookmark near) =>
-        Adopt(
-            near.Segment,
-            ProgramRuntime.Recover(
-                _segments[near.Segment].Context,
-                near.Snapshot,
-                0,
-                [near.Remaining],
-                storedOutputEnd: 0
-            ),
-            near.Output
-        );
 
     private void Adopt(int segment, ProgramRuntime runtime, string output)
     {

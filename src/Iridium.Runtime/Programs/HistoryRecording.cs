@@ -201,18 +201,13 @@ internal sealed class HistoryRecording : IRequestTracker
         out JournalRecord[] rest
     )
     {
-        JournalEntry[] parsed = [.. segment.Entries.Select(entry => JournalEntry.Parser.ParseFrom(entry.Data.Span))];
+        JournalEntry[] parsed = [.. segment.Entries.Select(entry => entry.Parse())];
         rest = [.. parsed.LastOrDefault()?.Records.SkipWhile(record => !record.ReplacesState) ?? []];
         if (rest.Length > 0)
             RestoreMerge.Replace(parsed[^1].Records, parsed[^1].Records.SkipLast(rest.Length));
         entries = new Queue<JournalEntry>(parsed);
-        return ProgramRuntime.Recover(
-            segment.Context,
-            segment.Snapshot?.Data,
-            segment.Snapshot?.SequenceNr ?? 0,
-            segment.Snapshot is null ? [entries.Dequeue().ToByteArray()] : [],
-            storedOutputEnd: 0
-        );
+        StoredEntry[] creation = segment.Snapshot is null ? [StoredEntry.Of(entries.Dequeue())] : [];
+        return (segment with { Entries = creation }).Restore();
     }
 
     /// <summary>

@@ -31,34 +31,21 @@ internal sealed record HistorySegment(
             ? HistoryHeaders.OfSnapshot(snapshot.Data)
             : HistoryHeaders.OfFirstEntry(Entries[0].Data);
 
-    private IEnumerable<JournalRecord> FinalRecords =>
-        Entries is [.., var last] ? JournalEntry.Parser.ParseFrom(last.Data.Span).Records : [];
+    private IEnumerable<JournalRecord> FinalRecords => Entries is [.., var last] ? last.Parse().Records : [];
 
-    /// <param name="snapshots">In order.</param>
-    /// <param name="entries">In order. Whole segments may be missing.</param>
     /// <exception cref="InvalidDataException">There is no history.</exception>
-    public static List<HistorySegment> Split(
-        ProgramContext context,
-        IReadOnlyList<StoredEntry> snapshots,
-        IReadOnlyList<StoredEntry> entries
-    )
+    public static List<HistorySegment> Split(ProgramContext context, StoredHistory stored)
     {
+        IReadOnlyList<StoredEntry> snapshots = stored.Snapshots;
         List<HistorySegment> segments = [];
-        var remaining = new Queue<StoredEntry>(entries);
+        var remaining = new Queue<StoredEntry>(stored.Entries);
         if (TakeBefore(0) is [{ SequenceNr: 1 }, ..] earliest)
             segments.Add(new HistorySegment(context, null, earliest, 0, 0));
         for (int index = 0; index < snapshots.Count; index++)
         {
             ProgramSnapshot state = ProgramSnapshot.Parser.ParseFrom(snapshots[index].Data.Span);
-            segments.Add(
-                new HistorySegment(
-                    context,
-                    snapshots[index],
-                    TakeBefore(index + 1),
-                    state.Machine?.Fuel ?? 0,
-                    state.Progress?.Steps ?? 0
-                )
-            );
+            (long position, long steps) = (state.Machine?.Fuel ?? 0, state.Progress?.Steps ?? 0);
+            segments.Add(new HistorySegment(context, snapshots[index], TakeBefore(index + 1), position, steps));
         }
         return segments.Count > 0 ? segments : throw new InvalidDataException("The program has no history.");
 
@@ -72,6 +59,5 @@ internal sealed record HistorySegment(
         }
     }
 
-    public ProgramRuntime Restore() =>
-        ProgramRuntime.Recover(Context, Snapshot?.Data, 0, Entries.Select(entry => entry.Data), storedOutputEnd: 0);
+    public ProgramRuntime Restore() => ProgramRuntime.Recover(Context, new(Snapshot, Entries, OutputEnd: 0));
 }

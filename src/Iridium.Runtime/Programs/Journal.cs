@@ -47,7 +47,7 @@ internal sealed class Journal(OutputGate gate, ProgramSnapshot snapshot, long se
     /// <summary>The latest deletion that the node knows of, which is recorded with the time; null if unknown.</summary>
     public long? LatestDeletion { get; set; }
 
-    public long SequenceNr { get; private set; } = sequenceNr;
+    public long SequenceNr { get; set; } = sequenceNr;
 
     /// <summary>Whether recovery has completed, and new records are appended.</summary>
     public bool IsLive { get; private set; }

@@ -288,26 +288,17 @@ internal sealed class ProgramRuntime
     }
 
     /// <summary>Restores a program, which then replays its entries in <see cref="RunSlice"/>.</summary>
-    /// <param name="snapshot">Null to start from the first entry.</param>
-    /// <param name="sequenceNr">The snapshot's; 0 without one.</param>
-    /// <param name="storedOutputEnd">Output before this offset is not emitted again.</param>
     /// <exception cref="InvalidDataException">
     /// The data is corrupt, or this engine cannot restore the snapshot.
     /// </exception>
     /// <exception cref="ReplayDivergenceException">A newer release has written what this one cannot read.</exception>
-    public static ProgramRuntime Recover(
-        ProgramContext context,
-        ReadOnlyMemory<byte>? snapshot,
-        long sequenceNr,
-        IEnumerable<ReadOnlyMemory<byte>> entries,
-        long storedOutputEnd
-    )
+    public static ProgramRuntime Recover(ProgramContext context, StoredProgram stored)
     {
         int level = 0;
         try
         {
-            JournalEntry[] parsed = [.. entries.Select(entry => JournalEntry.Parser.ParseFrom(entry.Span))];
-            ProgramSnapshot state = snapshot is { } bytes
+            JournalEntry[] parsed = [.. stored.Entries.Select(entry => entry.Parse())];
+            ProgramSnapshot state = stored.Snapshot?.Data is { } bytes
                 ? ProgramSnapshot.Parser.ParseFrom(bytes.Span)
                 : new ProgramSnapshot { Identity = parsed.FirstOrDefault()?.Records.FirstOrDefault()?.Created };
             if (state.Identity is not { Limits: not null, Engine: not null })
@@ -317,7 +308,8 @@ internal sealed class ProgramRuntime
             // Protobuf skips what it does not know, and the program would continue without that record or that state.
             if (level > Compatibility.Level && parsed.Append<IMessage>(state).Any(HasUnknownFields))
                 throw new InvalidDataException("It has data that this release does not know.");
-            var runtime = new ProgramRuntime(context.For(state.Identity), state, sequenceNr, storedOutputEnd);
+            long sequenceNr = stored.Snapshot?.SequenceNr ?? 0;
+            var runtime = new ProgramRuntime(context.For(state.Identity), state, sequenceNr, stored.OutputEnd);
             foreach (JournalEntry entry in parsed)
                 runtime.Journal.Load(entry);
             return runtime;
@@ -493,7 +485,8 @@ internal sealed class ProgramRuntime
     }
 
     /// <summary>Returns a snapshot that is not committed, together with the records that it has yet to apply.</summary>
-    public (byte[] Snapshot, byte[] Entry) Fork() => (TakeSnapshot(), Journal.Remaining().ToByteArray());
+    public StoredProgram Fork() =>
+        new(new StoredEntry(0, default, TakeSnapshot()), [StoredEntry.Of(Journal.Remaining())], OutputEnd: 0);
 
     /// <summary>Returns such a snapshot, for a copy to change.</summary>
     public ProgramSnapshot ForkState() => ProgramSnapshot.Parser.ParseFrom(TakeSnapshot());

@@ -215,7 +215,7 @@ internal sealed class Timeline(
             _clock = _runtime.Now;
             foreach (StoredEntry item in segment.Entries)
             {
-                JournalEntry entry = JournalEntry.Parser.ParseFrom(item.Data.Span);
+                JournalEntry entry = item.Parse();
                 _commits.Enqueue((entry.Progress?.Steps ?? 0, item));
                 foreach (JournalRecord record in entry.Records.Where(record => record.Moved is not null))
                     _moves.Enqueue((record.Moved, item.Timestamp));

@@ -33,10 +33,10 @@ internal sealed class CallTrial(TryCall request, ImageCache images, CopyRunner c
             var created = new ProgramContext(request.Id, offer!.Target.Template, offer.Target.Image, request.Options);
             return Call(Settle(CopyRunner.Create(created, request.Limits, request.Now)));
         }
-        if (new HistorySpans(history.Stored).Latest is not { } latest)
+        if (history.Stored.Latest is not { } latest)
             return Fail("The instance's state is not in the store.");
         ProgramContext context = images.ContextOf(history);
-        ProgramRuntime copy = latest.Open(context, keepsOutput: request.IsDraft);
+        ProgramRuntime copy = ProgramRuntime.Recover(context, request.IsDraft ? latest with { OutputEnd = 0 } : latest);
         copies.Replay(copy);
         if (request.IsDraft)
         {

@@ -62,9 +62,9 @@ internal sealed class FilterRunner(Search request, ImageCache images, CopyRunner
 
     private SearchOutcome Examine(RecordedHistory program)
     {
-        if (new HistorySpans(program.Stored).Latest is not { } latest)
+        if (program.Stored.Latest is not { } latest)
             return Outcome(SearchVerdict.Error, "Its state is not in the store.");
-        ProgramRuntime copy = latest.Open(images.ContextOf(program));
+        ProgramRuntime copy = ProgramRuntime.Recover(images.ContextOf(program), latest);
         while (copy.IsRecovering && FuelLeft > 0)
             copies.ReplaySlice(copy);
         // A copy that still computes after this is searched as it is.

@@ -8,21 +8,15 @@ internal sealed class HistoryRestorer(RecordedHistory history, ImageCache images
 {
     private readonly ProgramContext _context = images.ContextOf(history);
     private readonly StoredHistory _stored = history.Stored;
-    private readonly HistorySpans _history = new(history.Stored);
 
     /// <summary>Returns the commit that fails the pending calls, and replaces the state.</summary>
     public PastRestored Restore(RestorePast request)
     {
-        HistorySpans.Span intact = _history.Latest ?? throw new InvalidDataException("The program has no history.");
+        StoredProgram intact = _stored.Latest ?? throw new InvalidDataException("The program has no history.");
         // The present is what the intact entries lead to. The restore's own entry follows the damaged ones.
-        ProgramRuntime present = ProgramRuntime.Recover(
-            _context,
-            intact.Snapshot,
-            _stored.LastSequence - intact.Entries.Count,
-            intact.Entries,
-            _stored.OutputEnd
-        );
-        bool hasLostEntries = intact.SequenceNr + intact.Entries.Count < _stored.LastSequence;
+        ProgramRuntime present = ProgramRuntime.Recover(_context, intact with { OutputEnd = _stored.OutputEnd });
+        present.Journal.SequenceNr = _stored.LastSequence;
+        bool hasLostEntries = intact.SequenceNr < _stored.LastSequence;
         bool knowsPresent = !hasLostEntries;
         try
         {
@@ -44,23 +38,8 @@ internal sealed class HistoryRestorer(RecordedHistory history, ImageCache images
         IReadOnlyList<StoredEntry> entries = _stored.Entries;
         bool isBeforeUpgrade = point == RestorePoint.BeforeUpgrade;
         long number = point.EntryNumber
-            ?? (
-                isBeforeUpgrade
-                    ? entries
-                        .LastOrDefault(entry =>
-                            JournalEntry
-                                .Parser.ParseFrom(entry.Data.Span)
-                                .Records.Any(record => record.Upgraded is not null)
-                        )
-                        .SequenceNr
-                    : entries
-                        .Concat(_stored.Snapshots)
-                        .Where(entry => entry.Timestamp <= point.Time)
-                        .Select(entry => entry.SequenceNr)
-                        .DefaultIfEmpty()
-                        .Max()
-            );
-        long last = entries.Concat(_stored.Snapshots).Select(entry => entry.SequenceNr).DefaultIfEmpty().Max();
+            ?? (isBeforeUpgrade ? entries.LastOrDefault(IsUpgrade).SequenceNr : LastNumberAt(point.Time));
+        long last = LastNumberAt(DateTimeOffset.MaxValue);
         if (_stored.Damage is { } damage && !IsIntact(point, number))
         {
             throw new RequestRejectedException(
@@ -70,7 +49,7 @@ internal sealed class HistoryRestorer(RecordedHistory history, ImageCache images
             );
         }
         bool isRecorded = number != 0 && number <= last;
-        if (!isRecorded || _history.UpTo(number, isBeforeUpgrade ? number - 1 : number) is not { } span)
+        if (!isRecorded || _stored.UpTo(number, isBeforeUpgrade ? number - 1 : number) is not { } span)
         {
             StoredEntry first = entries is [{ SequenceNr: 1 } created, ..]
                 ? created
@@ -81,17 +60,14 @@ internal sealed class HistoryRestorer(RecordedHistory history, ImageCache images
                     + $"(iridium.store.history-retention, iridium.store.max-history-bytes)."
             );
         }
-        ReadOnlyMemory<byte>[] replayed = [.. span.Entries];
+        StoredEntry[] replayed = [.. span.Entries];
         if (isBeforeUpgrade)
         {
-            JournalEntry upgrade = JournalEntry.Parser.ParseFrom(replayed[^1].Span);
-            replayed[^1] = new JournalEntry
-            {
-                Records = { upgrade.Records.TakeWhile(record => record.Upgraded is null) },
-                Progress = upgrade.Progress,
-            }.ToByteArray();
+            JournalEntry upgrade = replayed[^1].Parse();
+            RestoreMerge.Replace(upgrade.Records, upgrade.Records.TakeWhile(record => record.Upgraded is null));
+            replayed[^1] = StoredEntry.Of(upgrade);
         }
-        ProgramRuntime copy = (span with { Entries = replayed }).Open(_context);
+        ProgramRuntime copy = ProgramRuntime.Recover(_context, span with { Entries = replayed });
         copies.Replay(copy);
         // The calls that an entry has accepted belong to it, unless they ran only after the upgrade.
         long start = copy.Execution.Fuel;
@@ -103,13 +79,14 @@ internal sealed class HistoryRestorer(RecordedHistory history, ImageCache images
         }
         if (copy.Execution.HasEnded)
             throw new RequestRejectedException($"'{_context.Id}' had ended at {point}. Choose an earlier point.");
-        byte[] snapshot = copy.Fork().Snapshot;
-        return new PastFound(
-            snapshot,
-            isBeforeUpgrade ? number - 1 : number,
-            HistoryHeaders.OfSnapshot(snapshot)!.Template
-        );
+        ProgramSnapshot past = copy.ForkState();
+        return new PastFound(past.ToByteArray(), isBeforeUpgrade ? number - 1 : number, past.Identity.Template);
     }
+
+    private static bool IsUpgrade(StoredEntry entry) => entry.Parse().Records.Any(one => one.Upgraded is not null);
+
+    private long LastNumberAt(DateTimeOffset? time) =>
+        _stored.Entries.Concat(_stored.Snapshots).Max(one => one.Timestamp <= time ? one.SequenceNr : (long?)null) ?? 0;
 
     /// <summary>
     /// Returns whether a damaged history proves that an entry is the point, and can be replayed up to it.

@@ -36,7 +36,7 @@ internal sealed class HistoryRetrier(TryRetry request, ImageCache images, CopyRu
         new(reason, RetryBuilder.Shorten(message), difference is null ? null : RetryBuilder.Shorten(difference));
 
     private static bool Has(HistorySegment segment, Func<JournalRecord, bool> isWanted) =>
-        segment.Entries.Any(entry => JournalEntry.Parser.ParseFrom(entry.Data.Span).Records.Any(isWanted));
+        segment.Entries.Any(entry => entry.Parse().Records.Any(isWanted));
 
     private static RetryVerdict.MovedOn Describe(CallFootprint footprint, FailedAttempt attempt)
     {
@@ -68,9 +68,8 @@ internal sealed class HistoryRetrier(TryRetry request, ImageCache images, CopyRu
 
     private RetryVerdict Decide()
     {
-        StoredHistory stored = request.History.Stored;
         ProgramContext context = images.ContextOf(request.History);
-        List<HistorySegment> segments = HistorySegment.Split(context, stored.Snapshots, stored.Entries);
+        List<HistorySegment> segments = HistorySegment.Split(context, request.History.Stored);
         // A callee only records the key, because its caller has been searched for it.
         string? key = request.Order.Mode == RetryMode.Resume ? request.Order.IdempotencyKey : null;
         if (key is not null && FindRetry(segments, key) is { } done)

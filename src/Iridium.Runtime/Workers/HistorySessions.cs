@@ -69,7 +69,7 @@ internal sealed class HistorySessions(ImageCache images, IEngine engine)
     private ProgramHistory Load(RecordedHistory history, long reached, long instance)
     {
         ProgramContext context = images.ContextOf(history) with { RepeatsBase = true };
-        List<HistorySegment> segments = HistorySegment.Split(context, history.Stored.Snapshots, history.Stored.Entries);
+        List<HistorySegment> segments = HistorySegment.Split(context, history.Stored);
         // A history begins after its base if that cannot be repeated exactly.
         if (segments[0].Snapshot is null)
             segments[0] = segments[0] with { Position = segments[0].Restore().Execution.Fuel };

@@ -114,13 +114,7 @@ internal sealed class HostedProgram
 
     private ProgramRuntime Recover(StoredProgram stored, DateTimeOffset now)
     {
-        ProgramRuntime runtime = ProgramRuntime.Recover(
-            _context,
-            stored.Snapshot?.Data,
-            stored.Snapshot?.SequenceNr ?? 0,
-            stored.Entries.Select(entry => entry.Data),
-            stored.OutputEnd
-        );
+        ProgramRuntime runtime = ProgramRuntime.Recover(_context, stored);
         _snapshotAt = stored.Snapshot?.Timestamp;
         _snapshots.Snapshot(runtime.Execution.Fuel, stored.Snapshot?.Data.Length ?? 0, now);
         foreach (StoredEntry entry in stored.Entries)

@@ -21,7 +21,7 @@ internal sealed class UpgradeTrial(TryUpgrade request, ImageCache images, CopyRu
         "the recent calls were not replayed, because the state before them would reject the upgrade";
 
     private readonly ProgramContext _context = images.ContextOf(request.History);
-    private readonly HistorySpans _history = new(request.History.Stored);
+    private readonly StoredHistory _history = request.History.Stored;
     private readonly UpgradeOffer _offer = images.Load(request.Offer);
     private readonly List<string> _warnings = [];
 
@@ -51,7 +51,7 @@ internal sealed class UpgradeTrial(TryUpgrade request, ImageCache images, CopyRu
     {
         if (_history.Latest is not { } latest)
             return new UpgradeTried();
-        ProgramRuntime present = latest.Open(_context);
+        ProgramRuntime present = ProgramRuntime.Recover(_context, latest);
         copies.Replay(present);
         copies.CatchUp(present, present.Limits.CallFuel);
         bool isInCall = present.IsInCall;
@@ -105,7 +105,7 @@ internal sealed class UpgradeTrial(TryUpgrade request, ImageCache images, CopyRu
     }
 
     /// <summary>Runs calls that the current version has served on it and on the new code, and compares them.</summary>
-    private ReplayResult ReplayCalls(HistorySpans.Span span)
+    private ReplayResult ReplayCalls(StoredProgram span)
     {
         if (Record(span) is not { } recording)
             return ReplayResult.None;
@@ -134,7 +134,7 @@ internal sealed class UpgradeTrial(TryUpgrade request, ImageCache images, CopyRu
     /// Runs calls that an earlier version has served on the current and on the new code. Their results may have changed
     /// since, so only the calls that fail on the new code alone are returned.
     /// </summary>
-    private ReplayResult ReplayEarlierCalls(HistorySpans.Span span)
+    private ReplayResult ReplayEarlierCalls(StoredProgram span)
     {
         if (Record(span) is not { } recording)
             return ReplayResult.None;
@@ -154,9 +154,9 @@ internal sealed class UpgradeTrial(TryUpgrade request, ImageCache images, CopyRu
 
     /// <summary>Replays the latest calls of a history on the code that served them.</summary>
     /// <returns>Null if the history has no call that follows a point between calls.</returns>
-    private Recording? Record(HistorySpans.Span span)
+    private Recording? Record(StoredProgram span)
     {
-        JournalEntry[] parsed = [.. span.Entries.Select(entry => JournalEntry.Parser.ParseFrom(entry.Span))];
+        JournalEntry[] parsed = [.. span.Entries.Select(entry => entry.Parse())];
         long searchLimit = copies.Fuel + MaxSearchFuel;
         // The upgrade needs a point between calls, so the comparison begins at the first such point.
         foreach (int first in FindStarts(parsed, request.Calls))
@@ -172,10 +172,10 @@ internal sealed class UpgradeTrial(TryUpgrade request, ImageCache images, CopyRu
             ];
             // A program's first calls are committed together with its creation, before its top-level code has finished.
             bool isFromStart = span.Snapshot is null && first == 0;
-            ReadOnlyMemory<byte>[] earlier = isFromStart
-                ? [new JournalEntry { Records = { records[0] } }.ToByteArray()]
+            StoredEntry[] earlier = isFromStart
+                ? [StoredEntry.Of(new JournalEntry { Records = { records[0] } })]
                 : [.. span.Entries.Take(first)];
-            ProgramRuntime old = (span with { Entries = earlier }).Open(_context);
+            ProgramRuntime old = ProgramRuntime.Recover(_context, span with { Entries = earlier });
             copies.Replay(old);
             if (isFromStart)
             {

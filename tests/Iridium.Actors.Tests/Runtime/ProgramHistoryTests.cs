@@ -168,7 +168,7 @@ public sealed class ProgramHistoryTests
 
     internal static ProgramHistory Open(DrivenProgram program, IEngine? engine = null, TimelineCache? cache = null) =>
         new(
-            HistorySegment.Split(program.Context, [.. program.Journal.Snapshots], [.. program.Journal.Entries]),
+            HistorySegment.Split(program.Context, new([.. program.Journal.Snapshots], [.. program.Journal.Entries])),
             engine ?? new JitEngine(hotFuel: 1),
             reached: 0,
             cache ?? new TimelineCache(),

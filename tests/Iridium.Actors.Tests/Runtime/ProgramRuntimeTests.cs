@@ -59,7 +59,7 @@ public sealed class ProgramRuntimeTests
             _driver.Wait(TimeSpan.FromHours(1));
         }
 
-        Assert.Single(ProgramSnapshot.Parser.ParseFrom(_order.Runtime.Fork().Snapshot).Senders.Single().Results);
+        Assert.Single(_order.Runtime.ForkState().Senders.Single().Results);
         var repeated = new DrivenRequest(
             "order",
             RuntimeDriver.Invocation("history"),

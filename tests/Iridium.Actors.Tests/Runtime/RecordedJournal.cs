@@ -30,10 +30,8 @@ internal sealed class RecordedJournal
     /// <summary>Restores the program from its latest snapshot.</summary>
     public ProgramRuntime Recover(ProgramContext context)
     {
-        IEnumerable<ReadOnlyMemory<byte>> entries = Entries.Select(entry => entry.Data);
-        if (Snapshots is not [.., var latest])
-            return ProgramRuntime.Recover(context, null, 0, entries, _output.Length);
-        entries = entries.Skip((int)latest.SequenceNr);
-        return ProgramRuntime.Recover(context, latest.Data, latest.SequenceNr, entries, _output.Length);
+        StoredEntry? latest = Snapshots.Count > 0 ? Snapshots[^1] : null;
+        StoredEntry[] entries = [.. Entries.Skip((int)(latest?.SequenceNr ?? 0))];
+        return ProgramRuntime.Recover(context, new StoredProgram(latest, entries, _output.Length));
     }
 }
