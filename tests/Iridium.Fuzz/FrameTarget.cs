@@ -57,7 +57,8 @@ internal sealed class FrameTarget : IFuzzTarget
                         1,
                         "cart/ada",
                         new Invoke("add", [3], CallMode.Call) { Chain = ["shop"] },
-                        0
+                        0,
+                        new(0, false)
                     ),
                     new ProgramEffect.Abandon(1),
                 ],

@@ -347,7 +347,7 @@ internal sealed class CallReplay
             _copies.Drain(Runtime, Now);
             while (Runtime.TryTakeEffect(out ProgramEffect? effect))
                 Observe(effect);
-            foreach ((_, ProgramFailure failure) in Runtime.Execution.Failures.Take())
+            foreach ((_, ProgramFailure failure, _) in Runtime.Execution.Failures.Take())
                 Observe(failure);
         } while (_pending.Find(HasResult) is { } ready && Complete(ready));
     }

@@ -66,20 +66,6 @@ internal sealed class Ending(ProgramClock clock, ProgramSnapshot snapshot)
         _state.FreesName |= freesName;
     }
 
-    /// <summary>Returns the record that begins the cancellation.</summary>
-    /// <param name="callTimeout">Milliseconds.</param>
-    /// <param name="request">Null if the program's own ending has got that far.</param>
-    public JournalRecord RecordFor(long callTimeout, GracefulEnd? request = null) =>
-        new()
-        {
-            EndRequested = new EndRequest
-            {
-                Deadline = clock.After(CleanupTime(callTimeout)),
-                FreesName = request is { FreesName: true },
-                Cause = Causation.ToBytes(request?.Cause ?? Guid.Empty),
-            },
-        };
-
     public void Apply(EndRequest request)
     {
         ProgramStatus status = request.IsCompletion ? ProgramStatus.Completed : ProgramStatus.Terminated;
@@ -123,5 +109,6 @@ internal sealed class Ending(ProgramClock clock, ProgramSnapshot snapshot)
         snapshot.EndedBy.AddRange(_causes);
     }
 
-    private static TimeSpan CleanupTime(long callTimeout) => TimeSpan.FromMilliseconds(callTimeout / 3);
+    /// <summary>Returns the part of <c>call-timeout</c>, given in milliseconds, that cancelled tasks get.</summary>
+    public static TimeSpan CleanupTime(long callTimeout) => TimeSpan.FromMilliseconds(callTimeout / 3);
 }

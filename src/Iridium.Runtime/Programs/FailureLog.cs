@@ -16,44 +16,22 @@ internal sealed class FailureLog(Journal log, ProgramOutput output, long count)
     public void Report(string function, string type, string message, string traceback, bool isUnobserved = false)
     {
         CallResult shortened = CallResult.Failed(FailureKind.Raised, message, type, traceback);
-        var failure = new ProgramFailure(
-            log.Clock.Now,
-            function,
-            shortened.Type,
-            shortened.Message,
-            shortened.Traceback
-        );
-        Count++;
-        _untaken ??= [];
-        _untaken.Add(new ReportedFailure(Count, failure) { IsUnobserved = isUnobserved });
+        (_untaken ??= []).Add(new(++Count, shortened.ToFailure(log.Clock.Now, function), isUnobserved));
     }
 
     /// <summary>Reports a failure that a replay would not repeat.</summary>
-    public void ReportUncounted(string function, CallResult result)
-    {
-        var failure = new ProgramFailure(log.Clock.Now, function, result.Type, result.Message, result.Traceback);
-        _untaken ??= [];
-        _untaken.Add(new ReportedFailure(0, failure) { IsUnobserved = true });
-    }
+    public void ReportUncounted(string function, CallResult result) =>
+        (_untaken ??= []).Add(new(Count: 0, result.ToFailure(log.Clock.Now, function), IsUnobserved: true));
 
     /// <summary>
     /// Reports the failure of a call or task that nobody waits for, and prints it to the program's standard error.
     /// </summary>
     public void ReportUnobserved(string function, CallResult result)
     {
-        Report(
-            function,
-            result.FailureKind == FailureKind.MissingFunction ? "AttributeError" : result.Type,
-            result.Message,
-            result.Traceback,
-            isUnobserved: true
-        );
-        output.Printed.Add(
-            new VmEffect.Print(result.Traceback.Length > 0 ? result.Traceback : $"{result.Message}\n")
-            {
-                IsError = true,
-            }
-        );
+        string type = result.FailureKind == FailureKind.MissingFunction ? "AttributeError" : result.Type;
+        Report(function, type, result.Message, result.Traceback, isUnobserved: true);
+        string text = result.Traceback.Length > 0 ? result.Traceback : $"{result.Message}\n";
+        output.Printed.Add(new VmEffect.Print(text) { IsError = true });
         output.Flush(log.Clock.Now);
     }
 
@@ -91,8 +69,5 @@ internal sealed class FailureLog(Journal log, ProgramOutput output, long count)
 }
 
 /// <param name="Count">The number of failures so far; 0 for one that is not counted.</param>
-internal sealed record ReportedFailure(long Count, ProgramFailure Failure)
-{
-    /// <summary>Whether no caller was waiting, so that only an operator will learn of it.</summary>
-    public bool IsUnobserved { get; init; }
-}
+/// <param name="IsUnobserved">Whether no caller was waiting, so that only an operator will learn of it.</param>
+internal sealed record ReportedFailure(long Count, ProgramFailure Failure, bool IsUnobserved);

@@ -30,7 +30,6 @@ internal sealed class HostCallBroker(
     private readonly ProgramId _id = context.Id;
     private readonly LoopState? _restoredLoop = snapshot.Loop;
     private readonly List<ScheduledCall> _cancelledTimers = [.. snapshot.CancelledTimers];
-    private HostCallRequest? _request;
 
     /// <summary>The host calls whose attempt in flight may have missed their decision.</summary>
     private HashSet<long>? _decidedInFlight;
@@ -42,7 +41,7 @@ internal sealed class HostCallBroker(
 
     public Causation Causation { get; } = new(context.Id.Name, snapshot.Identity.Secret.Memory, snapshot.Causation);
 
-    public ProgramTimers Timers => field ??= new ProgramTimers(_id, log.Clock, Schedule, inbox);
+    public ProgramTimers Timers => field ??= new(_id, log.Clock, Schedule, inbox);
 
     public CallChains Chains { get; } = new(context, log, inbox, snapshot);
 
@@ -53,7 +52,7 @@ internal sealed class HostCallBroker(
     public PendingHostCall? Pending { get; private set; } = snapshot.Pending;
 
     /// <summary>The request of the latest host call that has blocked the program.</summary>
-    public HostCallRequest? Request => _request;
+    public HostCallRequest? Request { get; private set; }
 
     /// <summary>Null unless the program is a notebook.</summary>
     public CellLog? Cells { get; } =
@@ -76,18 +75,18 @@ internal sealed class HostCallBroker(
     public bool IsCallingHost => Pending is { Deadline: 0, Message: 0, AwaitsOperation: false };
 
     /// <summary>The lowest number whose result the program may still need.</summary>
-    private long Acknowledged => _request is HostCallRequest.Call ? Pending!.Message : Schedule.Messages + 1;
+    private long Acknowledged => Request is HostCallRequest.Call ? Pending!.Message : Schedule.Messages + 1;
 
     public long? Deadline => Pending is { Deadline: > 0 } && !IsWaitingForRoom ? Pending.Deadline : null;
 
     private bool IsFull => Schedule.Bytes + inbox.OwnBytes >= Schedule.MaxBytes;
 
     private bool IsWaitingForRoom =>
-        _request is HostCallRequest.Send && IsFull && Schedule.IsUndelivered(Pending!.Message);
+        Request is HostCallRequest.Send && IsFull && Schedule.IsUndelivered(Pending!.Message);
 
     /// <summary>Starts the machine's request.</summary>
     /// <returns>False if a replay must first apply more records.</returns>
-    public bool TryStart(RuntimeMachine machine, HostCallRequest request, RecordedLimits limits)
+    public bool TryStart(RuntimeMachine machine, HostCallRequest request)
     {
         bool seesRecords =
             request
@@ -105,19 +104,15 @@ internal sealed class HostCallBroker(
             _ when Cells?.Admit(machine, request) is { } denial => denial,
             HostCallRequest.Invalid invalid => invalid.Error,
             HostCallRequest.Me or HostCallRequest.Info or HostCallRequest.ListTimers => ResultWithoutEffect(request),
-            HostCallRequest.Sleep sleep => Block(
-                machine,
-                request,
-                new PendingHostCall { Deadline = log.Clock.After(sleep.Duration) }
-            ),
-            HostCallRequest.Send send => Send(machine, send, limits),
+            HostCallRequest.Sleep sleep => Block(machine, sleep, new() { Deadline = log.Clock.After(sleep.Duration) }),
+            HostCallRequest.Send send => Send(machine, send),
             HostCallRequest.CancelTimer cancel => Timers.Cancel(
                 cancel,
                 machine.IsInPlainCall ? inbox.First : null,
                 context.IsService && cancel.Number <= machine.HostCallsBefore ? _cancelledTimers : null
             ),
-            HostCallRequest.Call call => Call(machine, call, limits),
-            LoopRequest ofLoop => Serve(machine, ofLoop, limits),
+            HostCallRequest.Call call => Call(machine, call),
+            LoopRequest ofLoop => Serve(machine, ofLoop),
             HostCallRequest.Watch { Program: null } when !context.IsService => NotCallable("watch"),
             HostCallRequest.Link { Program: null } when !context.IsService => NotCallable("link"),
             HostCallRequest.End end when context.IsService && end.Program == _id.Name => EndSelf(machine, end),
@@ -136,14 +131,11 @@ internal sealed class HostCallBroker(
         {
             HostCallRequest.Me => _id.Node is null ? HostResultData.OfProgram(_id.Name) : NotCallable("me"),
             HostCallRequest.ListTimers => ProgramTimers.List(Schedule.Timers, _id, log.Clock),
-            HostCallRequest.Info => HostResultData.OfObject(
-                new
-                {
-                    log.Tenant,
-                    context.Template.Deployment,
-                    _id.Key,
-                    context.Template.Version,
-                }
+            HostCallRequest.Info => HostResults.OfInfo(
+                log.Tenant,
+                context.Template.Deployment,
+                _id.Key,
+                context.Template.Version
             ),
             _ => null,
         };
@@ -160,31 +152,22 @@ internal sealed class HostCallBroker(
     }
 
     /// <summary>Emits the effects that were in flight when the previous activation ended.</summary>
-    public void Resume(RuntimeMachine? machine, RecordedLimits limits)
+    public void Resume(RuntimeMachine? machine)
     {
         if (Pending is not null)
-            _request = machine!.Calls!.ReadHostCall(limits.PayloadBytes);
+            Request = machine!.Calls!.ReadHostCall(machine.Limits.PayloadBytes);
         // A pending call may have been decided, or may have lost its row in an import or a restore.
         if (Pending is { Deferred: > 0 })
             Pending.Deadline = 0;
         // Messages must leave in the order of their numbers.
-        List<(long Number, Action Emit)> effects =
-        [
-            .. Schedule.Outgoing.Select(message =>
-                (message.Number, (Action)(() => Transmit(message, isRepeated: true)))
-            ),
-        ];
-        effects.AddRange(
-            Operations.PythonCalls.Select(call =>
-                (call.Message, (Action)(() => Operations.Emit(call, Acknowledged, isRepeated: true)))
-            )
-        );
+        List<(long Number, Action Emit)> effects = [];
+        foreach (ScheduledCall message in Schedule.Outgoing)
+            effects.Add((message.Number, () => Transmit(message, isRepeated: true)));
+        foreach (Operation call in Operations.PythonCalls)
+            effects.Add((call.Message, () => Operations.Emit(call, Acknowledged, isRepeated: true)));
+        long blocking = Request is HostCallRequest.Call ? Pending!.Message : long.MaxValue;
         if (Pending is not null)
-            effects.Add(
-                (_request is HostCallRequest.Call ? Pending.Message : long.MaxValue, () =>
-                    EmitPending(machine!, isRepeated: true)
-                )
-            );
+            effects.Add((blocking, () => EmitPending(machine!, isRepeated: true)));
         foreach ((_, Action emit) in effects.OrderBy(effect => effect.Number))
             emit();
         Operations.ResumeFunctions();
@@ -194,7 +177,7 @@ internal sealed class HostCallBroker(
     /// Returns the result of the pending call if time, a delivery, a result or a cancellation has decided it, and
     /// starts the retries that are due.
     /// </summary>
-    public HostResultData? Poll(RuntimeMachine? machine, RecordedLimits limits)
+    public HostResultData? Poll(RuntimeMachine? machine)
     {
         if (machine is null)
             return null;
@@ -203,7 +186,7 @@ internal sealed class HostCallBroker(
             return null;
         if (!Pending.IsCancelling && IsCancelled(machine))
         {
-            if (_request is not HostCallRequest.Call)
+            if (Request is not HostCallRequest.Call)
                 return HostResultData.Cancelled;
             log.RecordTime();
             log.Record(new JournalRecord { BlockingCallCancelled = true });
@@ -211,7 +194,7 @@ internal sealed class HostCallBroker(
         }
         if (Pending.AwaitsOperation && Operations.NextResult is { } result)
             return HostResultData.OfNumber(result.Number);
-        if (_request is HostCallRequest.Send && !Schedule.IsUndelivered(Pending!.Message))
+        if (Request is HostCallRequest.Send && !Schedule.IsUndelivered(Pending!.Message))
             return HostResultData.None;
         if (!(Deadline <= log.Clock.Monotonic))
             return null;
@@ -223,10 +206,10 @@ internal sealed class HostCallBroker(
         }
         if (Pending.IsCancelling)
             return HostResultData.Cancelled;
-        return _request is HostCallRequest.Call call
+        return Request is HostCallRequest.Call call
             ? HostResultData.Error(
                 "TimeoutError",
-                $"{call.Program} did not return from {call.Function}() within {limits.CallTimeout / 1000.0} s; "
+                $"{call.Program} did not return from {call.Function}() within {machine.CallTimeout / 1000.0} s; "
                     + $"the call continues"
             )
             : HostResultData.None;
@@ -306,17 +289,17 @@ internal sealed class HostCallBroker(
     /// <inheritdoc cref="Operations.Inquire"/>
     public void Inquire(long number) => Emit(Operations.Inquire(number));
 
-    public void NoteDelivered(long message, RecordedLimits limits)
+    public void NoteDelivered(RuntimeMachine machine, long message)
     {
         if (Schedule.FindUndelivered(message) is { Cancels: not 0, Chain.Count: 0 } cancellation)
-            Operations.BeginGracePeriod(cancellation.Cancels, TimeSpan.FromMilliseconds(limits.CallTimeout));
+            Operations.BeginGracePeriod(cancellation.Cancels, TimeSpan.FromMilliseconds(machine.CallTimeout));
         Schedule.Delivered(message);
     }
 
     /// <summary>The program that the blocked code has called.</summary>
-    public string Callee => ((HostCallRequest.Call)_request!).Program;
+    public string Callee => ((HostCallRequest.Call)Request!).Program;
 
-    public bool IsWaitingForReply(long message) => _request is HostCallRequest.Call && Pending!.Message == message;
+    public bool IsWaitingForReply(long message) => Request is HostCallRequest.Call && Pending!.Message == message;
 
     /// <summary>Returns whether the program waits for the result of a call, and does not know this about it.</summary>
     public bool IsNews(Acceptance accepted) =>
@@ -378,16 +361,13 @@ internal sealed class HostCallBroker(
             inbox.ClearCancellation(cancelled);
             cancelled.Interruption = Ending.IsCancelling ? Interruption.ByEnding : Interruption.ByCaller;
         }
-        if (isCancelled && log.IsLive && _request is HostCallRequest.HostFunction)
+        if (isCancelled && log.IsLive && Request is HostCallRequest.HostFunction)
             gate.Emit(new ProgramEffect.CancelHostCall(result.Number));
         bool hasTimedOut = result is { Type: "TimeoutError", Value.IsEmpty: true };
         if (hasTimedOut)
             log.Tracker?.GaveUp(result.Number);
-        if (
-            hasTimedOut
-            && Pending is { Message: not 0, IsCancelling: false }
-            && RequestOf(machine) is HostCallRequest.Call
-        )
+        bool mayBeUndelivered = hasTimedOut && Pending is { Message: not 0, IsCancelling: false };
+        if (mayBeUndelivered && RequestOf(machine) is HostCallRequest.Call)
             Schedule.Keep(OutsideRequestOf(machine)!, Pending.LatestDeletion);
         long numbersUsed = Pending.NumbersUsed;
         Cancel();
@@ -419,12 +399,12 @@ internal sealed class HostCallBroker(
     /// <summary>Clears the pending call, because it has completed or the code that made it was dropped.</summary>
     public void Cancel()
     {
-        if (log.IsLive && _request is HostCallRequest.Call)
+        if (log.IsLive && Request is HostCallRequest.Call)
             gate.Emit(new ProgramEffect.Abandon(Pending!.Message, IsWithdrawn: Pending.IsCancelling));
         if (Pending is { Deferred: > 0 } && log.IsLive)
             gate.Settle(Pending.Deferred);
         Pending = null;
-        _request = null;
+        Request = null;
     }
 
     /// <summary>Removes a timer that is due, and sets a schedule's timer again.</summary>
@@ -463,15 +443,7 @@ internal sealed class HostCallBroker(
     public void Undo(RuntimeMachine machine)
     {
         Operations.Undo(machine.HostCallsBefore);
-        foreach (
-            ScheduledCall timer in Schedule.Timers.Where(timer => timer.Number > machine.HostCallsBefore).ToArray()
-        )
-            Schedule.RemoveTimer(timer.Number);
-        foreach (Call fired in inbox.Queued.Where(call => call.Timer > machine.HostCallsBefore).ToArray())
-            inbox.Remove(fired);
-        // A schedule that was replaced and then cancelled is in the list twice, and its earliest state must win.
-        foreach (ScheduledCall timer in Enumerable.Reverse(_cancelledTimers))
-            Timers.Reinstate(timer);
+        Timers.Undo(machine.HostCallsBefore, _cancelledTimers);
         Ending.Undo();
         Confirm();
     }
@@ -497,41 +469,8 @@ internal sealed class HostCallBroker(
         snapshot.CancelledTimers.AddRange(_cancelledTimers);
     }
 
-    /// <summary>Translates another program's response to what the calling program sees.</summary>
-    public static HostResultData ToResult(IResponse response, string callee) =>
-        response switch
-        {
-            Returned returned => new HostResultData(returned.Value, "", "")
-            {
-                HasAbsorbedCancellation = returned.HasAbsorbedCancellation,
-            },
-            Failed { Kind: FailureKind.Raised, Type: CallResult.Cancelled } => HostResultData.Cancelled,
-            Failed { Kind: FailureKind.Raised } raised => HostResultData.Error(raised.Type, WithoutClass(raised)) with
-            {
-                Exception = raised.Exception,
-                Origin = callee,
-                HasAbsorbedCancellation = raised.HasAbsorbedCancellation,
-            },
-            Failed { Kind: FailureKind.MissingFunction } missing => HostResultData.Error(
-                "AttributeError",
-                missing.Message
-            ),
-            Failed failure => HostResultData.Error(
-                failure.Kind is FailureKind.NotFound or FailureKind.Ended ? "Ended" : "RuntimeError",
-                failure.Message
-            ) with
-            {
-                // A call that may have run in a deleted program gets neither; see Failed.Deleted.
-                WasRefused = failure.Kind is FailureKind.NotFound or FailureKind.Quota,
-            },
-            _ => HostResultData.None,
-        };
-
     public string? TraceParentOf(RuntimeMachine machine) =>
         inbox.RunningCall(machine) is { } call ? log.Observer?.TraceParentOf(call) : null;
-
-    private string CallKeyOf(RuntimeMachine machine) =>
-        inbox.RunningCall(machine) is { Sender: not 0 } call ? call.Key.ToString() : "";
 
     /// <summary>
     /// Whether the blocked code is that of a cancelled call. A task that the call has created is not interrupted in its
@@ -540,7 +479,7 @@ internal sealed class HostCallBroker(
     private bool IsCancelled(RuntimeMachine machine)
     {
         bool isInterruptible =
-            _request
+            Request
             is HostCallRequest.HostFunction
                 or HostCallRequest.Call
                 or HostCallRequest.Sleep
@@ -557,9 +496,9 @@ internal sealed class HostCallBroker(
         && (machine.IsInPlainCall ? Ending.IsCancelling : Ending.Phase == EndingPhase.Cancelling);
 
     /// <remarks>A replay has not read the request of a machine that was restored while it was blocked.</remarks>
-    private HostCallRequest RequestOf(RuntimeMachine machine) => _request ?? machine.Calls!.ReadHostCall(int.MaxValue);
+    private HostCallRequest RequestOf(RuntimeMachine machine) => Request ?? machine.Calls!.ReadHostCall(int.MaxValue);
 
-    private HostResultData? Serve(RuntimeMachine machine, LoopRequest request, RecordedLimits limits)
+    private HostResultData? Serve(RuntimeMachine machine, LoopRequest request)
     {
         switch (request)
         {
@@ -587,22 +526,15 @@ internal sealed class HostCallBroker(
                     "deadlock: every task is waiting, and nothing can wake one"
                 );
             case LoopRequest.Wait wait when wait.Timeout != TimeSpan.Zero:
-                return Block(
-                    machine,
-                    wait,
-                    new PendingHostCall
-                    {
-                        AwaitsOperation = true,
-                        Deadline = wait.Timeout is { } timeout ? log.Clock.After(timeout) : 0,
-                    }
-                );
+                long deadline = wait.Timeout is { } timeout ? log.Clock.After(timeout) : 0;
+                return Block(machine, wait, new PendingHostCall { AwaitsOperation = true, Deadline = deadline });
             case LoopRequest.Take take:
                 HostResultData taken = Operations.Take(take.Number, machine);
                 log.Step(BitConverter.GetBytes(take.Number), machine.Fuel);
                 machine.EndWait(context.Template.ProgramKind);
                 return taken;
             case LoopRequest.ReadLimit read:
-                return HostResultData.OfNumber(read.IsOfTasks ? limits.MaxTasks : limits.MaxTimers);
+                return HostResultData.OfNumber(read.IsOfTasks ? machine.Limits.MaxTasks : machine.Limits.MaxTimers);
             case LoopRequest.Abandon abandon:
                 Operations.Abandon(abandon.Number, machine.HostCallsBefore);
                 break;
@@ -613,25 +545,16 @@ internal sealed class HostCallBroker(
         }
         return HostResultData.None;
 
-        HostResultData Start(string[] chain) =>
-            Operations.Start(
-                machine,
-                request,
-                limits,
-                TraceParentOf(machine),
-                Acknowledged,
-                chain,
-                inbox.RunningCall(machine),
-                Events.DepthOf(machine)
-            );
-    }
-
-    private static string WithoutClass(Failed raised)
-    {
-        // A class that a program defines is qualified by its module.
-        string[] parts = raised.Message.Split(": ", 2);
-        bool isClass = parts[0] == raised.Type || parts[0].EndsWith($".{raised.Type}", StringComparison.Ordinal);
-        return isClass ? parts.ElementAtOrDefault(1) ?? "" : raised.Message;
+        HostResultData Start(string[] chain)
+        {
+            var operation = new Operation
+            {
+                TraceParent = TraceParentOf(machine) ?? "",
+                Depth = Events.DepthOf(machine),
+            };
+            operation.Chain.AddRange(chain);
+            return Operations.Start(machine, request, operation, inbox.RunningCall(machine), Acknowledged);
+        }
     }
 
     private static HostResultData NotCallable(string function) =>
@@ -661,7 +584,7 @@ internal sealed class HostCallBroker(
         return HostResultData.None;
     }
 
-    private HostResultData? Send(RuntimeMachine machine, HostCallRequest.Send send, RecordedLimits limits)
+    private HostResultData? Send(RuntimeMachine machine, HostCallRequest.Send send)
     {
         if (Validate(send.Program, send.Function) is { } invalid)
             return invalid;
@@ -693,12 +616,8 @@ internal sealed class HostCallBroker(
                 Emit(Schedule.Post(send.Program!, call));
                 return HostResultData.OfTimer(_id.ToString(), machine.HostCalls + 1);
             }
-            return SetTimer(
-                machine,
-                ProgramTimers.Create(machine.HostCalls + 1, isOwn ? "" : send.Program!, call, send),
-                send,
-                limits
-            );
+            ScheduledCall timer = ProgramTimers.Create(machine.HostCalls + 1, isOwn ? "" : send.Program!, call, send);
+            return SetTimer(machine, timer, send);
         }
         machine.Calls!.Effects.Add(send.Function, send.Program!);
         // Waiting for the recipient keeps causal order and slows a fast sender. Behind a recipient that is already
@@ -706,26 +625,17 @@ internal sealed class HostCallBroker(
         bool waits = Schedule.Outgoing.Count == 0 || IsFull;
         ScheduledCall message = Schedule.Post(send.Program!, call);
         Emit(message);
-        return waits
-            ? Block(
-                machine,
-                send,
-                new PendingHostCall { Deadline = log.Clock.After(DeliveryWait), Message = message.Number }
-            )
-            : HostResultData.None;
+        if (!waits)
+            return HostResultData.None;
+        return Block(machine, send, new() { Deadline = log.Clock.After(DeliveryWait), Message = message.Number });
     }
 
-    private HostResultData SetTimer(
-        RuntimeMachine machine,
-        ScheduledCall timer,
-        HostCallRequest.Send send,
-        RecordedLimits limits
-    )
+    private HostResultData SetTimer(RuntimeMachine machine, ScheduledCall timer, HostCallRequest.Send send)
     {
         ScheduledCall? replaced = Schedule.FindSchedule(timer.Recurrence);
-        if (replaced is null && Schedule.TimerCount >= limits.MaxTimers)
+        if (replaced is null && Schedule.TimerCount >= machine.Limits.MaxTimers)
             return HostResultData.LimitExceeded(
-                $"the program has {limits.MaxTimers:N0} timers, which is its limit (iridium.limits.max-timers)"
+                $"the program has {machine.Limits.MaxTimers:N0} timers, which is its limit (iridium.limits.max-timers)"
             );
         timer.Recurrence?.IsTopLevel = context.IsService && machine.Function is null;
         HostResultData result = Timers.Set(timer, send);
@@ -735,20 +645,17 @@ internal sealed class HostCallBroker(
         return result;
     }
 
-    private HostResultData? Call(RuntimeMachine machine, HostCallRequest.Call call, RecordedLimits limits)
+    private HostResultData? Call(RuntimeMachine machine, HostCallRequest.Call call)
     {
         if ((Validate(call.Program, call.Function) ?? FindSelfCall(call.Program)) is { } invalid)
             return invalid;
-        return Block(
-            machine,
-            call,
-            new PendingHostCall
-            {
-                Deadline = log.Clock.After(TimeSpan.FromMilliseconds(limits.CallTimeout)),
-                Message = Schedule.NextMessageNumber(),
-                LatestDeletion = log.Clock.LatestDeletion,
-            }
-        );
+        var pending = new PendingHostCall
+        {
+            Deadline = log.Clock.After(TimeSpan.FromMilliseconds(machine.CallTimeout)),
+            Message = Schedule.NextMessageNumber(),
+            LatestDeletion = log.Clock.LatestDeletion,
+        };
+        return Block(machine, call, pending);
     }
 
     /// <summary>The one deadlock that a program which is about to block can tell without asking another.</summary>
@@ -761,12 +668,13 @@ internal sealed class HostCallBroker(
     {
         Invariant.Require(Pending is null, "A program is blocked on at most one request.");
         Pending = pending;
-        _request = request;
+        Request = request;
         if (inbox.RunningCall(machine) is { Kept: not null } running)
             pending.Kept = Causation.TakeKept(running, OutsideRequestOf(machine));
         TrackPending(machine);
         log.Observer?.HostCallStarted(machine.HostCalls + 1);
-        NoteEffect(machine.Calls!.Effects, request);
+        if (EffectOf(request) is var (function, program))
+            machine.Calls!.Effects.Add(function, program);
         if (log.IsLive && IsCancelled(machine))
             CompleteNow(machine, HostResultData.Cancelled with { Message = Unsent });
         else
@@ -786,43 +694,18 @@ internal sealed class HostCallBroker(
     private OutsideRequest? OutsideRequestOf(RuntimeMachine machine) =>
         OutsideRequest.Of(RequestOf(machine), Pending!, machine.HostCalls + 1, CauseOfPending(machine));
 
-    private static void NoteEffect(OutsideEffects effects, HostCallRequest request)
-    {
-        switch (request)
+    /// <summary>Returns how a request is listed among the effects of a call; null if it has none.</summary>
+    private static (string Function, string Program)? EffectOf(HostCallRequest request) =>
+        request switch
         {
-            case HostCallRequest.HostFunction function:
-                effects.Add(function.Name);
-                break;
-            case HostCallRequest.Call call:
-                effects.Add(call.Function, call.Program);
-                break;
-            case HostCallRequest.Start start:
-                effects.Add("start", start.Name.Length > 0 ? start.Name : start.Module);
-                break;
-            case HostCallRequest.Watch watch:
-                effects.Add("watch", watch.Watched);
-                break;
-            case HostCallRequest.Publish:
-                effects.Add("publish");
-                break;
-            case HostCallRequest.End end:
-                effects.Add("end", end.Program);
-                break;
-        }
-    }
-
-    /// <summary>
-    /// A program that waits for the running call cannot end before it, so <c>end()</c> does not wait for it.
-    /// </summary>
-    private HostCallRequest ForNode(RuntimeMachine machine, HostCallRequest request) =>
-        request is HostCallRequest.End end
-        && inbox.RunningCall(machine) is { } call
-        && (call.Caller == end.Program || call.Chain.Contains(end.Program))
-            ? end with
-            {
-                Waits = false,
-            }
-            : request;
+            HostCallRequest.HostFunction function => (function.Name, ""),
+            HostCallRequest.Call call => (call.Function, call.Program),
+            HostCallRequest.Start start => ("start", start.Name.Length > 0 ? start.Name : start.Module),
+            HostCallRequest.Watch watch => ("watch", watch.Watched),
+            HostCallRequest.Publish => ("publish", ""),
+            HostCallRequest.End end => ("end", end.Program),
+            _ => null,
+        };
 
     /// <summary>
     /// Dates a <c>start()</c> or an <c>end()</c>. They read no clock, so they need a record of their own. Without it,
@@ -830,7 +713,7 @@ internal sealed class HostCallBroker(
     /// </summary>
     private Addressee? AddressPending(bool isRepeated)
     {
-        if (_request is not (HostCallRequest.Start or HostCallRequest.End))
+        if (Request is not (HostCallRequest.Start or HostCallRequest.End))
             return null;
         if (Pending!.HasLatestDeletion)
             return new Addressee(Pending.LatestDeletion, isRepeated);
@@ -843,50 +726,44 @@ internal sealed class HostCallBroker(
     {
         if (!log.IsLive)
             return;
-        if (_request is HostCallRequest.Call call)
-            gate.Emit(
-                new ProgramEffect.Send(
-                    Pending!.Message,
-                    call.Program,
-                    new Invoke(call.Function, call.Arguments, CallMode.Call)
-                    {
-                        Cause = Causation.ForCallee(CauseOfPending(machine), Pending.Kept),
-                        KeptKeys = Pending.Kept?.ToByteArray(),
-                        Chain = Chains.OfBlockingCall(machine),
-                        TraceParent = TraceParentOf(machine),
-                        Depth = Events.DepthOf(machine),
-                    },
-                    AcknowledgedBy(call.Program)
-                )
-                {
-                    Addressee = new Addressee(Pending.LatestDeletion, isRepeated, Pending.Callee),
-                }
-            );
-        else if (SkipsHostCall && _request is HostCallRequest.HostFunction)
-            Skip(machine);
+        if (Request is HostCallRequest.Call call)
+        {
+            var invoke = new Invoke(call.Function, call.Arguments, CallMode.Call)
+            {
+                Cause = Causation.ForCallee(CauseOfPending(machine), Pending!.Kept),
+                KeptKeys = Pending.Kept?.ToByteArray(),
+                Chain = Chains.OfBlockingCall(machine),
+                TraceParent = TraceParentOf(machine),
+                Depth = Events.DepthOf(machine),
+            };
+            var to = new Addressee(Pending.LatestDeletion, isRepeated, Pending.Callee);
+            gate.Emit(new ProgramEffect.Send(Pending.Message, call.Program, invoke, AcknowledgedBy(call.Program), to));
+        }
+        else if (SkipsHostCall && Request is HostCallRequest.HostFunction)
+        {
+            SkipsHostCall = false;
+            CompleteNow(machine, Skipped);
+        }
         else if (IsCallingHost)
-            gate.Emit(
-                PendingCallHost(machine, isRepeated).WithCode(machine.Machine.Image, context.Template.ProgramKind)
-            );
+            EmitHostCall(machine, Request!, isRepeated);
     }
 
-    private ProgramEffect.CallHost PendingCallHost(RuntimeMachine machine, bool isRepeated)
+    private void EmitHostCall(RuntimeMachine machine, HostCallRequest request, bool isRepeated)
     {
+        Call? call = inbox.RunningCall(machine);
+        // A program that waits for the running call cannot end before it, so end() does not wait for that program.
+        if (request is HostCallRequest.End end && call?.Chain.Append(call.Caller).Contains(end.Program) == true)
+            request = end with { Waits = false };
         Guid key = Causation.KeyOf(CauseOfPending(machine), machine.Calls!.HashHostCall(), Pending!.Kept);
-        return new(machine.HostCalls + 1, ForNode(machine, _request!), key, TraceParentOf(machine) ?? "")
+        var effect = new ProgramEffect.CallHost(machine.HostCalls + 1, request, key, TraceParentOf(machine) ?? "")
         {
             IsDeferred = Pending.Deferred > 0,
             MayHaveStarted = Pending.MayHaveStarted,
             Addressee = AddressPending(isRepeated),
-            CallKey = CallKeyOf(machine),
+            CallKey = call is { Sender: not 0 } ? call.Key.ToString() : "",
             Depth = Events.DepthOf(machine),
         };
-    }
-
-    private void Skip(RuntimeMachine machine)
-    {
-        SkipsHostCall = false;
-        CompleteNow(machine, Skipped);
+        gate.Emit(effect.WithCode(machine.Machine.Image, context.Template.ProgramKind));
     }
 
     private void CompleteNow(RuntimeMachine machine, HostResultData result)
@@ -909,11 +786,7 @@ internal sealed class HostCallBroker(
         if (!log.IsLive)
             return;
         long acknowledged = Math.Min(AcknowledgedBy(message.Program), message.Number);
-        gate.Emit(
-            new ProgramEffect.Send(message.Number, message.Program, message.Call.ToSend(), acknowledged)
-            {
-                Addressee = new Addressee(message.LatestDeletion, isRepeated),
-            }
-        );
+        var to = new Addressee(message.LatestDeletion, isRepeated);
+        gate.Emit(new ProgramEffect.Send(message.Number, message.Program, message.Call.ToSend(), acknowledged, to));
     }
 }

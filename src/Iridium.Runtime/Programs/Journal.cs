@@ -92,20 +92,7 @@ internal sealed class Journal(OutputGate gate, ProgramSnapshot snapshot, long se
     /// </param>
     public bool TryReplay(bool isBlocked, [NotNullWhen(true)] out JournalRecord? recorded)
     {
-        bool isDue =
-            _readsLeft == 0
-            && _replay.TryPeek(out JournalRecord? next)
-            && (
-                isBlocked
-                || next
-                    is not (
-                        { ClockRead.Count: > 0 }
-                        or { HostCallCompleted: not null }
-                        or { HasProgramAddressed: true }
-                        or { Exited: not null }
-                        or { ReplacesState: true }
-                    )
-            );
+        bool isDue = _readsLeft == 0 && _replay.TryPeek(out JournalRecord? next) && (isBlocked || !MustBeReached(next));
         recorded = isDue ? _replay.Dequeue() : null;
         if (recorded is not null)
             Tracker?.Replaying(recorded);
@@ -140,19 +127,16 @@ internal sealed class Journal(OutputGate gate, ProgramSnapshot snapshot, long se
     {
         uint previous = Node;
         Node = HashOf(alias);
-        if (previous != 0 && previous != Node)
-            Record(
-                new JournalRecord
-                {
-                    Moved = new Move
-                    {
-                        Node = alias,
-                        IsFailover = isFailover,
-                        Steps = Progress.Steps,
-                        Position = position,
-                    },
-                }
-            );
+        if (previous == 0 || previous == Node)
+            return;
+        var move = new Move
+        {
+            Node = alias,
+            IsFailover = isFailover,
+            Steps = Progress.Steps,
+            Position = position,
+        };
+        Record(new JournalRecord { Moved = move });
     }
 
     /// <summary>
@@ -247,4 +231,8 @@ internal sealed class Journal(OutputGate gate, ProgramSnapshot snapshot, long se
                 ),
             Engine.Level
         );
+
+    private static bool MustBeReached(JournalRecord record) =>
+        record is { ClockRead.Count: > 0 } or { HostCallCompleted: not null } or { HasProgramAddressed: true }
+        || record is { Exited: not null } or { ReplacesState: true };
 }

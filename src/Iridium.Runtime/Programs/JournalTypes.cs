@@ -27,6 +27,9 @@ internal sealed partial class Template
     /// <summary>What all versions of a started module have in common.</summary>
     public string Lineage => $"{Deployment}/{Module}";
 
+    /// <summary>Python's <c>sys.argv</c>, whose first argument is the program's own name.</summary>
+    public string[] Argv => [File, .. Arguments];
+
     /// <summary>Its <see cref="Handlers"/>; null if neither events nor an expiry concern its instances.</summary>
     public string? StoredHandlers => Handlers.Length > 0 || ExpireAfter > 0 ? Handlers : null;
 
@@ -273,6 +276,8 @@ internal sealed partial class CallResult
             Traceback = Shorten(traceback),
         };
 
+    public static CallResult Raised(string type, string text) => Failed(FailureKind.Raised, $"{type}: {text}", type);
+
     public static CallResult Raised(UncaughtException raised)
     {
         CallResult result = Failed(FailureKind.Raised, raised.Message, raised.Type, raised.Traceback);
@@ -306,6 +311,8 @@ internal sealed partial class CallResult
             Enum.TryParse(Type, out BatchVerdict verdict) && Enum.IsDefined(verdict) ? verdict : BatchVerdict.Failed,
             Message
         );
+
+    public ProgramFailure ToFailure(DateTimeOffset at, string function) => new(at, function, Type, Message, Traceback);
 
     public IResponse ToResponse() =>
         Failure == 0

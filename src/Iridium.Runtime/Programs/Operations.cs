@@ -87,19 +87,17 @@ internal sealed class Operations
 
     /// <summary>Starts a host function or a call to another program.</summary>
     /// <param name="acknowledged">The lowest number whose result a blocking call may still need.</param>
-    /// <param name="chain">The programs that are blocked on it.</param>
+    /// <param name="operation">Has its trace, its depth and the programs that are blocked on it.</param>
     /// <returns>The reply to the machine: the operation's number, or an error.</returns>
     public HostResultData Start(
         RuntimeMachine machine,
         LoopRequest request,
-        RecordedLimits limits,
-        string? traceParent,
-        long acknowledged,
-        string[] chain,
+        Operation operation,
         Call? running,
-        int depth
+        long acknowledged
     )
     {
+        RecordedLimits limits = machine.Limits;
         if (Count >= limits.MaxHostCalls)
             return HostResultData.LimitExceeded(
                 $"the program has {limits.MaxHostCalls:N0} host calls in flight, which is its limit "
@@ -109,14 +107,9 @@ internal sealed class Operations
             return HostResultData.LimitExceeded(
                 $"the arguments of the program's host calls in flight exceed {Schedule.MaxBytes:N0} bytes"
             );
-        var operation = new Operation
-        {
-            Number = machine.HostCalls + 1,
-            StartedAt = _log.Clock.Monotonic,
-            TraceParent = traceParent ?? "",
-            Depth = depth,
-            Cause = Causation.ToBytes(_causes.OfNextHostCall(machine)),
-        };
+        operation.Number = machine.HostCalls + 1;
+        operation.StartedAt = _log.Clock.Monotonic;
+        operation.Cause = Causation.ToBytes(_causes.OfNextHostCall(machine));
         if (request is LoopRequest.StartCall call)
         {
             operation.Program = call.Program;
@@ -124,7 +117,6 @@ internal sealed class Operations
             operation.Arguments = call.Arguments.ToByteString();
             operation.Message = _schedule.NextMessageNumber();
             operation.LatestDeletion = _log.Clock.LatestDeletion;
-            operation.Chain.AddRange(chain);
         }
         else if (request is LoopRequest.StartFunction function)
         {
@@ -159,10 +151,8 @@ internal sealed class Operations
     /// <summary>Has the node look for the decision of a host function, if that is pending.</summary>
     public void Check(long number)
     {
-        if (Find(number) is not { IsDeferred: true, RetryDue: > 0 } operation)
-            return;
-        SetRetry(operation, 0);
-        Emit(operation);
+        if (Find(number) is { IsDeferred: true, RetryDue: > 0 } operation)
+            Repeat(operation);
     }
 
     /// <summary>Repeats the host functions that an earlier activation had in flight, or pending.</summary>
@@ -181,20 +171,11 @@ internal sealed class Operations
     public void RetryDue()
     {
         while (NextRetry <= _log.Clock.Monotonic)
-        {
-            Operation operation = _inFlight[_retries.Min.Number];
-            SetRetry(operation, 0);
-            Emit(operation);
-        }
+            Repeat(_inFlight[_retries.Min.Number]);
     }
 
     /// <summary>The host functions that are running, in the order of their start.</summary>
-    public Operation[] Functions =>
-        [
-            .. _inFlight
-                .Values.Where(operation => operation is { Message: 0, RetryDue: 0 })
-                .OrderBy(operation => operation.Number),
-        ];
+    public Operation[] Functions => [.. InFlight.Where(operation => operation is { Message: 0, RetryDue: 0 })];
 
     public void Emit(Operation operation, long acknowledged = 0, bool isRepeated = false)
     {
@@ -227,17 +208,9 @@ internal sealed class Operations
             Chain = operation.Chain.Count > 0 ? [.. operation.Chain] : null,
             Caller = _context.IsDurable ? _context.Id.Name : null,
         };
-        _gate.Emit(
-            new ProgramEffect.Send(
-                operation.Message,
-                operation.Program,
-                invoke,
-                Math.Min(acknowledged, OldestMessageTo(operation.Program))
-            )
-            {
-                Addressee = new Addressee(operation.LatestDeletion, isRepeated, operation.Callee),
-            }
-        );
+        acknowledged = Math.Min(acknowledged, OldestMessageTo(operation.Program));
+        var to = new Addressee(operation.LatestDeletion, isRepeated, operation.Callee);
+        _gate.Emit(new ProgramEffect.Send(operation.Message, operation.Program, invoke, acknowledged, to));
     }
 
     /// <summary>Returns the record for the outcome of one attempt.</summary>
@@ -251,7 +224,7 @@ internal sealed class Operations
                     + $"bytes (iridium.limits.max-unclaimed-result-bytes)"
             );
         }
-        HostResult completed = HostResult.Of(
+        var completed = HostResult.Of(
             operation.Number,
             operation.Checksum,
             result,
@@ -366,13 +339,8 @@ internal sealed class Operations
         for (int index = _taken.Count - 1; index >= 0; index--)
             AddResult(Causation.OfferAgain(_taken[index]), isFirst: true);
         _taken.Clear();
-        foreach (
-            long number in _inFlight
-                .Keys.Concat(_results.Select(result => result.Number))
-                .Where(number => number > undoneTo)
-                .Order()
-                .ToArray()
-        )
+        long[] numbers = [.. _inFlight.Keys, .. _results.Select(result => result.Number)];
+        foreach (long number in numbers.Where(number => number > undoneTo).Order())
             Abandon(number, 0);
     }
 
@@ -415,6 +383,12 @@ internal sealed class Operations
         bool wasKnown = messages.Remove(operation.Message);
         if (wasKnown && messages.Count == 0)
             _messagesTo.Remove(operation.Program);
+    }
+
+    private void Repeat(Operation operation)
+    {
+        SetRetry(operation, 0);
+        Emit(operation);
     }
 
     private void SetRetry(Operation operation, long due)

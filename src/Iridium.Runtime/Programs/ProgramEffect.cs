@@ -76,10 +76,8 @@ internal abstract record ProgramEffect
     /// <param name="Acknowledged">
     /// The program needs no result below this number, as of the commit that releases the effect.
     /// </param>
-    public sealed record Send(long Number, string Program, Invoke Invoke, long Acknowledged) : ProgramEffect
-    {
-        public Addressee Addressee { get; init; } = new(0, IsRepeated: false);
-    }
+    public sealed record Send(long Number, string Program, Invoke Invoke, long Acknowledged, Addressee Addressee)
+        : ProgramEffect;
 
     /// <summary>The program no longer waits for the result of a <see cref="Send"/>.</summary>
     /// <param name="IsWithdrawn">

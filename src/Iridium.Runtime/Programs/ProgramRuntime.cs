@@ -173,8 +173,7 @@ internal sealed class ProgramRuntime
     public int Version => _context.Template.Version;
 
     /// <summary>When <see cref="Tick"/> next has something to do.</summary>
-    public DateTimeOffset? NextWakeUp =>
-        NextDeadline is var next and < long.MaxValue ? Journal.Clock.ToWall(next) : Expiry;
+    public DateTimeOffset? NextWakeUp => NextDeadline is { } next ? Journal.Clock.ToWall(next) : Expiry;
 
     /// <summary>When an instance ends, if it stays without a call, a timer, a task and an open failure.</summary>
     private DateTimeOffset? Expiry =>
@@ -182,7 +181,7 @@ internal sealed class ProgramRuntime
         && Execution.MayComplete
         && IsIdle
         && Host.Schedule.TimerCount + Host.Operations.Count + Current.Loop.TaskCount == 0
-        && NextDeadline == long.MaxValue
+        && NextDeadline is null
             ? expiry
             : null;
 
@@ -251,22 +250,12 @@ internal sealed class ProgramRuntime
 
     private bool IsHeld(ScheduledCall timer) => HoldsSchedules && timer.Recurrence is not null;
 
-    private long NextDeadline =>
-        Math.Min(
-            Math.Min(Host.NextTimer?.Due ?? long.MaxValue, Deadlocks.NextProbe ?? long.MaxValue),
-            NextDeadlineWithoutTimers
-        );
+    private long? NextDeadline => Earliest(Host.NextTimer?.Due, Deadlocks.NextProbe, NextDeadlineWithoutTimers);
 
-    private long NextDeadlineWithoutTimers =>
-        Math.Min(
-            Math.Min(
-                Math.Min(
-                    Host.Operations.NextOverdue?.OverdueAt ?? long.MaxValue,
-                    Execution.EndingDeadline ?? long.MaxValue
-                ),
-                Math.Min(Host.Deadline ?? long.MaxValue, Execution.RestartDue ?? long.MaxValue)
-            ),
-            Math.Min(Host.Operations.NextRetry ?? long.MaxValue, Execution.LoopDeadline ?? long.MaxValue)
+    private long? NextDeadlineWithoutTimers =>
+        Earliest(
+            Earliest(Host.Deadline, Host.Operations.NextRetry, Host.Operations.NextOverdue?.OverdueAt),
+            Earliest(Execution.EndingDeadline, Execution.RestartDue, Execution.LoopDeadline)
         );
 
     /// <summary>Starts a new program.</summary>
@@ -406,7 +395,7 @@ internal sealed class ProgramRuntime
         {
             if (pausesBetweenSteps && fuel < granted && IsBetweenSteps)
                 break;
-            if (Upgrades.TryUpgrade(engine) || (PausesWhenFull && IsFull))
+            if (Upgrades.TryUpgrade() || (PausesWhenFull && IsFull))
                 break;
             if (!Journal.IsLive && Journal.TryReplay(isBlocked: false, out JournalRecord? input))
                 Apply(input);
@@ -464,11 +453,11 @@ internal sealed class ProgramRuntime
             Journal.RecordTime();
         }
         if (Host.IsWaitingForReply(number))
-            CompleteHostCall(HostCallBroker.ToResult(response, Host.Callee));
+            CompleteHostCall(HostResults.OfResponse(response, Host.Callee));
         if (Host.Operations.FindByMessage(number) is { } operation)
         {
             Journal.Advance(now);
-            CompleteOperation(operation, HostCallBroker.ToResult(response, operation.Program));
+            CompleteOperation(operation, HostResults.OfResponse(response, operation.Program));
         }
         if (Host.Schedule.FindUndelivered(number) is not { } message)
             return;
@@ -549,24 +538,16 @@ internal sealed class ProgramRuntime
     /// <param name="started">See <see cref="RestoreMerge.Combine"/>.</param>
     public RuntimeCommit RestoreTo(ProgramSnapshot past, long[]? started, VersionChange change, DateTimeOffset now)
     {
-        foreach (
-            JournalRecord unreached in Journal
-                .Remaining()
-                .Records.Where(one =>
-                    one is { CallAccepted: not null } or { LineAccepted: not null } or { MessageAccepted: not null }
-                )
-        )
-            Apply(unreached);
+        foreach (JournalRecord unreached in Journal.Remaining().Records)
+        {
+            if (unreached is { CallAccepted: not null } or { LineAccepted: not null } or { MessageAccepted: not null })
+                Apply(unreached);
+        }
         Journal.GoLive();
         Journal.Advance(now);
         change.At = now.ToUnixTimeMilliseconds();
-        Execution.Service.FailPendingCalls(
-            CallResult.Failed(
-                FailureKind.Rejected,
-                $"'{_context.Id}' was restored to an earlier point before the call completed."
-            ),
-            change.At
-        );
+        string reason = $"'{_context.Id}' was restored to an earlier point before the call completed.";
+        Execution.Service.FailPendingCalls(CallResult.Failed(FailureKind.Rejected, reason), change.At);
         Output.SkipStored();
         Journal.Record(new JournalRecord { Restored = change });
         RuntimeCommit commit = TakeCommit(withSnapshot: true);
@@ -664,6 +645,14 @@ internal sealed class ProgramRuntime
         return effects;
     }
 
+    private static long? Earliest(params ReadOnlySpan<long?> deadlines)
+    {
+        long earliest = long.MaxValue;
+        foreach (long? deadline in deadlines)
+            earliest = Math.Min(earliest, deadline ?? long.MaxValue);
+        return earliest < long.MaxValue ? earliest : null;
+    }
+
     private byte[] TakeSnapshot()
     {
         var snapshot = new ProgramSnapshot
@@ -709,7 +698,7 @@ internal sealed class ProgramRuntime
 
     private void Poll()
     {
-        if (Host.Poll(Execution.Current, Execution.Limits) is { } result)
+        if (Host.Poll(Execution.Current) is { } result)
             CompleteHostCall(result);
     }
 
@@ -721,11 +710,11 @@ internal sealed class ProgramRuntime
             Inbox.Remove(call);
         // The result's retention would otherwise count from the time at which the call was due.
         call.Due = 0;
-        (string type, string message) =
+        CallResult result =
             withdrawn.Deadlock.Length > 0
-                ? ("RuntimeError", withdrawn.Deadlock)
-                : (CallResult.Cancelled, $"{call.Function}() was cancelled before it started");
-        Inbox.Complete(call, CallResult.Failed(FailureKind.Raised, $"{type}: {message}", type), withdrawn.At);
+                ? CallResult.Raised("RuntimeError", withdrawn.Deadlock)
+                : CallResult.Raised(CallResult.Cancelled, $"{call.Function}() was cancelled before it started");
+        Inbox.Complete(call, result, withdrawn.At);
     }
 
     /// <summary>The one path by which records change the program, live and in a replay.</summary>
@@ -782,7 +771,7 @@ internal sealed class ProgramRuntime
                 Host.Fire(record.TimerFired, Execution.Current);
                 break;
             case { HasMessageDelivered: true }:
-                Host.NoteDelivered(record.MessageDelivered, Limits);
+                Host.NoteDelivered(Current, record.MessageDelivered);
                 break;
             case { CalleeNoted: { } accepted }:
                 Host.NoteCallee(accepted);

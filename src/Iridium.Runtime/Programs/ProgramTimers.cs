@@ -119,20 +119,29 @@ internal sealed class ProgramTimers(ProgramId id, ProgramClock clock, Schedule s
             schedule.AddTimer(new ScheduledCall(fired) { Recurrence = rule, Due = due });
     }
 
-    /// <summary>Undoes a cancellation or a replacement. A call that was queued joins the end of the queue.</summary>
-    public void Reinstate(ScheduledCall removed)
+    /// <summary>Takes back the timers that were set after a host call, and the cancellations since.</summary>
+    /// <param name="removed">What was cancelled or replaced. A call that was queued joins the end of the queue.</param>
+    public void Undo(long undoneTo, List<ScheduledCall> removed)
     {
-        if (removed.Number == 0)
-            inbox.Enqueue(removed.Call);
-        else
-            schedule.AddTimer(removed);
+        foreach (ScheduledCall timer in schedule.Timers.Where(timer => timer.Number > undoneTo).ToArray())
+            schedule.RemoveTimer(timer.Number);
+        foreach (Call fired in inbox.Queued.Where(call => call.Timer > undoneTo).ToArray())
+            inbox.Remove(fired);
+        // A schedule that was replaced and then cancelled is in the list twice, and its earliest state must win.
+        foreach (ScheduledCall timer in Enumerable.Reverse(removed))
+        {
+            if (timer.Number == 0)
+                inbox.Enqueue(timer.Call);
+            else
+                schedule.AddTimer(timer);
+        }
     }
 
     /// <summary>Removes a timer, and its calls that have not started.</summary>
     /// <param name="running">
     /// The plain call that is running, which is left alone, also if it runs the loop and another call's task asks.
     /// </param>
-    /// <param name="removed">Receives what <see cref="Reinstate"/> needs to undo this.</param>
+    /// <param name="removed">Receives what <see cref="Undo"/> needs to undo this.</param>
     /// <returns>Whether a call was prevented, or the error.</returns>
     public HostResultData Cancel(HostCallRequest.CancelTimer cancel, Call? running, List<ScheduledCall>? removed = null)
     {

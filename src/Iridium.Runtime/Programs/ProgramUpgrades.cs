@@ -139,7 +139,7 @@ internal sealed class ProgramUpgrades(
     }
 
     /// <returns>False if no upgrade is due. Otherwise <see cref="TakeOutcome"/> says how it went.</returns>
-    public bool TryUpgrade(IEngine engine)
+    public bool TryUpgrade()
     {
         if (!IsDue)
             return false;
@@ -151,58 +151,7 @@ internal sealed class ProgramUpgrades(
         // The calls that have waited for the upgrade must not reach the host before a rejection is stored, or a crash
         // could let them run on both versions.
         log.RequireEntry();
-        (Template target, VerifiedImage image) = offer.Target;
-        Template current = context.Template;
-        if (offer.Obstacle is { } obstacle)
-        {
-            _outcome = new UpgradeOutcome(offer.Version, 0)
-            {
-                Rejection =
-                    $"Its node cannot serve version {offer.Version}, because of {obstacle}. "
-                    + $"Release an application that can, and run `iridium upgrade {target.Deployment}`.",
-            };
-            return true;
-        }
-        if (executor.IsUnstarted)
-        {
-            _outcome = StartOn(offer.Target);
-            return true;
-        }
-        if (executor.Current!.Machine is not PythonMachine python)
-        {
-            _outcome = new UpgradeOutcome(offer.Version, 0) { Rejection = Upgrader.OnlyPython };
-            return true;
-        }
-        long latestNumber = host.LatestNumber(executor.Current!);
-        var staging = new UpgradeHost(context, target, log.Clock, host.Schedule, inbox, executor, latestNumber)
-        {
-            Watches = offer.Watches,
-            Queued =
-            [
-                .. inbox.Occurrences.Parked,
-                .. inbox.Queued.Where(call =>
-                    call.Function.Length > 0 && (call.Sender == 0 || call.Due > 0 || queued.Contains(call))
-                ),
-            ],
-        };
-        UpgradeResult result = Upgrader.Run(
-            new UpgradeRequest(python, image, staging)
-            {
-                Module = current.Module,
-                OldVersionNumber = current.Version,
-                Fuel = executor.Limits.CallFuel,
-                Prune = target.Prunes,
-                MaxPayloadBytes = executor.Limits.PayloadBytes,
-                CancellationToken = Cancellation.Token,
-                Cancelled = Cancellation.ReportFuel,
-            }
-        );
-        _outcome = result is UpgradeResult.Upgraded upgraded
-            ? Commit(upgraded, offer.Target, staging)
-            : new UpgradeOutcome(offer.Version, result.FuelUsed)
-            {
-                Rejection = ReasonOf((UpgradeResult.Rejected)result),
-            };
+        _outcome = Upgrade(offer, queued);
         return true;
     }
 
@@ -249,6 +198,53 @@ internal sealed class ProgramUpgrades(
         return Excerpt.Of(reason, MaxReason).AsStored();
     }
 
+    private UpgradeOutcome Upgrade(UpgradeOffer offer, HashSet<Call> queued)
+    {
+        (Template target, VerifiedImage image) = offer.Target;
+        Template current = context.Template;
+        if (offer.Obstacle is { } obstacle)
+            return new UpgradeOutcome(offer.Version, 0)
+            {
+                Rejection =
+                    $"Its node cannot serve version {offer.Version}, because of {obstacle}. "
+                    + $"Release an application that can, and run `iridium upgrade {target.Deployment}`.",
+            };
+        if (executor.IsUnstarted)
+            return StartOn(offer.Target);
+        if (executor.Current!.Machine is not PythonMachine python)
+            return new UpgradeOutcome(offer.Version, 0) { Rejection = Upgrader.OnlyPython };
+        long latestNumber = host.LatestNumber(executor.Current!);
+        var staging = new UpgradeHost(context, target, log.Clock, host.Schedule, inbox, executor, latestNumber)
+        {
+            Watches = offer.Watches,
+            Queued =
+            [
+                .. inbox.Occurrences.Parked,
+                .. inbox.Queued.Where(call =>
+                    call.Function.Length > 0 && (call.Sender == 0 || call.Due > 0 || queued.Contains(call))
+                ),
+            ],
+        };
+        UpgradeResult result = Upgrader.Run(
+            new UpgradeRequest(python, image, staging)
+            {
+                Module = current.Module,
+                OldVersionNumber = current.Version,
+                Fuel = executor.Limits.CallFuel,
+                Prune = target.Prunes,
+                MaxPayloadBytes = executor.Limits.PayloadBytes,
+                CancellationToken = Cancellation.Token,
+                Cancelled = Cancellation.ReportFuel,
+            }
+        );
+        return result is UpgradeResult.Upgraded upgraded
+            ? Commit(upgraded, offer.Target, staging)
+            : new UpgradeOutcome(offer.Version, result.FuelUsed)
+            {
+                Rejection = ReasonOf((UpgradeResult.Rejected)result),
+            };
+    }
+
     private UpgradeOutcome Commit(UpgradeResult.Upgraded upgraded, ProgramVersion target, UpgradeHost staging)
     {
         VerifiedImage image = upgraded.Machine.Image;
@@ -264,7 +260,7 @@ internal sealed class ProgramUpgrades(
         ChangeVersion(template, image, upgraded.Report.Migrations);
         long hostCalls = host.UseNumbersUpTo(staging.HostCalls, executor.Current!);
         executor.Replace(upgraded.Machine, hostCalls, staging.RandomNumbers);
-        staging.ApplyTimers();
+        staging.ApplyTimers(host.Timers);
         _deferred.AddRange(staging.Deferred);
         foreach (DeferredRequest request in staging.Deferred)
             Emit(request);
@@ -291,18 +287,14 @@ internal sealed class ProgramUpgrades(
         Invariant.Require(!IsUntaken, "Each upgrade has a commit and a snapshot of its own.");
         // The timers that migrations have set count from this time.
         log.RecordTime();
-        log.Record(
-            new JournalRecord
-            {
-                Upgraded = new VersionChange
-                {
-                    From = context.Template.Version,
-                    To = template.Version,
-                    At = log.Clock.Now.ToUnixTimeMilliseconds(),
-                    Migrations = { migrations },
-                },
-            }
-        );
+        var change = new VersionChange
+        {
+            From = context.Template.Version,
+            To = template.Version,
+            At = log.Clock.Now.ToUnixTimeMilliseconds(),
+            Migrations = { migrations },
+        };
+        log.Record(new JournalRecord { Upgraded = change });
         gate.RequireCommit();
         context.Template = template;
         context.Image = image;

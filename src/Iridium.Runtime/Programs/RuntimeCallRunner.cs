@@ -8,59 +8,35 @@ namespace Iridium.Runtime.Programs;
 /// <summary>
 /// Begins a service's calls one at a time, hosts the driver of its event loop, and turns the outcomes into results.
 /// </summary>
-internal sealed class RuntimeCallRunner : ILoopHost<CallResult>
+internal sealed class RuntimeCallRunner(
+    ProgramContext context,
+    Journal log,
+    OutputGate gate,
+    Inbox inbox,
+    ProgramOutput output,
+    HostCallBroker host,
+    FailureLog failures,
+    Func<RuntimeMachine> machine,
+    ProgramSnapshot snapshot
+) : ILoopHost<CallResult>
 {
     /// <summary>What a cancelled cell may still compute: enough for its handlers and its traceback.</summary>
     private const long CleanUpFuel = 5_000_000;
 
-    private readonly ProgramContext _context;
-    private readonly Journal _log;
-    private readonly OutputGate _gate;
-    private readonly Inbox _inbox;
-    private readonly ProgramOutput _output;
-    private readonly HostCallBroker _host;
-    private readonly FailureLog _failures;
-    private readonly Func<RuntimeMachine> _current;
-    private readonly LoopDriver<CallResult> _driver;
+    private readonly int _restoredStreak = snapshot.Loop?.Streak ?? 0;
 
     /// <summary>A cell that ignored its cancellation would block its notebook, and keep calling tools.</summary>
-    private readonly bool _enforcesCancellation;
+    private readonly bool _enforcesCancellation = Names.IsNotebook(context.Id.Name);
 
     private Call? _inheritedFirst;
     private long? _cautionBarrier;
     private long _inheritedCalls;
     private bool _needsSnapshot;
 
-    public RuntimeCallRunner(
-        ProgramContext context,
-        Journal log,
-        OutputGate gate,
-        Inbox inbox,
-        ProgramOutput output,
-        HostCallBroker host,
-        FailureLog failures,
-        Func<RuntimeMachine> current,
-        ProgramSnapshot snapshot
-    )
-    {
-        _context = context;
-        _log = log;
-        _gate = gate;
-        _inbox = inbox;
-        _output = output;
-        _host = host;
-        _failures = failures;
-        _enforcesCancellation = Names.IsNotebook(context.Id.Name);
-        _current = current;
-        _driver = new LoopDriver<CallResult>(this) { Streak = snapshot.Loop?.Streak ?? 0 };
-        Calls = snapshot.Calls;
-        InitializationFailure = snapshot.InitializationFailure;
-    }
-
     /// <summary>The calls that have completed.</summary>
-    public long Calls { get; private set; }
+    public long Calls { get; private set; } = snapshot.Calls;
 
-    public CallResult? InitializationFailure { get; private set; }
+    public CallResult? InitializationFailure { get; private set; } = snapshot.InitializationFailure;
 
     /// <summary>A time before the start of each call that has failed or been cancelled since the snapshot.</summary>
     public DateTimeOffset? FailedSince { get; private set; }
@@ -71,45 +47,47 @@ internal sealed class RuntimeCallRunner : ILoopHost<CallResult>
     /// </summary>
     public bool IsCautious { get; set; }
 
-    public bool IsWaitingForCommit => _cautionBarrier is { } barrier && !_gate.HasCommitted(barrier);
+    public bool IsWaitingForCommit => _cautionBarrier is { } barrier && !gate.HasCommitted(barrier);
 
     /// <summary>Whether the service's top-level code has failed, or its graceful end has begun.</summary>
-    public bool IsEnding => InitializationFailure is not null || _host.Ending.HasBegun;
+    public bool IsEnding => InitializationFailure is not null || host.Ending.HasBegun;
 
     /// <summary>Whether calls that were queued at activation have yet to start.</summary>
-    public bool HasInheritedCalls => _inbox.Count > 0 && Calls + _inbox.TaskCount < _inheritedCalls;
+    public bool HasInheritedCalls => inbox.Count > 0 && Calls + inbox.TaskCount < _inheritedCalls;
+
+    private LoopDriver<CallResult> Driver => field ??= new(this) { Streak = _restoredStreak };
 
     /// <summary>The calls that were accepted before the end start first, so that they are cancelled too.</summary>
-    private bool MustCancelTasks => _host.Ending.Phase == EndingPhase.Cancelling && _inbox.Count == 0;
+    private bool MustCancelTasks => host.Ending.Phase == EndingPhase.Cancelling && inbox.Count == 0;
 
     /// <summary>Whether there is something to begin apart from a queued call.</summary>
     public bool CanStep(ProgramLoop loop) =>
-        _inbox.Occurrences.CanRelease || HasLeftovers(loop) || (loop.Exists && HasStep(loop));
+        inbox.Occurrences.CanRelease || HasLeftovers(loop) || (loop.Exists && HasStep(loop));
 
     /// <summary>Whether a cell has left tasks, callbacks or host calls behind. No record changes it.</summary>
     private bool HasLeftovers(ProgramLoop loop) =>
-        _host.Cells is not null && (HasChoice(loop) || _host.Operations.Count > 0 || _inbox.TaskCount > 0);
+        host.Cells is not null && (HasChoice(loop) || host.Operations.Count > 0 || inbox.TaskCount > 0);
 
     private bool HasStep(ProgramLoop loop) =>
         loop.IsBusy
-        || _host.Operations.NextResult is not null
-        || _inbox.NextCancelledTask != 0
-        || loop.NextTimer <= _log.Clock.Monotonic
+        || host.Operations.NextResult is not null
+        || inbox.NextCancelledTask != 0
+        || loop.NextTimer <= log.Clock.Monotonic
         || (MustCancelTasks && loop.TaskCount > 0);
 
     /// <summary>Whether the current phase of a graceful end has nothing left to wait for.</summary>
     public bool HasFinishedPhase(ProgramLoop loop)
     {
-        if (!_log.IsLive || _host.Ending.Phase is not { } phase || _inbox.Count > 0)
+        if (!log.IsLive || host.Ending.Phase is not { } phase || inbox.Count > 0)
             return false;
-        if (loop.IsBusy || _inbox.Occurrences.CanRelease || _host.NextTimer is not null)
+        if (loop.IsBusy || inbox.Occurrences.CanRelease || host.NextTimer is not null)
             return false;
         if (phase != EndingPhase.Draining)
             return loop.TaskCount == 0;
-        Operations operations = _host.Operations;
+        Operations operations = host.Operations;
         bool isInFlight =
             operations.IsCallingHost || operations.PythonCalls.Count > 0 || operations.NextResult is not null;
-        return !isInFlight && _inbox.FindTask(_host.Ending.Caller) is null;
+        return !isInFlight && inbox.FindTask(host.Ending.Caller) is null;
     }
 
     /// <summary>Prepares for top-level code that runs again.</summary>
@@ -118,27 +96,27 @@ internal sealed class RuntimeCallRunner : ILoopHost<CallResult>
     /// <summary>Notes the work that a new activation inherits.</summary>
     public void Resume()
     {
-        _inheritedCalls = Calls + _inbox.TaskCount + _inbox.Count;
-        _inheritedFirst = _inbox.First;
+        _inheritedCalls = Calls + inbox.TaskCount + inbox.Count;
+        _inheritedFirst = inbox.First;
     }
 
     public void Save(ProgramSnapshot snapshot)
     {
         snapshot.Calls = Calls;
         snapshot.InitializationFailure = InitializationFailure;
-        if (_driver.Streak > 0)
-            (snapshot.Loop ??= new LoopState()).Streak = _driver.Streak;
+        if (Driver.Streak > 0)
+            (snapshot.Loop ??= new LoopState()).Streak = Driver.Streak;
     }
 
     /// <param name="at">Unix milliseconds.</param>
     public void FailPendingCalls(CallResult failure, long at)
     {
-        foreach (ScheduledCall timer in _host.Schedule.Timers)
-            _inbox.Complete(timer.Call, failure.Clone(), at);
-        foreach (Call task in _inbox.RemoveTasks())
-            _inbox.Complete(task, failure.Clone(), at);
-        while (_inbox.Count > 0)
-            _inbox.Complete(_inbox.Dequeue(), failure.Clone(), at);
+        foreach (ScheduledCall timer in host.Schedule.Timers)
+            inbox.Complete(timer.Call, failure.Clone(), at);
+        foreach (Call task in inbox.RemoveTasks())
+            inbox.Complete(task, failure.Clone(), at);
+        while (inbox.Count > 0)
+            inbox.Complete(inbox.Dequeue(), failure.Clone(), at);
     }
 
     /// <summary>
@@ -147,23 +125,23 @@ internal sealed class RuntimeCallRunner : ILoopHost<CallResult>
     /// </summary>
     public void SkipCall(RuntimeMachine current)
     {
-        _host.SkipsHostCall = current is { IsRunning: true, Function: null };
+        host.SkipsHostCall = current is { IsRunning: true, Function: null };
         if (TrySkipOperations())
             return;
-        if (_host.SkipsHostCall || InitializationFailure is not null)
+        if (host.SkipsHostCall || InitializationFailure is not null)
             return;
         if (TrySkipStep(current))
             return;
-        while (_inbox.First is { Function: "" } waiting)
-            _inbox.Complete(_inbox.Dequeue(), new CallResult(), waiting.At);
-        if (_inbox.First is not { } call)
+        while (inbox.First is { Function: "" } waiting)
+            inbox.Complete(inbox.Dequeue(), new CallResult(), waiting.At);
+        if (inbox.First is not { } call)
             return;
-        _host.Cancel();
+        host.Cancel();
         current.Skip();
-        _host.Confirm();
-        _output.SkipStored();
+        host.Confirm();
+        output.SkipStored();
         RequireSnapshot();
-        Finish(current, _inbox.Dequeue(), Skipped(call.Function));
+        Finish(current, inbox.Dequeue(), Skipped(call.Function));
     }
 
     /// <remarks>
@@ -171,8 +149,8 @@ internal sealed class RuntimeCallRunner : ILoopHost<CallResult>
     /// started.
     /// </remarks>
     public bool HasStarted(Call call, RuntimeMachine current) =>
-        _inbox.IsTask(call)
-        || (ReferenceEquals(_inbox.First, call) && (current.IsInPlainCall || ReferenceEquals(_inheritedFirst, call)));
+        inbox.IsTask(call)
+        || (ReferenceEquals(inbox.First, call) && (current.IsInPlainCall || ReferenceEquals(_inheritedFirst, call)));
 
     /// <summary>
     /// Raises <c>CancelledError</c> in a task at its next step, and in a plain call when it is blocked.
@@ -181,16 +159,16 @@ internal sealed class RuntimeCallRunner : ILoopHost<CallResult>
     public IResponse RequestCancel(Call call)
     {
         // A second request would give the call more time, and would hide that the first has been delivered.
-        if (_inbox.DeadlineOf(call) is not null)
+        if (inbox.DeadlineOf(call) is not null)
             return new Accepted();
-        _log.Record(new JournalRecord { CancellationRequested = call.Key.ToString() });
-        _inbox.RequestCancellation(call.Key);
+        log.Record(new JournalRecord { CancellationRequested = call.Key.ToString() });
+        inbox.RequestCancellation(call.Key);
         if (_enforcesCancellation)
         {
             // A replay can apply the record earlier, so the deadline is a position and not an amount.
-            var deadline = new FuelDeadline { Key = call.Key.ToString(), Position = _current().Fuel + CleanUpFuel };
-            _log.Record(new JournalRecord { CancellationEnforced = deadline });
-            _inbox.EnforceCancellation(deadline);
+            var deadline = new FuelDeadline { Key = call.Key.ToString(), Position = machine().Fuel + CleanUpFuel };
+            log.Record(new JournalRecord { CancellationEnforced = deadline });
+            inbox.EnforceCancellation(deadline);
         }
         return new Accepted();
     }
@@ -212,13 +190,13 @@ internal sealed class RuntimeCallRunner : ILoopHost<CallResult>
                 or LoopRequest.StartFunction
                 or LoopRequest.Wait { Timeout: not { Ticks: 0 } };
         bool hasBeenCancelled =
-            DeadlineOfRunningCall(current) is not null && !_inbox.IsCancellationRequested(_inbox.First);
+            DeadlineOfRunningCall(current) is not null && !inbox.IsCancellationRequested(inbox.First);
         return continues && hasBeenCancelled ? TryFinish(current, fuelLeft: 0, isCancelled: true) : null;
     }
 
     /// <summary>Returns a time before the start of a call; null if it has none.</summary>
     public DateTimeOffset? ArrivalOf(Call call) =>
-        call.Due > 0 ? _log.Clock.ToWall(call.Due)
+        call.Due > 0 ? log.Clock.ToWall(call.Due)
         : call.At > 0 ? DateTimeOffset.FromUnixTimeMilliseconds(call.At)
         : null;
 
@@ -238,10 +216,10 @@ internal sealed class RuntimeCallRunner : ILoopHost<CallResult>
 
     public void RequireSnapshot()
     {
-        if (!_log.IsLive || !_context.IsDurable)
+        if (!log.IsLive || !context.IsDurable)
             return;
         _needsSnapshot = true;
-        _gate.RequireCommit();
+        gate.RequireCommit();
     }
 
     /// <summary>Handles the event loop's report that a task has returned or failed.</summary>
@@ -249,14 +227,14 @@ internal sealed class RuntimeCallRunner : ILoopHost<CallResult>
     {
         switch (ended)
         {
-            case LoopRequest.Returned returned when _inbox.RemoveTask(returned.CallNumber) is { } call:
+            case LoopRequest.Returned returned when inbox.RemoveTask(returned.CallNumber) is { } call:
                 Finish(current, call, current.ResultOf(call.Function, returned), returned.HasAbsorbed);
                 break;
             case LoopRequest.Failed { Failure: var failure } failed:
                 var result = CallResult.Raised(failure);
                 if (failed.CallNumber == 0)
                     FailTask(failed.Function, result);
-                if (_inbox.RemoveTask(failed.CallNumber) is not { } task)
+                if (inbox.RemoveTask(failed.CallNumber) is not { } task)
                     return;
                 Finish(current, task, result, failed.HasAbsorbed);
                 break;
@@ -271,46 +249,46 @@ internal sealed class RuntimeCallRunner : ILoopHost<CallResult>
     /// <returns>False if a replay lacks the time by which to choose.</returns>
     public bool TryBeginNext(RuntimeMachine current)
     {
-        if (IsCautious && _log.IsLive && _cautionBarrier is null)
+        if (IsCautious && log.IsLive && _cautionBarrier is null)
         {
-            _log.RecordProgress();
-            _cautionBarrier = _gate.Barrier;
+            log.RecordProgress();
+            _cautionBarrier = gate.Barrier;
             return true;
         }
         _cautionBarrier = null;
         ProgramLoop loop = current.Loop;
-        _inbox.ReleaseParked();
+        inbox.ReleaseParked();
         if (HasLeftovers(loop))
             return TryDropLeftovers(current);
         if (HasChoice(loop))
         {
-            if (!_log.TrySynchronize())
+            if (!log.TrySynchronize())
                 return false;
-            bool hasBegunStep = _driver.TryBeginStep();
+            bool hasBegunStep = Driver.TryBeginStep();
             if (hasBegunStep)
                 return true;
         }
-        if (_inbox.TryParkFirst())
+        if (inbox.TryParkFirst())
             return true;
-        Call call = _inbox.First!;
+        Call call = inbox.First!;
         _inheritedFirst = null;
-        if (_log.IsLive && call is { At: > 0, Due: 0 })
-            _log.Observer?.CallDequeued(
-                TimeSpan.FromMilliseconds(Math.Max(0, _log.Clock.Now.ToUnixTimeMilliseconds() - call.At))
+        if (log.IsLive && call is { At: > 0, Due: 0 })
+            log.Observer?.CallDequeued(
+                TimeSpan.FromMilliseconds(Math.Max(0, log.Clock.Now.ToUnixTimeMilliseconds() - call.At))
             );
         if (call.Function.Length == 0)
-            _inbox.Complete(_inbox.Dequeue(), new CallResult(), call.At);
+            inbox.Complete(inbox.Dequeue(), new CallResult(), call.At);
         else
         {
-            _log.Observer?.CallStarted(call);
-            _host.Cells?.Begin(call);
-            _host.Causation.BeginCall(current, call);
-            _host.Events.Begin(call);
+            log.Observer?.CallStarted(call);
+            host.Cells?.Begin(call);
+            host.Causation.BeginCall(current, call);
+            host.Events.Begin(call);
             CallResult? rejected = call.Event is { Refusal: [_, ..] refusal }
-                ? CallResult.Failed(FailureKind.Raised, $"RuntimeError: {refusal}", "RuntimeError")
+                ? CallResult.Raised("RuntimeError", refusal)
                 : current.Begin(call);
             if (rejected is not null)
-                Finish(current, _inbox.Dequeue(), rejected);
+                Finish(current, inbox.Dequeue(), rejected);
         }
         return true;
     }
@@ -322,10 +300,10 @@ internal sealed class RuntimeCallRunner : ILoopHost<CallResult>
 
     private CallResult? TryFinish(RuntimeMachine current, long fuelLeft, bool isCancelled)
     {
-        switch (_driver.Continue(fuelLeft, current.Function is null, out PythonException? failure))
+        switch (Driver.Continue(fuelLeft, current.Function is null, out PythonException? failure))
         {
             case TurnState.ReturnedCoroutine:
-                current.Begin(LoopStep.Adopt, _inbox.StartTask());
+                current.Begin(LoopStep.Adopt, inbox.StartTask());
                 return TryFinish(current);
             case TurnState.Completed:
                 return current.Complete();
@@ -340,18 +318,18 @@ internal sealed class RuntimeCallRunner : ILoopHost<CallResult>
 
     /// <inheritdoc cref="PythonCalls.AbortIfOutOfMemory"/>
     public CallResult? AbortIfOutOfMemory(RuntimeMachine current, HostCallRequest request) =>
-        _driver.AbortIfOutOfMemory(request) is { } exceeded ? current.Failed(exceeded) : null;
+        Driver.AbortIfOutOfMemory(request) is { } exceeded ? current.Failed(exceeded) : null;
 
     /// <summary>Handles the end of the top-level code, a plain call or a step.</summary>
     public void Finish(RuntimeMachine current, CallResult result)
     {
         if (current.Step == LoopStep.None)
-            Finish(current, current.Function is null ? null : _inbox.Dequeue(), result);
+            Finish(current, current.Function is null ? null : inbox.Dequeue(), result);
         else if (result.Failure != 0)
             FailStep(result);
         if (InitializationFailure is null)
-            _host.Events.EndTurn();
-        _log.Observer?.TurnEnded();
+            host.Events.EndTurn();
+        log.Observer?.TurnEnded();
     }
 
     /// <summary>
@@ -361,9 +339,9 @@ internal sealed class RuntimeCallRunner : ILoopHost<CallResult>
     public bool HasChoice(ProgramLoop loop) =>
         loop.Exists
         && (
-            _inbox.TaskCount > 0
+            inbox.TaskCount > 0
             || loop.TaskCount > 0
-            || _host.Operations.Count > 0
+            || host.Operations.Count > 0
             || loop.IsBusy
             || loop.NextTimer is not null
         );
@@ -373,72 +351,72 @@ internal sealed class RuntimeCallRunner : ILoopHost<CallResult>
     /// point</see>.
     /// </summary>
     LoopInputs ILoopHost<CallResult>.ReadInputs() =>
-        new(_log.Clock.Monotonic)
+        new(log.Clock.Monotonic)
         {
-            CancelledCall = _inbox.NextCancelledTask,
+            CancelledCall = inbox.NextCancelledTask,
             CancelsAll = MustCancelTasks,
-            Result = _host.Operations.NextResult is { } result ? (result.Number, result.At) : null,
+            Result = host.Operations.NextResult is { } result ? (result.Number, result.At) : null,
             CallAt =
-                _inbox.First is not { } first ? null
+                inbox.First is not { } first ? null
                 : first.Due > 0 ? first.Due
-                : _log.Clock.EndOfMillisecond(first.At),
+                : log.Clock.EndOfMillisecond(first.At),
         };
 
-    PythonCalls ILoopHost<CallResult>.Program => _current().Calls!;
+    PythonCalls ILoopHost<CallResult>.Program => machine().Calls!;
 
     void ILoopHost<CallResult>.BeginStep(LoopStep step, long argument)
     {
-        RuntimeMachine current = _current();
+        RuntimeMachine current = machine();
         switch (step)
         {
             case LoopStep.Cancel:
-                _inbox.ClearCancellation(_inbox.FindTask(argument)!);
+                inbox.ClearCancellation(inbox.FindTask(argument)!);
                 break;
             case LoopStep.CancelAll:
-                _host.Ending.NoteTasksCancelled();
-                _inbox.DropParked(_ => true);
+                host.Ending.NoteTasksCancelled();
+                inbox.DropParked(_ => true);
                 break;
             case LoopStep.Run:
-                _log.Tracker?.TaskResumed(current.Loop.FirstReady.Call);
+                log.Tracker?.TaskResumed(current.Loop.FirstReady.Call);
                 break;
             case LoopStep.Fire:
-                _log.Tracker?.LoopTimerFired();
-                _host.Causation.BeginLoopTimer(current, current.Loop.NextTimer!.Value);
+                log.Tracker?.LoopTimerFired();
+                host.Causation.BeginLoopTimer(current, current.Loop.NextTimer!.Value);
                 break;
         }
         // The end of a step is not in the journal, so each activation would take it for new activity.
-        _host.Events.NoteActivity();
+        host.Events.NoteActivity();
         current.Begin(step, argument);
     }
 
-    void ILoopHost<CallResult>.UndoRequests() => _host.Undo(_current());
+    void ILoopHost<CallResult>.UndoRequests() => host.Undo(machine());
 
     bool ILoopHost<CallResult>.TryFailCall(long call, CallResult failure)
     {
-        if (_inbox.RemoveTask(call) is not { } owner)
+        if (inbox.RemoveTask(call) is not { } owner)
             return false;
-        Finish(_current(), owner, failure);
+        Finish(machine(), owner, failure);
         return true;
     }
 
     void ILoopHost<CallResult>.FailAllCalls(CallResult failure)
     {
-        _host.Operations.Undo(0);
-        foreach (Call call in _inbox.RemoveTasks())
-            Finish(_current(), call, failure.Clone());
+        host.Operations.Undo(0);
+        foreach (Call call in inbox.RemoveTasks())
+            Finish(machine(), call, failure.Clone());
     }
 
     void ILoopHost<CallResult>.Report(CallResult failure, bool isOfLoop) =>
-        FailTask(isOfLoop ? "asyncio" : _current().Function!, failure);
+        FailTask(isOfLoop ? "asyncio" : machine().Function!, failure);
 
     private FuelDeadline? DeadlineOfRunningCall(RuntimeMachine current) =>
-        _enforcesCancellation && current.IsInPlainCall ? _inbox.DeadlineOf(_inbox.First) : null;
+        _enforcesCancellation && current.IsInPlainCall ? inbox.DeadlineOf(inbox.First) : null;
 
     /// <summary>Ends a cell's work with the cell, without running any more of its code.</summary>
     /// <returns>False if a replay must first apply the results that had arrived by then.</returns>
     private bool TryDropLeftovers(RuntimeMachine current)
     {
-        if (!_log.TrySynchronize())
+        if (!log.TrySynchronize())
             return false;
         current.Calls!.DropTasks();
         const string Message = "RuntimeError: A cell has damaged the notebook's own code. Delete the notebook.";
@@ -454,18 +432,18 @@ internal sealed class RuntimeCallRunner : ILoopHost<CallResult>
             + "Its latest changes of variables may have been undone.";
         current.Failed(aborted);
         current.Calls!.DropTasks();
-        _host.Operations.Undo(0);
+        host.Operations.Undo(0);
         // An earlier activation may have printed more before it failed.
-        if (_log.IsLive)
-            _output.SkipStored();
+        if (log.IsLive)
+            output.SkipStored();
         RequireSnapshot();
         return CallResult.Failed(FailureKind.Raised, Message, CallResult.Cancelled);
     }
 
     private void FailTask(string function, CallResult result)
     {
-        _log.Tracker?.TaskFailed(function, result);
-        _failures.ReportUnobserved(function, result);
+        log.Tracker?.TaskFailed(function, result);
+        failures.ReportUnobserved(function, result);
     }
 
     /// <summary>Tells a caller that its call has not simply been dropped with the program.</summary>
@@ -473,7 +451,7 @@ internal sealed class RuntimeCallRunner : ILoopHost<CallResult>
         CallResult.Failed(
             FailureKind.Ended,
             $"{call.Function}() had started, and was cancelled (CancelledError) when its program ended. "
-                + Failed.Ended(_context.Id, _host.Ending.Status, _host.Ending.FreesName).Message,
+                + Failed.Ended(context.Id, host.Ending.Status, host.Ending.FreesName).Message,
             CallResult.Cancelled,
             cancelled.Traceback
         );
@@ -490,34 +468,31 @@ internal sealed class RuntimeCallRunner : ILoopHost<CallResult>
     /// </summary>
     private bool TrySkipOperations()
     {
-        Operation[] functions = _host.Operations.Functions;
-        foreach (
-            HostResult skipped in functions.Select(function =>
-                _host.Operations.ToRecord(function, HostCallBroker.Skipped)
-            )
-        )
+        Operation[] functions = host.Operations.Functions;
+        foreach (Operation function in functions)
         {
-            _log.Record(new JournalRecord { OperationCompleted = skipped });
-            _host.Operations.Complete(skipped);
+            HostResult skipped = host.Operations.ToRecord(function, HostCallBroker.Skipped);
+            log.Record(new JournalRecord { OperationCompleted = skipped });
+            host.Operations.Complete(skipped);
         }
-        _host.SkipsHostCall &= functions.Length == 0;
+        host.SkipsHostCall &= functions.Length == 0;
         return functions.Length > 0;
     }
 
     /// <summary>Treats the step of the event loop that is running or next as if it had exceeded a limit.</summary>
     private bool TrySkipStep(RuntimeMachine current)
     {
-        if (!_context.IsService || current.Loop is not { } loop)
+        if (!context.IsService || current.Loop is not { } loop)
             return false;
         bool hasStep = current.IsRunning ? current.Step != LoopStep.None : loop.HasReady;
         if (!hasStep)
             return false;
         if (!current.IsRunning)
             current.Begin(LoopStep.Run, 0);
-        _host.Cancel();
+        host.Cancel();
         current.Skip();
-        _driver.Undo();
-        _output.SkipStored();
+        Driver.Undo();
+        output.SkipStored();
         FailStep(Skipped(current.Function!));
         return true;
     }
@@ -530,7 +505,7 @@ internal sealed class RuntimeCallRunner : ILoopHost<CallResult>
         bool isUndone = result.FailureKind != FailureKind.Raised;
         if (isUndone)
             RequireSnapshot();
-        _driver.FailStep(result, isUndone);
+        Driver.FailStep(result, isUndone);
     }
 
     /// <param name="call">Null for the top-level code.</param>
@@ -538,45 +513,45 @@ internal sealed class RuntimeCallRunner : ILoopHost<CallResult>
     private void Finish(RuntimeMachine current, Call? call, CallResult result, bool hasAbsorbed = false)
     {
         bool isCancelledByEnding =
-            call?.Interruption == Interruption.ByEnding || _host.Ending.Phase == EndingPhase.CleaningUp;
+            call?.Interruption == Interruption.ByEnding || host.Ending.Phase == EndingPhase.CleaningUp;
         if (call is not null && isCancelledByEnding && result.Type == CallResult.Cancelled)
             result = CancelledByEnding(call, result);
         result.HasAbsorbedCancellation = hasAbsorbed || call is { Interruption: Interruption.ByCaller };
-        _log.Observer?.CallFinished(call, result);
-        _log.Step(result.Failure == 0 ? result.Value.Span : Encoding.UTF8.GetBytes(result.Type), current.Fuel);
+        log.Observer?.CallFinished(call, result);
+        log.Step(result.Failure == 0 ? result.Value.Span : Encoding.UTF8.GetBytes(result.Type), current.Fuel);
         // A result leaves only once the journal proves its call, so that nothing after a crash can overtake it: a
         // query, a skip or an upgrade.
-        if (_log.IsLive && _context.IsDurable)
-            _log.RecordProgress();
+        if (log.IsLive && context.IsDurable)
+            log.RecordProgress();
         // No replay should have to reproduce the exact instruction at which a limit was reached.
         if (result.FailureKind == FailureKind.Limit)
             RequireSnapshot();
         // The caller that cancelled a call expects it to end that way.
         bool isUnexpected = result.Failure != 0 && result.Type != CallResult.Cancelled;
         if (isUnexpected && call is { CallMode: not CallMode.Call })
-            _failures.ReportUnobserved(call.Function, result);
+            failures.ReportUnobserved(call.Function, result);
         else if (
             (result.Failure != 0 && call is null) || result.FailureKind is FailureKind.Limit or FailureKind.Faulted
         )
-            _failures.Report(call?.Function ?? "", result.Type, result.Message, result.Traceback);
+            failures.Report(call?.Function ?? "", result.Type, result.Message, result.Traceback);
         // Its caller has stopped waiting. A replay may apply that record earlier, so the failure is not counted.
-        else if (isUnexpected && _log.IsLive && call is { IsRetained: true, IdempotencyKey: "" })
-            _failures.ReportUncounted(call.Function, result);
+        else if (isUnexpected && log.IsLive && call is { IsRetained: true, IdempotencyKey: "" })
+            failures.ReportUncounted(call.Function, result);
         if (isUnexpected && call is { Event.IsSerial: true })
-            _host.Events.Fail(call, _failures.Count);
-        _host.Events.NoteActivity(call?.At ?? 0);
-        _output.Flush(_log.Clock.Now);
+            host.Events.Fail(call, failures.Count);
+        host.Events.NoteActivity(call?.At ?? 0);
+        output.Flush(log.Clock.Now);
         if (call is null)
         {
             InitializationFailure = result.Failure != 0 ? result : null;
-            _host.SkipsHostCall = false;
+            host.SkipsHostCall = false;
             return;
         }
         if (result.Failure != 0 && ArrivalOf(call) is { } arrival && !(FailedSince < arrival))
             FailedSince = arrival;
         Calls++;
-        _host.Cells?.End(call, result);
-        _host.Causation.EndCall(call);
-        _inbox.Complete(call, result, _log.Clock.Now.ToUnixTimeMilliseconds());
+        host.Cells?.End(call, result);
+        host.Causation.EndCall(call);
+        inbox.Complete(call, result, log.Clock.Now.ToUnixTimeMilliseconds());
     }
 }

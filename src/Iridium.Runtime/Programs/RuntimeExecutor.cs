@@ -60,10 +60,7 @@ internal sealed class RuntimeExecutor
         if (context.Image is not null)
             Current = Load(snapshot.Machine ?? new MachineState());
         _finalFuel = Current?.Fuel ?? 0;
-        // Python's first argument is the program's own name.
-        _arguments = Current?.Calls is null
-            ? context.Template.Arguments
-            : [context.Template.File, .. context.Template.Arguments];
+        _arguments = Current?.Calls is null ? context.Template.Arguments : context.Template.Argv;
     }
 
     public RuntimeCallRunner Service { get; }
@@ -131,22 +128,22 @@ internal sealed class RuntimeExecutor
     public long InputRequest => IsInRun && IsWaitingForLine ? _log.Progress.Steps + 1 : 0;
 
     /// <summary>The call that is running and how many are queued; null if none is.</summary>
-    public string? Detail =>
-        Kind != ProgramKind.Service || !IsInRun || !Current!.IsRunning
-            ? null
-            : (
-                Current.Function is null
-                    ? ("in its top-level code", _inbox.Count)
-                    : (
-                        Current.Function.Length == 0 ? "in its event loop" : $"in {Current.Function}()",
-                        _inbox.Count - (Current.IsInPlainCall ? 1 : 0)
-                    )
-            ) switch
+    public string? Detail
+    {
+        get
+        {
+            if (Kind != ProgramKind.Service || !IsInRun || !Current!.IsRunning)
+                return null;
+            string place = Current.Function switch
             {
-                (var place, 0) => place,
-                (var place, 1) => $"{place}, 1 call queued",
-                var (place, queued) => $"{place}, {queued:N0} calls queued",
+                null => "in its top-level code",
+                "" => "in its event loop",
+                var function => $"in {function}()",
             };
+            int queued = _inbox.Count - (Current.IsInPlainCall ? 1 : 0);
+            return queued == 0 ? place : $"{place}, {queued:N0} {(queued == 1 ? "call" : "calls")} queued";
+        }
+    }
 
     /// <summary>Whether the program continues only when a commit has been confirmed.</summary>
     public bool IsWaitingForCommit => Service.IsWaitingForCommit;
@@ -210,7 +207,7 @@ internal sealed class RuntimeExecutor
             StartedRun();
         if (RunExit is not null)
             EmitExit();
-        _host.Resume(Current, Limits);
+        _host.Resume(Current);
         Service.Resume();
     }
 
@@ -293,7 +290,7 @@ internal sealed class RuntimeExecutor
         Current.Loop.NoteChange();
         _identity = new Identity(_identity) { Template = _context.Template.Hash };
         _random.Position = randomNumbers;
-        _arguments = [_context.Template.File, .. _context.Template.Arguments];
+        _arguments = _context.Template.Argv;
         Service.RequireSnapshot();
     }
 
@@ -304,7 +301,7 @@ internal sealed class RuntimeExecutor
     {
         Current = Load(new MachineState { Fuel = Fuel + 1, HostCalls = Current!.HostCalls });
         _identity = new Identity(_identity) { Template = _context.Template.Hash };
-        _arguments = [_context.Template.File, .. _context.Template.Arguments];
+        _arguments = _context.Template.Argv;
         Service.RequireSnapshot();
     }
 
@@ -331,7 +328,7 @@ internal sealed class RuntimeExecutor
         {
             if (HasEnded && !request.FreesName)
                 return EndedResponse!;
-            BeginCancelling(request);
+            BeginCancelling(new EndRequest { FreesName = request.FreesName, Cause = Causation.ToBytes(request.Cause) });
             if (IsInRun && Current is { IsRunning: true, Function: null })
                 Terminate();
             else if (IsInRun && !Current!.IsRunning && Service.HasFinishedPhase(Loop!))
@@ -343,7 +340,7 @@ internal sealed class RuntimeExecutor
     /// <summary>Ends a service that has nothing left to do. Tasks that still wait are cancelled first.</summary>
     public void Complete(bool freesName)
     {
-        BeginCancelling(new GracefulEnd(Guid.Empty, freesName, Waits: false), isCompletion: true);
+        BeginCancelling(new EndRequest { FreesName = freesName, IsCompletion = true });
         if (Service.HasFinishedPhase(Loop!))
             TryExit(ProgramStatus.Completed, 0);
     }
@@ -482,10 +479,8 @@ internal sealed class RuntimeExecutor
         Service.Save(snapshot);
     }
 
-    private RuntimeMachine Load(MachineState state) => Load(state, Limits);
-
-    private RuntimeMachine Load(MachineState state, RecordedLimits limits) =>
-        RuntimeMachine.Load(_context, _id, limits, state);
+    private RuntimeMachine Load(MachineState state, RecordedLimits? limits = null) =>
+        RuntimeMachine.Load(_context, _id, limits ?? Limits, state);
 
     private void Finish(RuntimeMachine current, CallResult result, ref long fuel)
     {
@@ -515,12 +510,13 @@ internal sealed class RuntimeExecutor
         return Service.TryBeginNext(current);
     }
 
-    private void BeginCancelling(GracefulEnd? request = null, bool isCompletion = false)
+    /// <param name="request">Null if the program's own ending has got that far.</param>
+    private void BeginCancelling(EndRequest? request = null)
     {
-        JournalRecord requested = _host.Ending.RecordFor(Limits.CallTimeout, request);
-        requested.EndRequested.IsCompletion = isCompletion;
-        _log.Record(requested);
-        _host.Ending.Apply(requested.EndRequested);
+        request ??= new EndRequest();
+        request.Deadline = _log.Clock.After(Ending.CleanupTime(Limits.CallTimeout));
+        _log.Record(new JournalRecord { EndRequested = request });
+        _host.Ending.Apply(request);
     }
 
     /// <remarks>
@@ -540,10 +536,8 @@ internal sealed class RuntimeExecutor
         catch (InvalidDataException)
         {
             // The heap is already larger than the new limit, so it keeps the old one.
-            Current = Load(
-                state,
-                limits = new RecordedLimits(limits) { HeapBytes = Limits.HeapBytes, HeapSource = Limits.HeapSource }
-            );
+            limits = new RecordedLimits(limits) { HeapBytes = Limits.HeapBytes, HeapSource = Limits.HeapSource };
+            Current = Load(state, limits);
         }
         _identity = new Identity(_identity) { Limits = limits };
         Service.RequireSnapshot();
@@ -566,7 +560,7 @@ internal sealed class RuntimeExecutor
                     return true;
                 }
                 if (!endsTask)
-                    return _host.TryStart(current, call, Limits);
+                    return _host.TryStart(current, call);
                 Service.EndTask(current, call);
                 current.Calls.CompleteHostCall(HostResultData.None);
                 return true;
@@ -606,13 +600,9 @@ internal sealed class RuntimeExecutor
             Code = code,
             IsForced = isForced,
         };
+        var policy = (RestartPolicy)_context.Template.Restart;
         if (status != ProgramStatus.Terminated)
-            _context.Options.Restarts.Decide(
-                exit,
-                (RestartPolicy)_context.Template.Restart,
-                _recentRestarts,
-                _log.Clock.Monotonic
-            );
+            _context.Options.Restarts.Decide(exit, policy, _recentRestarts, _log.Clock.Monotonic);
         if (exit.RestartDue > 0)
             _log.RecordTime();
         _log.Record(new JournalRecord { Exited = exit });
@@ -640,16 +630,12 @@ internal sealed class RuntimeExecutor
     private void EmitExit()
     {
         var status = (ProgramStatus)RunExit!.Status;
-        _gate.Emit(
-            new ProgramEffect.Exited(
-                new ProgramExit(status, RunExit.Code, Fuel, Math.Max(1, Run))
-                {
-                    Result = Current?.Machine.State,
-                    Crash = status == ProgramStatus.Failed ? Report() : null,
-                    RestartsIn = RunExit.RestartDue > 0 ? TimeSpan.FromMilliseconds(RunExit.Backoff) : null,
-                },
-                HasEnded
-            )
-        );
+        var exit = new ProgramExit(status, RunExit.Code, Fuel, Math.Max(1, Run))
+        {
+            Result = Current?.Machine.State,
+            Crash = status == ProgramStatus.Failed ? Report() : null,
+            RestartsIn = RunExit.RestartDue > 0 ? TimeSpan.FromMilliseconds(RunExit.Backoff) : null,
+        };
+        _gate.Emit(new ProgramEffect.Exited(exit, HasEnded));
     }
 }

@@ -21,7 +21,6 @@ internal sealed class RuntimeMachine
     /// <summary>The interval doubles up to this while the program allocates only garbage.</summary>
     private const long MaxMeasureInterval = 1 << 20;
 
-    private readonly RecordedLimits _limits;
     private readonly string _tenant;
     private readonly long _fuelOffset;
     private long _callBegan;
@@ -42,7 +41,7 @@ internal sealed class RuntimeMachine
     {
         Machine = machine;
         Module = module;
-        _limits = limits;
+        Limits = limits;
         _tenant = tenant;
         _fuelOffset = state.Fuel - machine.FuelUsed;
         IsRunning = state.IsRunning;
@@ -51,7 +50,7 @@ internal sealed class RuntimeMachine
         _callBegan = Math.Max(Math.Min(state.CallBegan, machine.FuelUsed), long.MinValue / 2);
         if (machine is not PythonMachine python)
             return;
-        Calls = new PythonCalls(python, Limits.Default, Naming.Default, host: null);
+        Calls = new PythonCalls(python, Palladium.Limits.Default, Naming.Default, host: null);
         Calls.ResumeAt(module);
         Calls.Host.Count = state.HostCalls;
         Calls.Step = (LoopStep)state.Step;
@@ -65,6 +64,8 @@ internal sealed class RuntimeMachine
     }
 
     public Machine Machine { get; }
+
+    public RecordedLimits Limits { get; }
 
     /// <summary>The machine of a program that is known to be written in Python.</summary>
     public PythonMachine Python => (PythonMachine)Machine;
@@ -100,14 +101,14 @@ internal sealed class RuntimeMachine
     public long Fuel => _fuelOffset + Machine.FuelUsed;
 
     /// <summary>The fuel of the <see cref="VersionBase"/> that it has started from; otherwise 0.</summary>
-    public long BaseFuel { get; private init; }
+    public long BaseFuel { get; private set; }
 
     public long HostCalls => Calls?.Host.Count ?? 0;
 
     /// <summary>How long a blocking call to another program waits, in milliseconds.</summary>
-    public long CallTimeout => _limits.CallTimeout;
+    public long CallTimeout => Limits.CallTimeout;
 
-    public long CallFuelLeft => _limits.CallFuel - (Machine.FuelUsed - _callBegan);
+    public long CallFuelLeft => Limits.CallFuel - (Machine.FuelUsed - _callBegan);
 
     /// <summary>Creates a machine at the start of its top-level code, or restores one.</summary>
     /// <exception cref="InvalidDataException">
@@ -117,7 +118,6 @@ internal sealed class RuntimeMachine
     {
         Template template = context.Template;
         VerifiedImage image = context.Image!;
-        string tenant = context.Id.Tenant;
         bool isEndless = context.IsDurable && template.ProgramKind == ProgramKind.Script;
         var machineLimits = new Vm.Isa.Limits
         {
@@ -128,36 +128,25 @@ internal sealed class RuntimeMachine
         if (!state.Machine.IsEmpty)
         {
             RestoreResult restored = Snapshot.Restore(state.Machine.Memory, image, machineLimits);
-            return new RuntimeMachine(
-                restored.Machine ?? throw new InvalidDataException(restored.ToText()),
-                limits,
-                tenant,
-                template.Module,
-                state
-            );
+            return Wrap(restored.Machine ?? throw new InvalidDataException(restored.ToText()));
         }
         if (VersionBase.TryRestore(context, id, machineLimits, limits.CallFuel) is { } copy)
         {
             state = new MachineState(state) { IsRunning = true, Fuel = state.Fuel + copy.FuelUsed };
-            var started = new RuntimeMachine(copy, limits, tenant, template.Module, state) { BaseFuel = copy.FuelUsed };
+            RuntimeMachine started = Wrap(copy);
+            started.BaseFuel = copy.FuelUsed;
             started.Calls!.StartFromBase();
             started._liveBytes = ((PythonImage)image).Base!.LiveBytesOf(copy);
             started._usedWhenMeasured = copy.Values.Meter.Used;
             return started;
         }
-        var created = new RuntimeMachine(
-            Machine.Create(image, machineLimits, id),
-            limits,
-            tenant,
-            template.Module,
-            state
-        )
-        {
-            IsRunning = true,
-        };
+        RuntimeMachine created = Wrap(Machine.Create(image, machineLimits, id));
+        created.IsRunning = true;
         if (template.ProgramKind == ProgramKind.Service)
             created.Calls!.StartAt(template.Module, Path.GetFileNameWithoutExtension(template.File));
         return created;
+
+        RuntimeMachine Wrap(Machine machine) => new(machine, limits, context.Id.Tenant, template.Module, state);
     }
 
     /// <summary>Starts a call.</summary>
@@ -180,7 +169,7 @@ internal sealed class RuntimeMachine
         }
         catch (InvalidDataException invalid)
         {
-            return CallResult.Failed(FailureKind.Raised, $"TypeError: {invalid.Message}", "TypeError");
+            return CallResult.Raised("TypeError", invalid.Message);
         }
         catch (LimitException limit)
         {
@@ -238,18 +227,12 @@ internal sealed class RuntimeMachine
     {
         try
         {
-            return new CallResult
-            {
-                Value = (task?.Serialize(_limits.PayloadBytes) ?? Calls!.Result(_limits.PayloadBytes)).ToByteString(),
-            };
+            byte[] value = task?.Serialize(Limits.PayloadBytes) ?? Calls!.Result(Limits.PayloadBytes);
+            return new CallResult { Value = value.ToByteString() };
         }
         catch (InvalidCastException invalid)
         {
-            return CallResult.Failed(
-                FailureKind.Raised,
-                $"TypeError: the result of {function}() cannot be sent: {invalid.Message}",
-                "TypeError"
-            );
+            return CallResult.Raised("TypeError", $"the result of {function}() cannot be sent: {invalid.Message}");
         }
     }
 
@@ -351,7 +334,7 @@ internal sealed class RuntimeMachine
             "" => "The event loop",
             _ => $"{Function}()",
         };
-        return new LimitFailure(_limits, _tenant).Of(
+        return new LimitFailure(Limits, _tenant).Of(
             subject,
             (LimitException)failure,
             keepsChanges: Function is { Length: > 0 } && !Calls.WasUndone,

@@ -319,16 +319,7 @@ internal sealed class Timeline(
                 {
                     Arguments = call is null ? "" : _preview.Arguments(call.Arguments.Memory),
                     Result = result.Failure == 0 && call is not null ? _preview.Value(result.Value.Memory) : null,
-                    Failure =
-                        result.Failure == 0
-                            ? null
-                            : new ProgramFailure(
-                                default,
-                                call?.Function ?? "",
-                                result.Type,
-                                result.Message,
-                                result.Traceback
-                            ),
+                    Failure = result.Failure == 0 ? null : result.ToFailure(default, call?.Function ?? ""),
                 }
             );
         }

@@ -45,6 +45,8 @@ internal sealed class UpgradeHost(
 
     private ProgramId Id => context.Id;
 
+    private Template Settings => context.Template.Module.Length > 0 ? context.Template : target;
+
     private IEnumerable<ScheduledCall> PendingTimers =>
         schedule
             .Timers.Where(timer => !_timers.ContainsKey(timer.Number))
@@ -56,26 +58,19 @@ internal sealed class UpgradeHost(
         {
             HostRequestKind.Clock => clock.ReplyTo(request),
             HostRequestKind.Random => new HostReply.Number(_random.Next(executor.LatestInput)),
-            _ => StringAt(request.Index) is { } text ? new HostReply.Text(text) : new HostReply.End(),
+            _ => Settings.ReplyTo(request, Settings.Argv),
         };
 
     public HostResultData ResultOf(HostCallRequest request, UpgradeStep step)
     {
+        int version = step == UpgradeStep.OldTopLevel ? context.Template.Version : target.Version;
         try
         {
             return request switch
             {
                 HostCallRequest.Invalid invalid => invalid.Error,
                 HostCallRequest.Me => HostResultData.OfProgram(Id.Name),
-                HostCallRequest.Info => HostResultData.OfObject(
-                    new
-                    {
-                        Id.Tenant,
-                        target.Deployment,
-                        Id.Key,
-                        Version = step == UpgradeStep.OldTopLevel ? context.Template.Version : target.Version,
-                    }
-                ),
+                HostCallRequest.Info => HostResults.OfInfo(Id.Tenant, target.Deployment, Id.Key, version),
                 // The store cannot be read here. A reference works whether or not the program exists.
                 HostCallRequest.Find find => HostResultData.OfProgram(ProgramId.Parse(Id.Tenant, find.Program).Name),
                 // A variable keeps the link that it has, and the plan warns of a new one.
@@ -136,25 +131,16 @@ internal sealed class UpgradeHost(
         return _topLevel.Merge(isInSource, set: Stage, remove: timer => _cancelled.Add(timer.Number));
     }
 
-    public void ApplyTimers()
+    public void ApplyTimers(ProgramTimers timers)
     {
         foreach (ScheduledCall timer in _timers.Values)
             schedule.AddTimer(timer);
         // A missed timer has fired at the activation, and its call is queued.
-        var timers = new ProgramTimers(Id, clock, schedule, inbox);
         foreach (long number in _cancelled)
             timers.Cancel(new HostCallRequest.CancelTimer(Id.ToString(), number), running: null);
     }
 
     private static HeldCall Held(string kind, Call call) => new(kind, call.Function, call.Arguments.Memory);
-
-    private string? StringAt(int index)
-    {
-        Template settings = context.Template.Module.Length > 0 ? context.Template : target;
-        return index == 0 ? settings.File
-            : index > 0 ? settings.Arguments.ElementAtOrDefault(index - 1)
-            : settings.Environment.ElementAtOrDefault(-1 - index);
-    }
 
     private HostResultData Start(HostCallRequest.Start start, UpgradeStep step)
     {
@@ -171,14 +157,13 @@ internal sealed class UpgradeHost(
     private HostResultData Watch(HostCallRequest.Watch watch)
     {
         ProgramId.Parse(Id.Tenant, watch.Watched);
-        return Defer(
-            new DeferredRequest
-            {
-                Watched = watch.Watched,
-                Program = RecipientOf(watch.Program),
-                Call = CallOf(watch.Function, watch.Arguments),
-            }
-        ) ?? HostResultData.None;
+        var request = new DeferredRequest
+        {
+            Watched = watch.Watched,
+            Program = RecipientOf(watch.Program),
+            Call = CallOf(watch.Function, watch.Arguments),
+        };
+        return Defer(request) ?? HostResultData.None;
     }
 
     private HostResultData Send(HostCallRequest.Send send)

@@ -110,15 +110,7 @@ internal sealed class TestEnvironment : VirtualEnvironment
             case HostCallRequest.Me:
                 return HostResultData.OfProgram(Id.Name);
             case HostCallRequest.Info:
-                return HostResultData.OfObject(
-                    new
-                    {
-                        Id.Tenant,
-                        Deployment = Id.Name,
-                        Key = "",
-                        Version = 1,
-                    }
-                );
+                return HostResults.OfInfo(Id.Tenant, Id.Name, key: "", version: 1);
             case HostCallRequest.CancelTimer cancel:
                 return _timers.Cancel(cancel, running: null);
             case HostCallRequest.Send send when send.Program is null || send.ReturnsTimer:

@@ -106,7 +106,7 @@ internal sealed class VirtualCluster(
 
     /// <param name="message">The number by which <see cref="Protocol.Invoke.Cancels"/> can name the call later.</param>
     public void Invoke(string program, Invoke invoke, Action<HostResultData> done, long message = 0) =>
-        Send(program, invoke, Test, message, response => done(HostCallBroker.ToResult(response, program)));
+        Send(program, invoke, Test, message, response => done(HostResults.OfResponse(response, program)));
 
     /// <summary>Performs what a node does outside the runtime.</summary>
     /// <param name="depth">That of an event which it publishes.</param>

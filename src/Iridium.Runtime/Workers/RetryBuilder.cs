@@ -387,7 +387,7 @@ internal sealed class RetryBuilder(
         {
             if (replay.Repeated.Keys.FirstOrDefault(one => one.Request.Message == message) is not { } step)
                 continue;
-            HostResultData data = HostCallBroker.ToResult(result.ToResponse(), step.Request.Program);
+            HostResultData data = HostResults.OfResponse(result.ToResponse(), step.Request.Program);
             HostResult answer = HostResult.Of(0, 0, data, 0, new ProgramClock(null));
             answer.Cause = Causation.ToBytes(step.Request.Cause);
             replay.Answer(step, answer);

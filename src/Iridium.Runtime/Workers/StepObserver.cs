@@ -60,10 +60,8 @@ internal sealed class StepObserver(ProgramRuntime runtime) : IRuntimeObserver
         if (_spans is not null && _spans.Remove(KeyOf(call), out string? span))
             Note(new StepNotice.SpanEnded(span, ErrorOf(result), DateTimeOffset.UtcNow));
         // The runtime reports all other failures itself.
-        if (call.CallMode != CallMode.Call || result.FailureKind != FailureKind.Raised)
-            return;
-        var failure = new ProgramFailure(runtime.Now, call.Function, result.Type, result.Message, result.Traceback);
-        Note(new StepNotice.Raised(failure, runtime.IsLive));
+        if (call.CallMode == CallMode.Call && result.FailureKind == FailureKind.Raised)
+            Note(new StepNotice.Raised(result.ToFailure(runtime.Now, call.Function), runtime.IsLive));
     }
 
     private static string ErrorOf(CallResult result) =>
@@ -88,16 +86,8 @@ internal sealed class StepObserver(ProgramRuntime runtime) : IRuntimeObserver
             return known;
         string span = SpanAlias.Create($"{Random.Shared.NextInt64():x}", call.TraceParent);
         _spans.Add(KeyOf(call), span);
-        Note(
-            new StepNotice.SpanStarted(
-                span,
-                call.Function,
-                call.TraceParent,
-                isLinked,
-                call.Timer,
-                DateTimeOffset.UtcNow
-            )
-        );
+        DateTimeOffset now = DateTimeOffset.UtcNow;
+        Note(new StepNotice.SpanStarted(span, call.Function, call.TraceParent, isLinked, call.Timer, now));
         return span;
     }
 }

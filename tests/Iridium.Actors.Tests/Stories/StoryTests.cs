@@ -102,7 +102,7 @@ public sealed class StoryTests(ITestOutputHelper output)
         {
             code.Template.Version = version + 1;
             runtime.Upgrades.Offer(new UpgradeOffer(code, []));
-            Assert.True(runtime.Upgrades.TryUpgrade(Interpreter.Instance));
+            Assert.True(runtime.Upgrades.TryUpgrade());
             return program.TakeUpgrade()!;
         }
     }

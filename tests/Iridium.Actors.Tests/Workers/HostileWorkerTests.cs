@@ -27,7 +27,10 @@ public sealed class HostileWorkerTests
             ("does not follow", Change(result => result with { Commit = result.Commit! with { SequenceNr = 99 } })),
             ("impossible counts", Change(result => result with { State = result.State with { Fuel = long.MaxValue } })),
             ("output is out of order", Add(Print(offset: 1000), Print(offset: 0))),
-            ("invalid call", Add(new ProgramEffect.Send(1, "a\0b", new Invoke("add", One, CallMode.OneWay), 0))),
+            (
+                "invalid call",
+                Add(new ProgramEffect.Send(1, "a\0b", new Invoke("add", One, CallMode.OneWay), 0, new(0, false)))
+            ),
             (
                 "had not been offered",
                 Change(result =>
@@ -107,7 +110,7 @@ public sealed class HostileWorkerTests
                 Guid.NewGuid(),
                 ""
             ),
-            new ProgramEffect.Send(1, "counter/other", new Invoke("add", One, CallMode.OneWay), 0),
+            new ProgramEffect.Send(1, "counter/other", new Invoke("add", One, CallMode.OneWay), 0, new(0, false)),
             .. Enumerable
                 .Range(2, 1000)
                 .Select(number => new ProgramEffect.Respond(

@@ -388,7 +388,7 @@ public sealed class SharedResourceTests
         };
         ProgramEffect[] flood =
         [
-            .. Enumerable.Range(1, 80).Select(number => new ProgramEffect.Send(number, "a", invoke, 0)),
+            .. Enumerable.Range(1, 80).Select(number => new ProgramEffect.Send(number, "a", invoke, 0, new(0, false))),
         ];
         int answers = 0;
         node.Tamper(

@@ -17,7 +17,7 @@ public sealed class WireFormatTests
             ),
             [
                 new ProgramEffect.Respond(1, 1, new Failed(FailureKind.Raised, "no")),
-                new ProgramEffect.Send(1, "a", new("f", [3], CallMode.Call) { Chain = ["b"] }, 0),
+                new ProgramEffect.Send(1, "a", new("f", [3], CallMode.Call) { Chain = ["b"] }, 0, new(0, false)),
             ],
             [new StepNotice.TimerFired(TimeSpan.FromTicks(-1))],
             new ProgramState { Status = ProgramStatus.Waiting, NextWakeUp = DateTimeOffset.UnixEpoch }
