@@ -41,15 +41,13 @@ internal sealed class CallFootprint(CallKey call, CopyRunner copies)
         OutsideRequest request = step.Request;
         if (_before is null || request.IsCancellation)
             return;
-        Guid key =
-            request.Program.Length > 0
-                ? Guid.Empty
-                : Causation.KeyOf(
-                    request.Cause,
-                    request.Operation?.Checksum ?? program.Calls!.HashHostCall(),
-                    request.Kept
-                );
-        Steps.Add((step, key));
+        if (request.Program.Length > 0)
+            Steps.Add((step, Guid.Empty));
+        else
+        {
+            uint checksum = request.Operation?.Checksum ?? program.Calls!.HashHostCall();
+            Steps.Add((step, Causation.KeyOf(request.Cause, checksum, request.Kept)));
+        }
     }
 
     public void EndTurn(ProgramRuntime program)

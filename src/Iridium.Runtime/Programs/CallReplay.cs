@@ -9,7 +9,11 @@ namespace Iridium.Runtime.Programs;
 /// returns and calls. The old code gets its host calls' results by their numbers. The new code gets the result of the
 /// old code's most similar host call.
 /// </summary>
-internal sealed class CallReplay
+/// <param name="baseline">
+/// The finished replay on the old code; null if this is it. Only the latest replay that was given it can be
+/// compared.
+/// </param>
+internal sealed class CallReplay(ProgramRuntime copy, JournalRecord[] records, CallReplay? baseline, CopyRunner copies)
 {
     /// <summary>
     /// The most records of one instance that are replayed. A long workflow has one for each host call.
@@ -22,9 +26,6 @@ internal sealed class CallReplay
     /// </summary>
     private const long MaxFuel = 500_000_000;
 
-    private readonly JournalRecord[] _records;
-    private readonly CallReplay? _baseline;
-    private readonly CopyRunner _copies;
     private readonly List<Input> _inputs = [];
     private readonly List<Exchange> _exchanges = [];
 
@@ -36,22 +37,9 @@ internal sealed class CallReplay
 
     /// <summary>The first failure of each function that had no caller.</summary>
     private readonly OrderedDictionary<string, TaskFailure> _taskFailures = [];
+    private DateTimeOffset _now = StartOf(records);
     private int _position;
     private int _current = -1;
-
-    /// <param name="baseline">
-    /// The finished replay on the old code; null if this is it. Only the latest replay that was given it can be
-    /// compared.
-    /// </param>
-    public CallReplay(ProgramRuntime runtime, JournalRecord[] records, CallReplay? baseline, CopyRunner copies)
-    {
-        Runtime = runtime;
-        _records = records;
-        _baseline = baseline;
-        _copies = copies;
-        Now = StartOf(records);
-        runtime.Activate(Now);
-    }
 
     /// <summary>A call or a timer.</summary>
     private sealed record Input(string Label)
@@ -94,24 +82,22 @@ internal sealed class CallReplay
         public int CompletedAt { get; set; }
     }
 
-    public ProgramRuntime Runtime { get; }
-
-    public DateTimeOffset Now { get; private set; }
+    public ProgramRuntime Copy => copy;
 
     /// <summary>Whether <see cref="Run"/> has applied all records.</summary>
-    public bool IsComplete => _position == _records.Length;
+    public bool IsComplete => _position == records.Length;
 
     /// <summary>Whether the new code waits for the result of a request that the old code did not make.</summary>
-    public bool LacksResult => _baseline is not null && _pending.Exists(exchange => exchange.Match is null);
+    public bool LacksResult => baseline is not null && _pending.Exists(exchange => exchange.Match is null);
 
-    private DataDifference Difference => new(Runtime.Current.Python.Values);
+    private DataDifference Difference => new(copy.Current.Python.Values);
 
     public static DateTimeOffset StartOf(JournalRecord[] records) =>
         records.Select(TimeOf).FirstOrDefault(time => time is not null) ?? DateTimeOffset.UnixEpoch;
 
     public void Run()
     {
-        foreach (Exchange exchange in _baseline?._exchanges ?? [])
+        foreach (Exchange exchange in baseline?._exchanges ?? [])
         {
             exchange.Match = null;
             foreach ((string, int?, uint?) key in KeysOf(exchange))
@@ -120,24 +106,23 @@ internal sealed class CallReplay
                 _candidates[key].Enqueue(exchange);
             }
         }
-        long maxFuel = Runtime.Execution.Fuel + MaxFuel;
-        int end = _baseline?._position ?? _records.Length;
-        for (_position = 0; _position < end && Runtime.Execution.Fuel < maxFuel; _position++)
+        long maxFuel = copy.Execution.Fuel + MaxFuel;
+        int end = baseline?._position ?? records.Length;
+        for (_position = 0; _position < end && copy.Execution.Fuel < maxFuel; _position++)
         {
-            JournalRecord record = _records[_position];
+            JournalRecord record = records[_position];
             // A call reads the clock after it was accepted, so the reading follows it in the journal.
-            DateTimeOffset? time = (
-                _records.ElementAtOrDefault(_position + 1) is { ClockRead.Count: > 0 } reading ? TimeOf(reading) : null
-            ) ?? TimeOf(record);
-            if (time > Now)
-                Now = time.Value;
+            JournalRecord? next = records.ElementAtOrDefault(_position + 1);
+            DateTimeOffset? time = TimeOf(next is { ClockRead.Count: > 0 } ? next : record);
+            if (time > _now)
+                _now = time.Value;
             if (record.CallAccepted is { Function.Length: > 0 } call)
                 Invoke(call);
             else if (record.HasTimerFired)
-                Begin($"timer {Runtime.Timers.FirstOrDefault()?.Function}()", isTimer: true);
-            else if (_baseline is null && record.HostResult is { RetryDue: 0 } result)
+                Begin($"timer {copy.Timers.FirstOrDefault()?.Function}()", isTimer: true);
+            else if (baseline is null && record.HostResult is { RetryDue: 0 } result)
                 Record(result);
-            if (record.ClockRead is null || _records.ElementAtOrDefault(_position + 1) is not { HasTimerFired: true })
+            if (record.ClockRead is null || next is not { HasTimerFired: true })
                 Settle();
         }
     }
@@ -164,7 +149,7 @@ internal sealed class CallReplay
     /// </summary>
     private (string, int?, uint?)[] KeysOf(Exchange exchange)
     {
-        var renames = HostRenames.Of(Runtime.Current.Python.Values.Program);
+        var renames = HostRenames.Of(copy.Current.Python.Values.Program);
         string name = exchange.Effect is ProgramEffect.Send ? exchange.Name : renames.FunctionOf(exchange.Name);
         return
         [
@@ -186,17 +171,9 @@ internal sealed class CallReplay
             _ => null,
         };
 
-    private static bool AreSame(IResponse? one, IResponse? other) =>
-        (one, other) switch
-        {
-            (Returned left, Returned right) => left.Value.AsSpan().SequenceEqual(right.Value),
-            (Failed left, Failed right) => left.Message == right.Message,
-            _ => one is null && other is null,
-        };
-
     private ReplayFinding? CompareInput(string program, int index)
     {
-        Input was = _baseline!._inputs[index];
+        Input was = baseline!._inputs[index];
         Input now = _inputs[index];
         // A failure comes before the requests that it has prevented, which would otherwise be the first difference.
         if (
@@ -208,7 +185,7 @@ internal sealed class CallReplay
             return null;
         bool succeeds = now.Response is Returned || now is { IsTimer: true, Response: null };
         // A request that the failed call never made has no recorded result, so the replay cannot follow it to its end.
-        bool getsPastFailure = FindPassedFailure(index) is not null && MakesNewRequest(index);
+        bool getsPastFailure = FindPassedFailure(index) is not null && FindUnmatched(index) is not null;
         var difference = new ReplayDifference(program, was.Label, description)
         {
             IsFixed = (was.Response is Failed && succeeds) || getsPastFailure,
@@ -221,24 +198,21 @@ internal sealed class CallReplay
     {
         foreach ((string function, TaskFailure now) in _taskFailures)
         {
-            Failed? was = _baseline!._taskFailures.GetValueOrDefault(function)?.Failure;
+            Failed? was = baseline!._taskFailures.GetValueOrDefault(function)?.Failure;
             if (now is { IsOfTimer: false, IsDoubtful: false } && ReplayFinding.IsWorse(was, now.Failure))
             {
                 var difference = new ReplayDifference(program, $"task {function}()", FirstLineOf(now.Failure));
                 yield return new ReplayFinding(-1, difference, now.Failure);
             }
         }
-        if (_position < _baseline!._position || LacksResult)
+        if (_position < baseline!._position || LacksResult)
             yield break;
-        foreach ((string function, TaskFailure was) in _baseline._taskFailures)
+        foreach ((string function, TaskFailure was) in baseline._taskFailures)
         {
             if (was.IsOfTimer || _taskFailures.ContainsKey(function))
                 continue;
             string description = $"{FirstLineOf(was.Failure)} -> no error";
-            yield return new ReplayFinding(
-                -1,
-                new ReplayDifference(program, $"task {function}()", description) { IsFixed = true }
-            );
+            yield return new ReplayFinding(-1, new(program, $"task {function}()", description) { IsFixed = true });
         }
     }
 
@@ -263,68 +237,62 @@ internal sealed class CallReplay
                 : $"calls {made.Name}() differently: "
                     + Difference.OfArguments(made.Match.Call.Arguments, made.Call.Arguments);
         }
-        return _baseline!._exchanges.Find(exchange => exchange.Input == index && exchange.Match is null) is { } dropped
-            ? $"no longer calls {dropped.Text}"
-            : null;
+        return baseline!.FindUnmatched(index) is { } dropped ? $"no longer calls {dropped.Text}" : null;
     }
 
     /// <summary>Returns how a call had failed, if the new code has repeated all of its requests and goes on.</summary>
     private string? FindPassedFailure(int index)
     {
-        if (index < 0 || _baseline!._inputs[index] is not { Response: Failed } was)
+        if (index < 0 || baseline!._inputs[index] is not { Response: Failed } was)
             return null;
         bool goesOn = _inputs[index] is { Response: null } or { HasDoubtfulFailure: true };
-        bool dropsRequest = _baseline._exchanges.Exists(exchange => exchange.Input == index && exchange.Match is null);
-        return goesOn && !dropsRequest ? was.Result : null;
+        return goesOn && baseline.FindUnmatched(index) is null ? was.Result : null;
     }
 
-    private bool MakesNewRequest(int index) =>
-        _exchanges.Exists(exchange => exchange.Input == index && exchange.Match is null);
+    /// <summary>Returns the first request of an input that the other version has not made.</summary>
+    private Exchange? FindUnmatched(int index) => _exchanges.Find(made => made.Input == index && made.Match is null);
 
     private string? DifferenceOf(int index)
     {
         if (DifferenceOfCalls(index) is { } difference)
             return difference;
-        Input was = _baseline!._inputs[index];
+        Input was = baseline!._inputs[index];
         Input now = _inputs[index];
         // A timer has no caller, so only its failure is a response.
         string none = was.IsTimer ? "no error" : "still waiting";
         // Previews are shortened, so they can look alike, or differ only in where they were cut.
-        return AreSame(was.Response, now.Response)
-            ? null
-            : (was.Response, now.Response) switch
-            {
-                (Returned left, Returned right)
-                    when was.Result == now.Result || IsShortened(was.Result) && IsShortened(now.Result) =>
-                    Difference.Of("result", left.Value, right.Value),
-                (Failed left, Failed right) when was.Result == now.Result => Difference.Of(
-                    "message",
-                    left.Message,
-                    right.Message
-                ),
-                _ => $"{was.Result ?? none} -> {now.Result ?? none}",
-            };
+        bool lookAlike = was.Result == now.Result;
+        return (was.Response, now.Response) switch
+        {
+            (null, null) => null,
+            (Returned left, Returned right) when left.Value.AsSpan().SequenceEqual(right.Value) => null,
+            (Failed left, Failed right) when left.Message == right.Message => null,
+            (Returned left, Returned right) when lookAlike || (IsShortened(was.Result) && IsShortened(now.Result)) =>
+                Difference.Of("result", left.Value, right.Value),
+            (Failed left, Failed right) when lookAlike => Difference.Of("message", left.Message, right.Message),
+            _ => $"{was.Result ?? none} -> {now.Result ?? none}",
+        };
 
         static bool IsShortened(string? preview) => preview!.Contains("...", StringComparison.Ordinal);
     }
 
     private void Begin(string label, bool isTimer = false)
     {
-        bool isSkipped = _inputs is [.., { IsSkipped: true }] || (Runtime.Current.IsRunning && LacksResult);
+        bool isSkipped = _inputs is [.., { IsSkipped: true }] || (copy.Current.IsRunning && LacksResult);
         _inputs.Add(new Input(label) { IsSkipped = isSkipped, IsTimer = isTimer });
-        if (!Runtime.Current.IsRunning)
+        if (!copy.Current.IsRunning)
             _current = _inputs.Count - 1;
     }
 
     private void Invoke(Call call)
     {
-        Begin(_baseline is null ? $"{call.Function}({Runtime.Current.Preview.Arguments(call.Arguments.Memory)})" : "");
+        Begin(baseline is null ? $"{call.Function}({copy.Current.Preview.Arguments(call.Arguments.Memory)})" : "");
         var invoke = new Invoke(call.Function, call.Arguments.ToByteArray(), CallMode.Call)
         {
             Cause = Causation.Of(call),
             DelayMilliseconds = call.Due > 0 ? Math.Max(1, call.Due / 1000 - call.At) : 0,
         };
-        CopyRunner.Call(Runtime, invoke, _inputs.Count, Now);
+        CopyRunner.Call(copy, invoke, _inputs.Count, _now);
     }
 
     private void Record(HostResult result)
@@ -341,15 +309,18 @@ internal sealed class CallReplay
     /// </summary>
     private void Settle()
     {
-        do
+        while (true)
         {
-            Runtime.Tick(Now);
-            _copies.Drain(Runtime, Now);
-            while (Runtime.TryTakeEffect(out ProgramEffect? effect))
+            copy.Tick(_now);
+            copies.Drain(copy, _now);
+            while (copy.TryTakeEffect(out ProgramEffect? effect))
                 Observe(effect);
-            foreach ((_, ProgramFailure failure, _) in Runtime.Execution.Failures.Take())
+            foreach ((_, ProgramFailure failure, _) in copy.Execution.Failures.Take())
                 Observe(failure);
-        } while (_pending.Find(HasResult) is { } ready && Complete(ready));
+            if (_pending.Find(HasResult) is not { } ready)
+                return;
+            Complete(ready);
+        }
     }
 
     private bool HasResult(Exchange made) =>
@@ -360,33 +331,28 @@ internal sealed class CallReplay
     private static bool Outwaits(Exchange made) =>
         made is { IsCancelled: false, Match: { IsCancelled: true, Result.IsCancelled: true } };
 
-    private bool Complete(Exchange made)
+    private void Complete(Exchange made)
     {
         _pending.RemoveAt(_pending.FindIndex(exchange => ReferenceEquals(exchange, made)));
         _current = made.Input;
-        HostResult? result = (_baseline is null ? made : made.Match)?.Result;
-        if (made.Effect is ProgramEffect.Send send)
-        {
-            Runtime.CompleteMessage(
-                send.Number,
-                send.Invoke.Mode == CallMode.OneWay ? new Accepted()
-                    : result!.Type.Length == 0
-                        ? new Returned(result.Value.ToByteArray())
-                        {
-                            HasAbsorbedCancellation = result.HasAbsorbedCancellation,
-                        }
-                    : new Failed(FailureKind.Raised, result.Message, result.Type)
-                    {
-                        Exception = result.ToData().Exception,
-                        HasAbsorbedCancellation = result.HasAbsorbedCancellation,
-                    },
-                Now
-            );
-        }
+        HostResult? result = (baseline is null ? made : made.Match)?.Result;
+        if (made.Effect is not ProgramEffect.Send send)
+            copy.CompleteHostCall(made.Call.Number, result!.ToData(), _now);
+        else if (send.Invoke.Mode == CallMode.OneWay)
+            copy.CompleteMessage(send.Number, new Accepted(), _now);
         else
-            Runtime.CompleteHostCall(made.Call.Number, result!.ToData(), Now);
-        return true;
+            copy.CompleteMessage(send.Number, ResponseOf(result!), _now);
     }
+
+    private static IResponse ResponseOf(HostResult result) =>
+        new CallResult
+        {
+            Failure = result.Type.Length == 0 ? 0 : (int)FailureKind.Raised,
+            Value = result.Value,
+            Type = result.Type,
+            Message = result.Message,
+            HasAbsorbedCancellation = result.HasAbsorbedCancellation,
+        }.ToResponse();
 
     private void Observe(ProgramFailure reported)
     {
@@ -411,10 +377,10 @@ internal sealed class CallReplay
                 Input input = _inputs[(int)respond.Requester - 1];
                 Respond(input, respond.Response);
                 bool isCurrent = _current >= 0 && ReferenceEquals(_inputs[_current], input);
-                if (isCurrent && _current + 1 < _inputs.Count && Runtime.Current.IsRunning)
+                if (isCurrent && _current + 1 < _inputs.Count && copy.Current.IsRunning)
                     _current++;
                 break;
-            case ProgramEffect.CallHost or ProgramEffect.Send when OutgoingCall.Of(Runtime, effect) is { } call:
+            case ProgramEffect.CallHost or ProgramEffect.Send when OutgoingCall.Of(copy, effect) is { } call:
                 Add(new Exchange(_current, call, effect));
                 break;
             case ProgramEffect.Send { Invoke.Cancels: var message }:
@@ -427,7 +393,7 @@ internal sealed class CallReplay
     {
         input.Response = response;
         input.Result = response is Returned returned
-            ? Runtime.Current.Preview.Value(returned.Value)
+            ? copy.Current.Preview.Value(returned.Value)
             : FirstLineOf((Failed)response);
         input.HasDoubtfulFailure = response is Failed failure && IsDoubtful(failure);
     }

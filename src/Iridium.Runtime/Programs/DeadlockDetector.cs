@@ -12,13 +12,7 @@ namespace Iridium.Runtime.Programs;
 /// The probe names the blocking call, and each program passes it on along its present waits. If it returns while that
 /// call still blocks, the queued call fails. Probes are repeated, because one can come just before a wait begins.
 /// </remarks>
-internal sealed class DeadlockDetector(
-    ProgramRuntime runtime,
-    ProgramContext context,
-    Journal log,
-    Inbox inbox,
-    HostCallBroker host
-)
+internal sealed class DeadlockDetector(ProgramRuntime runtime, Journal log, Inbox inbox, HostCallBroker host)
 {
     /// <summary>
     /// The futures and callbacks that one search for late waits may visit. It costs no fuel, because no replay repeats
@@ -43,13 +37,15 @@ internal sealed class DeadlockDetector(
     /// <summary>When <see cref="SendProbes"/> is due again, on the monotonic clock; null if never.</summary>
     public long? NextProbe { get; private set; }
 
+    private string Name => runtime.Context.Id.Name;
+
     /// <summary>Whether the program is neither a replay nor the copy that a retry steers.</summary>
     private bool MayAnnounce => log.IsLive && log.Tracker is null && runtime.Execution.Current is not null;
 
     /// <summary>Notes the chain of a call that this program has accepted.</summary>
     public void Examine(IList<string> chain)
     {
-        if (!chain.Contains(context.Id.Name))
+        if (!chain.Contains(Name))
             return;
         _mustProbe = true;
         _probeInterval = MinProbeInterval;
@@ -69,7 +65,7 @@ internal sealed class DeadlockDetector(
         // Probes must not pile up behind a callee that is unavailable.
         if (!_mustProbe || host.Schedule.Outgoing.Any(message => message.Call.Probe != 0))
             return;
-        long[] blocking = FindWaits(inbox.RunningCall(machine), context.Id.Name);
+        long[] blocking = FindWaits(inbox.RunningCall(machine), Name);
         if (blocking.Length == 0)
             return;
         _mustProbe = false;
@@ -87,7 +83,7 @@ internal sealed class DeadlockDetector(
         {
             Announce([.. FindWaits(call, path[0]).Select(message => Probe(message, blocking, path))]);
         }
-        else if (path[0] == context.Id.Name && FindWaits(runtime.RunningCall, context.Id.Name).Contains(blocking))
+        else if (path[0] == Name && FindWaits(runtime.RunningCall, Name).Contains(blocking))
         {
             var withdrawal = new Withdrawal
             {
@@ -137,7 +133,7 @@ internal sealed class DeadlockDetector(
         {
             Message = message,
             Probe = blocking,
-            Chain = { path, context.Id.Name },
+            Chain = { path, Name },
         };
 
     /// <summary>Returns the numbers of the calls to other programs that a call waits for at this moment.</summary>
@@ -168,7 +164,7 @@ internal sealed class DeadlockDetector(
         host.Chains.DropCompleted();
         bool hasExtensions = host.Chains.HasExtensions;
         bool hasBlockedWaiters = hasExtensions || inbox.HasTasksWithChain || pending is { AwaitsOperation: true };
-        if (!context.IsService || !hasBlockedWaiters)
+        if (!runtime.Context.IsService || !hasBlockedWaiters)
             return [];
         List<LateWait> found = [];
         bool isCall = host.Request is HostCallRequest.Call;

@@ -168,12 +168,12 @@ internal sealed class FailedAttempt
     private static bool IsEffect(RecordedItem item) =>
         item is RecordedItem.Requested { Step: { HadNoEffect: false, Request.IsCancellation: false } };
 
+    private IEnumerable<RecordedStep> TakenIn(Range range) =>
+        _items.Take(range).OfType<RecordedItem.Taken>().Select(item => item.Step);
+
     /// <summary>Returns the call's steps that have ended between an index and its own end.</summary>
     private IEnumerable<RecordedStep> TakenAfter(int index) =>
-        _items
-            .Take((index + 1).._end)
-            .OfType<RecordedItem.Taken>()
-            .Select(item => item.Step)
+        TakenIn((index + 1).._end)
             .Where(step => !step.Request.IsMessage && (step.Owner is null || Failure.Call is null || IsOwn(step)));
 
     private int FindFailure() =>
@@ -203,14 +203,7 @@ internal sealed class FailedAttempt
     }
 
     private HashSet<RecordedStep> FindCancelledSteps() =>
-        [
-            .. _items
-                .Skip(_interruption)
-                .OfType<RecordedItem.Taken>()
-                .Select(item => item.Step)
-                .Where(step => step is { Request.IsMessage: false, IsInterrupted: true })
-                .Where(IsOwn),
-        ];
+        [.. TakenIn(_interruption..).Where(step => !step.Request.IsMessage && step.IsInterrupted && IsOwn(step))];
 
     /// <summary>Returns whether the failure is such an exception, or has one in its chain or its group.</summary>
     private bool Mentions(string type, string message)
@@ -303,7 +296,7 @@ internal sealed class FailedAttempt
     private IEnumerable<RecordedStep> FindParallelFailures(HashSet<RecordedStep> failed)
     {
         HashSet<string?> types = [.. failed.Select(step => step.Result?.Type)];
-        HashSet<RecordedStep> taken = [.. _items.Take(_end).OfType<RecordedItem.Taken>().Select(item => item.Step)];
+        HashSet<RecordedStep> taken = [.. TakenIn(.._end)];
         return _items.Skip(_end + 1).Any(item => item is RecordedItem.Ended { Call: not null })
             ? []
             : Steps.Where(step => step.IsError && types.Contains(step.Result!.Type) && !taken.Contains(step));

@@ -82,23 +82,14 @@ internal sealed class HistoryRecording : IRequestTracker
     public void Replaying(JournalRecord record)
     {
         if (record.ClockRead is { } reading)
-        {
             Items.Add(new RecordedItem.TimeRead(reading));
-        }
-        else if (record.HostResult is { RetryDue: 0 } result)
-        {
-            if (_byNumber.TryGetValue(result.Number, out RecordedStep? step))
-                Answer(step, result);
-        }
-        else if (record.HasTimerFired)
-        {
+        if (record.HostResult is { RetryDue: 0 } result && _byNumber.TryGetValue(result.Number, out RecordedStep? step))
+            Answer(step, result);
+        if (record.HasTimerFired)
             LoopTimerFired();
-        }
-        else if (IsInput(record))
-        {
-            // The runtime changes an accepted call as it runs.
+        // The runtime changes an accepted call as it runs.
+        if (IsInput(record))
             Items.Add(new RecordedItem.Input(record.Clone()));
-        }
     }
 
     public void Requested(OutsideRequest request)
@@ -127,7 +118,7 @@ internal sealed class HistoryRecording : IRequestTracker
             return;
         // Only a retry can have put a step in flight again.
         step.Result = null;
-        Items.RemoveAll(item => item is RecordedItem.Answered or RecordedItem.Taken && StepOf(item) == step);
+        Items.RemoveAll(item => item is RecordedItem.Outcome outcome && outcome.Step == step);
     }
 
     public void HostCallStarted(long number)
@@ -156,7 +147,7 @@ internal sealed class HistoryRecording : IRequestTracker
     {
         HashSet<string> tasks = Present.Current.Loop is { TaskCount: > 0 } loop ? [.. loop.ListFunctions()] : NoTasks;
         _copies.Spend(Present.Current.Loop.TaskCount);
-        Items.Add(new RecordedItem.Started(call, _segment, _started, tasks) { Version = Present.Version });
+        Items.Add(new RecordedItem.Started(call, _segment, _started, Present.Version, tasks));
         _started++;
         _footprint?.BeginTurn(Present, call.Key);
     }
@@ -183,15 +174,6 @@ internal sealed class HistoryRecording : IRequestTracker
                 or { CallWithdrawn: not null }
                 or { ResultRetained: not null }
                 or { HasCancellationRequested: true };
-
-    private static RecordedStep? StepOf(RecordedItem item) =>
-        item switch
-        {
-            RecordedItem.Requested requested => requested.Step,
-            RecordedItem.Answered answered => answered.Step,
-            RecordedItem.Taken taken => taken.Step,
-            _ => null,
-        };
 
     /// <param name="entries">Those that have yet to be loaded.</param>
     /// <param name="rest">The upgrade or retry that ends the segment, and what follows it in its entry.</param>
@@ -272,13 +254,8 @@ internal sealed class HistoryRecording : IRequestTracker
     private void Undo(RetryRecord retry, int version)
     {
         _resumedOn[(retry.Call, retry.Function)] = version;
-        HashSet<RecordedStep?> replaced =
-        [
-            .. retry
-                .Dropped.Concat(retry.Answered.Select(result => result.Cause))
-                .Select(cause => _byCause.GetValueOrDefault(Causation.FromBytes(cause)))
-                .OfType<RecordedStep>(),
-        ];
+        IEnumerable<ByteString> causes = retry.Dropped.Concat(retry.Answered.Select(result => result.Cause));
+        HashSet<RecordedStep?> replaced = [.. causes.Select(Causation.FromBytes).Select(_byCause.GetValueOrDefault)];
         Items.RemoveAll(item =>
             item switch
             {
@@ -288,10 +265,8 @@ internal sealed class HistoryRecording : IRequestTracker
                     && input.HasCancellationRequested
                     && input.CancellationRequested == retry.Call,
                 RecordedItem.TimeRead { Reading: var time } => time.Monotonic > retry.ContinuesAt,
-                RecordedItem.Requested { Step: var step } => retry.Dropped.Contains(
-                    Causation.ToBytes(step.Request.Cause)
-                ),
-                _ => replaced.Contains(StepOf(item)),
+                RecordedItem.Requested made => retry.Dropped.Contains(Causation.ToBytes(made.Step.Request.Cause)),
+                _ => item is RecordedItem.Outcome outcome && replaced.Contains(outcome.Step),
             }
         );
         foreach (HostResult result in retry.Answered)

@@ -44,7 +44,6 @@ internal sealed class ProgramRuntime
     /// <summary>About what the runtime keeps for an async call or an awaited host call, without its data.</summary>
     private const int TaskBytes = 500;
 
-    private readonly ProgramContext _context;
     private readonly OutputGate _gate;
     private readonly ScriptInput _input;
     private RuntimeCommit? _inFlight;
@@ -52,7 +51,7 @@ internal sealed class ProgramRuntime
     private ProgramRuntime(ProgramContext context, ProgramSnapshot snapshot, long sequenceNr, long storedOutputEnd)
     {
         Template template = context.Template;
-        _context = context;
+        Context = context;
         _gate = new OutputGate(context.IsDurable);
         Journal = new Journal(_gate, snapshot, sequenceNr);
         Inbox = new Inbox(_gate, Journal, snapshot);
@@ -62,10 +61,12 @@ internal sealed class ProgramRuntime
         Execution = new RuntimeExecutor(context, Journal, _gate, Inbox, _input, Output, Host, snapshot);
         Upgrades = new ProgramUpgrades(context, Journal, _gate, Inbox, _input, Host, Execution, snapshot);
         Requests = new RequestHandler(this, context, _gate, Inbox, _input, Host, Execution);
-        Deadlocks = new DeadlockDetector(this, context, Journal, Inbox, Host);
+        Deadlocks = new DeadlockDetector(this, Journal, Inbox, Host);
         if (snapshot.Loop is not null && Execution.Current?.Machine.Image is { } image)
             Host.Operations.RecordSignatures(image);
     }
+
+    public ProgramContext Context { get; }
 
     public Journal Journal { get; }
 
@@ -150,7 +151,7 @@ internal sealed class ProgramRuntime
     /// Whether the state is one that a query may see although the program could continue. A script has no calls to wait
     /// for.
     /// </summary>
-    public bool IsBetweenSteps => !Upgrades.IsDue && (!_context.IsService || !Current.IsRunning);
+    public bool IsBetweenSteps => !Upgrades.IsDue && (!Context.IsService || !Current.IsRunning);
 
     /// <summary>Whether a plain call or a step of the event loop has begun, and has not ended.</summary>
     public bool IsInCall => Execution.Current is { IsRunning: true, Function: not null };
@@ -170,7 +171,7 @@ internal sealed class ProgramRuntime
     public long Steps => Journal.Progress.Steps;
 
     /// <summary>The deployment's version that the program runs.</summary>
-    public int Version => _context.Template.Version;
+    public int Version => Context.Template.Version;
 
     /// <summary>When <see cref="Tick"/> next has something to do.</summary>
     public DateTimeOffset? NextWakeUp => NextDeadline is { } next ? Journal.Clock.ToWall(next) : Expiry;
@@ -196,7 +197,7 @@ internal sealed class ProgramRuntime
                     {
                         Name = task.Name,
                         Call = Inbox.FindTask(task.Call) is { Sender: not 0 } call
-                            ? new CallId(_context.Id.Name, call.Key.ToString()).ToString()
+                            ? new CallId(Context.Id.Name, call.Key.ToString()).ToString()
                             : null,
                         Function = task.Function,
                         File = Excerpt.Of(task.File),
@@ -233,7 +234,7 @@ internal sealed class ProgramRuntime
             .Schedule.Timers.Take(MaxListed)
             .Select(timer => new ProgramTimer(
                 Journal.Clock.ToWall(timer.Due),
-                timer.Program.Length > 0 ? timer.Program : _context.Id.Name,
+                timer.Program.Length > 0 ? timer.Program : Context.Id.Name,
                 timer.Call.Function
             ));
 
@@ -328,17 +329,17 @@ internal sealed class ProgramRuntime
         Invariant.Require(!IsRecovering, "A program takes new inputs only after all recorded ones.");
         _gate.RequireCommit();
         Journal.GoLive();
-        if (_context.Node.Length > 0)
-            Journal.NoteOwner(_context.Node, _context.IsFailover, Execution.Fuel);
-        if (_context.Node.Length > 0 && Journal.Tenant != _context.Id.Tenant)
+        if (Context.Node.Length > 0)
+            Journal.NoteOwner(Context.Node, Context.IsFailover, Execution.Fuel);
+        if (Context.Node.Length > 0 && Journal.Tenant != Context.Id.Tenant)
         {
             // No replay should have to cross the point at which the name changes.
-            Journal.Tenant = _context.Id.Tenant;
+            Journal.Tenant = Context.Id.Tenant;
             Execution.Service.RequireSnapshot();
         }
         Journal.Advance(now);
-        Inbox.DropResultsBefore((now - _context.Options.ResultRetention).ToUnixTimeMilliseconds());
-        if (_context.IsFailover)
+        Inbox.DropResultsBefore((now - Context.Options.ResultRetention).ToUnixTimeMilliseconds());
+        if (Context.IsFailover)
             Host.Ending.Extend(Limits.CallTimeout);
         if (skipsCall)
             Execution.SkipCall();
@@ -378,7 +379,7 @@ internal sealed class ProgramRuntime
         Execution.EnforceEndingDeadline();
         TryComplete();
         // A script can be upgraded only while it waits, so its sleep must not end first.
-        if (Upgrades.IsDue && _context.Template.ProgramKind == ProgramKind.Script)
+        if (Upgrades.IsDue && Context.Template.ProgramKind == ProgramKind.Script)
             return;
         Poll();
         if (Execution.RestartDue <= Journal.Clock.Monotonic)
@@ -422,7 +423,7 @@ internal sealed class ProgramRuntime
     {
         Journal.Advance(now);
         // A deadline must not be later than any time that the journal knows by more than its delay.
-        if (result.Retry is not null || result.DeferredFor is not null || _context.Template.ExpireAfter > 0)
+        if (result.Retry is not null || result.DeferredFor is not null || Context.Template.ExpireAfter > 0)
             Journal.RecordTime();
         bool isApplied = true;
         if (number < 0)
@@ -447,7 +448,7 @@ internal sealed class ProgramRuntime
     public void CompleteMessage(long number, IResponse response, DateTimeOffset now)
     {
         // A replay would otherwise count the time until the expiry from the start of a call that has blocked for long.
-        if (_context.Template.ExpireAfter > 0 && Host.IsWaitingForReply(number))
+        if (Context.Template.ExpireAfter > 0 && Host.IsWaitingForReply(number))
         {
             Journal.Advance(now);
             Journal.RecordTime();
@@ -513,15 +514,15 @@ internal sealed class ProgramRuntime
     {
         Inbox.ConfirmAccepted();
         Upgrades.CommitTaken();
-        withSnapshot = _context.IsDurable && (Execution.Service.TakeSnapshotRequest() || withSnapshot);
+        withSnapshot = Context.IsDurable && (Execution.Service.TakeSnapshotRequest() || withSnapshot);
         byte[]? snapshot = withSnapshot ? TakeSnapshot() : null;
         if (withSnapshot)
             Journal.RequireEntry();
         // A termination must not overtake a call whose result or output this commit stores.
-        else if (_context.IsDurable)
+        else if (Context.IsDurable)
             Journal.RecordProgress();
         byte[]? entry = Journal.TakeEntry();
-        if (!_context.IsDurable)
+        if (!Context.IsDurable)
             entry = null;
         var commit = new RuntimeCommit(Journal.SequenceNr, entry, snapshot, Inbox.TakeResults(), Output.Take())
         {
@@ -546,7 +547,7 @@ internal sealed class ProgramRuntime
         Journal.GoLive();
         Journal.Advance(now);
         change.At = now.ToUnixTimeMilliseconds();
-        string reason = $"'{_context.Id}' was restored to an earlier point before the call completed.";
+        string reason = $"'{Context.Id}' was restored to an earlier point before the call completed.";
         Execution.Service.FailPendingCalls(CallResult.Failed(FailureKind.Rejected, reason), change.At);
         Output.SkipStored();
         Journal.Record(new JournalRecord { Restored = change });
@@ -563,7 +564,7 @@ internal sealed class ProgramRuntime
     {
         Journal.GoLive();
         Journal.Advance(now);
-        Inbox.DropResultsBefore((now - _context.Options.ResultRetention).ToUnixTimeMilliseconds());
+        Inbox.DropResultsBefore((now - Context.Options.ResultRetention).ToUnixTimeMilliseconds());
         change.At = now.ToUnixTimeMilliseconds();
         Journal.Record(new JournalRecord { Restored = change });
         return TakeCommit(withSnapshot: true);
@@ -579,13 +580,6 @@ internal sealed class ProgramRuntime
 
     /// <summary>Returns whether a call has been accepted, and has no result yet.</summary>
     public bool IsPending(CallKey key) => Inbox.FindPending(key) is not null;
-
-    /// <summary>Sets a live copy's clock to a recorded time, and fires what is due then.</summary>
-    public void Repeat(ClockReading reading)
-    {
-        Journal.Clock.Replay(reading);
-        Tick(Now);
-    }
 
     /// <summary>Gives a live copy a journal record about a call.</summary>
     public void Repeat(JournalRecord input)

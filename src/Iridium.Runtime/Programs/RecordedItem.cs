@@ -17,21 +17,22 @@ internal abstract record RecordedItem
     /// <summary>A blocking wait for time has ended.</summary>
     public sealed record Woke : RecordedItem;
 
+    /// <summary>The end of a step, which a retry can take back.</summary>
+    public abstract record Outcome(RecordedStep Step) : RecordedItem;
+
     public sealed record Requested(RecordedStep Step) : RecordedItem;
 
     /// <summary>A step's result has reached the program.</summary>
-    public sealed record Answered(RecordedStep Step) : RecordedItem;
+    public sealed record Answered(RecordedStep Step) : Outcome(Step);
 
     /// <summary>The code that waited for a step has got its result, or has given up on it.</summary>
-    public sealed record Taken(RecordedStep Step) : RecordedItem;
+    public sealed record Taken(RecordedStep Step) : Outcome(Step);
 
     /// <param name="Segment">The index of the segment in which the call began.</param>
     /// <param name="Ordinal">How many calls had begun in that segment before.</param>
     /// <param name="Tasks">The names of the coroutines that were tasks already.</param>
-    public sealed record Started(Call Call, int Segment, int Ordinal, IReadOnlySet<string> Tasks) : RecordedItem
-    {
-        public int Version { get; init; }
-    }
+    public sealed record Started(Call Call, int Segment, int Ordinal, int Version, IReadOnlySet<string> Tasks)
+        : RecordedItem;
 
     /// <param name="Call">Null for a background task.</param>
     /// <param name="Steps">The program's <see cref="Progress.Steps"/> at that point.</param>

@@ -13,15 +13,20 @@ namespace Iridium.Runtime.Programs;
 /// A request repeats a recorded one if it asks the same of the same recipient, at whatever position. It then takes over
 /// the recorded cause and message number, so a step that continues live keeps its idempotency key.
 /// </remarks>
-internal sealed class RetryReplay : IRequestTracker
+/// <param name="copy">The live copy, on the new code, just before the failed call.</param>
+/// <param name="inFlight">The numbers of the host calls that the present program waits for.</param>
+/// <param name="turn">From where it stops as soon as it can; see <see cref="FailedAttempt.Turn"/>.</param>
+internal sealed class RetryReplay(
+    ProgramRuntime copy,
+    FailedAttempt attempt,
+    IReadOnlySet<long> inFlight,
+    int turn,
+    CopyRunner copies
+) : IRequestTracker
 {
     /// <summary>How many waits of its own the new code can add before it repeats an effect.</summary>
     private const int MaxExtraWaits = 100;
 
-    private readonly ProgramRuntime _copy;
-    private readonly FailedAttempt _attempt;
-    private readonly CopyRunner _copies;
-    private readonly IReadOnlySet<long> _inFlight;
     private readonly Dictionary<object, Queue<RecordedStep>> _candidates = [];
     private readonly Dictionary<Guid, RecordedStep> _earlier = [];
     private readonly Dictionary<RecordedStep, OutsideRequest> _repeated = [];
@@ -35,9 +40,8 @@ internal sealed class RetryReplay : IRequestTracker
     /// <summary>The results of overlapping calls that the copy has yet to repeat.</summary>
     private readonly Dictionary<CallKey, RecordedItem.Ended> _owedResults = [];
     private readonly List<(OutsideRequest Request, string Text)> _new = [];
-    private readonly HashSet<string> _withdrawn;
-    private readonly HashSet<string> _failedBefore;
-    private readonly int _turn;
+    private readonly HashSet<string> _withdrawn = [];
+    private readonly HashSet<string> _failedBefore = [];
     private RetryRefusal? _refusal;
     private int _position = -1;
 
@@ -45,47 +49,6 @@ internal sealed class RetryReplay : IRequestTracker
     private int _wokenAt = -1;
     private long _readsLeft;
     private bool _isOutOfReads;
-
-    /// <param name="copy">The live copy, on the new code, just before the failed call.</param>
-    /// <param name="inFlight">The numbers of the host calls that the present program waits for.</param>
-    /// <param name="turn">From where it stops as soon as it can; see <see cref="FailedAttempt.Turn"/>.</param>
-    public RetryReplay(
-        ProgramRuntime copy,
-        FailedAttempt attempt,
-        IReadOnlySet<long> inFlight,
-        int turn,
-        CopyRunner copies
-    )
-    {
-        _turn = turn;
-        RanUntil = copy.Monotonic;
-        _copy = copy;
-        _attempt = attempt;
-        _inFlight = inFlight;
-        _copies = copies;
-        foreach (RecordedStep step in attempt.EarlierSteps)
-            _earlier[step.Request.Cause] = step;
-        foreach (RecordedItem.Requested made in attempt.Items.OfType<RecordedItem.Requested>())
-        {
-            RecordedStep step = made.Step;
-            // A failed step that had no effect can be requested anew, with any arguments.
-            if ((step.HadNoEffect && IsFailed(step)) || attempt.IsCancellation(made))
-                continue;
-            object content = Renamed(step.Request).Content;
-            _candidates.TryAdd(content, []);
-            _candidates[content].Enqueue(step);
-            if (!step.HadNoEffect)
-                _owedSteps.Add(step);
-        }
-        RecordedItem.Ended[] others =
-        [
-            .. attempt.Items.OfType<RecordedItem.Ended>().Where(one => one != attempt.Failure),
-        ];
-        foreach (RecordedItem.Ended ended in others.Where(one => one.IsDelivered))
-            _owedResults[KeyOf(ended.Call!)] = ended;
-        _failedBefore = [.. others.Where(one => one.IsFailure).Select(one => one.Function)];
-        _withdrawn = [.. Inputs.Select(input => input.CallWithdrawn?.Key).OfType<string>()];
-    }
 
     /// <summary>The results of the calls that have ended in the copy, and had none before.</summary>
     public List<(Call Call, CallResult Result)> NewResults { get; } = [];
@@ -102,35 +65,39 @@ internal sealed class RetryReplay : IRequestTracker
     public int? Departure { get; private set; }
 
     /// <summary>The time of the copy's latest work, on its monotonic clock.</summary>
-    public long RanUntil { get; private set; }
+    public long RanUntil { get; private set; } = copy.Monotonic;
 
     /// <summary>The requests that the recording does not have.</summary>
     public IReadOnlyList<(OutsideRequest Request, string Text)> NewSteps => _new;
 
-    public bool IsPaused => _refusal is not null || (_position >= _turn && OwesNothing);
+    public bool IsPaused => _refusal is not null || (_position >= turn && OwesNothing);
 
     private bool OwesNothing => _owedSteps.Count == 0 && _owedResults.Count == 0;
 
     private IEnumerable<JournalRecord> Inputs =>
-        _attempt.Items.OfType<RecordedItem.Input>().Select(input => input.Record);
+        attempt.Items.OfType<RecordedItem.Input>().Select(input => input.Record);
 
-    private DataDifference Difference => new(_copy.Current.Python.Values);
+    private DataDifference Difference => new(copy.Current.Python.Values);
 
     /// <param name="reads">How often the failed attempt read its first time.</param>
     public void Run(int reads, DateTimeOffset now)
     {
-        _copy.Track(this, includesMessages: false);
+        IndexAttempt();
+        copy.Track(this, includesMessages: false);
         foreach (JournalRecord withdrawal in Inputs.Where(input => input.CallWithdrawn is not null))
-            _copy.Repeat(withdrawal);
+        {
+            _withdrawn.Add(withdrawal.CallWithdrawn.Key);
+            copy.Repeat(withdrawal);
+        }
         Continue(ReadsAt(reads));
-        for (_position = 0; _position < _attempt.Items.Count && _refusal is null; _position++)
-            Apply(_attempt.Items[_position]);
+        for (_position = 0; _position < attempt.Items.Count && _refusal is null; _position++)
+            Apply(attempt.Items[_position]);
         Continue(long.MaxValue);
         for (int waits = 0; waits < MaxExtraWaits && !IsPaused && !OwesNothing && _new.Count == 0; waits++)
         {
-            if (_copy.NextWakeUp is not { } due || due > now)
+            if (copy.NextWakeUp is not { } due || due > now)
                 break;
-            _copy.Tick(due > _copy.Now ? due : _copy.Now);
+            copy.Tick(due > copy.Now ? due : copy.Now);
             Continue(long.MaxValue);
         }
     }
@@ -139,15 +106,18 @@ internal sealed class RetryReplay : IRequestTracker
     /// <exception cref="RetryRefusal">The new code has not repeated what has happened.</exception>
     public void Verify(ICollection<string> hostFunctions)
     {
-        if ((FindMissingStep(hostFunctions) ?? _refusal ?? FindMissingResult()) is { } refusal)
-            throw refusal;
+        CheckOwedSteps(hostFunctions);
+        if (_owedResults.Values.MinBy(ended => ended.Steps) is { } first)
+            Refuse($"{first.Function}() has already replied to its caller, and the retry would have to run it again");
+        if (_refusal is not null)
+            throw _refusal;
     }
 
     /// <summary>Gives a failed step the result that its callee has had since.</summary>
-    public void Answer(RecordedStep step, HostResult result) => _copy.Repeat(_repeated[step].Number, result);
+    public void Answer(RecordedStep step, HostResult result) => copy.Repeat(_repeated[step].Number, result);
 
     /// <summary>Returns whether a step was in flight when the program stopped, and so simply continues.</summary>
-    public bool IsInFlight(RecordedStep step) => step.Result is null && _inFlight.Contains(step.Request.Number);
+    public bool IsInFlight(RecordedStep step) => step.Result is null && inFlight.Contains(step.Request.Number);
 
     public bool TryReadClock()
     {
@@ -159,7 +129,7 @@ internal sealed class RetryReplay : IRequestTracker
 
     public void Requested(OutsideRequest request)
     {
-        RanUntil = _copy.Monotonic;
+        RanUntil = copy.Monotonic;
         if (!request.IsMessage && _earlier.Remove(request.Cause, out RecordedStep? earlier))
         {
             Match(earlier, request);
@@ -167,7 +137,7 @@ internal sealed class RetryReplay : IRequestTracker
         }
         if (_candidates.GetValueOrDefault(Renamed(request).Content) is not { Count: > 0 } same)
         {
-            _new.Add((request, request.ToText(_copy.Current)));
+            _new.Add((request, request.ToText(copy.Current)));
             if (!request.IsCancellation)
                 Departure ??= _wokenAt;
             return;
@@ -187,11 +157,7 @@ internal sealed class RetryReplay : IRequestTracker
     {
         if (_byNumber.GetValueOrDefault(number) is not { HasCompleted: true } step)
             return;
-        _refusal ??= new RetryRefusal(
-            RetryRejection.EffectNotRepeated,
-            "the new code gives up on a step that has completed, as after a shorter timeout",
-            step.Text
-        );
+        Refuse("the new code gives up on a step that has completed, as after a shorter timeout", step.Text);
         // A copy that stopped at an earlier point would give up on it in the real program.
         Departure = null;
     }
@@ -204,7 +170,7 @@ internal sealed class RetryReplay : IRequestTracker
             return;
         }
         var ended = new RecordedItem.Ended(call, call!.Function, result, 0);
-        bool isRetried = _attempt.Failure.Call is { } failed && FailedAttempt.IsSame(call, failed);
+        bool isRetried = attempt.Failure.Call is { } failed && FailedAttempt.IsSame(call, failed);
         if (isRetried)
             Result = result;
         bool mustSucceed = isRetried || ended.IsDelivered || !_failedBefore.Contains(call.Function);
@@ -224,12 +190,38 @@ internal sealed class RetryReplay : IRequestTracker
 
     private static CallKey KeyOf(Call call) => CallKey.Of(call.Sender, call.Number, idempotencyKey: null);
 
+    /// <summary>Notes what the outside has seen of the attempt, which the copy must repeat.</summary>
+    private void IndexAttempt()
+    {
+        foreach (RecordedStep step in attempt.EarlierSteps)
+            _earlier[step.Request.Cause] = step;
+        foreach (RecordedItem.Requested made in attempt.Items.OfType<RecordedItem.Requested>())
+        {
+            RecordedStep step = made.Step;
+            // A failed step that had no effect can be requested anew, with any arguments.
+            if ((step.HadNoEffect && IsFailed(step)) || attempt.IsCancellation(made))
+                continue;
+            object content = Renamed(step.Request).Content;
+            _candidates.TryAdd(content, []);
+            _candidates[content].Enqueue(step);
+            if (!step.HadNoEffect)
+                _owedSteps.Add(step);
+        }
+        foreach (var ended in attempt.Items.OfType<RecordedItem.Ended>().Where(one => one != attempt.Failure))
+        {
+            if (ended.IsDelivered)
+                _owedResults[KeyOf(ended.Call!)] = ended;
+            if (ended.IsFailure)
+                _failedBefore.Add(ended.Function);
+        }
+    }
+
     /// <summary>Returns a request as it is compared: a former name in a host call counts as the present one.</summary>
     private OutsideRequest Renamed(OutsideRequest request)
     {
         if (request is not { Program: "", Target.IsEmpty: true })
             return request;
-        var renames = HostRenames.Of(_copy.Current.Python.Values.Program);
+        var renames = HostRenames.Of(copy.Current.Python.Values.Program);
         var awaited = request.Operation is null ? default : CallPreview.Read(request.Arguments.Memory);
         return request with
         {
@@ -238,7 +230,7 @@ internal sealed class RetryReplay : IRequestTracker
         };
     }
 
-    private bool IsFailed(RecordedStep step) => _attempt.FailedSteps.Contains(step);
+    private bool IsFailed(RecordedStep step) => attempt.FailedSteps.Contains(step);
 
     private void Match(RecordedStep step, OutsideRequest request)
     {
@@ -270,21 +262,22 @@ internal sealed class RetryReplay : IRequestTracker
     private void Apply(RecordedItem item)
     {
         // From here on the program's time stands still, so that no timeout ends a step that continues live.
-        bool isOver = _position > _turn && OwesNothing;
-        if (!_copy.CanRun)
+        bool isOver = _position > turn && OwesNothing;
+        if (!copy.CanRun)
             _wokenAt = _position;
         switch (item)
         {
             case RecordedItem.TimeRead { Reading: var reading } when !isOver:
-                _copy.Repeat(reading);
+                copy.Journal.Clock.Replay(reading);
+                copy.Tick(copy.Now);
                 Continue(ReadsAt(reading.Count));
                 break;
             case RecordedItem.Postponed postponed when !isOver:
-                _copy.Current.Loop.Postpone(postponed.Delay);
+                copy.Current.Loop.Postpone(postponed.Delay);
                 break;
-            case RecordedItem.Input { Record: { CallWithdrawn: null } input } when !_attempt.IsCancellation(item):
+            case RecordedItem.Input { Record: { CallWithdrawn: null } input } when !attempt.IsCancellation(item):
                 if (input.CallAccepted is not { } call || !_withdrawn.Contains(call.Key.ToString()))
-                    _copy.Repeat(input.Clone());
+                    copy.Repeat(input.Clone());
                 Continue(reads: 0);
                 break;
             case RecordedItem.Answered { Step: var step } when !IsFailed(step):
@@ -304,11 +297,11 @@ internal sealed class RetryReplay : IRequestTracker
     {
         if (recorded == 0)
             return 0;
-        for (int index = _position + 1; index < _attempt.Items.Count; index++)
+        for (int index = _position + 1; index < attempt.Items.Count; index++)
         {
-            if (_attempt.Items[index] is RecordedItem.TimeRead { Reading.Count: > 0 })
+            if (attempt.Items[index] is RecordedItem.TimeRead { Reading.Count: > 0 })
                 return recorded;
-            if (_attempt.Items[index] is RecordedItem.TimeRead or RecordedItem.Input or RecordedItem.Answered)
+            if (attempt.Items[index] is RecordedItem.TimeRead or RecordedItem.Input or RecordedItem.Answered)
                 break;
         }
         return long.MaxValue;
@@ -325,15 +318,15 @@ internal sealed class RetryReplay : IRequestTracker
             {
                 OutsideRequest request = _repeated[step];
                 if (request.IsMessage)
-                    _copy.CompleteMessage(request.Message, new Accepted(), _copy.Now);
+                    copy.CompleteMessage(request.Message, new Accepted(), copy.Now);
                 else
-                    _copy.Repeat(request.Number, step.Result!);
+                    copy.Repeat(request.Number, step.Result!);
             }
-            if (IsPaused || _isOutOfReads || !_copy.CanRun)
+            if (IsPaused || _isOutOfReads || !copy.CanRun)
                 return;
-            _copies.RunSlice(_copy, _copy.Now);
-            RanUntil = _copy.Monotonic;
-            _copy.TakeEffects();
+            copies.RunSlice(copy, copy.Now);
+            RanUntil = copy.Monotonic;
+            copy.TakeEffects();
         }
     }
 
@@ -347,17 +340,18 @@ internal sealed class RetryReplay : IRequestTracker
         string difference =
             was.Failure == 0 && result.Failure == 0
                 ? Difference.Of("result", was.Value.Memory, result.Value.Memory)
-                : $"{_copy.Current.Describe(was)} -> {_copy.Current.Describe(result)}";
-        _refusal ??= new RetryRefusal(
-            RetryRejection.EffectNotRepeated,
+                : $"{copy.Current.Describe(was)} -> {copy.Current.Describe(result)}";
+        Refuse(
             $"{before.Function}() has already replied to its caller, and the new code would reply differently",
             difference
         );
     }
 
+    private void Refuse(string reason, string? difference = null) =>
+        _refusal ??= new RetryRefusal(RetryRejection.EffectNotRepeated, reason, difference);
+
     private void RefuseFailure(RecordedItem.Ended ended) =>
-        _refusal ??= new RetryRefusal(
-            RetryRejection.EffectNotRepeated,
+        Refuse(
             "the new code fails before it gets as far as the call has come",
             $"{ended.Function}() raises {ended.Summary}"
         );
@@ -374,12 +368,12 @@ internal sealed class RetryReplay : IRequestTracker
         return isOpen && (Result is { Failure: 0 } || isGone);
     }
 
-    private RetryRefusal? FindMissingStep(ICollection<string> hostFunctions)
+    private void CheckOwedSteps(ICollection<string> hostFunctions)
     {
-        foreach (RecordedStep step in _attempt.Steps.Where(_owedSteps.Contains))
+        foreach (RecordedStep step in attempt.Steps.Where(_owedSteps.Contains))
         {
             if (_new.Find(made => Renamed(made.Request).Name == Renamed(step.Request).Name) is ({ } changed, var text))
-                return new RetryRefusal(
+                throw new RetryRefusal(
                     RetryRejection.ArgumentsChanged,
                     "the new code would pass other arguments to a step that may already have happened",
                     text != step.Text
@@ -389,26 +383,15 @@ internal sealed class RetryReplay : IRequestTracker
                 );
             if (MayBeLeftOut(step, hostFunctions))
                 continue;
-            return _refusal
-                ?? new RetryRefusal(
-                    RetryRejection.EffectNotRepeated,
-                    "the new code leaves out or puts off a step that "
-                        + (
-                            IsInFlight(step) ? "is in progress"
-                            : IsFailed(step) ? "may have happened"
-                            : "has happened"
-                        ),
-                    _new is [var first, ..] ? $"calls {first.Text}, was {step.Text}" : $"no longer calls {step.Text}"
-                );
+            string state =
+                IsInFlight(step) ? "is in progress"
+                : IsFailed(step) ? "may have happened"
+                : "has happened";
+            Refuse(
+                $"the new code leaves out or puts off a step that {state}",
+                _new is [var first, ..] ? $"calls {first.Text}, was {step.Text}" : $"no longer calls {step.Text}"
+            );
+            return;
         }
-        return null;
     }
-
-    private RetryRefusal? FindMissingResult() =>
-        _owedResults.Values.MinBy(ended => ended.Steps) is { } first
-            ? new RetryRefusal(
-                RetryRejection.EffectNotRepeated,
-                $"{first.Function}() has already replied to its caller, and the retry would have to run it again"
-            )
-            : null;
 }

@@ -9,25 +9,25 @@ namespace Iridium.Runtime.Programs;
 internal static class VariableReader
 {
     /// <param name="depth">The depth of a frame; 0 for the main module.</param>
-    public static VariablePage Read(Machine machine, int depth, VariableQuery query) =>
-        machine is PythonMachine python
-        && new VariableTree(python.Values, depth)
+    public static VariablePage Read(Machine machine, int depth, VariableQuery query)
+    {
+        if (machine is not PythonMachine python)
+            return new VariablePage([], 0);
+        var tree = new VariableTree(python.Values, depth)
         {
             TaskLocals = query.TaskId is null
                 ? null
                 : new WaitingTasks(python, new ProgramLoop(python)).LocalsOf(query.TaskId),
-        }.List(query.Path, Math.Max(0, query.Offset), Math.Clamp(query.Count, 0, VariableQuery.MaxCount))
-            is var (nodes, total)
-            ? new VariablePage(
-                [
-                    .. nodes.Select(node => new ProgramVariable(node.Name, node.Preview)
-                    {
-                        Path = node.Path,
-                        Type = node.Type,
-                        Count = node.Count,
-                    }),
-                ],
-                total
-            )
-            : new VariablePage([], 0);
+        };
+        int count = Math.Clamp(query.Count, 0, VariableQuery.MaxCount);
+        if (tree.List(query.Path, Math.Max(0, query.Offset), count) is not var (nodes, total))
+            return new VariablePage([], 0);
+        IEnumerable<ProgramVariable> variables = nodes.Select(node => new ProgramVariable(node.Name, node.Preview)
+        {
+            Path = node.Path,
+            Type = node.Type,
+            Count = node.Count,
+        });
+        return new VariablePage([.. variables], total);
+    }
 }

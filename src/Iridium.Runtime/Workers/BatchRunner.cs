@@ -9,7 +9,7 @@ namespace Iridium.Runtime.Workers;
 /// <summary>
 /// Handles one <see cref="BatchRequest"/>. The program does not run between the check of the filter and the action.
 /// </summary>
-internal sealed class BatchRunner(ProgramRuntime runtime, ProgramContext context, ImageCache images, IEngine engine)
+internal sealed class BatchRunner(ProgramRuntime runtime, ImageCache images, IEngine engine)
 {
     private readonly CopyRunner _copies = new(engine, CancellationToken.None);
 
@@ -42,12 +42,10 @@ internal sealed class BatchRunner(ProgramRuntime runtime, ProgramContext context
             return BatchReceipt.NoMatch;
         if (runtime.Execution.HasEnded)
             return BatchReceipt.Ended;
-        SourceLocation? place = ReadsStatus(batch)
-            ? WaitingPlace.Of(runtime, context.Template.ProgramKind, runtime.Tasks)
-            : null;
+        SourceLocation? place = ReadsStatus(batch) ? WaitingPlace.Of(runtime, runtime.Tasks) : null;
         ProgramStatus status = WaitingPlace.StatusOf(runtime.Execution.Status, place);
         // A script need never block, so it is checked while it computes.
-        bool isServing = context.IsService && !runtime.IsBlocked;
+        bool isServing = runtime.Context.IsService && !runtime.IsBlocked;
         // An activation repeats the host calls that a program waits for, and it is running until they are pending
         // again.
         bool hasUnknownStatus = ReadsStatus(batch) && status == ProgramStatus.Running;
@@ -78,7 +76,7 @@ internal sealed class BatchRunner(ProgramRuntime runtime, ProgramContext context
     private IResponse AcceptCall(BatchRequest batch)
     {
         var invoke = new Invoke(batch.Function, batch.Arguments, CallMode.Send);
-        var request = new Request(context.Id, invoke) { Sender = batch.Job, Number = BatchRequest.CallNumber };
+        var request = new Request(runtime.Context.Id, invoke) { Sender = batch.Job, Number = BatchRequest.CallNumber };
         return runtime.Requests.OnInvoke(new DeliveredRequest(0, request), invoke, ended: null) switch
         {
             Busy busy => busy,

@@ -162,11 +162,8 @@ internal sealed class HistoryRetrier(TryRetry request, ImageCache images, CopyRu
             bool isPresent = end == segments.Count;
             if (isPresent && recording.Present.IsPending(key))
                 return new RetryVerdict.NotFailed(Result: null);
-            if (
-                recording
-                    .Items.OfType<RecordedItem.Input>()
-                    .Any(input => input.Record.CallWithdrawn?.Key == request.Order.Call)
-            )
+            IEnumerable<RecordedItem.Input> inputs = recording.Items.OfType<RecordedItem.Input>();
+            if (inputs.Any(input => input.Record.CallWithdrawn?.Key == request.Order.Call))
                 return new RetryVerdict.MovedOn([], [], []);
             RecordedItem.Ended? outcome = FindOutcome(recording);
             if (outcome is { Result.Failure: 0 })
@@ -241,15 +238,12 @@ internal sealed class HistoryRetrier(TryRetry request, ImageCache images, CopyRu
             return outcomes.LastOrDefault(ended => ended.Call is { } call && RunLog.KeyOf(call) == run);
         // An open failure can be older than this recording, and a call that someone has cancelled must not stand in.
         bool mayBeCancelled = !request.Order.IsOfBatch && !request.PrefersUnobserved;
-        RecordedItem.Ended[] failures =
-        [
-            .. outcomes.Where(ended =>
-                ended.IsFailure || (ended is { IsCancelled: true, Call: not null } && mayBeCancelled)
-            ),
-        ];
-        return failures.LastOrDefault(ended =>
-            ended is { IsFailure: true, IsUnobserved: true } && request.PrefersUnobserved
-        ) ?? failures.LastOrDefault();
+        RecordedItem.Ended? unobserved = outcomes.LastOrDefault(ended => ended.IsFailure && ended.IsUnobserved);
+        if (request.PrefersUnobserved && unobserved is not null)
+            return unobserved;
+        return outcomes.LastOrDefault(ended =>
+            ended.IsFailure || (ended is { IsCancelled: true, Call: not null } && mayBeCancelled)
+        );
     }
 
     /// <summary>

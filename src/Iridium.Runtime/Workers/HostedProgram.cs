@@ -274,7 +274,7 @@ internal sealed class HostedProgram
         // A program that gets a call in every step would otherwise never be found between its calls.
         if (BatchRunner.ReadsState(batch))
             CatchUp(step);
-        var runner = new BatchRunner(_runtime, _context, _images, _engine);
+        var runner = new BatchRunner(_runtime, _images, _engine);
         IResponse response = runner.Run(batch, stored, step.Now);
         if (runner.Fuel > 0)
             _observer.Note(new StepNotice.QueryRan(runner.Fuel));
@@ -304,12 +304,7 @@ internal sealed class HostedProgram
             case Upgrade:
                 return UpgradeNow(now);
             case Inspect inspect when _runtime.Execution.Current is not null:
-                return ProgramInspector.Inspect(
-                    _runtime,
-                    _context.Template.ProgramKind,
-                    inspect.TraceInstructions,
-                    now
-                );
+                return ProgramInspector.Inspect(_runtime, inspect.TraceInstructions, now);
             case ReadVariables read when _runtime.Execution.Current is { } current:
                 return new Variables(VariableReader.Read(current.Machine, 0, read.Query));
             case ReadCells read when _runtime.Host.Cells is { } cells:
@@ -425,7 +420,7 @@ internal sealed class HostedProgram
     {
         RuntimeExecutor execution = _runtime.Execution;
         bool holdsLargeResults = _runtime.ResultsInFlight.Sum(one => (long)one.Result.Size) > MaxUnconfirmedResultBytes;
-        SourceLocation? place = WaitingPlace.Of(_runtime, _context.Template.ProgramKind, _tasks);
+        SourceLocation? place = WaitingPlace.Of(_runtime, _tasks);
         return new ProgramState
         {
             IsLive = _runtime.IsLive,
@@ -448,11 +443,9 @@ internal sealed class HostedProgram
                 ? new ProgramEnd(
                     exit.Code,
                     DateTimeOffset.FromUnixTimeMilliseconds(exit.At),
-                    execution.HasFailedToInitialize
+                    execution.HasFailedToInitialize,
+                    execution.IsNameFree
                 )
-                {
-                    IsNameFree = execution.IsNameFree,
-                }
                 : null,
             Restarts = Math.Max(0, execution.Run - 1),
             Fuel = execution.Fuel,

@@ -10,19 +10,16 @@ internal static class ProgramInspector
     private const int MaxTrace = Protocol.Inspect.MaxTrace;
 
     /// <param name="steps">The instructions to run and trace first.</param>
-    public static StateInspected Inspect(ProgramRuntime runtime, ProgramKind kind, int steps, DateTimeOffset now)
+    public static StateInspected Inspect(ProgramRuntime runtime, int steps, DateTimeOffset now)
     {
-        var debugger = new Debugger(Math.Clamp(steps, 0, MaxTrace));
+        steps = Math.Clamp(steps, 0, MaxTrace);
+        var debugger = new Debugger(steps);
         // Some slices only reply to a request, and add nothing to the trace.
-        for (
-            int slice = 0;
-            slice < 4 * MaxTrace && debugger.Trace.Length < Math.Min(steps, MaxTrace) && runtime.CanRun;
-            slice++
-        )
+        for (int slice = 0; slice < 4 * MaxTrace && debugger.Trace.Length < steps && runtime.CanRun; slice++)
             runtime.RunSlice(debugger, 1, now);
         RuntimeMachine current = runtime.Current;
         return new StateInspected(
-            kind == ProgramKind.Service ? [.. current.Calls!.Functions] : [],
+            runtime.Context.IsService ? [.. current.Calls!.Functions] : [],
             [.. runtime.Timers],
             VariableReader.Read(current.Machine, 0, new VariableQuery(Count: VariableQuery.MaxCount)).Variables,
             [.. debugger.Trace.Select(entry => entry.ToText())],

@@ -41,13 +41,10 @@ internal sealed class RetryBuilder(
         );
         if (wasSent)
             throw new RetryRefusal(RetryRejection.NoFailure, "the call has been sent again already");
-        RetrySummary summary = Summarize(
-            CopyRunner.Open(context, recording.Rewind(attempt.Start).State),
-            attempt.Steps
-        );
+        ProgramRuntime past = CopyRunner.Open(context, recording.Rewind(attempt.Start).State);
         Call failed = attempt.Start.Call;
         return new RetryVerdict.Found(
-            summary,
+            Summarize(past, attempt.Steps),
             failed.Arguments.ToByteArray(),
             Failure.AgainKey,
             failed.Event?.IsSerial,
@@ -96,7 +93,7 @@ internal sealed class RetryBuilder(
         }
         (ProgramRuntime copy, RetryReplay replay, RetrySummary summary, Identity start, UpgradeOutcome? upgrade) =
             rehearsal;
-        ProgramContext upgraded = ContextOf(rehearsal);
+        ProgramContext upgraded = rehearsal.Copy.Context;
         replay.Verify(upgraded.Template.HostFunctions);
         RetryRecord record = RecordOf(summary, replay, copy);
         ProgramSnapshot state = copy.ForkState();
@@ -150,19 +147,16 @@ internal sealed class RetryBuilder(
             return null;
         ImmutableArray<ProgramTask> tasks = next.Tasks;
         string labels = ProgramLabels.Of(next.Current.Python.Values);
-        return new RestingProgram(tasks, WaitingPlace.Of(next, ProgramKind.Service, tasks), next.NextWakeUp, labels);
+        return new RestingProgram(tasks, WaitingPlace.Of(next, tasks), next.NextWakeUp, labels);
     }
 
     public static ImmutableArray<string> Lines(IEnumerable<string> lines)
     {
         string[] all = [.. lines];
+        const int Listed = RetrySummary.MaxLines - 1;
         return all.Length <= RetrySummary.MaxLines
             ? [.. all.Select(Shorten)]
-            :
-            [
-                .. all.Take(RetrySummary.MaxLines - 1).Select(Shorten),
-                $"and {all.Length - RetrySummary.MaxLines + 1:N0} more",
-            ];
+            : [.. all.Take(Listed).Select(Shorten), $"and {all.Length - Listed:N0} more"];
     }
 
     /// <summary>Returns the numbers of the host calls that a state waits for.</summary>
@@ -224,15 +218,6 @@ internal sealed class RetryBuilder(
         return Present.ForkState();
     }
 
-    private ProgramContext ContextOf(Rehearsal rehearsal) =>
-        rehearsal.Upgrade?.Code is var (template, image)
-            ? context with
-            {
-                Template = template,
-                Image = image,
-            }
-            : context.For(rehearsal.Start);
-
     /// <summary>Returns whether the retry would be accepted, and the call would not fail again at once.</summary>
     private bool GetsPastFailure(UpgradeOffer? target)
     {
@@ -241,7 +226,7 @@ internal sealed class RetryBuilder(
             attempt.RequireUntouched();
             ProgramSnapshot present = ReadPresent();
             Rehearsal rehearsal = Rehearse(present, NumbersInFlight(present), target, attempt.Turn);
-            ProgramContext upgraded = ContextOf(rehearsal);
+            ProgramContext upgraded = rehearsal.Copy.Context;
             rehearsal.Replay.Verify(upgraded.Template.HostFunctions);
             ProgramRuntime next = CopyRunner.Open(upgraded, rehearsal.Copy.ForkState());
             return new RetryPreview(next, Failure, rehearsal.Copy.Now, copies).Result is not { Failure: not 0 };
@@ -256,12 +241,8 @@ internal sealed class RetryBuilder(
     private Rehearsal Rehearse(ProgramSnapshot present, HashSet<long> inFlight, UpgradeOffer? target, int turn)
     {
         (ProgramSnapshot past, int reads) = recording.Rewind(attempt.Start);
-        RetryMerge.Prepare(
-            past,
-            present,
-            Failure.Call,
-            attempt.IsWaiting || request.Order.Mode == RetryMode.ResumeForCaller
-        );
+        bool isAwaited = attempt.IsWaiting || request.Order.Mode == RetryMode.ResumeForCaller;
+        RetryMerge.Prepare(past, present, Failure.Call, isAwaited);
         // A replay applies a cancellation as early as it can, which may be before the start of its call.
         if (Failure is { IsCancelled: true, Call: { } cancelled })
             past.Loop?.Cancellations.Remove(cancelled.Key.ToString());
@@ -376,13 +357,10 @@ internal sealed class RetryBuilder(
         foreach (RecordedStep step in attempt.Steps.Where(step => !replay.Repeated.ContainsKey(step)))
             record.Dropped.Add(Causation.ToBytes(step.Request.Cause));
         foreach ((Call call, CallResult result) in replay.NewResults)
-            record.Ended.Add(
-                new EndedCall
-                {
-                    Call = new Call(call) { Arguments = ByteString.Empty },
-                    Result = result,
-                }
-            );
+        {
+            var withoutArguments = new Call(call) { Arguments = ByteString.Empty };
+            record.Ended.Add(new EndedCall { Call = withoutArguments, Result = result });
+        }
         foreach ((long message, CallResult result) in request.CalleeResults)
         {
             if (replay.Repeated.Keys.FirstOrDefault(one => one.Request.Message == message) is not { } step)
@@ -457,14 +435,11 @@ internal sealed class RetryBuilder(
             Output = [.. commit.Output.Where(chunk => chunk.End > storedEnd).Select(Unstored)],
         };
 
-        OutputChunk Unstored(OutputChunk chunk) =>
-            chunk.Offset >= storedEnd
-                ? chunk
-                : chunk with
-                {
-                    Offset = storedEnd,
-                    Text = chunk.Text[(int)(storedEnd - chunk.Offset)..],
-                };
+        OutputChunk Unstored(OutputChunk chunk)
+        {
+            int stored = (int)Math.Max(0, storedEnd - chunk.Offset);
+            return chunk with { Offset = chunk.Offset + stored, Text = chunk.Text[stored..] };
+        }
     }
 
     /// <param name="Start">The program's identity at the start of the call.</param>

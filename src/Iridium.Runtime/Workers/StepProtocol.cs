@@ -236,11 +236,8 @@ internal sealed record ProgramState
 }
 
 /// <param name="HasFailedToInitialize">Whether it is a service whose top-level code failed.</param>
-internal sealed record ProgramEnd(int Code, DateTimeOffset At, bool HasFailedToInitialize)
-{
-    /// <inheritdoc cref="RuntimeExecutor.IsNameFree"/>
-    public bool IsNameFree { get; init; }
-}
+/// <param name="IsNameFree">See <see cref="RuntimeExecutor.IsNameFree"/>.</param>
+internal sealed record ProgramEnd(int Code, DateTimeOffset At, bool HasFailedToInitialize, bool IsNameFree);
 
 /// <summary>Something that the node records. It does not leave the node, so it waits for no commit.</summary>
 internal abstract record StepNotice

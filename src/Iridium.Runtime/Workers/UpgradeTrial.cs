@@ -119,7 +119,7 @@ internal sealed class UpgradeTrial(TryUpgrade request, ImageCache images, CopyRu
             _warnings.Add(NotRecorded);
         if (!after.IsComplete || recording.IsCut)
             _warnings.Add(TooLong);
-        else if (_upgraded is not null && after.Runtime.Execution.Current is { IsRunning: false } replayed)
+        else if (_upgraded is not null && after.Copy.Current is { IsRunning: false } replayed)
             _warnings.AddRange(StateShape.Compare(_upgraded.Values, replayed.Python.Values));
         if (result.Findings.Count == 0)
             return result;
@@ -177,17 +177,19 @@ internal sealed class UpgradeTrial(TryUpgrade request, ImageCache images, CopyRu
                 : [.. span.Entries.Take(first)];
             ProgramRuntime old = ProgramRuntime.Recover(_context, span with { Entries = earlier });
             copies.Replay(old);
+            DateTimeOffset began = CallReplay.StartOf(records);
             if (isFromStart)
             {
-                DateTimeOffset created = CallReplay.StartOf(records);
-                old.Activate(created);
-                copies.Drain(old, created);
+                old.Activate(began);
+                copies.Drain(old, began);
             }
             copies.CatchUp(old, old.Limits.CallFuel);
             if (old.Current.IsRunning || old.Execution.HasEnded)
                 continue;
             ProgramSnapshot start = old.ForkState();
-            var before = new CallReplay(CopyRunner.Open(_context, start), records, baseline: null, copies);
+            ProgramRuntime copy = CopyRunner.Open(_context, start);
+            copy.Activate(began);
+            var before = new CallReplay(copy, records, baseline: null, copies);
             before.Run();
             return new Recording(start, records, before);
         }
@@ -222,14 +224,11 @@ internal sealed class UpgradeTrial(TryUpgrade request, ImageCache images, CopyRu
         return starts;
     }
 
-    private UpgradeOffer CurrentCodeAs(int version) =>
-        _offer with
-        {
-            Target = new ProgramVersion(
-                new Template(_context.Template) { Version = version, Prunes = false },
-                _context.Image!
-            ),
-        };
+    private UpgradeOffer CurrentCodeAs(int version)
+    {
+        var template = new Template(_context.Template) { Version = version, Prunes = false };
+        return _offer with { Target = new ProgramVersion(template, _context.Image!) };
+    }
 
     /// <summary>
     /// Upgrades the state at the start of a recording to each version in turn, and replays the calls.
@@ -240,10 +239,12 @@ internal sealed class UpgradeTrial(TryUpgrade request, ImageCache images, CopyRu
     private CallReplay? ReplayUpgraded(Recording recording, params UpgradeOffer[] versions)
     {
         ProgramRuntime copy = CopyRunner.Open(_context, recording.Start);
+        DateTimeOffset began = CallReplay.StartOf(recording.Records);
+        copy.Activate(began);
         var after = new CallReplay(copy, recording.Records, recording.Baseline, copies);
         foreach (UpgradeOffer version in versions)
         {
-            if (copies.Upgrade(copy, version, after.Now, copy.Limits.CallFuel) is not { Rejection: null })
+            if (copies.Upgrade(copy, version, began, copy.Limits.CallFuel) is not { Rejection: null })
                 return null;
         }
         copy.Execution.SetRandomPosition(recording.Start.RandomNumbers);

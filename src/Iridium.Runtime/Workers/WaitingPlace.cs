@@ -9,13 +9,13 @@ namespace Iridium.Runtime.Workers;
 internal static class WaitingPlace
 {
     /// <returns>Null if the program is idle, is running or has ended.</returns>
-    public static SourceLocation? Of(ProgramRuntime runtime, ProgramKind kind, ImmutableArray<ProgramTask> tasks)
+    public static SourceLocation? Of(ProgramRuntime runtime, ImmutableArray<ProgramTask> tasks)
     {
         bool isAtRest = runtime.Execution.Status == ProgramStatus.Waiting || runtime.IsWaitingForProgram;
         if (!isAtRest || runtime.Execution is not { HasEnded: false, Current: { } current })
             return null;
         // A plain call that is blocked holds up all the tasks of its service.
-        if (current.IsRunning && (kind == ProgramKind.Service || tasks.IsEmpty))
+        if (current.IsRunning && (runtime.Context.IsService || tasks.IsEmpty))
         {
             return current.Machine is PythonMachine python && PythonLocation.Of(python) is { } place
                 ? SourceLocation.Of(place.File, place.Position.Line)
