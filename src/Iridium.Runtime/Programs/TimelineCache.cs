@@ -18,28 +18,17 @@ internal sealed class TimelineCache
     /// <summary>The size of a mark without its texts.</summary>
     private const int MarkCharacters = 200;
 
-    private readonly ICache<Key, List<Timeline.Mark>> _marks = new ConcurrentLruBuilder<Key, List<Timeline.Mark>>()
+    private readonly ICache<object, List<TimelineMark>> _marks = new ConcurrentLruBuilder<object, List<TimelineMark>>()
         .WithCapacity(MaxSegments)
         .WithExpireAfterAccess(TimeSpan.FromHours(1))
         .Build();
 
-    /// <summary>Identifies a replay. The last segment of a history grows, so its end is part of the key.</summary>
-    /// <param name="Instance">The program's number in the store.</param>
-    public readonly record struct Key(
-        long Instance,
-        DateTimeOffset Time,
-        long Snapshot,
-        int Entries,
-        long Start,
-        long End,
-        long EndSteps
-    );
-
-    public List<Timeline.Mark> GetOrAdd(Key key, Func<List<Timeline.Mark>> replay)
+    /// <param name="key">Identifies the replay.</param>
+    public List<TimelineMark> GetOrAdd(object key, Func<List<TimelineMark>> replay)
     {
-        if (_marks.TryGet(key, out List<Timeline.Mark>? known))
+        if (_marks.TryGet(key, out List<TimelineMark>? known))
             return known;
-        List<Timeline.Mark> marks = replay();
+        List<TimelineMark> marks = replay();
         if (marks.Count > MaxCharactersPerSegment / MarkCharacters)
             return marks;
         // A mark that has not been formatted refers to the replayed machine.
@@ -49,7 +38,7 @@ internal sealed class TimelineCache
         return marks;
     }
 
-    private static Timeline.Mark Format(Timeline.Mark mark)
+    private static TimelineMark Format(TimelineMark mark)
     {
         TimelineEntry entry = mark.Describe();
         return mark with { Describe = () => entry };
