@@ -29,6 +29,9 @@ internal sealed record Activation(ProgramRecord Record, bool IsNew, Template Tem
 
     public ProgramId Id => Record.Id;
 
+    /// <summary>A named program is durable. An unnamed script or a prompt has no row and no journal.</summary>
+    public bool IsNamed => Id.Node is null;
+
     /// <summary>
     /// Identifies it among the activations of its node. The NodeActor sets it before the VmActor starts.
     /// </summary>
@@ -101,7 +104,7 @@ internal sealed record Activation(ProgramRecord Record, bool IsNew, Template Tem
         set => _description = value;
     }
 
-    /// <summary>The description as it was last set, without the counters of <see cref="Count"/>.</summary>
+    /// <summary>The description as it was last set, without the counters of <see cref="Publish"/>.</summary>
     public ProgramDescription Published => _description;
 
     /// <summary>Whether the program is known to have had a catalog row.</summary>
@@ -121,13 +124,48 @@ internal sealed record Activation(ProgramRecord Record, bool IsNew, Template Tem
         set => Volatile.Write(ref _commitStarted, value ? Tenant.Environment.Milliseconds : NotCommitting);
     }
 
-    /// <summary>Updates the parts of the description that every call changes, without allocating a new one.</summary>
-    public void Count(long fuel, long calls, int pending)
+    /// <summary>Updates the description. The counters, which every call changes, allocate no new one.</summary>
+    public void Publish(string node, ProgramState program, Pause? pause, CatalogRow row)
     {
-        Volatile.Write(ref _fuel, fuel);
-        Volatile.Write(ref _calls, calls);
-        _pending = pending;
+        ProgramDescription known = Published;
+        ProgramStatus status = pause?.Status ?? (program.IsLive ? program.Status : ProgramStatus.Running);
+        string? detail = pause?.Detail ?? (program.IsLive ? program.Detail : "replaying its journal");
+        Volatile.Write(ref _fuel, program.Fuel);
+        Volatile.Write(ref _calls, program.Calls);
+        _pending = program.Pending;
+        bool isCurrent =
+            (known.Node, known.Status, known.Detail, known.NextWakeUp, known.Restarts, known.Tasks, known.Failures)
+                == (node, status, detail, program.NextWakeUp, program.Restarts, row.Tasks, row.State.Failures)
+            && known.WaitingAt == Shown(program.WaitsAt)
+            && ReferenceEquals(known.LastFailure, row.State.LastFailure);
+        if (isCurrent)
+            return;
+        Description = known with
+        {
+            Node = node,
+            Status = status,
+            WaitingAt = Shown(program.WaitsAt),
+            Detail = detail,
+            Restarts = program.Restarts,
+            NextWakeUp = program.NextWakeUp,
+            Tasks = row.Tasks,
+            ExitCode = program.End?.Code ?? 0,
+            EndedAt = program.End?.At,
+            LastFailure = row.State.LastFailure,
+            Failures = row.State.Failures,
+        };
     }
+
+    public void Stall(string node, string reason) =>
+        Description = Description with { Status = ProgramStatus.Stalled, Detail = reason, Node = node };
+
+    public void PublishUpgrade(int offered, string? rejection) =>
+        Description = Description with
+        {
+            Version = Template.Version,
+            File = Template.File,
+            Rejection = rejection is null ? null : new UpgradeRejection(Id.Name, offered, rejection),
+        };
 
     /// <summary>
     /// Ignores an offer that a later version has overtaken. Once it has started, only its VmActor calls this.

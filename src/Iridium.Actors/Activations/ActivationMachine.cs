@@ -85,14 +85,6 @@ internal sealed class ActivationMachine
     /// </summary>
     private const int TimerFuel = 1000;
 
-    /// <summary>
-    /// The characters that may wait for a commit, where neither the rate limit nor a subscriber can slow the program.
-    /// </summary>
-    private const int MaxHeldOutput = 64 << 10;
-
-    /// <summary>How long a commit shows that the row is still this activation's; see <see cref="CheckRow"/>.</summary>
-    private const int OwnershipMilliseconds = 2000;
-
     private const int MaxRequestsPerStep = 256;
 
     /// <summary>A step takes no further request once their arguments and stored results have this size.</summary>
@@ -112,6 +104,8 @@ internal sealed class ActivationMachine
     private readonly StepInputs _inputs;
     private readonly ActivationTimers _timers;
     private readonly ChangeTracker _changes;
+    private readonly Pacer _pacer;
+    private readonly OwnershipCheck _ownership;
     private readonly CommitGate _gate = new();
     private readonly Action<ProgramEffect> _perform;
     private readonly Func<ProgramEffect, bool> _needsOwnership;
@@ -123,17 +117,13 @@ internal sealed class ActivationMachine
     /// <summary>The program after its latest step; null before the first.</summary>
     private ProgramState? _program;
     private Step? _step;
-    private Passivation _passivation;
-    private Pause? _pause;
+    private CommitRule _lastCommit;
 
     /// <summary>What becomes of the program's row, once the activation is releasing it.</summary>
     private Func<CatalogState, CatalogState>? _release;
     private DateTimeOffset _callersDueAt;
     private long _usedAt;
-    private long _ownedAt;
-    private bool _isCheckingRow;
     private bool _isLoading;
-    private bool _mustCommitFirst;
     private bool _isClaimDue;
     private bool _hasExited;
 
@@ -148,7 +138,8 @@ internal sealed class ActivationMachine
         _host = host;
         _row = new CatalogRow(activation, record, node.NodeId, node.Options.Store, node.Logger);
         _usedAt = host.Milliseconds;
-        _ownedAt = host.Milliseconds;
+        _ownership = new OwnershipCheck(activation, _row, _gate, host);
+        _pacer = new Pacer(activation, _gate, host);
         _requests = new RequestQueue(activation.IsNew);
         _callers = new ReplyRouter(activation, host);
         _inputs = new StepInputs(activation);
@@ -176,8 +167,7 @@ internal sealed class ActivationMachine
     /// <summary>When the program's next timer fires; null if none will.</summary>
     public DateTimeOffset? NextWakeUp => IsClosed || _activation.Tenant.IsSuspended ? null : _program?.NextWakeUp;
 
-    /// <summary>A named program is durable. An unnamed script or a prompt has no row and no journal.</summary>
-    private bool IsNamed => _activation.Id.Node is null;
+    private bool IsNamed => _activation.IsNamed;
 
     /// <summary>
     /// Whether the program's last owner did not passivate it. The record of crashes keeps that known if an earlier
@@ -192,6 +182,8 @@ internal sealed class ActivationMachine
     private long HeldBytes => _requests.ResultBytes + _callers.DeliveredResultBytes + (_check?.KeptTextBytes ?? 0);
 
     private bool IsLive => _program is { IsLive: true };
+
+    private bool IsOnProbation => _row.State.Crashes is { IsOnProbation: true };
 
     /// <summary>The claim waits for the request that caused the activation, so that they share one commit.</summary>
     private bool MayGoLive => !_requests.IsEmpty || !IsNamed || _row.IsClaimed || _isClaimDue;
@@ -224,7 +216,7 @@ internal sealed class ActivationMachine
             return;
         }
         Coverage.Reach(RareBranch.WaitingForMemory);
-        Stall("waiting for memory");
+        _activation.Stall(_node.Alias, "waiting for memory");
     }
 
     /// <summary>The program's memory, limits or version may have changed.</summary>
@@ -283,7 +275,7 @@ internal sealed class ActivationMachine
         // A repeated call may be what crashed another node. It must not run before the catalog shows that this program
         // is active.
         bool mayBeRepeated = request is { Attempt: > 1, Body: Invoke } or { Body: BatchRequest };
-        _mustCommitFirst |= mayBeRepeated && !_row.IsClaimed;
+        _pacer.MustCommitFirst |= mayBeRepeated && !_row.IsClaimed;
         // A retry may have taken the row and left work in it. Only a commit reveals that, and ends this activation.
         if (request.Body is Wake && IsNamed && _row.IsClaimed)
             _row.RequireWrite();
@@ -298,15 +290,14 @@ internal sealed class ActivationMachine
             return;
         }
         if (request.Body is not Invoke)
-            CheckRow();
+            _ownership.Request();
         Continue();
     }
 
     /// <param name="isTaken">False also if the store could not be read. The node's lease covers that case.</param>
     public void OnRowChecked(bool isTaken)
     {
-        _isCheckingRow = false;
-        _ownedAt = _host.Milliseconds;
+        _ownership.Complete();
         if (isTaken && !IsClosed)
         {
             Coverage.Reach(RareBranch.RowFoundTaken);
@@ -447,8 +438,8 @@ internal sealed class ActivationMachine
         _gate.Complete();
         _activation.IsCommitting = false;
         _row.NoteClaimed();
-        _ownedAt = _host.Milliseconds;
-        _mustCommitFirst = false;
+        _ownership.Confirm();
+        _pacer.MustCommitFirst = false;
         _inputs.HasConfirmation = true;
         // The next group starts only when the markers of this one are cleared.
         if (_probation is not null && commit.State?.Crashes is { IsOnProbation: false })
@@ -538,12 +529,9 @@ internal sealed class ActivationMachine
     {
         if (_phase != Phase.Releasing)
             return;
+        ProgramId id = _activation.Id;
         if (state is { Status: ProgramStatus.Faulted })
-            _node.Logger.ProgramFaulted(
-                _activation.Id.Tenant,
-                _activation.Id.Name,
-                Log.Escape(state.LastFailure!.Message)
-            );
+            _node.Logger.ProgramFaulted(id.Tenant, id.Name, Log.Escape(state.LastFailure!.Message));
         // Without a row to fence, a creation that is still on its way to the store can succeed later.
         Deactivate(isInDoubt: state is null);
     }
@@ -597,7 +585,7 @@ internal sealed class ActivationMachine
         string? overrun = IsClosed ? null : _host.FindOverrun();
         if (overrun is not null)
         {
-            Stall(overrun);
+            _activation.Stall(_node.Alias, overrun);
             _timers.ContinueAfter(OverrunCheck);
             return;
         }
@@ -606,12 +594,7 @@ internal sealed class ActivationMachine
         if (_phase == Phase.Running && _step is null && !_gate.IsFull)
             SendStepIfDue();
         if (_phase == Phase.Passivating && _step is null && _gate.IsOpen)
-            Send(
-                NextStep() with
-                {
-                    Commit = _passivation == Passivation.Shutdown ? CommitRule.Shutdown : CommitRule.Passivation,
-                }
-            );
+            Send(NextStep() with { Commit = _lastCommit });
         if (_phase != Phase.Running)
             return;
         Fetch();
@@ -651,7 +634,7 @@ internal sealed class ActivationMachine
         // A follower asks only once for each change, so it must not get the state from before a restore or a move.
         if (request.Body is Query { Live: { } live } && _row.IsClaimed && live.Sequence > _check?.SequenceNr)
         {
-            CheckRow();
+            _ownership.Request();
             return new Busy("it has been activated elsewhere");
         }
         // Only a duplicate is turned away. Otherwise the program could be admitted, and passivated again, between any
@@ -663,20 +646,6 @@ internal sealed class ActivationMachine
         return isWaiting || !_requests.TryAdd(requester)
             ? new Busy(_activation.Description.Detail ?? "it has too many requests")
             : null;
-    }
-
-    /// <summary>
-    /// Has the requests wait for a look at the row, unless a recent commit vouches for it. A deletion, a restore, a
-    /// retry or a move takes the row, and its node can fail before it has told this one. No commit would reveal that to
-    /// a program that only answers queries, or says that a call is still pending.
-    /// </summary>
-    private void CheckRow()
-    {
-        bool isInDoubt = _host.Milliseconds - _ownedAt > OwnershipMilliseconds && !IsCommitting;
-        if (!isInDoubt || _isCheckingRow || !IsNamed || !_row.IsClaimed || !_host.HasLease)
-            return;
-        _isCheckingRow = true;
-        _host.CheckRow(_row.Claim);
     }
 
     private IResponse AnswerRetired(Requester requester) =>
@@ -768,10 +737,10 @@ internal sealed class ActivationMachine
         bool wantsCommit = _row.IsChanged || (_timers.IsOutputDue && _program is { HasUnstoredOutput: true });
         bool hasNews = requests.Length > 0 || (IsLive ? HasInputs(mayCommit, wantsCommit) : IsReadyToStart(mayGoLive));
         bool canRun = _program is { CanRun: true };
-        _pause = null;
+        _pacer.Pause = null;
         if (!hasNews && !canRun)
             return;
-        Pace pace = ChoosePace();
+        Pace pace = _pacer.Choose(_program, _subscriptions!);
         if (!hasNews && pace < (IsLive ? Pace.Running : Pace.ReplayOnly))
             return;
         Send(
@@ -802,45 +771,12 @@ internal sealed class ActivationMachine
     private bool HasInputs(bool mayCommit, bool wantsCommit) =>
         _inputs.AreWorthStep(_program!) || (mayCommit && (wantsCommit || _program!.NeedsCommit));
 
-    private Pace ChoosePace()
-    {
-        _pause = IsLive ? null : FindPause(isReplay: true);
-        if (_pause is not null)
-            return Pace.Paused;
-        if (_program is { IsRecovering: true })
-            return Pace.ReplayOnly;
-        _pause = FindPause(isReplay: false) ?? FindPauseForOutput();
-        return _pause is not null || _mustCommitFirst ? Pace.ReplayOnly : Pace.Running;
-    }
-
-    /// <summary>Returns why the program must not compute now; null if it may.</summary>
-    /// <param name="isReplay">Whether it would only repeat work for which its tenant has paid.</param>
-    private Pause? FindPause(bool isReplay)
-    {
-        if (_activation.Tenant.IsSuspended)
-            return new Pause(ProgramStatus.Stalled, $"tenant {_activation.Tenant.Name} is suspended", null);
-        if (!isReplay && _host.FindLimit() is { } limit)
-            return limit;
-        return _host.HasRoomToRun() ? null : new Pause(ProgramStatus.Stalled, "waiting for memory", null);
-    }
-
-    private Pause? FindPauseForOutput()
-    {
-        if (_program?.OutputEnd - _subscriptions!.End > MaxHeldOutput && (IsCommitting || _program!.NeedsCommit))
-            return new Pause(ProgramStatus.Running, null, Retry: null);
-        // A reader must not be able to hold up a service's calls.
-        bool waitsForReader =
-            _activation.Template.ProgramKind != ProgramKind.Service
-            && _subscriptions.IsSubscriberBehind(_host.Milliseconds);
-        return waitsForReader ? new Pause(ProgramStatus.Throttled, null, TimeSpan.FromSeconds(1)) : null;
-    }
-
     /// <summary>
     /// Takes the requests that need nothing more fetched. It answers those that concern only the node.
     /// </summary>
     private ImmutableArray<DeliveredRequest> TakeRequests()
     {
-        if (_requests.IsEmpty || _isCheckingRow)
+        if (_requests.IsEmpty || _ownership.IsPending)
             return [];
         ImmutableArray<DeliveredRequest>.Builder batch = ImmutableArray.CreateBuilder<DeliveredRequest>();
         long bytes = 0;
@@ -911,7 +847,7 @@ internal sealed class ActivationMachine
         _inputs.TakeStep(_host.Now, isLast: _phase != Phase.Running) with
         {
             SkipsCall = _row.State.Crashes is { SkipsCall: true },
-            IsCautious = _row.State.Crashes is { IsOnProbation: true },
+            IsCautious = IsOnProbation,
             IsTracing = Telemetry.IsTracing,
             ListsAllRuns = _activation.Tenant.Runs.Delay == TimeSpan.Zero,
             LatestDeletion = _host.LatestDeletion,
@@ -923,7 +859,7 @@ internal sealed class ActivationMachine
         Invariant.Require(_step is null && !IsClosed, "An open activation has at most one step in flight.");
         Invariant.Require(_gate.IsOpen || step.Commit == CommitRule.Never, "No step commits during a commit.");
         _step = step;
-        _host.Send(step, isAlone: step.IsCautious);
+        _host.Send(step);
     }
 
     /// <summary>Nothing has been committed. Any further request is repeated, and has a placement of its own.</summary>
@@ -1015,14 +951,7 @@ internal sealed class ActivationMachine
             return;
         }
         _row.Note(upgraded, offer);
-        _activation.Description = _activation.Description with
-        {
-            Version = _activation.Template.Version,
-            File = _activation.Template.File,
-            Rejection = upgraded.Rejection is { } reason
-                ? new UpgradeRejection(_activation.Id.Name, offer.Version, reason)
-                : null,
-        };
+        _activation.PublishUpgrade(offer.Version, upgraded.Rejection);
     }
 
     private void Commit(RuntimeCommit commit, bool isPassivated)
@@ -1102,35 +1031,11 @@ internal sealed class ActivationMachine
     private void Describe()
     {
         ProgramState program = _program!;
-        ProgramDescription known = _activation.Published;
         Pause? pause =
-            program.CanRun ? _pause
+            program.CanRun ? _pacer.Pause
             : program.NextWakeUp <= _host.Now ? _host.FindLimit()
             : null;
-        ProgramStatus status = pause?.Status ?? (program.IsLive ? program.Status : ProgramStatus.Running);
-        string? detail = pause?.Detail ?? (program.IsLive ? program.Detail : "replaying its journal");
-        _activation.Count(program.Fuel, program.Calls, program.Pending);
-        bool isCurrent =
-            (known.Node, known.Status, known.Detail, known.NextWakeUp, known.Restarts, known.Tasks, known.Failures)
-                == (_node.Alias, status, detail, program.NextWakeUp, program.Restarts, _row.Tasks, _row.State.Failures)
-            && known.WaitingAt == Activation.Shown(program.WaitsAt)
-            && ReferenceEquals(known.LastFailure, _row.State.LastFailure);
-        if (isCurrent)
-            return;
-        _activation.Description = known with
-        {
-            Node = _node.Alias,
-            Status = status,
-            WaitingAt = Activation.Shown(program.WaitsAt),
-            Detail = detail,
-            Restarts = program.Restarts,
-            NextWakeUp = program.NextWakeUp,
-            Tasks = _row.Tasks,
-            ExitCode = program.End?.Code ?? 0,
-            EndedAt = program.End?.At,
-            LastFailure = _row.State.LastFailure,
-            Failures = _row.State.Failures,
-        };
+        _activation.Publish(_node.Alias, program, pause, _row);
     }
 
     private void Reserve()
@@ -1160,9 +1065,9 @@ internal sealed class ActivationMachine
         }
         if (program.HasUnstoredOutput)
             _timers.NoteUnstoredOutput();
-        if (program.CanRun && _pause?.Retry is { } delay)
+        if (program.CanRun && _pacer.Pause?.Retry is { } delay)
             _timers.ContinueAfter(delay);
-        if (_step is null && _row.State.Crashes is { IsOnProbation: true })
+        if (_step is null && IsOnProbation)
             _timers.ContinueAfter(Probation.CheckInterval);
     }
 
@@ -1170,9 +1075,9 @@ internal sealed class ActivationMachine
     {
         // A suspect has not passed while it is in a step, which may be the one that ends its worker.
         bool canPass = _probation is not null && IsLive && _step is null;
-        if (!canPass || _row.State.Crashes is not { IsOnProbation: true })
+        if (!canPass || !IsOnProbation)
             return;
-        bool isPaused = _pause is not null && _program!.CanRun;
+        bool isPaused = _pacer.Pause is not null && _program!.CanRun;
         if (_probation!.IsPassed(_program!, isPaused, _host.Milliseconds))
             _row.PassProbation();
     }
@@ -1226,7 +1131,7 @@ internal sealed class ActivationMachine
     private void BeginPassivation(Passivation reason)
     {
         _phase = Phase.Passivating;
-        _passivation = reason;
+        _lastCommit = reason == Passivation.Shutdown ? CommitRule.Shutdown : CommitRule.Passivation;
         _inputs.ReleaseAcceptances();
         _host.StopCalls();
         _host.StartTimer(ActivationTimer.Leave, _node.Options.Isolation.Deadline);
@@ -1258,14 +1163,7 @@ internal sealed class ActivationMachine
     {
         string reason = $"its answer for {_activation.Id} was impossible: {violation}";
         _host.Distrust(reason);
-        OnLost(
-            new WorkerLost(
-                reason,
-                HadStarted: true,
-                WasRunning: true,
-                WasAlone: _row.State.Crashes is { IsOnProbation: true }
-            )
-        );
+        OnLost(new WorkerLost(reason, HadStarted: true, WasRunning: true, WasAlone: IsOnProbation));
     }
 
     private void OnLost(WorkerLost lost)
@@ -1303,7 +1201,7 @@ internal sealed class ActivationMachine
             return;
         }
         if (delay > TimeSpan.Zero)
-            Stall(failure.Reason);
+            _activation.Stall(_node.Alias, failure.Reason);
         Release(state => failure.Apply(ActivationFailure.Interrupted(state, _host.Now), _host.Now), delay);
     }
 
@@ -1338,14 +1236,6 @@ internal sealed class ActivationMachine
         _callers.Dismiss();
         _requests.TakeAll();
     }
-
-    private void Stall(string reason) =>
-        _activation.Description = _activation.Description with
-        {
-            Status = ProgramStatus.Stalled,
-            Detail = reason,
-            Node = _node.Alias,
-        };
 
     private void Close(Phase phase)
     {

@@ -51,7 +51,7 @@ internal sealed class CallPermits(
     private string Tenant => activation.Id.Tenant;
 
     /// <summary>Whether the call is an unnamed script's, which cannot wait in the store.</summary>
-    private bool IsTransient => activation.Id.Node is not null;
+    private bool IsTransient => !activation.IsNamed;
 
     /// <summary>Finds a pending call's place in its queue. This comes first, and needs no slot.</summary>
     /// <remarks>An activation can repeat thousands of calls, which must not hold up the tenant's others.</remarks>

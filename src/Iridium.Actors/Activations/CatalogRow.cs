@@ -68,8 +68,6 @@ internal sealed class CatalogRow(
     /// <summary>The row that claims the program before its replay.</summary>
     public ProgramRecord Claim => _record with { State = _state with { Status = ActiveStatus(_state.Status) } };
 
-    private bool IsNamed => activation.Id.Node is null;
-
     /// <summary>
     /// Excludes the program from a batch whose filter its failures no longer match. Only the row knows which failures
     /// are open. A retry ends the activation that has the row, so none can come between this check and the action.
@@ -151,8 +149,8 @@ internal sealed class CatalogRow(
             activation.Tenant.Activity.AddCalls(calls, now);
         Telemetry.RecordFuel(activation.Id.Tenant, fuel);
         // A workflow can set a label and then only wait, which needs no commit otherwise.
-        _hasNewLabels |= IsNamed && program.IsLive && program.Labels != _state.Labels;
-        _isStateChanged |= IsNamed && program.IsLive && program.OldCalls != _state.OldCalls;
+        _hasNewLabels |= activation.IsNamed && program.IsLive && program.Labels != _state.Labels;
+        _isStateChanged |= activation.IsNamed && program.IsLive && program.OldCalls != _state.OldCalls;
         return fuel;
     }
 
@@ -210,7 +208,7 @@ internal sealed class CatalogRow(
         string function = failure.Function.Length > 0 ? $"{Log.Escape(failure.Function)}()" : "its top-level code";
         string message = Log.Escape(failure.Message);
         // An unnamed script reports to the client that spawned it.
-        if (IsNamed && MayLog(function + message))
+        if (activation.IsNamed && MayLog(function + message))
             logger.ProgramFailed(activation.Id.Tenant, activation.Id.Name, function, message);
     }
 
@@ -223,7 +221,7 @@ internal sealed class CatalogRow(
         if (!raised.IsLive)
             return;
         activation.Tenant.Activity.AddFailure(activation.Id, raised.Failure, now);
-        _isStateChanged |= IsNamed && _state.LastFailure is null;
+        _isStateChanged |= activation.IsNamed && _state.LastFailure is null;
         Tally(raised.Failure, now);
         _state = _state with { LastFailure = raised.Failure };
     }
@@ -335,7 +333,7 @@ internal sealed class CatalogRow(
             || hasStartedAgain
             || milliseconds - _stateWrittenAt > StateInterval;
         bool writesState = isRowDue || isPassivated || taken.Snapshot is not null;
-        bool changesLabels = IsNamed && program.Labels != _state.Labels;
+        bool changesLabels = activation.IsNamed && program.Labels != _state.Labels;
         _hasNewLabels = false;
         if (!writesState && !changesLabels)
             return commit;
@@ -408,7 +406,7 @@ internal sealed class CatalogRow(
     private void Tally(ProgramFailure failure, DateTimeOffset now)
     {
         // A call that was cancelled has done what it was asked to.
-        if (!IsNamed || failure.Type == CallResult.Cancelled)
+        if (!activation.IsNamed || failure.Type == CallResult.Cancelled)
             return;
         _failures ??= new FailureTally();
         _failures.Add(FailureOccurrence.Of(failure, activation.Template.Version, now));

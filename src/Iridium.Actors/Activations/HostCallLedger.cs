@@ -67,7 +67,7 @@ internal sealed class HostCallLedger(
         try
         {
             // An unnamed script has no rows, and can only wait for a rate limit.
-            if (effect.IsDeferred && activation.Id.Node is null)
+            if (effect.IsDeferred && activation.IsNamed)
                 await RecallAsync().ConfigureAwait(false);
             bool isKnownToProgram = _awaited is not null;
             HostResultData result = isKnownToProgram
@@ -84,7 +84,7 @@ internal sealed class HostCallLedger(
                 result = result with { IsUnrepeatable = true };
             return _hasRows || _error is not null ? (_error ?? result) with { HasRows = _hasRows } : result;
         }
-        catch (StoreUnavailableException) when (activation.Id.Node is not null)
+        catch (StoreUnavailableException) when (!activation.IsNamed)
         {
             // An unnamed script would be lost with its activation.
             return HostResultData.Error("HostFailure", "the store is unavailable") with { HasRows = _hasRows };
@@ -133,7 +133,7 @@ internal sealed class HostCallLedger(
         WriteAsync(async () =>
         {
             // No other activation continues an unnamed script.
-            if (_isStarted || activation.Id.Node is not null)
+            if (_isStarted || !activation.IsNamed)
                 return;
             if (!effect.MayHaveStarted)
             {
@@ -249,7 +249,7 @@ internal sealed class HostCallLedger(
 
     private async Task<StoredPendingCall> OpenAsync(PendingCallKind kind, PendingCallDraft draft)
     {
-        if (activation.Id.Node is not null)
+        if (!activation.IsNamed)
             throw Fail(
                 "HostError",
                 $"{draft.Function}() has to wait for a decision, which an unnamed script cannot. Deploy the script"

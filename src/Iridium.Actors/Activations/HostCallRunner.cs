@@ -125,7 +125,7 @@ internal sealed class HostCallRunner(
     {
         Invoke invoke = send.Invoke with
         {
-            IsFromNamedProgram = Id.Node is null,
+            IsFromNamedProgram = activation.IsNamed,
             TraceParent = traceParent.Length > 0 ? traceParent : null,
         };
         if (_messages.ContainsKey(send.Number))
@@ -139,7 +139,7 @@ internal sealed class HostCallRunner(
             Acknowledged = send.Acknowledged,
             Generation = operations.Generation,
             Addressee = send.Addressee,
-            WhenAccepted = Id.Node is null ? _tellAccepted : null,
+            WhenAccepted = activation.IsNamed ? _tellAccepted : null,
         };
         if (activation.Grants.DenyCall(send.Program, Id.Name) is { } denial)
         {
@@ -242,7 +242,7 @@ internal sealed class HostCallRunner(
     /// </summary>
     private bool IsHostFailure(Failed failed) =>
         failed.Kind == FailureKind.NodeUnavailable
-        || (failed.Kind == FailureKind.StoreUnavailable && activation.Id.Node is null);
+        || (failed.Kind == FailureKind.StoreUnavailable && activation.IsNamed);
 
     /// <exception cref="InvalidOperationException">The node holds too much for the tenant.</exception>
     private void Hold(long bytes)

@@ -91,7 +91,7 @@ internal sealed class HostFunctionCaller(
         bool awaitsUpgrade =
             activation.Upgrade is { Obstacle: null } offer
             && offer.Version > Math.Max(version.Version, activation.HeldVersion);
-        if (isChecked || awaitsUpgrade || activation.Id.Node is not null)
+        if (isChecked || awaitsUpgrade || !activation.IsNamed)
             return;
         if (await hosts.FindObstacleAsync(activation.Id.Tenant, version).ConfigureAwait(false) is { } obstacle)
             throw new NodeUnavailableException($"its node cannot serve its host calls, because of {obstacle}");

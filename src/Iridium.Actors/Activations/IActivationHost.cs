@@ -48,8 +48,8 @@ internal interface IActivationHost
     void Load(ProgramRecord? claim);
 
     /// <summary>Sends a step to the program's worker, and calls <see cref="ActivationMachine.OnAnswer"/>.</summary>
-    /// <param name="isAlone">Whether nothing else may run in the worker meanwhile.</param>
-    void Send(Step step, bool isAlone);
+    /// <remarks>Nothing else runs in the worker during a step that <see cref="Step.IsCautious"/>.</remarks>
+    void Send(Step step);
 
     /// <summary>Ends the program's worker, because its answer cannot be true.</summary>
     void Distrust(string reason);

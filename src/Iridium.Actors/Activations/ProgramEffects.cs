@@ -51,7 +51,7 @@ internal sealed class ProgramEffects(
     public Pause? FindPause()
     {
         Tenant tenant = activation.Tenant;
-        if (tenant.Limits.MaxStoredBytes is { } maxStored && activation.Id.Node is null)
+        if (tenant.Limits.MaxStoredBytes is { } maxStored && activation.IsNamed)
         {
             // Timers and sends need no client, whose calls would keep the tenant's usage current.
             tenants.Refresh(tenant);

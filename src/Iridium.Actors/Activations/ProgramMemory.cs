@@ -11,10 +11,8 @@ namespace Iridium.Actors.Activations;
 internal sealed class ProgramMemory(Activation activation, MemoryBudget budget, ProgramCatalog catalog, IActorRef actor)
     : IDisposable
 {
-    private readonly MemoryBudget.Reservation _reservation = new(
-        activation.Tenant.Memory,
-        activation.Id.Node is null,
-        notice => actor.Tell(CommandFor(notice), ActorRefs.NoSender)
+    private readonly MemoryBudget.Reservation _reservation = new(activation.Tenant.Memory, activation.IsNamed, notice =>
+        actor.Tell(CommandFor(notice), ActorRefs.NoSender)
     );
 
     private (Blob? Current, Blob? Offered) _images;

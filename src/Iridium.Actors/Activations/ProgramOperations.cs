@@ -32,7 +32,7 @@ internal sealed class ProgramOperations(
     public bool IsInTransmitter => _request is { IsCompleted: false };
 
     /// <summary>The history of the store that the program acts in; null for an unnamed script.</summary>
-    public long? Generation { get; } = activation.Id.Node is null ? session.Generation : null;
+    public long? Generation { get; } = activation.IsNamed ? session.Generation : null;
 
     private ProgramId Id => activation.Id;
 
@@ -84,7 +84,7 @@ internal sealed class ProgramOperations(
                 return HostResultData.LimitExceeded(exceeded.Message);
             }
             // An outage of the store is never a durable program's result.
-            catch (IridiumException outage) when (activation.Id.Node is null && IsOutage(outage))
+            catch (IridiumException outage) when (activation.IsNamed && IsOutage(outage))
             {
                 call = call with { Addressee = call.Addressee is { } sent ? sent with { IsRepeated = true } : null };
                 await session.PauseAsync(stopped).ConfigureAwait(false);
@@ -140,7 +140,7 @@ internal sealed class ProgramOperations(
     }
 
     private Parentage? ParentageOf(HostCallRequest.Start start) =>
-        Id.Node is null
+        activation.IsNamed
             ? new Parentage(DeletionLog.SubjectOf(Id.Name), start.Name.Length == 0 ? activation.Record.Sender : null)
             {
                 Instance = activation.Record.Instance,
@@ -171,7 +171,7 @@ internal sealed class ProgramOperations(
                     watch.Function,
                     watch.Arguments
                 ),
-                Id.Node is null ? activation.Record.Instance : null,
+                activation.IsNamed ? activation.Record.Instance : null,
                 activation.Tenant.Limits.MaxStoredBytes
             )
             .ConfigureAwait(false);

@@ -27,8 +27,6 @@ internal sealed class ProgramStorage(
 
     public long Generation => session.Generation;
 
-    private bool IsNamed => activation.Id.Node is null;
-
     private long Instance => activation.Record.Instance;
 
     /// <inheritdoc cref="ProbationTurns.TakeAsync" path="/summary"/>
@@ -58,7 +56,7 @@ internal sealed class ProgramStorage(
     /// <summary>Reads stored results. It waits for the end of an outage.</summary>
     public async Task<CallResult?[]> FindResultsAsync(string[] keys)
     {
-        if (!IsNamed)
+        if (!activation.IsNamed)
             return new CallResult?[keys.Length];
         while (true)
         {
@@ -136,7 +134,7 @@ internal sealed class ProgramStorage(
     /// <remarks>It completes synchronously for an unnamed script.</remarks>
     private Task<CommitOutcome> CommitAsync(ProgramCommit commit)
     {
-        if (IsNamed)
+        if (activation.IsNamed)
             return session.Store?.CommitAsync(commit) ?? Task.FromResult(CommitOutcome.Fenced);
         bool isBilled = commit.UsedFuel > 0 && activation.Template.ProgramKind == ProgramKind.Script;
         if (isBilled && session.Store is { } store)
@@ -151,7 +149,7 @@ internal sealed class ProgramStorage(
     /// <returns>The state that was written; null if the row is no longer this activation's.</returns>
     public async Task<CatalogState?> ReleaseAsync(Func<CatalogState, CatalogState> change)
     {
-        if (!IsNamed || session.Store is not { } store)
+        if (!activation.IsNamed || session.Store is not { } store)
             return null;
         ProgramRecord? current = await store.FindProgramAsync(activation.Id).ConfigureAwait(false);
         if (current?.Instance != Instance)

@@ -220,10 +220,10 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
     void IActivationHost.Load(ProgramRecord? claim) =>
         _parts.Storage.LoadAsync(claim).PipeTo(_self, success: program => new Loaded(program));
 
-    void IActivationHost.Send(Step step, bool isAlone)
+    void IActivationHost.Send(Step step)
     {
         _parts.Effects.NoteStepSent();
-        _parts.Worker.Send(step, isAlone);
+        _parts.Worker.Send(step);
     }
 
     void IActivationHost.Distrust(string reason) => _parts.Worker.Distrust(reason);

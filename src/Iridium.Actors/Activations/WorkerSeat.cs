@@ -20,18 +20,18 @@ internal sealed class WorkerSeat(Activation activation, WorkerPool pool, IActorR
     /// <summary>The answer to a step.</summary>
     public sealed record Answered(WorkerResponse Response);
 
-    public bool IsPinned => activation.Id.Node is not null;
+    public bool IsPinned => !activation.IsNamed;
 
     /// <summary>Whether the tenant's isolation or memory limit has changed since the activation began.</summary>
     public bool IsInWrongWorker => _worker is not null && _worker.Key != activation.Tenant.ProgramsWorker;
 
-    public void Send(Step step, bool isAlone)
+    public void Send(Step step)
     {
         _worker ??= pool.Acquire(activation.Tenant.ProgramsWorker, this);
         activation.IsInSharedWorker = _worker.Key!.Kind == IsolationKind.Shared;
         _handler ??= OnAnswer;
         // Nothing that runs in the node's own process can be blamed for ending a worker.
-        _worker.Send(activation.Id.Tenant, step, _handler, isAlone && _worker.Key.IsProcess);
+        _worker.Send(activation.Id.Tenant, step, _handler, isAlone: step.IsCautious && _worker.Key.IsProcess);
     }
 
     public void Distrust(string reason)
