@@ -63,25 +63,17 @@ internal sealed record ActivationFailure(
     {
         if (IsPermanent)
             return Quarantine.Fault(state, Reason, now);
+        CrashRecord before = state.Crashes ?? Quarantine.Clean(now);
         if (NeededLevel > 0)
-        {
-            CrashRecord before = state.Crashes ?? new CrashRecord(0, now, 0, IsOnProbation: false, SkipsCall: false);
             return state with { Crashes = before with { NeededLevel = NeededLevel } };
-        }
         if (Lost is { WasRunning: true, End: not WorkerEnd.Killed } lost)
             return Quarantine.OnWorkerDeath(state, lost.WasAlone, lost.Reason, now);
         if (!IsBug)
             return state with { MemoryBytes = Math.Max(state.MemoryBytes, MemoryBytes) };
-        CrashRecord crashes = Quarantine.OnException(state.Crashes, now);
-        return crashes.Strikes < Quarantine.MaxStrikes
-            ? state with
-            {
-                Crashes = crashes,
-            }
-            : Quarantine.Fault(
-                state,
-                $"Its activation failed unexpectedly {Quarantine.MaxStrikes} times in a row. {Reason}",
-                now
-            );
+        CrashRecord crashes = Quarantine.OnException(before);
+        if (crashes.Strikes < Quarantine.MaxStrikes)
+            return state with { Crashes = crashes };
+        string reason = $"Its activation failed unexpectedly {Quarantine.MaxStrikes} times in a row. {Reason}";
+        return Quarantine.Fault(state, reason, now);
     }
 }

@@ -240,13 +240,8 @@ internal sealed class CatalogRow(
     /// </remarks>
     public void Note(StepNotice.Upgraded upgraded, OfferedVersion offer)
     {
-        Change(
-            _state with
-            {
-                HeldVersion = upgraded.Rejection is null ? 0 : offer.Version,
-                Rejection = upgraded.Rejection,
-            }
-        );
+        int heldVersion = upgraded.Rejection is null ? 0 : offer.Version;
+        Change(_state with { HeldVersion = heldVersion, Rejection = upgraded.Rejection });
         Bill(upgraded.Fuel);
         if (upgraded.Rejection is { } reason)
         {

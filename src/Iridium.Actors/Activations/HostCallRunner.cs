@@ -55,10 +55,8 @@ internal sealed class HostCallRunner(
     /// <exception cref="InvalidOperationException">The program exceeds a limit that its runtime enforces.</exception>
     public void Start(ProgramEffect.CallHost call)
     {
-        if (
-            _callBytes.Count > node.Options.Limits.MaxHostCallsInFlight + MaxUnawaitedCalls
-            || !_callBytes.TryAdd(call.Number, SizeOf(call))
-        )
+        int maxCalls = node.Options.Limits.MaxHostCallsInFlight + MaxUnawaitedCalls;
+        if (_callBytes.Count > maxCalls || !_callBytes.TryAdd(call.Number, SizeOf(call)))
             throw new InvalidOperationException("Its worker makes too many host calls, or one twice.");
         Hold(_callBytes[call.Number]);
         if (activation.Grants.Deny(call.Request, Id.Name) is { } denial)
@@ -69,12 +67,7 @@ internal sealed class HostCallRunner(
             return;
         }
         Task<HostResultData> outcome = call.Request is HostCallRequest.HostFunction function
-            ? functions.CallAsync(
-                activation,
-                function,
-                call,
-                (_functions[call.Number] = (function.Name, new CancellationTokenSource())).Source.Token
-            )
+            ? CallAsync(function, call)
             : operations.PerformAsync(call, _stopped.Token);
         outcome.PipeTo(actor, success: result => new StepInput.HostCallCompleted(call.Number, result));
     }
@@ -144,12 +137,8 @@ internal sealed class HostCallRunner(
         if (activation.Grants.DenyCall(send.Program, Id.Name) is { } denial)
         {
             _denied.Add(send.Number, request);
-            actor.Tell(
-                new StepInput.MessageCompleted(
-                    send.Number,
-                    new Failed(FailureKind.Raised, denial, GrantCheck.ErrorType)
-                )
-            );
+            var refusal = new Failed(FailureKind.Raised, denial, GrantCheck.ErrorType);
+            actor.Tell(new StepInput.MessageCompleted(send.Number, refusal));
             return;
         }
         _messages.Add(send.Number, transmitter.Submit(request));
@@ -212,13 +201,8 @@ internal sealed class HostCallRunner(
         string reason = Log.Escape(failure.Message);
         if (activation.Tenant.Log.Admits(node.Logger, Id.Tenant, reason))
             node.Logger.SendDropped(Id.Tenant, Id.Name, request.Program.Name, reason);
-        return new ProgramFailure(
-            clock.Now,
-            "",
-            "Undelivered",
-            $"The call of {send.Function}() that it sent was not delivered. {failure.Message}",
-            ""
-        );
+        string message = $"The call of {send.Function}() that it sent was not delivered. {failure.Message}";
+        return new ProgramFailure(clock.Now, "", "Undelivered", message, "");
     }
 
     public void Dispose()
@@ -234,6 +218,13 @@ internal sealed class HostCallRunner(
         foreach (PendingRequest request in _messages.Values.OrderByDescending(request => request.Number))
             transmitter.Withdraw(request);
         _messages.Clear();
+    }
+
+    private Task<HostResultData> CallAsync(HostCallRequest.HostFunction function, ProgramEffect.CallHost call)
+    {
+        var cancellation = new CancellationTokenSource();
+        _functions[call.Number] = (function.Name, cancellation);
+        return functions.CallAsync(activation, function, call, cancellation.Token);
     }
 
     /// <summary>

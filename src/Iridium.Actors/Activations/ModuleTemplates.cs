@@ -9,18 +9,7 @@ namespace Iridium.Actors.Activations;
 internal sealed class ModuleTemplates(ProgramCatalog catalog, StoreSession session, NodeEnvironment environment)
 {
     /// <summary>The stored templates, for as long as their image or their <see cref="SourceHold"/> is in use.</summary>
-    private readonly ConditionalWeakTable<object, Dictionary<ModuleKey, StoredModule>> _known = [];
-
-    /// <param name="Generation">A store that has gone back in time may have lost the template.</param>
-    private sealed record ModuleKey(
-        string Image,
-        string Grants,
-        long Generation,
-        string Tenant,
-        string Module,
-        string Deployment,
-        int Version
-    );
+    private readonly ConditionalWeakTable<object, Dictionary<object, StoredModule>> _known = [];
 
     /// <param name="Generation">The catalog's at the time. A deletion since then may have removed the blobs.</param>
     private sealed record StoredModule(Creation Creation, long StoredAt, (long, long) Generation);
@@ -39,16 +28,10 @@ internal sealed class ModuleTemplates(ProgramCatalog catalog, StoreSession sessi
     {
         Template parent = code.Template;
         Blob image = code.Image ?? Blob.Of(call.Image);
-        Dictionary<ModuleKey, StoredModule> known = _known.GetOrCreateValue(hold ?? (object)image);
-        var key = new ModuleKey(
-            image.Hash,
-            parent.Grants,
-            session.Generation,
-            starter.Tenant,
-            start.Module,
-            parent.Deployment,
-            parent.Version
-        );
+        Dictionary<object, StoredModule> known = _known.GetOrCreateValue(hold ?? (object)image);
+        var version = (starter.Tenant, parent.Deployment, parent.Version, parent.Grants, image.Hash);
+        // A store that has gone back in time may have lost the template.
+        var key = (version, start.Module, session.Generation);
         (long, long) generation = catalog.GenerationOf(starter.Tenant);
         lock (known)
         {

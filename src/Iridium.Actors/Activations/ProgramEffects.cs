@@ -31,16 +31,15 @@ internal sealed class ProgramEffects(
 {
     private static readonly TimeSpan StorageCheck = TimeSpan.FromSeconds(1);
 
-    private HostCallRunner? _hostCalls;
     private CallSpans? _spans;
     private TokenBucket? _outputRate;
 
-    public HostCallRunner HostCalls => _hostCalls ??= createHostCalls();
+    /// <summary>Null until the program makes a host call or a send, which many never do.</summary>
+    public HostCallRunner? StartedCalls { get; private set; }
+
+    public HostCallRunner HostCalls => StartedCalls ??= createHostCalls();
 
     public ChangeNotices Changes => outlets.Changes;
-
-    /// <summary>The bytes of the host calls and sends that are in flight.</summary>
-    public long Bytes => _hostCalls?.Bytes ?? 0;
 
     /// <inheritdoc cref="IActivationHost.LatestDeletion"/>
     public long? LatestDeletion => outlets.Transmitter.LatestDeletion.Value;
@@ -84,14 +83,8 @@ internal sealed class ProgramEffects(
                 Print(print.Chunk);
                 break;
             case ProgramEffect.Log log:
-                activation.Tenant.Log.Write(
-                    outlets.Logger,
-                    activation.Id,
-                    log with
-                    {
-                        TraceParent = Resolve(log.TraceParent),
-                    }
-                );
+                log = log with { TraceParent = Resolve(log.TraceParent) };
+                activation.Tenant.Log.Write(outlets.Logger, activation.Id, log);
                 break;
             case ProgramEffect.CallHost call:
                 HostCalls.Start(
@@ -142,9 +135,6 @@ internal sealed class ProgramEffects(
         }
     }
 
-    /// <inheritdoc cref="HostCallRunner.FindWork"/>
-    public string? FindWork() => _hostCalls?.FindWork();
-
     public void DeliverWatches() => outlets.Watches.Nudge(activation.Id.Tenant);
 
     public void DeliverEvents(bool hasEnded)
@@ -155,17 +145,9 @@ internal sealed class ProgramEffects(
             outlets.Events.Nudge(activation.Id);
     }
 
-    public void AskAgain(long message) => _hostCalls?.AskAgain(message);
-
-    public void NoteStepSent() => _hostCalls?.NoteStepSent();
-
-    public void NoteStepAnswered() => _hostCalls?.NoteStepAnswered();
-
-    public void StopCalls() => _hostCalls?.Dispose();
-
     public void Dispose()
     {
-        StopCalls();
+        StartedCalls?.Dispose();
         _spans?.Dispose();
     }
 

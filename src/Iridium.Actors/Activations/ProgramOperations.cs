@@ -60,20 +60,17 @@ internal sealed class ProgramOperations(
         {
             try
             {
-                return await (
-                    call.Request switch
-                    {
-                        HostCallRequest.Start start => StartAsync(start, call, code, stopped),
-                        HostCallRequest.Find find => FindAsync(find.Program),
-                        HostCallRequest.Watch watch => WatchAsync(watch, call),
-                        HostCallRequest.Publish publish => PublishAsync(publish, call),
-                        HostCallRequest.Link link => LinkAsync(link, call, stopped),
-                        HostCallRequest.End end => EndAsync(end, call, stopped),
-                        _ => throw new InvalidOperationException(
-                            $"{call.Request} is not performed outside the runtime."
-                        ),
-                    }
-                ).ConfigureAwait(false);
+                Task<HostResultData> operation = call.Request switch
+                {
+                    HostCallRequest.Start start => StartAsync(start, call, code, stopped),
+                    HostCallRequest.Find find => FindAsync(find.Program),
+                    HostCallRequest.Watch watch => WatchAsync(watch, call),
+                    HostCallRequest.Publish publish => PublishAsync(publish, call),
+                    HostCallRequest.Link link => LinkAsync(link, call, stopped),
+                    HostCallRequest.End end => EndAsync(end, call, stopped),
+                    _ => throw new InvalidOperationException($"{call.Request} is not performed outside the runtime."),
+                };
+                return await operation.ConfigureAwait(false);
             }
             catch (ArgumentException invalid)
             {
@@ -129,7 +126,7 @@ internal sealed class ProgramOperations(
             },
         };
         // The wait is bounded even for a durable program, because the new program's top-level code could call back.
-        IResponse response = await SendAsync(request, limits.CallTimeout, stopped).ConfigureAwait(false);
+        IResponse response = await SendAsync(request, stopped).ConfigureAwait(false);
         _hold?.EndStart();
         return response is Failed failure
             ? HostResultData.Error(
@@ -221,7 +218,7 @@ internal sealed class ProgramOperations(
             Generation = Generation,
             Addressee = call.Addressee,
         };
-        IResponse response = await SendAsync(request, limits.CallTimeout, stopped).ConfigureAwait(false);
+        IResponse response = await SendAsync(request, stopped).ConfigureAwait(false);
         if (response is Failed { Kind: FailureKind.Faulted } faulted)
             return HostResultData.Error("RuntimeError", faulted.Message);
         // Watchers are notified of the end before anything that this program does next.
@@ -229,9 +226,9 @@ internal sealed class ProgramOperations(
         return HostResultData.None;
     }
 
-    private async Task<IResponse> SendAsync(PendingRequest request, TimeSpan timeout, CancellationToken stopped)
+    private async Task<IResponse> SendAsync(PendingRequest request, CancellationToken stopped)
     {
-        Task<IResponse> sending = transmitter.SendAsync(request, timeout, stopped);
+        Task<IResponse> sending = transmitter.SendAsync(request, limits.CallTimeout, stopped);
         _request = request;
         submitted();
         return await sending.ConfigureAwait(false) switch

@@ -22,11 +22,14 @@ internal static class Quarantine
 
     private static readonly TimeSpan QuickSuccession = TimeSpan.FromMinutes(10);
 
+    /// <summary>Returns the record of a program against which nothing speaks.</summary>
+    public static CrashRecord Clean(DateTimeOffset now) => new(0, now, 0, IsOnProbation: false, SkipsCall: false);
+
     /// <summary>Returns the record for a new activation; null if nothing speaks against the program.</summary>
     /// <param name="hasNodeDied">Whether the previous activation ended with its node.</param>
     public static CrashRecord? OnActivation(CrashRecord? before, bool hasNodeDied, DateTimeOffset now)
     {
-        CrashRecord record = before ?? new CrashRecord(0, now, 0, IsOnProbation: false, SkipsCall: false);
+        CrashRecord record = before ?? Clean(now);
         if (hasNodeDied)
         {
             record = record with
@@ -71,7 +74,7 @@ internal static class Quarantine
     /// <param name="wasAlone">Whether nothing else was running there.</param>
     public static CatalogState OnWorkerDeath(CatalogState state, bool wasAlone, string reason, DateTimeOffset now)
     {
-        CrashRecord before = state.Crashes ?? new CrashRecord(0, now, 0, IsOnProbation: false, SkipsCall: false);
+        CrashRecord before = state.Crashes ?? Clean(now);
         int interruptions = IsRecent(before, now) ? before.Interruptions + 1 : 1;
         int strikes = before.Strikes + (wasAlone ? 1 : 0);
         if (strikes >= MaxStrikes)
@@ -84,26 +87,12 @@ internal static class Quarantine
             );
         }
         // In a row that nobody owns, the marker asks the next activation to start on probation.
-        return state with
-        {
-            Crashes = new CrashRecord(
-                interruptions,
-                now,
-                strikes,
-                interruptions >= InterruptionsOfSuspect,
-                before.SkipsCall
-            ),
-        };
+        bool isSuspect = interruptions >= InterruptionsOfSuspect;
+        return state with { Crashes = new CrashRecord(interruptions, now, strikes, isSuspect, before.SkipsCall) };
     }
 
-    public static CrashRecord OnException(CrashRecord? before, DateTimeOffset now) =>
-        new(
-            before?.Interruptions ?? 0,
-            before?.InterruptedAt ?? now,
-            (before?.Strikes ?? 0) + 1,
-            IsOnProbation: false,
-            SkipsCall: false
-        );
+    public static CrashRecord OnException(CrashRecord before) =>
+        new(before.Interruptions, before.InterruptedAt, before.Strikes + 1, IsOnProbation: false, SkipsCall: false);
 
     public static CrashRecord OnProbationPassed(CrashRecord record) =>
         record with

@@ -69,15 +69,8 @@ internal sealed class ReplyRouter(Activation activation, IActivationHost host)
         {
             Done when to.IsUpgrade => new Descriptions([activation.Description]),
             Outdated => new Outdated(activation.Record.PreviousDeletion),
-            StateInspected state => new Inspected(
-                new ProgramInspection(
-                    activation.Description,
-                    state.Functions,
-                    state.Timers,
-                    state.Variables,
-                    state.Trace,
-                    state.Machine
-                )
+            StateInspected(var functions, var timers, var variables, var trace, var machine) => new Inspected(
+                new ProgramInspection(activation.Description, functions, timers, variables, trace, machine)
             ),
             var other => other,
         };

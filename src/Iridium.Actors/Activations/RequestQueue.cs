@@ -217,7 +217,8 @@ internal sealed class RequestQueue(bool isNew)
         // A lookup whose requests have left is no longer counted.
         if (_lookups.GetValueOrDefault(lookup.Key) == lookup)
             ResultBytes += (result?.Size ?? 0) - (lookup.Result?.Size ?? 0);
-        lookup.Complete(result);
+        lookup.Result = result;
+        lookup.IsDone = true;
     }
 
     /// <summary>What the store holds under one key.</summary>
@@ -225,18 +226,12 @@ internal sealed class RequestQueue(bool isNew)
     {
         public CallKey Key => key;
 
-        public bool IsDone { get; private set; }
+        public bool IsDone { get; set; }
 
-        public CallResult? Result { get; private set; }
+        public CallResult? Result { get; set; }
 
         /// <summary>The number of queued requests that share it.</summary>
         public int Requests { get; set; }
-
-        public void Complete(CallResult? result)
-        {
-            Result = result;
-            IsDone = true;
-        }
     }
 
     private sealed class Entry(Requester requester, bool mayBeRepeated)

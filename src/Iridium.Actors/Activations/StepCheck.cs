@@ -59,7 +59,9 @@ internal sealed class StepCheck(bool isDurable, long sequenceNr, long outputEnd,
             ?? result.Effects.Select(Check).FirstOrDefault(found => found is not null)
             ?? result.Notices.Select(Check).FirstOrDefault(found => found is not null);
         _fuel = Math.Max(_fuel, result.State.Fuel);
-        CountTexts(result);
+        _detailLength = result.State.Detail?.Length ?? 0;
+        foreach (StepNotice notice in result.Notices)
+            CountText(notice);
         return violation;
     }
 
@@ -136,8 +138,6 @@ internal sealed class StepCheck(bool isDurable, long sequenceNr, long outputEnd,
         // The row of a run that has not ended is billed once, and so must not grow.
         && run is { EndedAt: not null } or { Outcome: "", Traceback: "" };
 
-    private static bool IsShort(ProgramFailure failure) => LengthOf(failure) <= MaxText;
-
     private static long LengthOf(ProgramFailure failure) =>
         (long)failure.Function.Length + failure.Type.Length + failure.Message.Length + failure.Traceback.Length;
 
@@ -156,8 +156,7 @@ internal sealed class StepCheck(bool isDurable, long sequenceNr, long outputEnd,
     private static string? Check(StepNotice notice) =>
         notice switch
         {
-            StepNotice.Failed failed when !IsShort(failed.Failure) => "a failure is too long",
-            StepNotice.Raised raised when !IsShort(raised.Failure) => "a failure is too long",
+            StepNotice.OfFailure failed when LengthOf(failed.Failure) > MaxText => "a failure is too long",
             StepNotice.Upgraded { Fuel: < 0 or > MaxIncrease } or StepNotice.QueryRan { Fuel: < 0 or > MaxIncrease } =>
                 "it reports an impossible amount of fuel",
             StepNotice.WentLive { Calls: < 0 } or StepNotice.WentLive { Fuel: < 0 } => "it reports negative counts",
@@ -169,24 +168,12 @@ internal sealed class StepCheck(bool isDurable, long sequenceNr, long outputEnd,
             _ => null,
         };
 
-    private void CountTexts(StepResult result)
+    private void CountText(StepNotice notice)
     {
-        _detailLength = result.State.Detail?.Length ?? 0;
-        foreach (StepNotice notice in result.Notices)
-        {
-            switch (notice)
-            {
-                case StepNotice.TasksChanged changed:
-                    _tasksLength = changed.Tasks.Sum(LengthOf);
-                    break;
-                case StepNotice.Failed failed:
-                    _failureLength = Math.Max(_failureLength, LengthOf(failed.Failure));
-                    break;
-                case StepNotice.Raised raised:
-                    _failureLength = Math.Max(_failureLength, LengthOf(raised.Failure));
-                    break;
-            }
-        }
+        if (notice is StepNotice.TasksChanged changed)
+            _tasksLength = changed.Tasks.Sum(LengthOf);
+        if (notice is StepNotice.OfFailure failed)
+            _failureLength = Math.Max(_failureLength, LengthOf(failed.Failure));
     }
 
     private string? Check(OutputChunk printed)

@@ -75,6 +75,8 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
 
     public ITimerScheduler Timers { get; set; } = null!;
 
+    private HostCallRunner? Calls => _parts.Effects.StartedCalls;
+
     DateTimeOffset IActivationHost.Now => _parts.Clock.Now;
 
     long IActivationHost.Milliseconds => _parts.Clock.Environment.Milliseconds;
@@ -85,7 +87,7 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
 
     bool IActivationHost.HasLease => _parts.Storage.HasLease;
 
-    bool IActivationHost.HasCallsInFlight => _parts.Effects.Bytes > 0;
+    bool IActivationHost.HasCallsInFlight => Calls?.Bytes > 0;
 
     public static Props Props(Activation activation, ActivationSettings settings, PartsFactory createParts) =>
         Akka.Actor.Props.CreateBy(new Producer(activation, settings, createParts));
@@ -123,7 +125,7 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
                 _machine.OnRequest(new Requester(request, Sender));
                 break;
             case WorkerSeat.Answered answered:
-                _parts.Effects.NoteStepAnswered();
+                Calls?.NoteStepAnswered();
                 _machine.OnAnswer(answered.Response);
                 break;
             case Committed committed:
@@ -203,7 +205,7 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
         }
     }
 
-    private string? FindWork() => _parts.Effects.FindWork() ?? _machine.FindWork();
+    private string? FindWork() => Calls?.FindWork() ?? _machine.FindWork();
 
     private void OnContinue()
     {
@@ -222,7 +224,7 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
 
     void IActivationHost.Send(Step step)
     {
-        _parts.Effects.NoteStepSent();
+        Calls?.NoteStepSent();
         _parts.Worker.Send(step);
     }
 
@@ -286,16 +288,16 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
 
     void IActivationHost.Announce(ProgramChange change) => _parts.Effects.Changes.Announce(change);
 
-    void IActivationHost.AskAgain(long message) => _parts.Effects.AskAgain(message);
+    void IActivationHost.AskAgain(long message) => Calls?.AskAgain(message);
 
     void IActivationHost.Record(StepNotice notice) => _parts.Effects.Record(notice);
 
     void IActivationHost.SpendFuel(long fuel) => _activation.Tenant.FuelRate?.Spend(fuel);
 
-    void IActivationHost.StopCalls() => _parts.Effects.StopCalls();
+    void IActivationHost.StopCalls() => Calls?.Dispose();
 
     void IActivationHost.Reserve(long bytes, MemoryBudget.Activity activity, bool isBlocked) =>
-        _parts.Memory.Update(bytes + _parts.Effects.Bytes, activity, isBlocked);
+        _parts.Memory.Update(bytes + (Calls?.Bytes ?? 0), activity, isBlocked);
 
     bool IActivationHost.TryHold(long bytes) => _parts.Memory.TryHold(bytes);
 

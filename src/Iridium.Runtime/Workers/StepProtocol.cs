@@ -245,13 +245,15 @@ internal abstract record StepNotice
     /// <summary>The replay has ended with these counts.</summary>
     public sealed record WentLive(long Calls, long Fuel) : StepNotice;
 
+    public abstract record OfFailure(ProgramFailure Failure) : StepNotice;
+
     /// <summary>A call or run has failed while no caller was waiting, or has exceeded a limit.</summary>
     /// <param name="Count">How many have, including this one.</param>
     /// <param name="IsUnobserved">Whether no caller was waiting.</param>
-    public sealed record Failed(long Count, ProgramFailure Failure, bool IsUnobserved = false) : StepNotice;
+    public sealed record Failed(long Count, ProgramFailure Failure, bool IsUnobserved = false) : OfFailure(Failure);
 
     /// <summary>A call has raised an exception, which its caller receives.</summary>
-    public sealed record Raised(ProgramFailure Failure, bool IsLive) : StepNotice;
+    public sealed record Raised(ProgramFailure Failure, bool IsLive) : OfFailure(Failure);
 
     /// <summary>The program has tried the version that it was offered last.</summary>
     /// <param name="Rejection">Null if it runs that version now.</param>

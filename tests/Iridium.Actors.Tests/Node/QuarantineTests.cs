@@ -123,10 +123,14 @@ public sealed class QuarantineTests
     [Fact]
     public void An_exception_is_a_strike_until_a_probation_is_passed()
     {
-        CrashRecord next = Quarantine.OnActivation(Quarantine.OnException(null, Now), hasNodeDied: false, Now)!;
+        CrashRecord next = Quarantine.OnActivation(
+            Quarantine.OnException(Quarantine.Clean(Now)),
+            hasNodeDied: false,
+            Now
+        )!;
 
         Assert.Equal((true, 1), (next.IsOnProbation, next.Strikes));
-        Assert.Equal(2, Quarantine.OnException(next, Now).Strikes);
-        Assert.Equal(1, Quarantine.OnException(Quarantine.OnProbationPassed(next), Now).Strikes);
+        Assert.Equal(2, Quarantine.OnException(next).Strikes);
+        Assert.Equal(1, Quarantine.OnException(Quarantine.OnProbationPassed(next)).Strikes);
     }
 }
