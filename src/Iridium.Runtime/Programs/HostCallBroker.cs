@@ -28,7 +28,6 @@ internal sealed class HostCallBroker(
     public const string Unsent = "unsent";
 
     private readonly ProgramId _id = context.Id;
-    private readonly LoopState? _restoredLoop = snapshot.Loop;
     private readonly List<ScheduledCall> _cancelledTimers = [.. snapshot.CancelledTimers];
 
     /// <summary>The host calls whose attempt in flight may have missed their decision.</summary>
@@ -46,7 +45,7 @@ internal sealed class HostCallBroker(
     public CallChains Chains { get; } = new(context, log, inbox, snapshot);
 
     /// <summary>The host calls that tasks await.</summary>
-    public Operations Operations => field ??= new Operations(context, log, gate, Schedule, Causation, _restoredLoop);
+    public Operations Operations => field ??= new Operations(context, log, gate, Schedule, Causation);
 
     /// <summary>The host call that has started and not completed.</summary>
     public PendingHostCall? Pending { get; private set; } = snapshot.Pending;

@@ -15,13 +15,14 @@ namespace Iridium.Runtime.Programs;
 /// Results arrive while the machine computes, so it must look at this table only at a
 /// <see cref="Journal.TrySynchronize">synchronization point</see>.
 /// </remarks>
-internal sealed class Operations
+internal sealed class Operations(
+    ProgramContext context,
+    Journal log,
+    OutputGate gate,
+    Schedule schedule,
+    Causation causes
+)
 {
-    private readonly ProgramContext _context;
-    private readonly Journal _log;
-    private readonly OutputGate _gate;
-    private readonly Schedule _schedule;
-    private readonly Causation _causes;
     private readonly Dictionary<long, Operation> _inFlight = [];
     private readonly Dictionary<long, Operation> _byMessage = [];
     private readonly Dictionary<string, SortedSet<long>> _messagesTo = [];
@@ -31,29 +32,6 @@ internal sealed class Operations
     private readonly List<HostResult> _taken = [];
     private long _argumentBytes;
     private long _resultBytes;
-
-    public Operations(
-        ProgramContext context,
-        Journal log,
-        OutputGate gate,
-        Schedule schedule,
-        Causation causes,
-        LoopState? restored
-    )
-    {
-        _context = context;
-        _log = log;
-        _gate = gate;
-        _schedule = schedule;
-        _causes = causes;
-        if (restored is null)
-            return;
-        foreach (Operation operation in restored.Operations)
-            Add(operation);
-        foreach (HostResult result in restored.Results)
-            AddResult(result);
-        _taken.AddRange(restored.Taken);
-    }
 
     /// <summary>The operations that are in flight or have an unclaimed result. No record changes it.</summary>
     public int Count => _inFlight.Count + _results.Count;
@@ -108,15 +86,15 @@ internal sealed class Operations
                 $"the arguments of the program's host calls in flight exceed {Schedule.MaxBytes:N0} bytes"
             );
         operation.Number = machine.HostCalls + 1;
-        operation.StartedAt = _log.Clock.Monotonic;
-        operation.Cause = Causation.ToBytes(_causes.OfNextHostCall(machine));
+        operation.StartedAt = log.Clock.Monotonic;
+        operation.Cause = Causation.ToBytes(causes.OfNextHostCall(machine));
         if (request is LoopRequest.StartCall call)
         {
             operation.Program = call.Program;
             operation.Function = call.Function;
             operation.Arguments = call.Arguments.ToByteString();
-            operation.Message = _schedule.NextMessageNumber();
-            operation.LatestDeletion = _log.Clock.LatestDeletion;
+            operation.Message = schedule.NextMessageNumber();
+            operation.LatestDeletion = log.Clock.LatestDeletion;
         }
         else if (request is LoopRequest.StartFunction function)
         {
@@ -129,23 +107,13 @@ internal sealed class Operations
                 operation.Signature = signature;
         }
         if (running?.Kept is not null)
-            operation.Kept = _causes.TakeKept(running, OutsideRequest.Of(operation));
-        _log.Tracker?.Requested(OutsideRequest.Of(operation));
+            operation.Kept = causes.TakeKept(running, OutsideRequest.Of(operation));
+        log.Tracker?.Requested(OutsideRequest.Of(operation));
         Add(operation);
         machine.Calls!.Effects.Add(operation.Function, operation.Program);
-        _log.Observer?.OperationStarted(operation);
+        log.Observer?.OperationStarted(operation);
         Emit(operation, acknowledged);
         return HostResultData.OfNumber(operation.Number);
-    }
-
-    /// <summary>
-    /// Gives the operations of a snapshot without signatures those of its image, before an upgrade can replace that.
-    /// </summary>
-    public void RecordSignatures(VerifiedImage image)
-    {
-        foreach (Operation operation in _inFlight.Values.Where(one => one is { Message: 0, HasSignature: false }))
-            if (HostSignatures.Find(image, operation.Function) is { } signature)
-                operation.Signature = signature;
     }
 
     /// <summary>Has the node look for the decision of a host function, if that is pending.</summary>
@@ -170,7 +138,7 @@ internal sealed class Operations
     /// </summary>
     public void RetryDue()
     {
-        while (NextRetry <= _log.Clock.Monotonic)
+        while (NextRetry <= log.Clock.Monotonic)
             Repeat(_inFlight[_retries.Min.Number]);
     }
 
@@ -179,7 +147,7 @@ internal sealed class Operations
 
     public void Emit(Operation operation, long acknowledged = 0, bool isRepeated = false)
     {
-        if (!_log.IsLive)
+        if (!log.IsLive)
             return;
         if (operation.Message == 0)
         {
@@ -188,7 +156,7 @@ internal sealed class Operations
                 Signature = operation.HasSignature ? operation.Signature : null,
             };
             Guid key = Causation.KeyOf(Causation.FromBytes(operation.Cause), operation.Checksum, operation.Kept);
-            _gate.Emit(
+            gate.Emit(
                 new ProgramEffect.CallHost(operation.Number, request, key, operation.TraceParent)
                 {
                     IsDeferred = operation.IsDeferred,
@@ -206,17 +174,17 @@ internal sealed class Operations
             Depth = operation.Depth,
             KeptKeys = operation.Kept?.ToByteArray(),
             Chain = operation.Chain.Count > 0 ? [.. operation.Chain] : null,
-            Caller = _context.IsDurable ? _context.Id.Name : null,
+            Caller = context.IsDurable ? context.Id.Name : null,
         };
         acknowledged = Math.Min(acknowledged, OldestMessageTo(operation.Program));
         var to = new Addressee(operation.LatestDeletion, isRepeated, operation.Callee);
-        _gate.Emit(new ProgramEffect.Send(operation.Message, operation.Program, invoke, acknowledged, to));
+        gate.Emit(new ProgramEffect.Send(operation.Message, operation.Program, invoke, acknowledged, to));
     }
 
     /// <summary>Returns the record for the outcome of one attempt.</summary>
     public HostResult ToRecord(Operation operation, HostResultData result)
     {
-        long maxBytes = _context.Options.MaxUnclaimedResultBytes;
+        long maxBytes = context.Options.MaxUnclaimedResultBytes;
         if (_results.Count > 0 && (result.Value ?? result.Exception)?.Length + _resultBytes > maxBytes)
         {
             result = HostResultData.LimitExceeded(
@@ -229,9 +197,9 @@ internal sealed class Operations
             operation.Checksum,
             result,
             operation.FailedAttempts,
-            _log.Clock
+            log.Clock
         );
-        completed.At = _log.Clock.Monotonic;
+        completed.At = log.Clock.Monotonic;
         return completed;
     }
 
@@ -239,9 +207,9 @@ internal sealed class Operations
     public void Complete(HostResult result)
     {
         Operation operation = Find(result.Number)
-            ?? throw _log.Diverged("it does not start a host call that it had started");
+            ?? throw log.Diverged("it does not start a host call that it had started");
         if (operation.Checksum != result.Request)
-            throw _log.Diverged(
+            throw log.Diverged(
                 $"it calls {operation.Function}() where it had called another function or passed other arguments"
             );
         if (result.RetryDue > 0)
@@ -263,8 +231,8 @@ internal sealed class Operations
             return HostResultData.Cancelled;
         if (number <= machine.HostCallsBefore)
             _taken.Add(result);
-        _causes.BeginResult(machine, result);
-        _log.Observer?.HostCallCompleted(result);
+        causes.BeginResult(machine, result);
+        log.Observer?.HostCallCompleted(result);
         return result.ToData();
     }
 
@@ -276,10 +244,10 @@ internal sealed class Operations
     /// <returns>The message to emit; null if the call has ended, or the previous message is still on its way.</returns>
     public ScheduledCall? Cancel(long number)
     {
-        _log.Tracker?.GaveUp(number);
-        if (Find(number) is not { Message: > 0 } call || _schedule.IsUndelivered(call.Cancellation))
+        log.Tracker?.GaveUp(number);
+        if (Find(number) is not { Message: > 0 } call || schedule.IsUndelivered(call.Cancellation))
             return null;
-        ScheduledCall message = _schedule.PostCancellation(call.Program, call.Function, call.Message);
+        ScheduledCall message = schedule.PostCancellation(call.Program, call.Function, call.Message);
         call.Cancellation = message.Number;
         return message;
     }
@@ -289,7 +257,7 @@ internal sealed class Operations
     public void BeginGracePeriod(long message, TimeSpan length)
     {
         if (FindByMessage(message) is { OverdueAt: 0 } call)
-            SetOverdue(call, _log.Clock.After(length));
+            SetOverdue(call, log.Clock.After(length));
     }
 
     /// <summary>
@@ -299,9 +267,9 @@ internal sealed class Operations
     /// <returns>The message to emit.</returns>
     public ScheduledCall Inquire(long number)
     {
-        Operation call = Find(number) ?? throw _log.Diverged("it does not make a call that it had cancelled");
+        Operation call = Find(number) ?? throw log.Diverged("it does not make a call that it had cancelled");
         SetOverdue(call, 0);
-        return _schedule.PostCancellation(call.Program, call.Function, call.Message, isInquiry: true);
+        return schedule.PostCancellation(call.Program, call.Function, call.Message, isInquiry: true);
     }
 
     /// <summary>
@@ -311,18 +279,18 @@ internal sealed class Operations
     /// <param name="undoneTo">The latest host call that an undo of the running step would keep.</param>
     public void Abandon(long number, long undoneTo)
     {
-        _log.Tracker?.GaveUp(number);
+        log.Tracker?.GaveUp(number);
         HostResult? result = RemoveResult(number);
-        _log.Observer?.HostCallCompleted(result ?? HostResult.Of(number, 0, HostResultData.Cancelled, 0, _log.Clock));
+        log.Observer?.HostCallCompleted(result ?? HostResult.Of(number, 0, HostResultData.Cancelled, 0, log.Clock));
         if (number <= undoneTo)
-            _taken.Add(result ?? HostResult.Of(number, 0, HostResultData.Cancelled, 0, _log.Clock));
+            _taken.Add(result ?? HostResult.Of(number, 0, HostResultData.Cancelled, 0, log.Clock));
         if (Find(number) is not { } operation)
             return;
         Remove(operation);
         if (operation is { Message: not 0, Cancellation: 0 })
-            _schedule.Keep(OutsideRequest.Of(operation), operation.LatestDeletion);
-        if (_log.IsLive)
-            _gate.Emit(
+            schedule.Keep(OutsideRequest.Of(operation), operation.LatestDeletion);
+        if (log.IsLive)
+            gate.Emit(
                 operation.Message != 0
                     ? new ProgramEffect.Abandon(operation.Message, IsWithdrawn: operation.Cancellation != 0)
                     : new ProgramEffect.CancelHostCall(number)
@@ -342,6 +310,21 @@ internal sealed class Operations
         long[] numbers = [.. _inFlight.Keys, .. _results.Select(result => result.Number)];
         foreach (long number in numbers.Where(number => number > undoneTo).Order())
             Abandon(number, 0);
+    }
+
+    /// <param name="image">Gives the operations of an old snapshot their signatures, before any upgrade.</param>
+    public void Restore(LoopState saved, VerifiedImage image)
+    {
+        foreach (Operation operation in saved.Operations)
+        {
+            bool lacksSignature = operation is { Message: 0, HasSignature: false };
+            if (lacksSignature && HostSignatures.Find(image, operation.Function) is { } signature)
+                operation.Signature = signature;
+            Add(operation);
+        }
+        foreach (HostResult result in saved.Results)
+            AddResult(result);
+        _taken.AddRange(saved.Taken);
     }
 
     public void Save(ProgramSnapshot snapshot)
@@ -372,8 +355,8 @@ internal sealed class Operations
     private void Remove(Operation operation)
     {
         _inFlight.Remove(operation.Number);
-        if (operation.IsDeferred && _log.IsLive)
-            _gate.Settle(operation.Number);
+        if (operation.IsDeferred && log.IsLive)
+            gate.Settle(operation.Number);
         _argumentBytes -= operation.Arguments.Length;
         SetRetry(operation, 0);
         if (!_byMessage.Remove(operation.Message))

@@ -62,8 +62,8 @@ internal sealed class ProgramRuntime
         Upgrades = new ProgramUpgrades(context, Journal, _gate, Inbox, _input, Host, Execution, snapshot);
         Requests = new RequestHandler(this, context, _gate, Inbox, _input, Host, Execution);
         Deadlocks = new DeadlockDetector(this, Journal, Inbox, Host);
-        if (snapshot.Loop is not null && Execution.Current?.Machine.Image is { } image)
-            Host.Operations.RecordSignatures(image);
+        if (snapshot.Loop is { } loop)
+            Host.Operations.Restore(loop, Current.Machine.Image);
     }
 
     public ProgramContext Context { get; }
