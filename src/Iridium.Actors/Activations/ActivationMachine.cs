@@ -85,11 +85,13 @@ internal sealed class ActivationMachine
     /// </summary>
     private const int TimerFuel = 1000;
 
+    /// <summary>A worker handles a step's requests without a pause, and its other programs wait meanwhile.</summary>
     private const int MaxRequestsPerStep = 256;
 
     /// <summary>A step takes no further request once their arguments and stored results have this size.</summary>
     private const int MaxStepBytes = 1 << 20;
 
+    /// <summary>No message says that a tenant is within its limits again, so the activation polls.</summary>
     private static readonly TimeSpan OverrunCheck = TimeSpan.FromSeconds(1);
 
     /// <summary>A step runs several slices, because a round trip to the worker takes about as long as one.</summary>
@@ -689,14 +691,12 @@ internal sealed class ActivationMachine
         _inputs.Open(opening);
         long outputEnd = stored?.OutputEnd ?? 0;
         _check = new StepCheck(IsNamed, stored?.SequenceNr ?? 0, outputEnd, _activation.Record.State.Fuel);
-        _subscriptions = new Subscriptions(
-            outputEnd,
-            new Updates(0, [], null, 0, 0, _node.NodeId, new ProgramAttached(_node.Alias, _node.ProcessId))
-            {
-                StoredAs = IsNamed ? _activation.Record.Instance : 0,
-                Restarts = _activation.Template.ProgramKind == ProgramKind.Script,
-            }
-        );
+        var owner = new Updates(0, [], null, 0, 0, _node.NodeId, new ProgramAttached(_node.Alias, _node.ProcessId))
+        {
+            StoredAs = IsNamed ? _activation.Record.Instance : 0,
+            Restarts = _activation.Template.ProgramKind == ProgramKind.Script,
+        };
+        _subscriptions = new Subscriptions(outputEnd, owner);
         if (_activation.Crashes is { IsOnProbation: true })
             _probation = new Probation(_activation.Template.ProgramKind);
         if (stored is not null)
@@ -735,7 +735,10 @@ internal sealed class ActivationMachine
         bool awaitsRequests = !_row.IsClaimed && !_requests.IsEmpty && _callers.DeliveredResultBytes < MaxStepBytes;
         bool mayCommit = _gate.IsOpen && !awaitsRequests;
         bool wantsCommit = _row.IsChanged || (_timers.IsOutputDue && _program is { HasUnstoredOutput: true });
-        bool hasNews = requests.Length > 0 || (IsLive ? HasInputs(mayCommit, wantsCommit) : IsReadyToStart(mayGoLive));
+        bool hasInputs = IsLive
+            ? _inputs.AreWorthStep(_program!) || (mayCommit && (wantsCommit || _program!.NeedsCommit))
+            : IsReadyToStart(mayGoLive);
+        bool hasNews = requests.Length > 0 || hasInputs;
         bool canRun = _program is { CanRun: true };
         _pacer.Pause = null;
         if (!hasNews && !canRun)
@@ -767,9 +770,6 @@ internal sealed class ActivationMachine
         _program is null
             ? !_activation.IsNew || (mayGoLive && _requests.First?.Body is not LargeBody)
             : mayGoLive && !_program.IsRecovering;
-
-    private bool HasInputs(bool mayCommit, bool wantsCommit) =>
-        _inputs.AreWorthStep(_program!) || (mayCommit && (wantsCommit || _program!.NeedsCommit));
 
     /// <summary>
     /// Takes the requests that need nothing more fetched. It answers those that concern only the node.

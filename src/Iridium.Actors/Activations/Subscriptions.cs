@@ -30,7 +30,6 @@ internal sealed class Subscriptions(long start, Updates template)
     private readonly List<OutputChunk> _chunks = [];
     private readonly List<(ProgramEffect.Exited Exited, long Offset)> _exits = [];
     private readonly Dictionary<long, Subscriber> _subscribers = [];
-    private long _end = start;
     private long _inputRequest;
     private long _fuel;
     private int _run;
@@ -48,16 +47,16 @@ internal sealed class Subscriptions(long start, Updates template)
         );
 
     /// <summary>The offset after the output that has been released.</summary>
-    public long End => _end;
+    public long End { get; private set; } = start;
 
     public long Bytes => 2 * SizeFrom(0);
 
-    private long Start => _chunks.Count > 0 ? _chunks[0].Offset : _end;
+    private long Start => _chunks.Count > 0 ? _chunks[0].Offset : End;
 
     public void Add(OutputChunk chunk)
     {
         _chunks.Add(chunk);
-        _end = chunk.End;
+        End = chunk.End;
         if (SizeFrom(0) <= MaxBuffered + MaxBuffered / 4)
             return;
         int kept = 0;
@@ -72,7 +71,7 @@ internal sealed class Subscriptions(long start, Updates template)
         if (!replaces && _exits is [.., { Exited.IsFinal: true }])
             return;
         _exits.RemoveAll(earlier => earlier.Exited.Exit.Run == exited.Exit.Run);
-        _exits.Add((exited, _end));
+        _exits.Add((exited, End));
         if (_exits.Count > MaxExits)
             _exits.RemoveAt(0);
     }
@@ -122,7 +121,8 @@ internal sealed class Subscriptions(long start, Updates template)
         {
             if (subscriber.Parked is null)
                 continue;
-            if (Read(subscriber.Cursor) is not { } updates || !IsNews(updates, subscriber.Cursor))
+            Updates updates = Read(subscriber.Cursor);
+            if (!IsNews(updates, subscriber.Cursor))
                 continue;
             responses.Add((subscriber.Parked, updates));
             _subscribers[subscriber.Cursor.Subscriber] = subscriber with { Parked = null };
@@ -147,7 +147,7 @@ internal sealed class Subscriptions(long start, Updates template)
             one.Exited.IsFinal
             || (one.Exited.Exit.Run > cursor.Exits && (cursor.Run > 0 || one.Offset >= cursor.Offset))
         );
-        long limit = next < 0 ? _end : _exits[next].Offset;
+        long limit = next < 0 ? End : _exits[next].Offset;
         ImmutableArray<OutputChunk>.Builder output = ImmutableArray.CreateBuilder<OutputChunk>();
         int index = IndexOf(cursor.Offset);
         for (int size = 0; index < _chunks.Count && _chunks[index].Offset < limit && size < MaxBatch; index++)
@@ -160,7 +160,7 @@ internal sealed class Subscriptions(long start, Updates template)
         return template with
         {
             Start = Start,
-            End = _end,
+            End = End,
             Fuel = _fuel,
             Output = output.DrainToImmutable(),
             Exit = exited?.Exit,
@@ -184,5 +184,5 @@ internal sealed class Subscriptions(long start, Updates template)
     }
 
     private long SizeFrom(int index) =>
-        index >= _chunks.Count ? 0 : _end - _chunks[index].Offset + (long)ChunkOverhead * (_chunks.Count - index);
+        index >= _chunks.Count ? 0 : End - _chunks[index].Offset + (long)ChunkOverhead * (_chunks.Count - index);
 }

@@ -266,29 +266,23 @@ internal sealed class WorkerPool(
 
     private Entry Assign(WorkerKey key)
     {
-        Entry entry;
         TimeSpan delay = _deaths.GetValueOrDefault(key).DelayAt(environment.Milliseconds);
-        if (!key.IsProcess)
-        {
-            entry = Add(DirectTransport.Start(vm.Threads, vm.Jit), settings: null);
-        }
-        else if (delay == TimeSpan.Zero && SpareFor(key) is { } spare)
-        {
-            entry = spare;
-            _spare = null;
-        }
-        else
-        {
-            entry = Start(SettingsOf(key), delay, isSpare: false);
-        }
+        Entry entry = key.IsProcess
+            ? (delay == TimeSpan.Zero ? TakeSpare(key) : null) ?? Start(SettingsOf(key), delay, isSpare: false)
+            : Add(DirectTransport.Start(vm.Threads, vm.Jit), settings: null);
         entry.Worker.Key = key;
         if (key.IsProcess && !_isDisposed)
             _spareSettings = SettingsOf(key);
         return entry;
     }
 
-    private Entry? SpareFor(WorkerKey key) =>
-        _spare is { Worker.Lost.IsCompleted: false } spare && spare.Settings == SettingsOf(key) ? spare : null;
+    private Entry? TakeSpare(WorkerKey key)
+    {
+        if (_spare is not { Worker.Lost.IsCompleted: false } spare || spare.Settings != SettingsOf(key))
+            return null;
+        _spare = null;
+        return spare;
+    }
 
     /// <summary>
     /// A process cannot change its limits, so the spare has those of the worker that was needed last.

@@ -59,16 +59,7 @@ internal static class WorkerRequests
         var user = new RequestUser();
         var answered = new TaskCompletionSource<WorkerResponse>(TaskCreationOptions.RunContinuationsAsynchronously);
         Worker worker = pool.Acquire(key, user);
-        long id = worker.Send(
-            tenant,
-            request,
-            (response, room) =>
-            {
-                room?.Dispose();
-                answered.SetResult(response);
-            },
-            isAlone
-        );
+        long id = worker.Send(tenant, request, OnAnswer, isAlone);
         WorkerResponse response;
         // The wait continues after a cancellation, so that the caller's place in any queue lasts as long as its work
         // does.
@@ -83,6 +74,12 @@ internal static class WorkerRequests
         string reason = $"it answered {request.GetType().Name} with {response.GetType().Name}";
         pool.Fail(worker, reason);
         return new WorkerLost(reason, HadStarted: true);
+
+        void OnAnswer(WorkerResponse answer, IDisposable? room)
+        {
+            room?.Dispose();
+            answered.SetResult(answer);
+        }
     }
 
     /// <summary>Starts the worker of a key, and waits until it is ready.</summary>

@@ -198,13 +198,10 @@ internal sealed class CellLog(NotebookState state, Inbox inbox, ProgramClock clo
         foreach (ToolCallRecord call in calls)
         {
             // A call that has failed can name any tool, so it gets no room of its own.
-            bool hasRoom =
-                cell.ToolCalls.Count < MaxOlderCalls
-                || (
-                    call.Outcome != ToolOutcome.Failed
-                    && cell.ToolCalls.Count(kept => kept.Tool == call.Tool) < CallsPerTool
-                );
-            if (hasRoom)
+            bool hasOwnRoom =
+                call.Outcome != ToolOutcome.Failed
+                && cell.ToolCalls.Count(kept => kept.Tool == call.Tool) < CallsPerTool;
+            if (hasOwnRoom || cell.ToolCalls.Count < MaxOlderCalls)
                 cell.ToolCalls.Add(call);
         }
         cell.OmittedToolCalls += calls.Length - cell.ToolCalls.Count;

@@ -62,13 +62,8 @@ internal sealed class LineTracker
             && (previous.Generation != _cursor.Generation || last.Coroutine == point.Coroutine);
         if (isSameFrame && Last!.Value.Point.Line == point.Line)
             return false;
-        Last = new LineStop(
-            _cursor.Position,
-            point,
-            _cursor.Generation,
-            isNewCall,
-            !isSameFrame && !point.IsFunctionStart
-        );
+        bool isMidLine = !isSameFrame && !point.IsFunctionStart;
+        Last = new LineStop(_cursor.Position, point, _cursor.Generation, isNewCall, isMidLine);
         _calls = _cursor.CallsStarted;
         return true;
     }

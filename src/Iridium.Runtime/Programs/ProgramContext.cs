@@ -36,17 +36,16 @@ internal sealed record ProgramContext(ProgramId Id, Template Template, VerifiedI
 
     /// <summary>Returns a copy with the version that a snapshot, or the start of a journal, belongs to.</summary>
     /// <exception cref="InvalidDataException">That version is not at hand.</exception>
-    public ProgramContext For(Identity identity) =>
-        identity.Template == Template.Hash ? this with { }
-        : OtherVersions?.GetValueOrDefault(identity.Template) is { } other
-            ? this with
-            {
-                Template = other.Template,
-                Image = other.Image,
-            }
-        : throw new InvalidDataException(
+    public ProgramContext For(Identity identity)
+    {
+        if (identity.Template == Template.Hash)
+            return this with { };
+        if (OtherVersions?.GetValueOrDefault(identity.Template) is { } other)
+            return this with { Template = other.Template, Image = other.Image };
+        throw new InvalidDataException(
             "The snapshot of its latest upgrade is corrupt. Restore the store from a backup, or delete the program."
         );
+    }
 }
 
 /// <summary>The code that a program runs.</summary>

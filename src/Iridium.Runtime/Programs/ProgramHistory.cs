@@ -7,24 +7,17 @@ using Iridium.Vm.Values;
 namespace Iridium.Runtime.Programs;
 
 /// <inheritdoc cref="IProgramHistory"/>
-internal sealed class ProgramHistory : IProgramHistory
+/// <param name="reached">The fuel that the program is known to have used.</param>
+/// <param name="instance">The program's number in the store.</param>
+internal sealed class ProgramHistory(
+    IReadOnlyList<HistorySegment> segments,
+    IEngine engine,
+    long reached,
+    TimelineCache cache,
+    long instance
+) : IProgramHistory
 {
-    private readonly HistoryCursor _cursor;
-    private readonly Timeline _timeline;
-
-    /// <param name="reached">The fuel that the program is known to have used.</param>
-    /// <param name="instance">The program's number in the store.</param>
-    public ProgramHistory(
-        IReadOnlyList<HistorySegment> segments,
-        IEngine engine,
-        long reached,
-        TimelineCache cache,
-        long instance
-    )
-    {
-        _cursor = new HistoryCursor(segments, engine, reached);
-        _timeline = new Timeline(segments, engine, End, cache, instance);
-    }
+    private readonly HistoryCursor _cursor = new(segments, engine, reached);
 
     public long Start => _cursor.Start;
 
@@ -52,17 +45,11 @@ internal sealed class ProgramHistory : IProgramHistory
     public string Output => _cursor.Output;
 
     public ImmutableArray<ProgramFrame> Frames =>
-        [
-            .. Stack.Select(point => new ProgramFrame(
-                point.Function,
-                point.File,
-                point.Line,
-                point.Source,
-                point.IsTopLevel
-            )),
-        ];
+        [.. Stack.Select(at => new ProgramFrame(at.Function, at.File, at.Line, at.Source, at.IsTopLevel))];
 
     public ImmutableArray<ProgramTimer> Timers => [.. _cursor.Runtime.Timers];
+
+    private Timeline Timeline => field ??= new(segments, engine, End, cache, instance);
 
     private IEnumerable<SourcePoint> Stack => Machine is PythonMachine python ? SourcePoint.OfStack(python.Values) : [];
 
@@ -151,7 +138,7 @@ internal sealed class ProgramHistory : IProgramHistory
         VariableReader.Read(Machine, FrameAt(frame)?.Depth ?? 0, query ?? new VariableQuery());
 
     public IEnumerable<TimelineEntry> GetTimeline(CancellationToken cancellationToken = default) =>
-        _timeline.Read(cancellationToken);
+        Timeline.Read(cancellationToken);
 
     private SourcePoint? FrameAt(int? frame) =>
         frame is not { } index ? null

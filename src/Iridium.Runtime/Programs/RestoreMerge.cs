@@ -28,16 +28,13 @@ internal static class RestoreMerge
     {
         if (state.Machine is not { IsRunning: true, HasFunction: true } running)
             return;
+        long undoneTo = running.HostCallsBefore;
         if (running.Step == 0)
             state.Queue.RemoveAt(0);
-        Replace(
-            state.Timers,
-            state
-                .CancelledTimers.Where(timer => timer.Number != 0)
-                .Concat(state.Timers.Where(timer => timer.Number <= running.HostCallsBefore))
-                .DistinctBy(timer => timer.Number)
-        );
-        Replace(state.Queue, state.Queue.Where(call => call.Timer <= running.HostCallsBefore));
+        IEnumerable<ScheduledCall> cancelled = state.CancelledTimers.Where(timer => timer.Number != 0);
+        IEnumerable<ScheduledCall> earlier = state.Timers.Where(timer => timer.Number <= undoneTo);
+        Replace(state.Timers, cancelled.Concat(earlier).DistinctBy(timer => timer.Number));
+        Replace(state.Queue, state.Queue.Where(call => call.Timer <= undoneTo));
         state.CancelledTimers.Clear();
         if (state.Ending is { IsUndoable: true })
             state.Ending = null;
@@ -50,11 +47,8 @@ internal static class RestoreMerge
         state.Pending = null;
         if (state.Loop is not { } loop)
             return;
-        Replace(
-            loop.Results,
-            loop.Taken.Concat(loop.Results).Where(result => result.Number <= running.HostCallsBefore)
-        );
-        Replace(loop.Operations, loop.Operations.Where(operation => operation.Number <= running.HostCallsBefore));
+        Replace(loop.Results, loop.Taken.Concat(loop.Results).Where(result => result.Number <= undoneTo));
+        Replace(loop.Operations, loop.Operations.Where(operation => operation.Number <= undoneTo));
         loop.Taken.Clear();
     }
 

@@ -53,13 +53,9 @@ internal static class RetryMerge
             state.Pending?.Message ?? 0,
         ];
         bool waitsForDelivery = state.Outgoing.Any(message => message.Number == state.Pending?.Message);
-        RestoreMerge.Replace(
-            state.Outgoing,
-            present
-                .Outgoing.Where(message => !awaited.Contains(message.Number))
-                .Concat(state.Outgoing.Where(message => !sent.Contains(message.Number)))
-                .DistinctBy(message => message.Number)
-        );
+        IEnumerable<ScheduledCall> undelivered = present.Outgoing.Where(message => !awaited.Contains(message.Number));
+        IEnumerable<ScheduledCall> added = state.Outgoing.Where(message => !sent.Contains(message.Number));
+        RestoreMerge.Replace(state.Outgoing, undelivered.Concat(added).DistinctBy(message => message.Number));
         RestoreMerge.KeepPresent(state, present);
         state.RandomNumbers = Math.Max(state.RandomNumbers, present.RandomNumbers);
         state.DelayedCalls = Math.Max(state.DelayedCalls, present.DelayedCalls);

@@ -159,26 +159,24 @@ internal sealed class VirtualCluster(
 
     private HostResultData Publish(HostCallRequest.Publish request, string caller, int depth)
     {
-        StoredEvent published;
         try
         {
-            published = StoredEvent.Of(request, caller, Guid.NewGuid(), depth, Now);
+            return Publish(StoredEvent.Of(request, caller, Guid.NewGuid(), depth, Now));
         }
         catch (ArgumentException invalid)
         {
             return HostResultData.Error("ValueError", invalid.Message);
         }
-        return Publish(published);
     }
 
     public HostResultData Publish(StoredEvent published)
     {
-        foreach (
-            string module in image.Values!.ModulesByName.Keys.Where(name => PythonListing.HasOwnModule(image, name))
-        )
-        foreach (
-            EventRoute route in published.Route(module, Handler.Parse(ImageSummary.Of(image, module).Handlers), salt: 0)
-        )
+        IEnumerable<EventRoute> routes =
+            from module in image.Values!.ModulesByName.Keys
+            where PythonListing.HasOwnModule(image, module)
+            from route in published.Route(module, Handler.Parse(ImageSummary.Of(image, module).Handlers), salt: 0)
+            select route;
+        foreach (EventRoute route in routes)
         {
             _events.TryAdd(route.Target, []);
             _events[route.Target].Enqueue(published.ToCall(route, ++_requests, published.ToByteArray()));
@@ -242,14 +240,11 @@ internal sealed class VirtualCluster(
     private void Send(string name, IRequest body, long sender, long message, Action<IResponse> done)
     {
         long number = ++_requests;
-        IRequest sent = body is Invoke { Cancels: not 0 } cancellation
-            ? cancellation with
-            {
-                Cancels = _calls.GetValueOrDefault((sender, cancellation.Cancels), -1),
-            }
-            : body;
+        IRequest sent = body;
+        if (body is Invoke { Cancels: not 0 } cancellation)
+            sent = cancellation with { Cancels = _calls.GetValueOrDefault((sender, cancellation.Cancels), -1) };
         _calls[(sender, message)] = number;
-        Deliver(name, sent, sender, number, Creation.FromDeployment, response =>
+        Deliver(name, sent, sender, number, creates: true, response =>
         {
             _calls.Remove((sender, message));
             if (response is Busy)
@@ -262,14 +257,7 @@ internal sealed class VirtualCluster(
         });
     }
 
-    private void Deliver(
-        string name,
-        IRequest body,
-        long sender,
-        long number,
-        Creation? creation,
-        Action<IResponse> done
-    )
+    private void Deliver(string name, IRequest body, long sender, long number, bool creates, Action<IResponse> done)
     {
         string deployment = name.Split('/')[0];
         ProgramRuntime? program = _programs.GetValueOrDefault(name)
@@ -279,7 +267,7 @@ internal sealed class VirtualCluster(
             Sender = sender,
             Number = number,
             Correlation = ++_requests,
-            Creation = creation,
+            Creation = creates ? Creation.FromDeployment : null,
         };
         if (program is null)
         {
@@ -328,14 +316,10 @@ internal sealed class VirtualCluster(
         (string Watcher, HostCallRequest.Watch Watch)[] due = [.. _watches.Where(one => !IsRunning(one.Watch.Watched))];
         _watches.RemoveAll(due.Contains);
         foreach ((string watcher, HostCallRequest.Watch watch) in due)
-            Deliver(
-                watcher,
-                new Invoke(watch.Function, watch.Arguments, CallMode.OneWay),
-                Test,
-                ++_requests,
-                creation: null,
-                _ => { }
-            );
+        {
+            var call = new Invoke(watch.Function, watch.Arguments, CallMode.OneWay);
+            Deliver(watcher, call, Test, ++_requests, creates: false, _ => { });
+        }
         return due.Length > 0;
     }
 

@@ -44,15 +44,11 @@ internal static class CallBinder
     }
 
     /// <summary>A program that was started from a module runs none of the main module's functions.</summary>
-    public static ArgumentsBound Bind(ImageCache images, ProgramVersion code, Invoke call, int maxBytes) =>
-        Bind(
-            images,
-            code.Template.Module.Length == 0 ? code.Image : null,
-            call.Function,
-            call.Arguments,
-            maxBytes,
-            call.Link?.Arguments
-        );
+    public static ArgumentsBound Bind(ImageCache images, ProgramVersion code, Invoke call, int maxBytes)
+    {
+        VerifiedImage? image = code.Template.Module.Length == 0 ? code.Image : null;
+        return Bind(images, image, call.Function, call.Arguments, maxBytes, call.Link?.Arguments);
+    }
 
     /// <param name="image">Null to pass the values on unchecked.</param>
     /// <param name="json">Empty for no arguments.</param>

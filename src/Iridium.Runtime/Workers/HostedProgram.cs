@@ -28,7 +28,6 @@ internal sealed class HostedProgram
     /// <summary>Less is not worth a notice in each step. The tenant pays for it as its worker's CPU time.</summary>
     private const int MinReportedFuel = 1000;
 
-    private readonly ProgramContext _context;
     private readonly ProgramRuntime _runtime;
     private readonly ImageCache _images;
     private readonly IEngine _engine;
@@ -45,7 +44,6 @@ internal sealed class HostedProgram
     private long _liveBytes;
     private long _tasksDescribedAt = -1;
     private ImmutableArray<ProgramTask> _tasks = [];
-    private bool _hasTasks = true;
 
     /// <exception cref="InvalidDataException">The image, the snapshot or the journal is invalid.</exception>
     public HostedProgram(Opening opening, DateTimeOffset now, ImageCache images, IEngine engine)
@@ -53,22 +51,27 @@ internal sealed class HostedProgram
         _images = images;
         _engine = engine;
         _newLimits = opening.Limits;
-        _context = new ProgramContext(opening.Id, opening.Code.Template, images.Find(opening.Code), opening.Options)
+        var context = new ProgramContext(opening.Id, opening.Code.Template, images.Find(opening.Code), opening.Options)
         {
             Node = opening.Node,
             IsFailover = opening.IsFailover,
         };
         _snapshots = new SnapshotPolicy(opening.Options.SnapshotInterval, now);
         _runtime = opening.Stored is { } stored
-            ? Recover(stored, now)
-            : ProgramRuntime.Create(_context, opening.Secret, opening.Limits);
+            ? ProgramRuntime.Recover(context, stored)
+            : ProgramRuntime.Create(context, opening.Secret, opening.Limits);
         // No replay runs the code of a base, so its fuel is no reason for a snapshot.
-        if (opening.Stored is null)
-            _snapshots.Snapshot(_runtime.Execution.Fuel, 0, now);
+        StoredEntry? snapshot = opening.Stored?.Snapshot;
+        _snapshots.Snapshot(_runtime.Execution.Fuel, snapshot?.Data.Length ?? 0, now);
+        _snapshotAt = snapshot?.Timestamp;
+        foreach (StoredEntry entry in opening.Stored?.Entries ?? [])
+            _snapshots.Entry(entry.Data.Length);
         _observer = new StepObserver(_runtime);
         _runtime.Journal.Observer = _observer;
         _runtime.PausesWhenFull = true;
     }
+
+    private ProgramContext Context => _runtime.Context;
 
     private bool CanRun => (_runtime.CanRun || _queries is { CanRun: true }) && !_runtime.IsFull && !_results.IsFull;
 
@@ -78,7 +81,7 @@ internal sealed class HostedProgram
     {
         _observer.IsTracing = step.IsTracing;
         _observer.Runs.ListsAll = step.ListsAllRuns;
-        _runtime.Execution.Service.IsCautious = step.IsCautious && _context.IsDurable;
+        _runtime.Execution.Service.IsCautious = step.IsCautious && Context.IsDurable;
         _runtime.HoldsSchedules = step.HoldsSchedules;
         _runtime.Journal.LatestDeletion = step.LatestDeletion;
         _newLimits = step.Limits ?? _newLimits;
@@ -110,16 +113,6 @@ internal sealed class HostedProgram
         _effects.Clear();
         bool isLasting = commit?.Snapshot is not null || step.Commit >= CommitRule.Passivation;
         return new StepResult(handled, commit, effects, _observer.TakeNotices(), StateAt(step.Now, isLasting));
-    }
-
-    private ProgramRuntime Recover(StoredProgram stored, DateTimeOffset now)
-    {
-        ProgramRuntime runtime = ProgramRuntime.Recover(_context, stored);
-        _snapshotAt = stored.Snapshot?.Timestamp;
-        _snapshots.Snapshot(runtime.Execution.Fuel, stored.Snapshot?.Data.Length ?? 0, now);
-        foreach (StoredEntry entry in stored.Entries)
-            _snapshots.Entry(entry.Data.Length);
-        return runtime;
     }
 
     private void Replay(Step step)
@@ -199,7 +192,7 @@ internal sealed class HostedProgram
         bool needsResult = _runtime.Requests.KeyToLookUp(request) is not null;
         if ((needsResult && !delivery.IsLookedUp) || _bindingFuel >= MaxBindingFuel)
             return false;
-        if (_runtime.Execution.HasEnded && request.ReplacesEnded(_context.Template.ProgramKind))
+        if (_runtime.Execution.HasEnded && request.ReplacesEnded(Context.Template.ProgramKind))
             return false;
         // The program's own record of a call is newer than the store's.
         if (!needsResult && delivery.Stored is not null)
@@ -222,14 +215,8 @@ internal sealed class HostedProgram
             case BatchRequest batch:
                 _runtime.Respond(delivery, RunBatch(batch, delivery.Stored, step));
                 break;
-            case Query when _runtime.Execution.IsNameFree:
-                _runtime.Respond(
-                    delivery,
-                    new Failed(FailureKind.NotFound, $"The program '{_context.Id}' was deleted.")
-                );
-                break;
             case Query:
-                _queries ??= new QueryRunner(_runtime, _context, _images, _engine);
+                _queries ??= new QueryRunner(_runtime, _images, _engine);
                 _queries.Add(delivery);
                 break;
             case Wake:
@@ -285,7 +272,7 @@ internal sealed class HostedProgram
     private void CatchUp(Step step)
     {
         for (int slice = 0; step.Pace == Pace.Running && slice < step.Slices && _runtime.CanRun; slice++)
-            RunSlice(_context.Options.SliceFuel, step.Now);
+            RunSlice(Context.Options.SliceFuel, step.Now);
     }
 
     private IResponse Answer(IRequest request, DateTimeOffset now)
@@ -309,11 +296,11 @@ internal sealed class HostedProgram
                 return new Variables(VariableReader.Read(current.Machine, 0, read.Query));
             case ReadCells read when _runtime.Host.Cells is { } cells:
                 return new Returned(cells.Read(read.Key));
-            case PromptRequest prompt when _context.Template.ProgramKind == ProgramKind.Interactive:
+            case PromptRequest prompt when Context.Template.ProgramKind == ProgramKind.Interactive:
                 _prompt ??= new PromptHandler(_runtime, Guid.NewGuid());
                 return _prompt.Handle(prompt);
             default:
-                return Failed.CannotHandle(_context.Id, request);
+                return Failed.CannotHandle(Context.Id, request);
         }
     }
 
@@ -338,7 +325,7 @@ internal sealed class HostedProgram
             long outputEnd = _runtime.Output.End;
             if (_runtime.CanRun)
                 _queries?.CountSlice();
-            RunSlice(_context.Options.SliceFuel, step.Now);
+            RunSlice(Context.Options.SliceFuel, step.Now);
             if (_queries?.RunSlice(step.Now) is > 0 and var fuel)
                 _observer.Note(new StepNotice.QueryRan(fuel));
             TakeEffects();
@@ -392,7 +379,7 @@ internal sealed class HostedProgram
         _runtime.NeedsCommit || IsSnapshotDue(now) || _runtime.Output.UntakenCharacters >= OutputBatch;
 
     private bool IsSnapshotDue(DateTimeOffset now) =>
-        _context.IsDurable && _snapshots.IsDue(_runtime.Execution.Fuel, _liveBytes, now);
+        Context.IsDurable && _snapshots.IsDue(_runtime.Execution.Fuel, _liveBytes, now);
 
     private void TakeEffects()
     {
@@ -407,11 +394,11 @@ internal sealed class HostedProgram
         // Tasks change only while the program runs, or when it ends.
         if (_runtime.Execution.Fuel == _tasksDescribedAt && !_runtime.Execution.HasEnded)
             return;
+        bool isFirst = _tasksDescribedAt < 0;
         _tasksDescribedAt = _runtime.Execution.Fuel;
         ImmutableArray<ProgramTask> tasks = _runtime.Tasks;
-        if (_hasTasks || !tasks.IsEmpty)
+        if (isFirst || !_tasks.IsEmpty || !tasks.IsEmpty)
             _observer.Note(new StepNotice.TasksChanged(tasks));
-        _hasTasks = !tasks.IsEmpty;
         _tasks = tasks;
     }
 

@@ -1,9 +1,11 @@
 using Iridium.Palladium;
+using Iridium.Palladium.Errors;
 using Iridium.Palladium.Exchange;
 using Iridium.Palladium.Queries;
 using Iridium.Runtime.Programs;
 using Iridium.Runtime.Protocol;
 using Iridium.Vm.Execution;
+using Iridium.Vm.Image;
 
 namespace Iridium.Runtime.Workers;
 
@@ -11,7 +13,7 @@ namespace Iridium.Runtime.Workers;
 /// Evaluates one program's queries, in order, within its steps. Only one copy of the
 /// program exists at a time. A response passes the output gate, so it never shows state that is not committed.
 /// </summary>
-internal sealed class QueryRunner(ProgramRuntime runtime, ProgramContext context, ImageCache images, IEngine engine)
+internal sealed class QueryRunner(ProgramRuntime runtime, ImageCache images, IEngine engine)
 {
     /// <summary>As many as a program queues calls by default. Their senders repeat the others.</summary>
     private const int MaxQueued = 1000;
@@ -24,6 +26,7 @@ internal sealed class QueryRunner(ProgramRuntime runtime, ProgramContext context
 
     private readonly Queue<(DeliveredRequest Delivery, long Slice)> _queue = [];
     private readonly HashSet<long> _known = [];
+    private readonly int _sliceFuel = runtime.Context.Options.SliceFuel;
     private QueryEvaluation? _evaluation;
     private DateTimeOffset _now;
     private long _slices;
@@ -40,16 +43,17 @@ internal sealed class QueryRunner(ProgramRuntime runtime, ProgramContext context
 
     public bool IsEmpty => _queue.Count == 0;
 
+    private ProgramId Id => runtime.Context.Id;
+
+    private Failed Deleted => new(FailureKind.NotFound, $"The program '{Id}' was deleted.");
+
     public void Add(DeliveredRequest delivery)
     {
-        if (runtime.Execution.Current?.Calls is null)
-            runtime.Respond(
-                delivery,
-                new Failed(
-                    FailureKind.Rejected,
-                    $"'{context.Id}' is not a Python program, so it has no variables to query."
-                )
-            );
+        const string NotPython = "is not a Python program, so it has no variables to query";
+        if (runtime.Execution.IsNameFree)
+            runtime.Respond(delivery, Deleted);
+        else if (runtime.Execution.Current?.Calls is null)
+            runtime.Respond(delivery, new Failed(FailureKind.Rejected, $"'{Id}' {NotPython}."));
         else if (_queue.Count >= MaxQueued)
             runtime.Respond(delivery, new Busy($"{MaxQueued:N0} queries are queued"));
         // A sender repeats a query that takes long.
@@ -65,7 +69,7 @@ internal sealed class QueryRunner(ProgramRuntime runtime, ProgramContext context
     {
         _now = now;
         long used = 0;
-        while (CanRun && !runtime.IsFull && used < context.Options.SliceFuel)
+        while (CanRun && !runtime.IsFull && used < _sliceFuel)
         {
             long before = _evaluation?.Fuel ?? 0;
             IResponse? response = TryEvaluate((Query)_queue.Peek().Delivery.Request.Body, out bool hasCompiled);
@@ -87,28 +91,29 @@ internal sealed class QueryRunner(ProgramRuntime runtime, ProgramContext context
     {
         hasCompiled = false;
         if (request.Live is { Run: > 0 and var run } && (runtime.Execution.Run > run || runtime.Execution.IsNameFree))
-            return new Failed(FailureKind.NotFound, $"The program '{context.Id}' was deleted.");
+            return Deleted;
         try
         {
             if (_evaluation is null)
             {
-                RuntimeMachine current = runtime.Current;
+                VerifiedImage image = runtime.Current.Machine.Image;
                 CompiledQuery query = images.Compile(
-                    current.Machine.Image,
-                    current.Module,
+                    image,
+                    runtime.Current.Module,
                     request.Expression,
                     out hasCompiled
                 );
                 _evaluation = Begin(query, runtime, () => _now, runtime.Limits.CallFuel);
             }
-            return _evaluation.Run(engine, context.Options.SliceFuel) is { } result ? new Returned(result) : null;
+            return _evaluation.Run(engine, _sliceFuel) is { } result ? new Returned(result) : null;
         }
         catch (InvalidScriptException invalid)
         {
+            SourceError first = invalid.Errors[0];
             return new Failed(
                 FailureKind.Raised,
-                $"{invalid.Errors[0].Kind}: {invalid.Errors[0].Message}",
-                $"{invalid.Errors[0].Kind}",
+                $"{first.Kind}: {first.Message}",
+                $"{first.Kind}",
                 $"{invalid.Message}\n"
             );
         }
@@ -118,7 +123,7 @@ internal sealed class QueryRunner(ProgramRuntime runtime, ProgramContext context
         }
         catch (LimitException exceeded)
         {
-            return new LimitFailure(runtime.Limits, context.Id.Tenant).Of("The query", exceeded).ToResponse();
+            return new LimitFailure(runtime.Limits, Id.Tenant).Of("The query", exceeded).ToResponse();
         }
         // Only the copy is affected, so a reader cannot use this to fault the program.
         catch (HostFailureException failure)

@@ -96,10 +96,9 @@ internal sealed class RequestServer(ImageCache images, IEngine engine)
     /// <returns>Null unless the step creates a program for a call with JSON arguments.</returns>
     private ArgumentsBound? BindCreatingCall(Step step)
     {
-        if (
-            step
-            is not { Opening: { Stored: null } opening, Requests: [{ Request.Body: Invoke { IsJson: true } call }, ..] }
-        )
+        if (step.Opening is not { Stored: null } opening)
+            return null;
+        if (step.Requests is not [{ Request.Body: Invoke { IsJson: true } call }, ..])
             return null;
         StoredVersion code = step.Offer?.Target ?? opening.Code;
         return CallBinder.Bind(images, new(code.Template, images.Find(code)!), call, opening.Limits.PayloadBytes);
