@@ -3,12 +3,70 @@ using Iridium.AspNetCore;
 using Iridium.Dashboard.Pages;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Routing;
+using static Iridium.Actors.IridiumRoles;
+using static Iridium.Dashboard.DashboardPages;
 
 namespace Iridium.Dashboard;
 
 /// <summary>Maps Iridium's dashboard.</summary>
 public static class IridiumDashboardExtensions
 {
+    private static readonly DashboardRoute[] Routes =
+    [
+        Section("", Overview, "Overview", OverviewPage.RenderAsync),
+        Section("runs", Runs, "Runs", RunsPage.RenderListAsync),
+        Section("events", Events, "Events", EventsPage.RenderAsync),
+        Section("failures", Failures, "Failures", FailuresPage.RenderListAsync),
+        Section("programs", Programs, "Programs", ProgramsPage.RenderAsync),
+        Section("deployments", Deployments, "Deployments", DeploymentsPage.RenderListAsync),
+        Section("webhooks", DashboardPages.Webhooks, "Webhooks", WebhooksPage.RenderAsync),
+        Section("pending", Pending, "Pending", PendingPage.RenderAsync, Read | Approve),
+        Section("jobs", Jobs, "Jobs", JobsPage.RenderListAsync),
+        Section("notebooks", Notebooks, "Notebooks", NotebookPages.RenderListAsync),
+        Section("tenant", Usage, "Usage", TenantPage.RenderAsync),
+        Page("run", Runs, RunsPage.RenderAsync),
+        Page("program", Programs, ProgramPage.RenderAsync),
+        Page("names", Programs, ProgramsPage.RenderNamesAsync),
+        Page("failure", Failures, FailuresPage.RenderAsync),
+        Page("open-failures", Failures, FailuresPage.RenderOpenAsync),
+        Page("batch", Jobs, BatchPage.RenderAsync, Operate),
+        Page("job", Jobs, JobsPage.RenderAsync),
+        Page("variables", Programs | Debugger, VariablesView.RenderPartAsync),
+        Page("debug", Debugger, DebuggerPage.RenderAsync),
+        Page("deployment", Deployments, DeploymentsPage.RenderAsync),
+        Page("notebook", Notebooks, NotebookPages.RenderAsync),
+        Page("editor", Deployments, EditorPage.RenderAsync),
+        Change("complete", Pending, PendingPage.CompleteAsync, Approve),
+        Change("fail", Pending, PendingPage.FailAsync, Approve),
+        Change("discard", Events, EventsPage.DiscardAsync, Operate),
+        Change("call", Programs | Deployments, ProgramActions.CallAsync, Call),
+        Preview("query", Programs, ProgramActions.QueryAsync, Read),
+        Change("input", Programs, ProgramActions.WriteInputAsync, Call),
+        Change("move", Programs, ProgramActions.MoveAsync, Admin) with
+        {
+            IsClusterWide = true,
+        },
+        Preview("try-retry", Programs | Runs, RetryActions.TryAsync, Operate),
+        Change("retry", Programs | Runs, RetryActions.RetryAsync, Operate),
+        Change("dismiss", Programs | Runs, ProgramActions.DismissAsync, Operate),
+        Change("cancel", Programs, ProgramActions.CancelAsync, Call | Operate),
+        Preview("try-batch", Jobs, BatchPage.TryAsync, Operate),
+        Change("start-batch", Jobs, BatchPage.StartAsync, Operate),
+        Change("cancel-job", Jobs, JobsPage.CancelAsync, Deploy | Operate),
+        Change("resume", Programs, ProgramActions.ResumeAsync, Operate),
+        Change("terminate", Programs, ProgramActions.TerminateAsync, Admin),
+        Change("delete", Programs, ProgramActions.DeleteAsync, Admin),
+        Preview("check", Deployments, DraftActions.CheckAsync, Deploy),
+        Preview("try", Deployments, DraftActions.TryAsync, Deploy),
+        Preview("test", Deployments, DraftActions.TestAsync, Deploy),
+        Change("restore", Programs, ProgramActions.RestoreAsync, Admin),
+        Change("promote", Deployments, DeploymentsPage.PromoteAsync, Deploy),
+        Preview("rollback-plan", Deployments, RollbackActions.PlanAsync, Deploy),
+        Change("rollback", Deployments, RollbackActions.RollBackAsync, Deploy),
+        Preview("plan", Deployments, DraftActions.PlanAsync, Deploy),
+        Change("deploy", Deployments, DraftActions.DeployAsync, Deploy),
+    ];
+
     /// <summary>
     /// Maps the pages for the cluster, programs, deployments and the debugger. It needs no middleware and no further
     /// services.
@@ -42,82 +100,38 @@ public static class IridiumDashboardExtensions
         options ??= new IridiumDashboardOptions();
         if (options.FindProblem() is { } problem)
             throw new ArgumentException(problem, nameof(options));
-        if (!SiteMap.SectionsOf(options).Any())
+        var site = new Site(options, Routes);
+        if (!site.Sections.Any())
             throw new ArgumentException("Pages has no page to start from. Add one, such as Runs.", nameof(options));
         // Nothing is created before the first visit, so that the host starts as fast as without a dashboard.
-        var pipeline = new Lazy<Pipeline>(() => new Pipeline(services, options, ErrorPage.Render, LinkPage.Render));
+        var pipeline = new Lazy<Pipeline>(() => new Pipeline(services, site));
         RouteGroupBuilder group = endpoints.MapGroup(prefix).ExcludeFromDescription();
-        Page("", TenantPage.OfKnownTenant(OverviewPage.RenderAsync));
-        Page("runs", TenantPage.OfKnownTenant(RunsPage.RenderListAsync));
-        Page("run", RunsPage.RenderAsync);
-        Page("events", TenantPage.OfKnownTenant(EventsPage.RenderAsync));
-        Page("programs", TenantPage.OfKnownTenant(ProgramsPage.RenderAsync));
-        Page("program", ProgramPage.RenderAsync);
-        Page("names", ProgramsPage.RenderNamesAsync);
-        Page("failures", TenantPage.OfKnownTenant(FailuresPage.RenderListAsync));
-        Page("failure", FailuresPage.RenderAsync);
-        Page("open-failures", FailuresPage.RenderOpenAsync);
-        Page("jobs", TenantPage.OfKnownTenant(JobsPage.RenderListAsync));
-        Page("batch", BatchPage.RenderAsync, IridiumRoles.Operate);
-        Page("job", JobsPage.RenderAsync);
-        Page("tenant", TenantPage.OfKnownTenant(TenantPage.RenderAsync));
-        Page("variables", VariablesView.RenderPartAsync);
-        Page("debug", DebuggerPage.RenderAsync);
-        Page("deployments", TenantPage.OfKnownTenant(DeploymentsPage.RenderListAsync));
-        Page("deployment", DeploymentsPage.RenderAsync);
-        Page("notebooks", TenantPage.OfKnownTenant(NotebookPages.RenderListAsync));
-        Page("notebook", NotebookPages.RenderAsync);
-        Page("webhooks", TenantPage.OfKnownTenant(WebhooksPage.RenderAsync));
-        Page("editor", EditorPage.RenderAsync);
-        Page("pending", TenantPage.OfKnownTenant(PendingPage.RenderAsync), IridiumRoles.Read | IridiumRoles.Approve);
-        Action("complete", IridiumRoles.Approve, PendingPage.CompleteAsync);
-        Action("fail", IridiumRoles.Approve, PendingPage.FailAsync);
-        Action("discard", IridiumRoles.Operate, EventsPage.DiscardAsync);
-        Action("call", IridiumRoles.Call, ProgramActions.CallAsync);
-        Action("query", IridiumRoles.Read, ProgramActions.QueryAsync, isAudited: false);
-        Action("input", IridiumRoles.Call, ProgramActions.WriteInputAsync);
-        Action("move", IridiumRoles.Admin, ProgramActions.MoveAsync, isClusterWide: true);
-        Action("try-retry", IridiumRoles.Operate, RetryActions.TryAsync, isAudited: false);
-        Action("retry", IridiumRoles.Operate, RetryActions.RetryAsync);
-        Action("dismiss", IridiumRoles.Operate, ProgramActions.DismissAsync);
-        Action("cancel", IridiumRoles.Call | IridiumRoles.Operate, ProgramActions.CancelAsync);
-        Action("try-batch", IridiumRoles.Operate, BatchPage.TryAsync, isAudited: false);
-        Action("start-batch", IridiumRoles.Operate, BatchPage.StartAsync);
-        Action("cancel-job", IridiumRoles.Deploy | IridiumRoles.Operate, JobsPage.CancelAsync);
-        Action("resume", IridiumRoles.Operate, ProgramActions.ResumeAsync);
-        Action("terminate", IridiumRoles.Admin, ProgramActions.TerminateAsync);
-        Action("delete", IridiumRoles.Admin, ProgramActions.DeleteAsync);
-        Action("check", IridiumRoles.Deploy, DraftActions.CheckAsync, isAudited: false);
-        Action("try", IridiumRoles.Deploy, DraftActions.TryAsync, isAudited: false);
-        Action("test", IridiumRoles.Deploy, DraftActions.TestAsync, isAudited: false);
-        Action("restore", IridiumRoles.Admin, ProgramActions.RestoreAsync);
-        Action("promote", IridiumRoles.Deploy, DeploymentsPage.PromoteAsync);
-        Action("rollback-plan", IridiumRoles.Deploy, RollbackActions.PlanAsync, isAudited: false);
-        Action("rollback", IridiumRoles.Deploy, RollbackActions.RollBackAsync);
-        Action("plan", IridiumRoles.Deploy, DraftActions.PlanAsync, isAudited: false);
-        Action("deploy", IridiumRoles.Deploy, DraftActions.DeployAsync);
+        foreach (DashboardRoute route in Routes.Where(route => site.Has(route.Path)))
+            group.MapMethods(route.Path, [route.Method], context => pipeline.Value.RunAsync(context, route));
         group.MapGet("assets/{version}/{**file}", context =>
             pipeline.Value.RunAnonymousAsync(context, Assets.ServeAsync)
         );
         if (options.AllowsTokenSignIn)
             group.MapPost("sign-in", context => pipeline.Value.RunAnonymousAsync(context, TokenSignIn.SubmitAsync));
         return group;
-
-        void Page(string path, Func<Visit, Task<Html>> render, IridiumRoles roles = IridiumRoles.Read) =>
-            Map(HttpMethods.Get, new DashboardRoute(path, roles, render));
-
-        void Action(
-            string path,
-            IridiumRoles role,
-            Func<Visit, Task<Html>> run,
-            bool isClusterWide = false,
-            bool isAudited = true
-        ) => Map(HttpMethods.Post, new DashboardRoute(path, role, run, isClusterWide, isAudited));
-
-        void Map(string method, DashboardRoute route)
-        {
-            if (SiteMap.Has(options, route.Path))
-                group.MapMethods(route.Path, [method], context => pipeline.Value.RunAsync(context, route));
-        }
     }
+
+    /// <summary>A page that has an entry in the navigation.</summary>
+    private static DashboardRoute Section(
+        string path,
+        DashboardPages pages,
+        string title,
+        Renderer render,
+        IridiumRoles role = Read
+    ) => Page(path, pages, TenantPage.OfKnownTenant(render), role) with { Title = title };
+
+    private static DashboardRoute Page(string path, DashboardPages pages, Renderer render, IridiumRoles role = Read) =>
+        new(HttpMethods.Get, path, pages, render, role);
+
+    /// <summary>A form that changes nothing, and so is not in the audit log.</summary>
+    private static DashboardRoute Preview(string path, DashboardPages pages, Renderer render, IridiumRoles role) =>
+        new(HttpMethods.Post, path, pages, render, role);
+
+    private static DashboardRoute Change(string path, DashboardPages pages, Renderer render, IridiumRoles role) =>
+        new(HttpMethods.Post, path, pages, render, role, IsAudited: true);
 }

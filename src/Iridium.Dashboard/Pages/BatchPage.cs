@@ -44,7 +44,7 @@ internal static class BatchPage
             return H($"""<button class="small {style}" name="do" value="{one.Action}">{one.Action}…</button>""");
         });
         return When(
-            visit.Can(IridiumRoles.Operate) && visit.Has("batch"),
+            visit.Can(IridiumRoles.Operate) && visit.Site.Has("batch"),
             $"""
             <form class="row batch" id="batch" action="batch">
               <span class="grow muted"><span class="if-none">For all that match, on every page</span><span

@@ -51,7 +51,7 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription program, IPro
         ProgramDescription program = await visit.Program.DescribeAsync(visit.Cancellation);
         // Going forward must reach what the program has done since the history was loaded.
         long? needed = visit.Text("do") is "continue" or "failure" ? null : visit.Number("end") ?? visit.Number("at");
-        Html content = await visit.Histories.UseAsync(
+        Html content = await visit.Site.Histories.UseAsync(
             visit.Client,
             program,
             needed,

@@ -5,7 +5,8 @@ namespace Iridium.Dashboard.Pages;
 /// <summary>What a failed request shows: the problem, or the form for signing in.</summary>
 internal static class ErrorPage
 {
-    /// <inheritdoc cref="ErrorRenderer"/>
+    /// <summary>Renders the response to a request that has failed. Its status code is already set.</summary>
+    /// <param name="visit">Null if the caller was not admitted.</param>
     public static Html Render(
         HttpContext context,
         IridiumDashboardOptions options,

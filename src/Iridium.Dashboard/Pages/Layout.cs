@@ -17,7 +17,7 @@ internal static class Layout
     /// <param name="section">The page of the navigation that this one belongs to; null for none.</param>
     /// <param name="isLive">Whether the script loads the page again every few seconds.</param>
     public static Html Render(Visit visit, string title, string? section, Html content, bool isLive = false) =>
-        Render(visit.Options, visit, title, section, content, isLive);
+        Render(visit.Site.Options, visit, title, section, content, isLive);
 
     /// <param name="visit">Null if the request was not admitted.</param>
     public static Html Render(
@@ -83,8 +83,8 @@ internal static class Layout
 
     private static Html Navigation(Visit visit, string? section)
     {
-        Html links = Each(SiteMap.SectionsOf(visit.Options), one =>
-            H($"""<a href="{visit.Link(one.Page)}" aria-current="{one.Page == section}">{one.Title}</a>""")
+        Html links = Each(visit.Site.Sections, one =>
+            H($"""<a href="{visit.Link(one.Path)}" aria-current="{one.Path == section}">{one.Title}</a>""")
         );
         Html signOut = When(
             TokenSignIn.IsSignedIn(visit.Context),

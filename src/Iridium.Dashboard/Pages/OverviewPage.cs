@@ -24,7 +24,7 @@ internal static class OverviewPage
         bool isAll = visit.SeesCluster && visit.Text("scope") == "all";
         IReadOnlyList<NodeActivity> activity = await visit.Client.GetActivityAsync(visit.Cancellation);
         ImmutableArray<ClusterMember> members = await visit.Cluster.GetMembersAsync(visit.Cancellation);
-        Chart[] live = LiveCharts(visit.Activity.Merge(visit.Caller.Tenant, activity, period.Now));
+        Chart[] live = LiveCharts(visit.Site.Activity.Merge(visit.Caller.Tenant, activity, period.Now));
         RecentFailure[] recent =
         [
             .. activity.SelectMany(node => node.Failures).OrderByDescending(one => one.Failure.Time),

@@ -297,7 +297,7 @@ internal static class ProgramActions
     {
         visit.AuditDetail = $"to {visit.Field("to")}";
         await visit.Program.RestoreAsync(RestorePoint.Parse(visit.Field("to")), visit.Cancellation);
-        visit.Histories.Invalidate(visit.Program.Id);
+        visit.Site.Histories.Invalidate(visit.Program.Id);
         return Done(H($"The program was restored."));
     }
 

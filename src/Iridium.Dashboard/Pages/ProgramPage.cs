@@ -153,8 +153,8 @@ internal static class ProgramPage
         where T : class
     {
         IridiumClient client = visit.Client;
-        HistoryCache histories = visit.Histories;
-        return visit.Reads.ReadAsync(program, part, cancellation =>
+        HistoryCache histories = visit.Site.Histories;
+        return visit.Site.Reads.ReadAsync(program, part, cancellation =>
             histories.UseAsync(client, program, null, history => read(history, cancellation), cancellation)
         );
     }

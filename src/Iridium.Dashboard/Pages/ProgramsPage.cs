@@ -50,7 +50,7 @@ internal sealed class ProgramsPage
             .FirstOrDefaultAsync(program => program.IsDurable, visit.Cancellation);
         if (sample is null)
             return None;
-        VariablePage page = await visit.Histories.UseAsync(
+        VariablePage page = await visit.Site.Histories.UseAsync(
             visit.Client,
             sample,
             null,
@@ -164,7 +164,7 @@ internal sealed class ProgramsPage
         Html actions =
             programs.Count > 0 && deployment is not null ? BatchPage.RenderActions(_visit, _filter, deployment) : None;
         Html hint = When(
-            programs.Count > 0 && deployment is null && _visit.Can(IridiumRoles.Operate) && _visit.Has("batch"),
+            programs.Count > 0 && deployment is null && _visit.Can(IridiumRoles.Operate) && _visit.Site.Has("batch"),
             $"""<p class="batch muted">Choose a deployment to act on many of its programs at once.</p>"""
         );
         Html rows = Rows(programs, empty, isSelectable: !actions.IsEmpty);

@@ -80,7 +80,7 @@ internal static class RetryActions
     {
         RetryOptions options = OptionsOf(visit) with { IdempotencyKey = visit.Text("key") };
         RetryResult result = await visit.Program.RetryAsync(options, visit.Cancellation);
-        visit.Histories.Invalidate(visit.Program.Id);
+        visit.Site.Histories.Invalidate(visit.Program.Id);
         return result.FailsAgain
             ? Problem($"{result.Function}() has failed again: {visit.Wording.Of(result.Outcome)}")
             : Done(H($"{result.Function}() was retried on version {result.Version}."));

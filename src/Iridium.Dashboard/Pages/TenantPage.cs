@@ -10,7 +10,7 @@ internal static class TenantPage
     /// <summary>
     /// Makes a page say that its tenant does not exist, where it would otherwise show that a mistyped one has nothing.
     /// </summary>
-    public static Func<Visit, Task<Html>> OfKnownTenant(Func<Visit, Task<Html>> render) =>
+    public static Renderer OfKnownTenant(Renderer render) =>
         async visit =>
         {
             if (!await IsUnknownAsync(visit))

@@ -30,7 +30,7 @@ internal sealed record VariablesView(
             query,
             !view.Program.IsDurable
                 ? await visit.Program.BrowseVariablesAsync(query, visit.Cancellation)
-                : await visit.Histories.UseAsync(
+                : await visit.Site.Histories.UseAsync(
                     visit.Client,
                     view.Program,
                     view.At,

@@ -8,40 +8,25 @@ namespace Iridium.Dashboard.Web;
 /// All pages are siblings and all links are relative, so that the dashboard works behind any path prefix, even one that
 /// it cannot see.
 /// </remarks>
-internal sealed class Visit(
-    HttpContext context,
-    IridiumCaller caller,
-    IridiumDashboardOptions options,
-    HistoryCache histories,
-    BackgroundReads reads,
-    ActivityCache activity,
-    CancellationToken cancellation
+/// <param name="Path">The path of its route.</param>
+internal sealed record Visit(
+    HttpContext Context,
+    IridiumCaller Caller,
+    Site Site,
+    string Path,
+    CancellationToken Cancellation
 )
 {
-    public HttpContext Context => context;
-
-    public IridiumCaller Caller => caller;
-
-    public HistoryCache Histories => histories;
-
-    public BackgroundReads Reads => reads;
-
-    public ActivityCache Activity => activity;
-
-    public CancellationToken Cancellation => cancellation;
-
     public IridiumClient Client =>
-        field ??= context.RequestServices.GetRequiredService<IridiumClient>().ForTenant(caller.Tenant);
+        field ??= Context.RequestServices.GetRequiredService<IridiumClient>().ForTenant(Caller.Tenant);
 
-    public IridiumCluster Cluster => context.RequestServices.GetRequiredService<IridiumCluster>();
+    public IridiumCluster Cluster => Context.RequestServices.GetRequiredService<IridiumCluster>();
 
-    public IIridiumTenants Tenants => context.RequestServices.GetRequiredService<IIridiumTenants>();
+    public IIridiumTenants Tenants => Context.RequestServices.GetRequiredService<IIridiumTenants>();
 
-    public IridiumDashboardOptions Options => options;
+    public bool IsReadOnly => Site.Options.IsReadOnly;
 
-    public bool IsReadOnly => options.IsReadOnly;
-
-    public bool SeesCluster => !caller.IsBound;
+    public bool SeesCluster => !Caller.IsBound;
 
     /// <summary>Every error that a page shows goes through this.</summary>
     public Wording Wording => field ??= new Wording(isForOperator: SeesCluster);
@@ -58,14 +43,14 @@ internal sealed class Visit(
         Client.GetProgram(
             Text("node") is { } node
             && long.TryParse(Name.AsSpan(Name.IndexOf('/') + 1), CultureInfo.InvariantCulture, out long number)
-                ? ProgramId.ForScript(caller.Tenant, node, number)
-                : ProgramId.Parse(caller.Tenant, Name)
+                ? ProgramId.ForScript(Caller.Tenant, node, number)
+                : ProgramId.Parse(Caller.Tenant, Name)
         );
 
     /// <summary>What the request changed, for the audit log, if its address does not say.</summary>
     public string? AuditDetail { get; set; }
 
-    public bool Can(IridiumRoles role) => !options.IsReadOnly && caller.HasAny(role);
+    public bool Can(IridiumRoles role) => !IsReadOnly && Caller.HasAny(role);
 
     /// <summary>Returns whether the user may start or cancel a job with this action.</summary>
     public bool CanRun(JobAction action) => Can(IridiumAuthorization.RoleFor(action));
@@ -82,7 +67,7 @@ internal sealed class Visit(
 
     /// <summary>A query parameter; null if it is missing or empty.</summary>
     public string? Text(string name) =>
-        context.Request.Query[name].FirstOrDefault() is { Length: > 0 } text ? text : null;
+        Context.Request.Query[name].FirstOrDefault() is { Length: > 0 } text ? text : null;
 
     public long? Number(string name) =>
         Text(name) is not { } text ? null
@@ -93,35 +78,32 @@ internal sealed class Visit(
 
     /// <summary>A field of the posted form. Browsers send its line breaks as CRLF.</summary>
     public string Field(string name) =>
-        (context.Request.Form[name].FirstOrDefault() ?? "").Replace("\r\n", "\n", StringComparison.Ordinal);
+        (Context.Request.Form[name].FirstOrDefault() ?? "").Replace("\r\n", "\n", StringComparison.Ordinal);
 
     /// <param name="query">Parameters whose value is null are left out.</param>
-    /// <returns><see cref="SiteMap.Nowhere"/> if the host has hidden the page.</returns>
+    /// <returns><see cref="Site.Nowhere"/> if the host has hidden the page.</returns>
     public string Link(string page, params IEnumerable<(string Name, object? Value)> query)
     {
-        if (!Has(page))
-            return SiteMap.Nowhere;
+        if (!Site.Has(page))
+            return Site.Nowhere;
         IEnumerable<KeyValuePair<string, string?>> parameters = query
-            .Append((Name: "tenant", Value: caller.Tenant == ProgramId.DefaultTenant ? null : caller.Tenant))
+            .Append((Name: "tenant", Value: Caller.Tenant == ProgramId.DefaultTenant ? null : Caller.Tenant))
             .Where(one => one.Value is not null)
             .Select(one => KeyValuePair.Create(one.Name, Convert.ToString(one.Value, CultureInfo.InvariantCulture)));
         return (page.Length == 0 ? "./" : page) + QueryString.Create(parameters);
     }
 
-    /// <summary>Returns whether the host shows a page.</summary>
-    public bool Has(string page) => SiteMap.Has(options, page);
-
     public string Link(string page, ProgramId program, params IEnumerable<(string Name, object? Value)> query) =>
         Link(page, [("name", program.Name), ("node", program.Node), .. query]);
 
     /// <summary>Tells the page's script to go to another page, or to show another address for this one.</summary>
-    public void SetLocation(string link) => context.Response.Headers.ContentLocation = link;
+    public void SetLocation(string link) => Context.Response.Headers.ContentLocation = link;
 
     /// <summary>Returns the same request in another tenant. Only a caller that sees the cluster may do that.</summary>
     public Visit InTenant(string tenant) =>
         SeesCluster
-            ? new Visit(context, caller with { Tenant = tenant }, options, histories, reads, activity, cancellation)
+            ? new Visit(Context, Caller with { Tenant = tenant }, Site, Path, Cancellation)
             : throw new InvalidOperationException("The caller is bound to its tenants.");
 
-    public void SetStatus(int status) => context.Response.StatusCode = status;
+    public void SetStatus(int status) => Context.Response.StatusCode = status;
 }

@@ -2,51 +2,18 @@ using System.Text;
 using Iridium.AspNetCore;
 using Iridium.AspNetCore.Http;
 using Iridium.AspNetCore.Routes;
+using Iridium.Dashboard.Pages;
 using Iridium.Palladium;
 using Microsoft.Extensions.Options;
 
-namespace Iridium.Dashboard.Web;
-
-/// <param name="Role">The role that a caller needs.</param>
-internal sealed record DashboardRoute(
-    string Path,
-    IridiumRoles Role,
-    Func<Visit, Task<Html>> Render,
-    bool IsClusterWide = false,
-    bool IsAudited = false
-)
-{
-    /// <summary>
-    /// Whether it only waits for a program. Every other page and action compiles, replays or renders.
-    /// </summary>
-    public bool IsTraffic => Path is "call" or "query" or "input";
-}
-
-/// <summary>Renders the response to a request that has failed. The response's status code is already set.</summary>
-/// <param name="visit">Null if the caller was not admitted.</param>
-internal delegate Html ErrorRenderer(
-    HttpContext context,
-    IridiumDashboardOptions options,
-    DashboardRoute route,
-    Visit? visit,
-    Exception failure
-);
+namespace Iridium.Dashboard;
 
 /// <summary>What happens around every page and action: access control, admission, errors and the audit log.</summary>
-/// <param name="renderLink">Renders what a link from another site shows in place of its page.</param>
-internal sealed class Pipeline(
-    IServiceProvider services,
-    IridiumDashboardOptions options,
-    ErrorRenderer renderError,
-    Func<HttpContext, IridiumDashboardOptions, DashboardRoute, Html> renderLink
-)
+internal sealed class Pipeline(IServiceProvider services, Site site)
 {
     private readonly IridiumAccess _access = new(services);
     private readonly IridiumApiOptions _limits = services.GetRequiredService<IOptions<IridiumApiOptions>>().Value;
     private readonly RequestPipeline _streams = new(services);
-    private readonly HistoryCache _histories = new();
-    private readonly BackgroundReads _reads = new();
-    private readonly ActivityCache _activity = new();
 
     public async Task RunAsync(HttpContext context, DashboardRoute route)
     {
@@ -59,17 +26,17 @@ internal sealed class Pipeline(
             context.Response.Redirect($"./{path[(path.LastIndexOf('/') + 1)..]}/{request.QueryString}");
             return;
         }
-        if (route.Path.Length == 0 && SiteMap.SectionsOf(options).First().Page is [_, ..] first)
+        if (route.Path.Length == 0 && site.Sections.First().Path is [_, ..] first)
         {
             context.Response.Redirect($"./{first}{request.QueryString}");
             return;
         }
-        if (ForeignLink.NeedsConfirmation(request, options))
+        if (ForeignLink.NeedsConfirmation(request, site.Options))
         {
             // A browser discards a prefetched error, and loads the page when the user asks for it.
             if (ForeignLink.IsPrefetch(request))
                 context.Response.StatusCode = StatusCodes.Status403Forbidden;
-            await WriteAsync(context, route, renderLink(context, options, route));
+            await WriteAsync(context, route, Pages.LinkPage.Render(context, site.Options, route));
             return;
         }
         try
@@ -91,7 +58,7 @@ internal sealed class Pipeline(
         catch (Exception failure) when (StatusOf(failure) is { } status)
         {
             context.Response.StatusCode = status;
-            await WriteAsync(context, route, renderError(context, options, route, null, failure));
+            await WriteAsync(context, route, ErrorPage.Render(context, site.Options, route, null, failure));
         }
     }
 
@@ -99,7 +66,7 @@ internal sealed class Pipeline(
     public async Task RunAnonymousAsync(HttpContext context, Func<HttpContext, IridiumDashboardOptions, Task> serve)
     {
         await _access.ThrottleAnonymousAsync(context);
-        await serve(context, options);
+        await serve(context, site.Options);
     }
 
     /// <summary>Tells a program's page when to load again. It evaluates nothing, and so activates nothing.</summary>
@@ -118,10 +85,10 @@ internal sealed class Pipeline(
 
     private async Task<IridiumCaller> AuthorizeAsync(HttpContext context, DashboardRoute route)
     {
-        if (options.AllowsTokenSignIn)
+        if (site.Options.AllowsTokenSignIn)
             await TokenSignIn.ApplyAsync(context);
         string? tenant = context.Request.Query["tenant"].FirstOrDefault() is { Length: > 0 } named ? named : null;
-        bool isTrustedFrame = ForeignLink.IsTrustedFrame(context.Request, options);
+        bool isTrustedFrame = ForeignLink.IsTrustedFrame(context.Request, site.Options);
         return await _access.AuthorizeAsync(context, route.Role, tenant, route.IsClusterWide, isTrustedFrame);
     }
 
@@ -129,7 +96,7 @@ internal sealed class Pipeline(
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
         deadline.CancelAfter(_limits.RequestTimeout);
-        var visit = new Visit(context, caller, options, _histories, _reads, _activity, deadline.Token);
+        var visit = new Visit(context, caller, site, route.Path, deadline.Token);
         Html body;
         try
         {
@@ -140,12 +107,10 @@ internal sealed class Pipeline(
         catch (Exception failure) when (StatusOf(failure) is { } status)
         {
             context.Response.StatusCode = status;
-            if (
-                ((failure as QuotaExceededException)?.Limit ?? (failure as PayloadTooLargeException)?.Limit) is
-                { } limit
-            )
+            string? limit = (failure as QuotaExceededException)?.Limit ?? (failure as PayloadTooLargeException)?.Limit;
+            if (limit is not null)
                 context.Response.Headers["Iridium-Limit"] = limit;
-            body = renderError(context, options, route, visit, failure);
+            body = ErrorPage.Render(context, site.Options, route, visit, failure);
         }
         if (route.IsAudited)
             _access.LogChange(context, caller, visit.AuditDetail);
@@ -155,7 +120,7 @@ internal sealed class Pipeline(
     private async Task WriteAsync(HttpContext context, DashboardRoute route, Html body)
     {
         HttpResponse response = context.Response;
-        response.Headers.ContentSecurityPolicy = ContentPolicy.Of(options, isEditor: route.Path == "editor");
+        response.Headers.ContentSecurityPolicy = ContentPolicy.Of(site.Options, isEditor: route.Path == "editor");
         response.ContentType = "text/html; charset=utf-8";
         response.Headers.XContentTypeOptions = "nosniff";
         response.Headers.CacheControl = "no-store";
@@ -163,7 +128,7 @@ internal sealed class Pipeline(
         try
         {
             // In one write, so that the whole page is charged while it waits.
-            await response.Body.WriteAsync(Encoding.UTF8.GetBytes(SiteMap.Unlink(body.ToString())), writing.Token);
+            await response.Body.WriteAsync(Encoding.UTF8.GetBytes(Site.Unlink(body.ToString())), writing.Token);
         }
         catch (OperationCanceledException)
         {
@@ -173,7 +138,7 @@ internal sealed class Pipeline(
 
     private Task ReadFormAsync(HttpContext context, DashboardRoute route, CancellationToken cancellationToken)
     {
-        if (options.IsReadOnly && route.Role != IridiumRoles.Read)
+        if (site.Options.IsReadOnly && route.Role != IridiumRoles.Read)
             throw new BadHttpRequestException("This dashboard is read-only.", StatusCodes.Status403Forbidden);
         return PostedForm.ReadAsync(context, _limits.MaxSourceBytes, cancellationToken);
     }
