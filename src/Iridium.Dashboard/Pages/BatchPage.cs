@@ -176,7 +176,7 @@ internal static class BatchPage
         BatchPreview preview = await visit.Client.Jobs.PreviewAsync(batch, dryRun: false, visit.Cancellation);
         bool isPartial = preview.Search is { Status: not SearchStatus.Completed };
         string count = $"{(isPartial ? "at least " : "")}{Count(preview.Count, "program")}";
-        Html back = LinkButton(visit.Link("programs", filter.With()), "Show the list");
+        Html back = LinkButton(visit.Link("programs", filter.Parameters()), "Show the list");
         if (preview.Count == 0 && !isPartial)
             return H(
                 $"""<section class="card">{Empty(H($"No program matches."))}</section><div class="row">{back}</div>"""

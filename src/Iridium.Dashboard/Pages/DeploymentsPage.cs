@@ -27,8 +27,7 @@ internal static class DeploymentsPage
             new("Deployed", one => Time(one.DeployedAt)),
             new("", one => LinkButton(visit.Link("programs", ("deployment", one.Name)), "Instances", "small"), "num")
         );
-        string nextPage = visit.Link("deployments", ("skip", (visit.Count("skip") ?? 0) + PageSize));
-        Html pager = Pager(null, deployments.Count > PageSize ? nextPage : null);
+        Html pager = Pager(visit, "skip", deployments.Count > PageSize ? (visit.Count("skip") ?? 0) + PageSize : null);
         Html add = visit.Can(IridiumRoles.Deploy)
             ? LinkButton(visit.Link("editor"), "New deployment", "primary")
             : None;

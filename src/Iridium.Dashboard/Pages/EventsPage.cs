@@ -16,24 +16,17 @@ internal static class EventsPage
     /// <remarks>It is not live, so that no event moves under the pointer of someone about to discard it.</remarks>
     public static async Task<Html> RenderAsync(Visit visit)
     {
-        List<WaitingEvent> events = await ListAsync(visit, PageSize + 1, visit.Number("after") ?? 0);
-        Html rows = Each(events.Take(PageSize), one => Row(visit, one));
+        IAsyncEnumerable<WaitingEvent> list = ListAsync(visit, visit.Number("after") ?? 0);
+        (List<WaitingEvent> events, Html pager) = await ReadPageAsync(visit, list, PageSize, one => one.Number);
+        Html rows = Each(events, one => Row(visit, one));
         Html table = Table(rows, H($"No event waits for its handler."), "Event", "~Waits because", "#~Published", "");
-        (string, object?)[] scope = ScopeOf(visit);
-        Html all = When(
-            events.Count > 0 && (visit.Text("program") ?? visit.Text("deployment")) is not null,
-            $"{DiscardButton(visit, scope, "Discard all", "all of these events, on every page")}"
-        );
+        bool canDiscardAll = events.Count > 0 && (visit.Text("program") ?? visit.Text("deployment")) is not null;
+        Html discardAll = DiscardButton(visit, ScopeOf(visit), "Discard all", "all of these events, on every page");
         Html content = H(
             $"""
-            <div class="title"><h1>Waiting events</h1>{ScopeChip(visit, "events")}
-              <div class="row end grow">{all}</div></div>
-            <div id="result" aria-live="polite"></div><section class="card" id="events">{table}</section>
-            {Pager(
-                visit.Text("after") is null ? null : visit.Link("events", scope),
-                events.Count > PageSize ? visit.Link("events", [.. scope, ("after", events[^2].Number)]) : null
-            )}
-            """
+{TitleBar("Waiting events", ScopeChip(visit), canDiscardAll ? discardAll : None)}
+<div id="result" aria-live="polite"></div><section class="card" id="events">{table}</section>{pager}
+"""
         );
         return Layout.Render(visit, "Events", "events", content);
     }
@@ -65,7 +58,7 @@ internal static class EventsPage
                   {Time(same.First().LastAt)}. {Invisible.Escape(visit.Wording.Of(same.First().Reason))}</li>
                 """
             ));
-        List<WaitingEvent> oldest = await ListAsync(visit, MaxCounted, after: 0);
+        List<WaitingEvent> oldest = await ListAsync(visit, after: 0).Take(MaxCounted).ToListAsync(visit.Cancellation);
         DateTimeOffset overdue = DateTimeOffset.UtcNow.AddMinutes(-1);
         WaitingEvent[] held = [.. oldest.Where(one => one.Reason != WaitingEvent.OnItsWay || one.Time < overdue)];
         Html reasons = Each(held.CountBy(visit.Wording.Of).Take(ShownReasons), same =>
@@ -90,11 +83,8 @@ internal static class EventsPage
     private static EventQuery QueryOf(Visit visit) =>
         new() { Deployment = visit.Text("deployment"), Program = visit.Text("program") };
 
-    private static ValueTask<List<WaitingEvent>> ListAsync(Visit visit, int count, long after) =>
-        visit
-            .Client.ListEventsAsync(QueryOf(visit) with { After = after }, visit.Cancellation)
-            .Take(count)
-            .ToListAsync(visit.Cancellation);
+    private static IAsyncEnumerable<WaitingEvent> ListAsync(Visit visit, long after) =>
+        visit.Client.ListEventsAsync(QueryOf(visit) with { After = after }, visit.Cancellation);
 
     private static Html Row(Visit visit, WaitingEvent one)
     {

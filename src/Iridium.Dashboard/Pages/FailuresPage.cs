@@ -33,20 +33,9 @@ internal static class FailuresPage
             groups.Count > 0,
             $"""<p class="muted">{failures} {period.Phrase}, in {Count(groups.Count, "group")}.</p>"""
         );
-        string unfiltered = visit.Link("failures", ("since", period.Text));
-        Html deployment = When(
-            query.Deployment is not null,
-            $"""<a class="chip" href="{unfiltered}" title="Remove this filter">{query.Deployment} ×</a>"""
-        );
-        string nextPage = visit.Link(
-            "failures",
-            ("since", period.Text),
-            ("deployment", query.Deployment),
-            ("skip", skip + PageSize)
-        );
-        Html next = Pager(null, groups.Count > skip + PageSize ? nextPage : null);
-        Html picker = period.RenderPicker(visit, "failures", Periods, ("deployment", query.Deployment));
-        Html title = TitleBar("Failures", deployment, picker);
+        Html deployment = query.Deployment is { } name ? FilterChip(visit.LinkWith(("deployment", null)), name) : None;
+        Html next = Pager(visit, "skip", groups.Count > skip + PageSize ? skip + PageSize : null);
+        Html title = TitleBar("Failures", deployment, period.RenderPicker(visit, Periods));
         Html content = H($"""{title}<div class="lead">{total}</div><section class="card">{list}</section>{next}""");
         return Layout.Render(visit, "Failures", "failures", content, isLive: true);
     }
@@ -66,13 +55,12 @@ internal static class FailuresPage
             ("Last in", ProgramLink(visit, group.LastProgram)),
             ("Programs", Anchor(ProgramsLink(visit, group), "All that have failed here"))
         );
-        Html picker = period.RenderPicker(visit, "failure", Periods, ("id", group.Id));
         Html content = H(
             $"""
             {TitleBar(Breadcrumb(visit, "failures", "Failures", TitleOf(group)), FixedBadge(group, current), actions)}
             <div class="notice bad"><strong>{visit.Wording.Of(group)}</strong></div>{facts}
             <div class="columns"><div>{await SourceAsync(visit, group, current)}</div>
-            <div>{chart.Render()}<div class="row end">{picker}</div></div></div>
+            <div>{chart.Render()}<div class="row end">{period.RenderPicker(visit, Periods)}</div></div></div>
             """
         );
         return Layout.Render(visit, TitleOf(group), "failures", content, isLive: true);

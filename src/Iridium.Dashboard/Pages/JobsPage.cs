@@ -90,23 +90,17 @@ internal static class JobsPage
             (JobOutcomeStatus.Skipped, job.Skipped),
         ];
         JobOutcomeStatus? chosen = choices.FirstOrDefault(one => $"{one.Status}" == visit.Text("status")).Status;
-        List<JobOutcome> outcomes = await visit
-            .Client.Jobs.ListOutcomesAsync(job.Id, chosen, visit.Text("after"), visit.Cancellation)
-            .Take(PageSize + 1)
-            .ToListAsync(visit.Cancellation);
+        var list = visit.Client.Jobs.ListOutcomesAsync(job.Id, chosen, visit.Text("after"), visit.Cancellation);
+        (List<JobOutcome> outcomes, Html next) = await ReadPageAsync(visit, list, PageSize, one => one.Program);
         Html chips = Each(choices.Where(one => one.Count > 0), one =>
-        {
-            string label = one.Status?.ToString() ?? "All";
-            return H(
-                $"""
-                <a class="chip" href="{visit.Link("job", ("id", job.Id), ("status", one.Status))}"
-                  aria-current="{one.Status == chosen}">{label} <strong>{one.Count:N0}</strong></a>
-                """
-            );
-        });
-        string After(JobOutcome last) => visit.Link("job", ("id", job.Id), ("status", chosen), ("after", last.Program));
-        Html next = Pager(null, outcomes.Count > PageSize ? After(outcomes[PageSize - 1]) : null);
-        Html table = OutcomeTable(visit, outcomes.Take(PageSize));
+            CountChip(
+                visit.LinkWith(("status", one.Status)),
+                one.Status?.ToString() ?? "All",
+                one.Count,
+                one.Status == chosen
+            )
+        );
+        Html table = OutcomeTable(visit, outcomes);
         return H($"""<div class="chips totals">{chips}</div><section class="card">{table}</section>{next}""");
     }
 

@@ -13,22 +13,16 @@ internal static class NotebookPages
 
     public static async Task<Html> RenderListAsync(Visit visit)
     {
-        List<ProgramDescription> notebooks = await visit
-            .Client.Notebooks.ListAsync(visit.Text("after"), visit.Cancellation)
-            .Take(PageSize + 1)
-            .ToListAsync(visit.Cancellation);
+        var list = visit.Client.Notebooks.ListAsync(visit.Text("after"), visit.Cancellation);
+        (List<ProgramDescription> notebooks, Html next) = await ReadPageAsync(visit, list, PageSize, one => one.Id.Key);
         Html empty = H($"There are no notebooks. An agent with code mode creates one for each conversation.");
         Html table = Table(
-            notebooks.Take(PageSize),
+            notebooks,
             empty,
             new("Name", one => Anchor(visit.Link("notebook", ("name", one.Id.Key)), one.Id.Key)),
             new("Status", one => Status(one.Status)),
             new("#Calls", one => one.Calls),
             new("~Created", one => Time(one.CreatedAt))
-        );
-        Html next = Pager(
-            null,
-            notebooks.Count > PageSize ? visit.Link("notebooks", ("after", notebooks[^2].Id.Key)) : null
         );
         Html content = H($"""<h1>Notebooks</h1><section class="card">{table}</section>{next}""");
         return Layout.Render(visit, "Notebooks", "notebooks", content, isLive: true);

@@ -25,11 +25,8 @@ internal static partial class OutputView
                   data-level="{entry.Level}"><span>{visit.Wording.Of(entry.Text.ToString())}</span></pre>
                 """
             ));
-        Html earlier = When(
-            hasEarlier,
-            $"""<a class="button small" data-soft href="{Link(page[0].Offset)}">Earlier</a>"""
-        );
-        Html latest = When(until is not null, $"""<a class="button small" data-soft href="{Link(null)}">Latest</a>""");
+        Html earlier = hasEarlier ? SoftButton(visit.LinkWith(("output", page[0].Offset)), "Earlier") : None;
+        Html latest = until is null ? None : SoftButton(visit.LinkWith(("output", null)), "Latest");
         return Card(
             // Output has no mark of its call, and other runs of the instance go on while this one waits.
             run is null
@@ -40,9 +37,6 @@ internal static partial class OutputView
                 : H($"""<div class="output" tabindex="0"><div>{entries}</div></div>"""),
             H($"{earlier}{latest}")
         );
-
-        string Link(long? end) =>
-            visit.Link(run is null ? "program" : "run", program.Id, ("id", run?.Number), ("output", end));
     }
 
     private static async Task<(List<OutputChunk> Page, bool HasEarlier)> ReadAsync(Visit visit, long from, long until)

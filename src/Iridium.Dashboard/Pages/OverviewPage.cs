@@ -56,7 +56,7 @@ internal static class OverviewPage
         );
         Html content = H(
             $"""
-            {TitleBar("Overview", scope, period.RenderPicker(visit, "", Periods, ("scope", isAll ? "all" : null)))}
+            {TitleBar("Overview", scope, period.RenderPicker(visit, Periods))}
             <div>{MissingNotice(visit, members, activity)}</div><div>{body}</div>
             {(visit.SeesCluster ? Card("Nodes", Nodes(visit, members, activity)) : None)}
             """

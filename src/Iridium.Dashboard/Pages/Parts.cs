@@ -135,27 +135,49 @@ internal static class Parts
             """
         );
 
-    /// <summary>Links to the first and the next page of a list. Either can be null.</summary>
-    public static Html Pager(string? first, string? next) =>
+    /// <summary>Links to the first and the next page of a list.</summary>
+    /// <param name="next">The parameter's value for the next page; null if this is the last.</param>
+    public static Html Pager(Visit visit, string parameter, object? next)
+    {
+        Html first = visit.Text(parameter) is null ? None : LinkButton(visit.LinkWith(), "First page");
+        string link = visit.LinkWith((parameter, next));
+        Html more = When(next is not null, $"""<a class="button" rel="next" href="{link}">Next page</a>""");
+        return H($"""<div class="row end pager">{first} {more}</div>""");
+    }
+
+    /// <summary>Reads one page of a list that continues at the parameter <c>after</c>.</summary>
+    public static async Task<(List<T> Items, Html Pager)> ReadPageAsync<T>(
+        Visit visit,
+        IAsyncEnumerable<T> list,
+        int size,
+        Func<T, object> positionOf
+    )
+    {
+        List<T> items = await list.Take(size + 1).ToListAsync(visit.Cancellation);
+        return ([.. items.Take(size)], Pager(visit, "after", items.Count > size ? positionOf(items[size - 1]) : null));
+    }
+
+    /// <summary>A link that changes the page in place, which keeps its scroll position.</summary>
+    public static Html SoftButton(string link, string text) =>
+        H($"""<a class="button small" data-soft href="{link}">{text}</a>""");
+
+    /// <summary>A filter that can be chosen, with the number of items that it would show.</summary>
+    public static Html CountChip(string link, object label, long count, bool isCurrent, string tone = "") =>
         H(
-            $"""
-            <div class="row end pager">{When(first is not null, $"""<a class="button" href="{first}">First page</a>""")}
-              {When(next is not null, $"""<a class="button" rel="next" href="{next}">Next page</a>""")}</div>
-            """
+            $"""<a class="chip {tone}" href="{link}" aria-current="{isCurrent}">{label} <strong>{count:N0}</strong></a>"""
         );
+
+    /// <param name="link">The page without this filter.</param>
+    public static Html FilterChip(string link, string text) =>
+        H($"""<a class="chip" aria-current="true" href="{link}" title="Remove this filter">{text} ×</a>""");
 
     /// <summary>The parameters that limit a list to one deployment or program.</summary>
     public static (string, object?)[] ScopeOf(Visit visit) =>
         [("deployment", visit.Text("deployment")), ("program", visit.Text("program"))];
 
-    public static Html ScopeChip(Visit visit, string page) =>
+    public static Html ScopeChip(Visit visit) =>
         (visit.Text("program") ?? visit.Text("deployment")) is { } scope
-            ? H(
-                $"""
-                <a class="chip" aria-current="true" href="{visit.Link(page)}"
-                  title="Remove this filter">Of {scope} ×</a>
-                """
-            )
+            ? FilterChip(visit.Link(visit.Path), $"Of {scope}")
             : None;
 
     /// <summary>The script rewrites the text as a distance from now.</summary>

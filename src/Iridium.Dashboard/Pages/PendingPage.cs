@@ -12,20 +12,14 @@ internal static class PendingPage
     public static async Task<Html> RenderAsync(Visit visit)
     {
         var query = new PendingCallQuery { Program = visit.Text("program"), After = visit.Text("after") };
-        List<PendingCall> calls = await visit
-            .Client.PendingCalls.ListAsync(query, visit.Cancellation)
-            .Take(PageSize + 1)
-            .ToListAsync(visit.Cancellation);
+        IAsyncEnumerable<PendingCall> all = visit.Client.PendingCalls.ListAsync(query, visit.Cancellation);
+        (List<PendingCall> calls, Html pager) = await ReadPageAsync(visit, all, PageSize, call => call.Id);
         Html empty = H($"No call is pending. Host calls that wait for an approval or a callback appear here.");
         Html list =
             calls.Count > 0
-                ? Each(calls.Take(PageSize), call => Render(visit, call))
+                ? Each(calls, call => Render(visit, call))
                 : H($"""<section class="card">{Empty(empty)}</section>""");
-        Html pager = Pager(
-            query.After is null ? null : visit.Link("pending", ("program", query.Program)),
-            calls.Count > PageSize ? visit.Link("pending", ("program", query.Program), ("after", calls[^2].Id)) : null
-        );
-        Html title = H($"""<div class="title"><h1>Pending calls</h1>{ScopeChip(visit, "pending")}</div>""");
+        Html title = H($"""<div class="title"><h1>Pending calls</h1>{ScopeChip(visit)}</div>""");
         return Layout.Render(visit, "Pending", "pending", H($"""<div class="single">{title}{list}{pager}</div>"""));
     }
 

@@ -39,21 +39,20 @@ internal sealed class ProgramFilter(Visit visit)
     /// <summary>The Python expression; null if there is none.</summary>
     public string? Where => string.IsNullOrWhiteSpace(visit.Text("where")) ? null : visit.Text("where");
 
-    public bool IsEmpty => Names.All(name => visit.Text(name) is null);
+    public bool IsEmpty => !Parameters().Any();
 
-    /// <summary>Returns the parameters with some replaced or added. A value of null removes one.</summary>
-    public (string Name, object? Value)[] With(params (string Name, object? Value)[] changes) =>
-        [
-            .. Names.Except(changes.Select(change => change.Name)).Select(name => (name, (object?)visit.Text(name))),
-            .. changes,
-        ];
+    /// <summary>Returns the parameters that are set.</summary>
+    public IEnumerable<(string Name, object? Value)> Parameters(params string[] except) =>
+        from name in Names.Except(except)
+        where visit.Text(name) is not null
+        select (name, (object?)visit.Text(name));
 
     /// <summary>Renders the parameters as hidden fields of a form.</summary>
     /// <param name="shown">Those for which the form has fields of its own.</param>
     public Html HiddenFields(params string[] shown)
     {
-        Html fields = Each(Names.Except(shown).Where(name => visit.Text(name) is not null), name =>
-            H($"""<input type="hidden" name="{name}" value="{visit.Text(name)}">""")
+        Html fields = Each(Parameters(shown), one =>
+            H($"""<input type="hidden" name="{one.Name}" value="{one.Value}">""")
         );
         return H($"{TenantField(visit)}{fields}");
     }

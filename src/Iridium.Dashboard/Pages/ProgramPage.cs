@@ -230,20 +230,15 @@ internal static class ProgramPage
                     ? H($"There is nothing here.")
                     : H($"An unnamed script has no history. Spawn it with a name to record one.")
             );
-        Html newer = skip > 0 ? PageButton("Newer", Math.Max(0, skip - TimelinePage)) : None;
-        Html older = entries.Count > TimelinePage ? PageButton("Older", skip + TimelinePage) : None;
+        Html newer = skip > 0 ? SoftButton(visit.LinkWith(("skip", Math.Max(0, skip - TimelinePage))), "Newer") : None;
+        bool hasOlder = entries.Count > TimelinePage;
+        Html older = hasOlder ? SoftButton(visit.LinkWith(("skip", skip + TimelinePage)), "Older") : None;
         return H(
             $"""
             {new Waterfall(visit, program, entries.Take(TimelinePage)).Render()}
             {When(!newer.IsEmpty || !older.IsEmpty, $"""<footer class="row end">{newer}{older}</footer>""")}
             """
         );
-
-        Html PageButton(string text, int skipped)
-        {
-            string link = visit.Link("program", program.Id, ("skip", skipped));
-            return H($"""<a class="button small" data-soft href="{link}">{text}</a>""");
-        }
     }
 
     /// <summary>Renders the program's host calls that wait for a decision.</summary>

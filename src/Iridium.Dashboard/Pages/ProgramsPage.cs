@@ -7,7 +7,7 @@ namespace Iridium.Dashboard.Pages;
 /// <summary>
 /// The list of programs with its totals. It reads only indexes, unless it is asked for variables or searches by them.
 /// </summary>
-internal sealed class ProgramsPage
+internal sealed class ProgramsPage(Visit visit)
 {
     private const int PageSize = 50;
 
@@ -16,23 +16,13 @@ internal sealed class ProgramsPage
     /// <summary>The filters that the form has fields for.</summary>
     private static readonly string[] Fields = ["deployment", "prefix", "label", "where"];
 
-    private readonly Visit _visit;
-    private readonly ProgramFilter _filter;
-    private readonly string[] _variables;
-    private readonly SearchView _search;
-
-    private ProgramsPage(Visit visit)
-    {
-        _visit = visit;
-        _filter = new ProgramFilter(visit);
-        _variables = (visit.Text("show") ?? "").Split([',', ' '], StringSplitOptions.RemoveEmptyEntries);
-        _search = new SearchView(visit, _variables);
-    }
+    private readonly ProgramFilter _filter = new(visit);
+    private readonly SearchView _search = new(visit);
 
     private ProgramQuery Query => _filter.Query;
 
     private ProgramOrder Order =>
-        _visit.Text("order") switch
+        visit.Text("order") switch
         {
             "newest" => ProgramOrder.Newest,
             "oldest" => ProgramOrder.Oldest,
@@ -67,40 +57,24 @@ internal sealed class ProgramsPage
         );
     }
 
-    private (string Name, object? Value)[] Parameters(params (string Name, object? Value)[] changes) =>
-        [.. _filter.With(changes), ("show", _visit.Text("show")), ("order", _visit.Text("order"))];
-
-    private string Link(params (string Name, object? Value)[] changes) => _visit.Link("programs", Parameters(changes));
-
     private async Task<Html> RenderAsync()
     {
-        Task<ProgramSummary> counting = _visit.Client.SummarizeProgramsAsync(
-            Query with
-            {
-                Status = null,
-            },
-            _visit.Cancellation
-        );
+        ProgramQuery anyStatus = Query with { Status = null };
+        Task<ProgramSummary> counting = visit.Client.SummarizeProgramsAsync(anyStatus, visit.Cancellation);
         Task<Html> listing = ResultsAsync();
         await Task.WhenAll(counting, listing);
-        var summary = new SummaryView(_visit, Query, await counting, (status, line) =>
-            Link(("status", status), ("waiting", line))
+        var summary = new SummaryView(visit, Query, await counting, (status, line) =>
+            visit.LinkWith(("status", status), ("waiting", line))
         );
         bool showsLines = Query is { WaitingAt: null, Status: null or ProgramStatus.Waiting } && _filter.Where is null;
         Html lines = showsLines ? await summary.RenderLinesAsync() : None;
         Html removable = Each(
             (await _filter.DescribeAsync()).Where(one => one.Name != "status" && !Fields.Contains(one.Name)),
-            one =>
-                H(
-                    $"""
-                    <a class="chip" aria-current="true" href="{Link((one.Name, null))}"
-                      title="Remove this filter">{one.Text} ×</a>
-                    """
-                )
+            one => FilterChip(visit.LinkWith((one.Name, null)), one.Text)
         );
         ProgramDescription[] scripts =
-            _filter.IsEmpty && _visit.Text("after") is null
-                ? [.. (await _visit.Client.ListScriptsAsync(_visit.Cancellation)).Scripts.TakeLast(PageSize)]
+            _filter.IsEmpty && visit.Text("after") is null
+                ? [.. (await visit.Client.ListScriptsAsync(visit.Cancellation)).Scripts.TakeLast(PageSize)]
                 : [];
         Html statuses = _filter.Where is null ? summary.RenderStatuses(isFilter: true) : None;
         Html content = H(
@@ -113,58 +87,55 @@ internal sealed class ProgramsPage
             """
         );
         // Variables are read from copies, whose fuel the tenant pays for, so they are read only when the user asks.
-        bool isLive = _filter.Where is null && _variables.Length == 0;
-        return Layout.Render(_visit, "Programs", "programs", content, isLive);
+        bool isLive = _filter.Where is null && _search.Variables.Length == 0;
+        return Layout.Render(visit, "Programs", "programs", content, isLive);
     }
 
     private async Task<Html> ResultsAsync()
     {
-        ProgramQuery query = Query with { After = _visit.Text("after"), Order = Order };
+        ProgramQuery query = Query with { After = visit.Text("after"), Order = Order };
         try
         {
             if (_filter.Where is not { } where)
                 return await PageAsync(query);
             await _search.SearchAsync(where, query);
             Html empty = H($"{(_search.IsComplete ? "No program matches." : "No program has matched yet.")}");
-            return H($"{_search.RenderProgress(Parameters())}{Listing(_search.Matches, empty)}");
+            return H($"{_search.RenderProgress()}{Listing(_search.Matches, empty)}");
         }
         catch (InvalidScriptException invalid)
         {
-            _visit.SetStatus(StatusCodes.Status422UnprocessableEntity);
+            visit.SetStatus(StatusCodes.Status422UnprocessableEntity);
             return Problem("The filter is not a valid Python expression.", invalid.Message);
         }
     }
 
     private async Task<Html> PageAsync(ProgramQuery query)
     {
-        List<ProgramDescription> programs = await _visit
-            .Client.ListProgramsAsync(query, _visit.Cancellation)
-            .Take(PageSize + 1)
-            .ToListAsync(_visit.Cancellation);
-        if (_variables.Length > 0)
+        IAsyncEnumerable<ProgramDescription> list = visit.Client.ListProgramsAsync(query, visit.Cancellation);
+        (List<ProgramDescription> programs, Html pager) = await ReadPageAsync(visit, list, PageSize, query.PositionOf);
+        if (_search.Variables.Length > 0)
             await _search.ReadValuesAsync(query, PageSize);
         Html empty = _filter.IsEmpty
             ? H(
                 $"""
                 There are no programs yet.
-                <a href="{_visit.Link("deployments")}">Deploy a module</a>; its first call creates an instance.
+                <a href="{visit.Link("deployments")}">Deploy a module</a>; its first call creates an instance.
                 """
             )
-            : H($"""No program matches. <a href="{_visit.Link("programs")}">Clear the filters</a>.""");
-        string? next = programs.Count > PageSize ? Link(("after", query.PositionOf(programs[PageSize - 1]))) : null;
-        return H($"{Listing([.. programs.Take(PageSize)], empty)}{Pager(query.After is null ? null : Link(), next)}");
+            : H($"""No program matches. <a href="{visit.Link("programs")}">Clear the filters</a>.""");
+        return H($"{Listing(programs, empty)}{pager}");
     }
 
     private Html Listing(List<ProgramDescription> programs, Html empty)
     {
         // A batch acts on one deployment. A complete list that has only one needs no filter for it.
-        bool isWhole = _filter.Where is null && _visit.Text("after") is null && programs.Count < PageSize;
+        bool isWhole = _filter.Where is null && visit.Text("after") is null && programs.Count < PageSize;
         string[] listed = [.. programs.Select(program => program.Deployment).Distinct()];
         string? deployment = Query.Deployment ?? (isWhole && listed is [{ Length: > 0 } only] ? only : null);
         Html actions =
-            programs.Count > 0 && deployment is not null ? BatchPage.RenderActions(_visit, _filter, deployment) : None;
+            programs.Count > 0 && deployment is not null ? BatchPage.RenderActions(visit, _filter, deployment) : None;
         Html hint = When(
-            programs.Count > 0 && deployment is null && _visit.Can(IridiumRoles.Operate) && _visit.Site.Has("batch"),
+            programs.Count > 0 && deployment is null && visit.Can(IridiumRoles.Operate) && visit.Site.Has("batch"),
             $"""<p class="batch muted">Choose a deployment to act on many of its programs at once.</p>"""
         );
         Html rows = Rows(programs, empty, isSelectable: !actions.IsEmpty);
@@ -173,30 +144,30 @@ internal sealed class ProgramsPage
 
     private async Task<Html> FormAsync()
     {
-        List<string> deployments = await _visit
-            .Client.ListDeploymentsAsync(_visit.Cancellation)
+        List<string> deployments = await visit
+            .Client.ListDeploymentsAsync(visit.Cancellation)
             .Take(MaxDeploymentChoices)
             .Select(one => one.Name)
-            .ToListAsync(_visit.Cancellation);
+            .ToListAsync(visit.Cancellation);
         Html choices = Each(deployments.Union(Query.Deployment is null ? [] : [Query.Deployment]), name =>
             H($"""<option value="{name}" {When(name == Query.Deployment, $"selected")}>{name}</option>""")
         );
         return H(
             $"""
             <form class="filters" action="programs" data-filter role="search"
-              data-names="{_visit.Link("names", _filter.With(("where", null)))}">
+              data-names="{visit.Link("names", _filter.Parameters(except: "where"))}">
               <label>Deployment <select name="deployment"><option value="">All</option>{choices}</select></label>
               <label>Name <input type="search" name="prefix" value="{Query.NamePrefix}" placeholder="Starts with"
                 autocomplete="off"></label>
-              <label>Label <input name="label" value="{_visit.Text("label")}" placeholder="customer=ada"
+              <label>Label <input name="label" value="{visit.Text("label")}" placeholder="customer=ada"
                 pattern="[\w.\-]+=.*" title="A name and a value, such as customer=ada" autocomplete="off"
                 data-manual></label>
               <label class="grow">Where, in Python <input class="code" name="where" value="{_filter.Where}" list="names"
                 placeholder="status == &quot;placed&quot; and cents &gt; 10000" autocomplete="off" spellcheck="false"
                 data-manual></label>
-              <label>Variables as columns <input class="code" name="show" value="{_visit.Text("show")}" list="names"
+              <label>Variables as columns <input class="code" name="show" value="{visit.Text("show")}" list="names"
                 placeholder="status, cents" autocomplete="off" spellcheck="false" data-manual></label>
-              <input type="hidden" name="order" value="{_visit.Text("order")}"><button class="primary">Search</button>
+              <input type="hidden" name="order" value="{visit.Text("order")}"><button class="primary">Search</button>
               <datalist id="names" data-keep></datalist>{_filter.HiddenFields(Fields)}
             </form>
             """
@@ -223,9 +194,9 @@ internal sealed class ProgramsPage
             <div class="scroll"><table><thead><tr>{all}
               <th scope="col">{SortLink("Name", null, Order == ProgramOrder.Name ? "↑" : "")}</th>
               <th scope="col">Status</th>
-              {Each(_variables, name => H($"""<th scope="col"><code>{name}</code></th>"""))}
+              {Each(_search.Variables, name => H($"""<th scope="col"><code>{name}</code></th>"""))}
               <th scope="col" class="wide">Version</th>
-              {When(_visit.SeesCluster, $"""<th scope="col" class="wide">Node</th>""")}
+              {When(visit.SeesCluster, $"""<th scope="col" class="wide">Node</th>""")}
               <th scope="col" class="wide">{created}</th>
               <th scope="col" class="wide">Last failure or labels</th></tr></thead>
             <tbody>{rows}</tbody></table></div>
@@ -233,11 +204,8 @@ internal sealed class ProgramsPage
         );
     }
 
-    private Html SortLink(string heading, string? order, string arrow)
-    {
-        string link = _visit.Link("programs", _filter.With(("show", _visit.Text("show")), ("order", order)));
-        return H($"""<a href="{link}" title="Sort by this column">{heading} {arrow}</a>""");
-    }
+    private Html SortLink(string heading, string? order, string arrow) =>
+        H($"""<a href="{visit.LinkWith(("order", order))}" title="Sort by this column">{heading} {arrow}</a>""");
 
     private Html Row(ProgramDescription program, bool isSelectable)
     {
@@ -253,15 +221,17 @@ internal sealed class ProgramsPage
         string tone = program.Status.Shown == ProgramStatus.Failed ? "error" : "past";
         IEnumerable<string> labels = program.Labels.Select(label => $"{label.Key}={label.Value}");
         Html detail = program.LastFailure is { } failure
-            ? H($"""{Time(failure.Time)} <span class="{tone}">{_visit.Wording.Of(failure)}</span>""")
+            ? H($"""{Time(failure.Time)} <span class="{tone}">{visit.Wording.Of(failure)}</span>""")
             : H($"""<span class="muted">{string.Join(", ", labels)}</span>""");
         return H(
             $"""
-            <tr data-path="{name}">{box}<td class="name"><a href="{_visit.Link("program", program.Id)}">{name}</a></td>
+            <tr data-path="{name}">{box}<td class="name"><a href="{visit.Link("program", program.Id)}">{name}</a></td>
               <td>{Status(program.Status)} <span class="muted wide">{program.WaitingAt?.ToString()}</span></td>
-              {Each(_variables.Index(), one => H($"<td><code>{values.ElementAtOrDefault(one.Index)}</code></td>"))}
+              {Each(_search.Variables.Index(), one =>
+                H($"<td><code>{values.ElementAtOrDefault(one.Index)}</code></td>")
+            )}
               <td class="wide">{(program.Version > 0 ? $"v{program.Version}" : "–")}</td>
-              {When(_visit.SeesCluster, $"""<td class="wide">{program.Node ?? "–"}</td>""")}
+              {When(visit.SeesCluster, $"""<td class="wide">{program.Node ?? "–"}</td>""")}
               <td class="wide">{Time(program.CreatedAt)}</td><td class="wide grow">{detail}</td></tr>
             """
         );

@@ -30,14 +30,11 @@ internal static class RunsPage
         Html table = Table(rows, empty, "Started by", "Status", "~Result", "#~Duration", "#~Started");
         Html content = H(
             $"""
-            <div class="title"><h1>Runs</h1>{ScopeChip(visit, "runs")}</div>
+            <div class="title"><h1>Runs</h1>{ScopeChip(visit)}</div>
             <div>{await EventsPage.RenderProblemsAsync(visit, DateTimeOffset.UtcNow.AddDays(-1))}</div>
             <div class="totals"><div class="chips">{chips}</div></div>
             <section class="card" id="runs">{table}</section>
-            {Pager(
-                visit.Text("from") is null ? null : Link(chosen),
-                runs.Length > PageSize ? Link(chosen, runs[^1].Number) : null
-            )}
+            {Pager(visit, "from", runs.Length > PageSize ? runs[^1].Number : null)}
             <p class="muted">Every event and every failure is listed. Of the calls and timers that succeed, about
               {Tenant.RunsPerSecond} a second are. An instance keeps about {RunTable.MaxPerProgram:N0} runs.</p>
             """
@@ -46,8 +43,7 @@ internal static class RunsPage
 
         static string NameOf(RunStatus? status) => status?.ToString() ?? "All";
 
-        string Link(RunStatus? status, long? from = null) =>
-            visit.Link("runs", [.. ScopeOf(visit), ("status", status), ("from", from)]);
+        string Link(RunStatus? status) => visit.LinkWith(("status", status));
     }
 
     public static async Task<Html> RenderAsync(Visit visit)

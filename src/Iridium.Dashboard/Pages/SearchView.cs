@@ -8,13 +8,17 @@ namespace Iridium.Dashboard.Pages;
 /// One slice of a search. The address of the next slice carries the counts so far, so the server keeps nothing, and a
 /// search ends when its page stops asking.
 /// </summary>
-internal sealed class SearchView(Visit visit, string[] variables)
+internal sealed class SearchView(Visit visit)
 {
     private const int MatchesPerSlice = 100;
 
     private static readonly TimeSpan TimePerSlice = TimeSpan.FromSeconds(1);
 
     private SearchProgress _progress = new();
+
+    /// <summary>The variables that are shown as columns.</summary>
+    public string[] Variables { get; } =
+        (visit.Text("show") ?? "").Split([',', ' '], StringSplitOptions.RemoveEmptyEntries);
 
     public List<ProgramDescription> Matches { get; } = [];
 
@@ -36,8 +40,7 @@ internal sealed class SearchView(Visit visit, string[] variables)
     public Task ReadValuesAsync(ProgramQuery query, int count) =>
         RunAsync("True", query, () => _progress.Examined >= count);
 
-    /// <param name="query">The parameters of the page, without its position.</param>
-    public Html RenderProgress((string Name, object? Value)[] query)
+    public Html RenderProgress()
     {
         long before = visit.Count("examined") ?? 0;
         long examined = before + _progress.Examined;
@@ -45,16 +48,12 @@ internal sealed class SearchView(Visit visit, string[] variables)
         long errors = (visit.Count("errors") ?? 0) + _progress.Errors;
         long total = Math.Max(examined, before + _progress.Candidates);
         string? error = visit.Text("error") ?? _progress.FirstError;
-        string next = visit.Link(
-            "programs",
-            [
-                .. query,
-                ("after", _progress.Last),
-                ("examined", examined),
-                ("matched", matched),
-                ("errors", errors),
-                ("error", error),
-            ]
+        string next = visit.LinkWith(
+            ("after", _progress.Last),
+            ("examined", examined),
+            ("matched", matched),
+            ("errors", errors),
+            ("error", error)
         );
         string budget = _progress.Status == SearchStatus.OutOfFuel ? "fuel" : "bytes";
         Html state = _progress.Status switch
@@ -92,7 +91,7 @@ internal sealed class SearchView(Visit visit, string[] variables)
 
     private async Task RunAsync(string where, ProgramQuery query, Func<bool> isEnough)
     {
-        var options = new SearchOptions { Variables = variables };
+        var options = new SearchOptions { Variables = Variables };
         await foreach (
             SearchUpdate update in visit.Client.SearchProgramsAsync(where, query, options, visit.Cancellation)
         )

@@ -28,18 +28,16 @@ internal sealed record SummaryView(
         IEnumerable<StatusCount> statuses = Summary.Statuses;
         if (Query.Status is { } chosen && statuses.All(one => one.Status != chosen))
             statuses = statuses.Append(new StatusCount(chosen, 0));
-        Html all = H(
-            $"""
-            <a class="chip" href="{Link(null, Query.WaitingAt)}"
-              aria-current="{isFilter && Query.Status is null}">All <strong>{Summary.Total:N0}</strong></a>
-            """
+        Html all = CountChip(Link(null, Query.WaitingAt), "All", Summary.Total, isFilter && Query.Status is null);
+        Html each = Each(statuses, one =>
+            CountChip(
+                Link(one.Status, Query.WaitingAt),
+                one.Status,
+                one.Count,
+                one.Status == Query.Status,
+                ToneOf(one.Status)
+            )
         );
-        Html each = Each(statuses, one => H(
-                $"""
-                <a class="chip {ToneOf(one.Status)}" href="{Link(one.Status, Query.WaitingAt)}"
-                  aria-current="{one.Status == Query.Status}">{one.Status} <strong>{one.Count:N0}</strong></a>
-                """
-            ));
         return H($"""<div class="chips" role="group" aria-label="Programs by status">{all}{each}</div>""");
     }
 

@@ -100,13 +100,15 @@ internal sealed class VersionSources
         return Card("Files", H($"""<ul class="list files">{rows}</ul>"""));
     }
 
+    private string LinkTo(SourceFile file, int? skip = null) =>
+        _visit.LinkWith(("version", _version), ("file", file.Name), ("skip", skip));
+
     private Html FileRow(SourceFile file)
     {
-        string link = _visit.Link("deployment", ("name", _visit.Name), ("version", _version), ("file", file.Name));
         Html badge = file.Change is { } change ? Badge(change, "info") : None;
         return H(
             $"""
-            <li aria-current="{_shown.Contains(file)}"><a href="{link}">
+            <li aria-current="{_shown.Contains(file)}"><a href="{LinkTo(file)}">
               <code class="grow clip">{file.Name}</code>{badge}</a></li>
             """
         );
@@ -139,16 +141,7 @@ internal sealed class VersionSources
         Html pages = When(!earlier.IsEmpty || !later.IsEmpty, $"""<footer class="row end">{earlier}{later}</footer>""");
         return H($"""<div class="source {mapped}" data-python tabindex="0">{lines}</div>{pages}""");
 
-        Html PageLink(bool exists, string text, int first)
-        {
-            string link = _visit.Link(
-                "deployment",
-                ("name", _visit.Name),
-                ("version", _version),
-                ("file", file.Name),
-                ("skip", first)
-            );
-            return When(exists, $"""<a class="button small" href="{link}">{text}</a>""");
-        }
+        Html PageLink(bool exists, string text, int first) =>
+            exists ? LinkButton(LinkTo(file, first), text, "small") : None;
     }
 }

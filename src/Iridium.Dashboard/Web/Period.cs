@@ -71,18 +71,17 @@ internal sealed record Period(string Text, string? Name, DateTimeOffset Since, D
     }
 
     /// <summary>Renders links to the usual periods, and a field for a time of day.</summary>
-    /// <param name="query">The page's other parameters.</param>
-    public Html RenderPicker(Visit visit, string page, string[] choices, params (string Name, object? Value)[] query)
+    public Html RenderPicker(Visit visit, string[] choices)
     {
         Html links = Each(choices, choice =>
         {
-            string link = visit.Link(page, [.. query, ("since", choice)]);
+            string link = visit.LinkWith(("since", choice));
             return H($"""<a class="button" href="{link}" aria-current="{choice == Text}">{choice}</a>""");
         });
         return H(
             $"""
             <div class="segments" role="group" aria-label="Period">{links}</div>
-            <form class="joined" data-since="{visit.Link(page, query)}">
+            <form class="joined" data-since="{visit.LinkWith(("since", null))}">
             <input type="time" required aria-label="Since this time of day"><button>Since</button></form>
             """
         );

@@ -17,6 +17,9 @@ internal sealed record Visit(
     CancellationToken Cancellation
 )
 {
+    /// <summary>The parameters that say how far a list or a search has come.</summary>
+    private static readonly string[] Position = ["after", "from", "skip", "examined", "matched", "errors", "error"];
+
     public IridiumClient Client =>
         field ??= Context.RequestServices.GetRequiredService<IridiumClient>().ForTenant(Caller.Tenant);
 
@@ -95,6 +98,14 @@ internal sealed record Visit(
 
     public string Link(string page, ProgramId program, params IEnumerable<(string Name, object? Value)> query) =>
         Link(page, [("name", program.Name), ("node", program.Node), .. query]);
+
+    /// <summary>Links to the start of this page's list, with some parameters changed. Null removes one.</summary>
+    public string LinkWith(params (string Name, object? Value)[] changes)
+    {
+        string[] dropped = ["tenant", .. Position, .. changes.Select(change => change.Name)];
+        IEnumerable<string> kept = Context.Request.Query.Keys.Except(dropped, StringComparer.OrdinalIgnoreCase);
+        return Link(Path, [.. kept.Select(name => (name, (object?)Text(name))), .. changes]);
+    }
 
     /// <summary>Tells the page's script to go to another page, or to show another address for this one.</summary>
     public void SetLocation(string link) => Context.Response.Headers.ContentLocation = link;
