@@ -63,7 +63,7 @@ internal static class BatchPage
         string title = $"{VerbOf(batch)} programs of {batch.Query.Deployment}";
         string effect = batch.Waiting ? MoveEffect : Actions.First(one => one.Action == batch.Action).Effect;
         bool isChosen = batch is not { Action: JobAction.Call, Function: null };
-        Html body = H($"{(batch.Action == JobAction.Call ? await FunctionFormAsync(visit, filter, batch) : None)}");
+        Html body = batch.Action == JobAction.Call ? await FunctionFormAsync(visit, filter, batch) : None;
         if (isChosen)
             body = H($"{body}{await PreviewAsync(visit, filter, batch)}");
         Html chips = Each(await filter.DescribeAsync(), one => H($"""<span class="chip">{one.Text}</span>"""));
@@ -125,10 +125,10 @@ internal static class BatchPage
             );
         visit.RequireRoleFor(action);
         // A filter can test any variable, and so reveal it.
-        if (filter.Where is not null && !visit.Can(IridiumRoles.Read))
-            throw new BadHttpRequestException(
-                "A batch with a condition reads variables, so it also needs the role read.",
-                StatusCodes.Status403Forbidden
+        if (filter.Where is not null)
+            visit.Require(
+                IridiumRoles.Read,
+                "A batch with a condition reads variables, so it also needs the role read."
             );
         string[] selected = [.. visit.Context.Request.Query["program"].OfType<string>()];
         if (ProgramActions.JsonOrText(visit.Text("arguments") ?? "[]") is not JsonArray arguments)
@@ -189,16 +189,10 @@ internal static class BatchPage
             new("~Detail", program => DetailOf(visit, program), "grow muted")
         );
         string address = visit.Context.Request.QueryString.ToUriComponent();
-        Html trial = When(
-            batch.Action is JobAction.Call or JobAction.Retry,
-            $"""
-            <form method="post" action="try-batch{address}" data-target="result"><button>Try on copies</button></form>
-            """
-        );
-        Html question = When(
-            IsDestructive(batch.Action) || batch.RepeatStep,
-            $"data-confirm=\"{VerbOf(batch)} {count} of {batch.Query.Deployment}?\""
-        );
+        bool canTry = batch.Action is JobAction.Call or JobAction.Retry;
+        Html trial = canTry ? Button($"try-batch{address}", "Try on copies") : None;
+        bool isRisky = IsDestructive(batch.Action) || batch.RepeatStep;
+        Html question = Confirmation(isRisky ? $"{VerbOf(batch)} {count} of {batch.Query.Deployment}?" : null);
         Html repetition = batch.RepeatStep
             ? H($"""<div class="notice warn">A step that cannot be resumed runs again, with all its effects.</div>""")
             : When(

@@ -51,12 +51,8 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription program, IPro
         ProgramDescription program = await visit.Program.DescribeAsync(visit.Cancellation);
         // Going forward must reach what the program has done since the history was loaded.
         long? needed = visit.Text("do") is "continue" or "failure" ? null : visit.Number("end") ?? visit.Number("at");
-        Html content = await visit.Site.Histories.UseAsync(
-            visit.Client,
-            program,
-            needed,
-            history => new DebuggerPage(visit, program, history).Render(),
-            visit.Cancellation
+        Html content = await visit.UseHistoryAsync(program, needed, history =>
+            new DebuggerPage(visit, program, history).Render()
         );
         return Layout.Render(visit, $"Debug {program.Id.Name}", "programs", content);
     }
@@ -170,17 +166,10 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription program, IPro
         string? command = visit.Text("do");
         long? at = visit.Number("at");
         CancellationToken token = visit.Cancellation;
-        if (command is "failure" or "entry")
-            return Open(
-                history
-                    .GetTimeline(token)
-                    .FirstOrDefault(entry =>
-                        command == "entry"
-                            ? entry.Start == at && entry.End == visit.Number("end")
-                            : entry is { Failure: not null, IsStep: false }
-                    ),
-                at
-            );
+        if (command == "failure")
+            return Open(entry => entry is { Failure: not null, IsStep: false }, at);
+        if (command == "entry")
+            return Open(entry => entry.Start == at && entry.End == visit.Number("end"), at);
         history.GoTo(at ?? history.End);
         if (command == "change")
             return LastChange(visit.Text("path") ?? "");
@@ -203,9 +192,9 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription program, IPro
         return When(end is not null, $"""<div class="notice">{end}</div>""");
     }
 
-    private Html Open(TimelineEntry? entry, long? at)
+    private Html Open(Func<TimelineEntry, bool> isWanted, long? at)
     {
-        if (entry is null)
+        if (history.GetTimeline(visit.Cancellation).FirstOrDefault(isWanted) is not { } entry)
         {
             history.GoTo(at ?? history.End);
             return When(at is null, $"""<div class="notice">The retained history has no failed call.</div>""");
@@ -241,11 +230,8 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription program, IPro
     private Html Source(ProgramFrame frame)
     {
         var source = new SourceLines(frame.Source);
-        int count = Math.Clamp(
-            MaxLinkCharacters / Link([.. _breakpoints, new(frame.File, frame.Line)], ("frame", null)).Length,
-            2,
-            MaxLines
-        );
+        int linkLength = Link([.. _breakpoints, new(frame.File, frame.Line)], ("frame", null)).Length;
+        int count = Math.Clamp(MaxLinkCharacters / linkLength, 2, MaxLines);
         IEnumerable<int> shown = source
             .Range(Math.Max(0, frame.Line - count / 2), source.Count)
             .SkipWhile(index => source[index].IsEmpty)
@@ -287,12 +273,10 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription program, IPro
     {
         var later = new Queue<TimelineEntry>();
         List<TimelineEntry> earlier = [];
-        foreach (
-            TimelineEntry entry in history
-                .GetTimeline(visit.Cancellation)
-                .Where(entry => !entry.IsStep && entry.Kind is not (TimelineEntryKind.Input or TimelineEntryKind.Move))
-        )
+        foreach (TimelineEntry entry in history.GetTimeline(visit.Cancellation))
         {
+            if (entry.IsStep || entry.Kind is TimelineEntryKind.Input or TimelineEntryKind.Move)
+                continue;
             if (entry.Start >= history.Position && entry.Start > history.Start)
                 later.Enqueue(entry);
             else

@@ -103,7 +103,8 @@ internal static class DeploymentsPage
         Html promote = current.Canary is null
             ? None
             : Button(visit.Link("promote", ("name", current.Name)), "Promote", question);
-        Html rollBack = current.Version == 1 ? None : RollbackActions.PlanButton(visit, current);
+        string plan = visit.Link("rollback-plan", ("name", current.Name), ("version", current.Version));
+        Html rollBack = current.Version == 1 ? None : Button(plan, "Roll back…");
         Html edit = isPython ? LinkButton(visit.Link("editor", ("name", current.Name)), "Edit", "primary") : None;
         return H($"{instances} {runs} {When(visit.Can(IridiumRoles.Deploy), $"{promote} {rollBack} {edit}")}");
     }

@@ -49,14 +49,9 @@ internal static class DraftActions
     {
         RequireRead(visit, "Running a draft");
         JsonElement arguments = ParseArguments(visit.Field("arguments"));
+        ProgramSource source = await Draft.ReadAsync(visit);
         DraftResult trial = await HandleOf(visit)
-            .TryCallAsync(
-                await Draft.ReadAsync(visit),
-                visit.Field("key"),
-                visit.Field("function"),
-                arguments,
-                visit.Cancellation
-            );
+            .TryCallAsync(source, visit.Field("key"), visit.Field("function"), arguments, visit.Cancellation);
         string subject = trial.IsNewInstance ? "On a new instance" : "On the copy";
         Html outcome = trial switch
         {
@@ -64,14 +59,9 @@ internal static class DraftActions
             { Result: { } result } => Done(H($"<strong>{subject}, the call returns</strong><pre>{result}</pre>")),
             _ => H($"""<div class="notice">{subject}, the call gets this far, and then waits.</div>"""),
         };
-        Html requests = Each(trial.Requests, request =>
-            PlanView.Row(Badge("Not sent", "warn"), H($"<pre>{request}</pre>"))
-        );
+        Html requests = PlanView.Rows(trial.Requests, "Not sent", "warn");
         Html changes = Each(trial.Variables.Where(variable => variable.Before != variable.After), Change);
-        Html output = When(
-            trial.Output.Length > 0,
-            $"{PlanView.Row(Badge("Printed", ""), H($"<pre>{visit.Wording.Of(trial.Output)}</pre>"))}"
-        );
+        Html output = trial.Output.Length > 0 ? PlanView.Rows([visit.Wording.Of(trial.Output)], "Printed", "") : None;
         return H($"""{outcome}<ul class="plan">{requests}{changes}{output}</ul>""");
 
         static Html Change(DraftVariable variable)
@@ -161,15 +151,9 @@ internal static class DraftActions
             : int.TryParse(text, null, out int percent) ? percent
             : throw new BadHttpRequestException("The canary must be a whole percentage. Leave it empty for all keys.");
         await CheckNewNameAsync(visit);
-        Deployment deployed = await visit.Client.DeployAsync(
-            Draft.NameOf(visit),
-            await Draft.ReadAsync(visit),
-            OptionsOf(visit) with
-            {
-                CanaryPercent = canary,
-            },
-            visit.Cancellation
-        );
+        ProgramSource source = await Draft.ReadAsync(visit);
+        DeployOptions options = OptionsOf(visit) with { CanaryPercent = canary };
+        Deployment deployed = await visit.Client.DeployAsync(Draft.NameOf(visit), source, options, visit.Cancellation);
         visit.AuditDetail = $"{deployed.Name} version {deployed.Version}";
         visit.SetLocation(visit.Link("deployment", ("name", deployed.Name)));
         return None;
@@ -186,11 +170,8 @@ internal static class DraftActions
         };
 
     /// <summary>Plans and trials show the state of instances, and tests can show the source.</summary>
-    public static void RequireRead(Visit visit, string action)
-    {
-        if (!visit.Can(IridiumRoles.Read))
-            throw new BadHttpRequestException($"{action} needs the role read too.", StatusCodes.Status403Forbidden);
-    }
+    public static void RequireRead(Visit visit, string action) =>
+        visit.Require(IridiumRoles.Read, $"{action} needs the role read too.");
 
     private static DeploymentHandle HandleOf(Visit visit) => visit.Client.GetDeploymentHandle(Draft.NameOf(visit));
 

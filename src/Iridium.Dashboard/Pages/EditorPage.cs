@@ -136,20 +136,14 @@ internal static class EditorPage
 
     private static Html DeployCard(Visit visit, (string, object?)[] target)
     {
-        Html name = When(
-            visit.Text("name") is null,
-            $"""
-            <label class="grow">Name <input name="deployment" required placeholder="rules" autocomplete="off"></label>
-            """
-        );
+        Html name = visit.Text("name") is null ? TextField("Name", "deployment", "rules", H($"required")) : None;
         return Card(
             "Deploy",
             H(
                 $"""
                 <form class="call" method="post" action="{visit.Link("plan", target)}" data-target="plan" data-draft>
                   <div class="reply" id="problems" aria-live="polite"></div>{name}
-                  <label class="grow">Note <input name="note" maxlength="{DeployOptions.MaxNoteLength}"
-                    placeholder="What changes, and why" autocomplete="off"></label>
+                  {NoteField("What changes, and why")}
                   <button id="show-plan">Show the plan</button>
                   <div class="reply" id="plan" aria-live="polite"></div></form>
                 """

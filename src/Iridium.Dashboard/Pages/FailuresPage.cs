@@ -21,13 +21,10 @@ internal static class FailuresPage
         var query = new FailureQuery { Since = period.Since, Deployment = visit.Text("deployment") };
         IReadOnlyList<FailureGroup> groups = await visit.Client.Failures.ListAsync(query, visit.Cancellation);
         int skip = visit.Count("skip") ?? 0;
-        Html[] rows = await Task.WhenAll(
-            groups.Skip(skip).Take(PageSize).Select(group => RowAsync(visit, group, period))
-        );
-        Html list =
-            rows.Length == 0
-                ? Empty(H($"No run has failed {period.Phrase}."))
-                : H($"""<ul class="list groups">{Each(rows, row => row)}</ul>""");
+        Html rows = await EachAsync(groups.Skip(skip).Take(PageSize), group => RowAsync(visit, group, period));
+        Html list = rows.IsEmpty
+            ? Empty(H($"No run has failed {period.Phrase}."))
+            : H($"""<ul class="list groups">{rows}</ul>""");
         string failures = Count(groups.Sum(group => group.Count), "failure");
         Html total = When(
             groups.Count > 0,
@@ -101,8 +98,7 @@ internal static class FailuresPage
     {
         Deployment? current = await DeploymentOfAsync(visit, group);
         Html tenant = showsTenant ? Badge(visit.Caller.Tenant, "info") : None;
-        Html settled = await RunsPage.SettledBadgeAsync(visit, group.LastProgram, group.LastAt);
-        Html summary = Summary(visit, group, current, period, tenant, settled);
+        Html summary = await SummaryAsync(visit, group, current, period, tenant);
         Html debug = DebugButton(visit, group, "small");
         return H($"""<li class="group">{summary}<strong class="num">{group.Count:N0}</strong> {debug}</li>""");
     }
@@ -134,26 +130,25 @@ internal static class FailuresPage
     {
         Deployment? current = await DeploymentOfAsync(visit, group);
         FailureGroup? counted = await visit.Client.Failures.GetAsync(group.Id, period.Since, visit.Cancellation);
-        Html settled = await RunsPage.SettledBadgeAsync(visit, group.LastProgram, group.LastAt);
         Html buttons = Buttons(visit, group, current, "small");
         return H(
             $"""
-            <li class="group" data-path="{group.Id}">{Summary(visit, group, current, period, None, settled)}
+            <li class="group" data-path="{group.Id}">{await SummaryAsync(visit, group, current, period, None)}
               {Chart.Sparkline(period.Distribute(counted?.Counts ?? []))}<strong class="num">{group.Count:N0}</strong>
               <span class="row end actions">{OpenPart(visit, group)}{buttons}</span></li>
             """
         );
     }
 
-    private static Html Summary(
+    private static async Task<Html> SummaryAsync(
         Visit visit,
         FailureGroup group,
         Deployment? current,
         Period period,
-        Html tenant,
-        Html settled
+        Html tenant
     )
     {
+        Html settled = await RunsPage.SettledBadgeAsync(visit, group.LastProgram, group.LastAt);
         Html before = FixedBadge(group, current);
         string link = visit.Link("failure", ("id", group.Id), ("since", period.Text));
         Html last = When(group.LastProgram.Length > 0, $" in {ProgramLink(visit, group.LastProgram)}");

@@ -67,12 +67,7 @@ internal static class OverviewPage
     private static async Task<Html> TenantAsync(Visit visit, Period period, Chart[] live, RecentFailure[] recent)
     {
         Task<SummaryView> counting = SummaryView.ReadAsync(visit, deployment: null);
-        Task<UsageHistory> reading = visit.Tenants.GetUsageHistoryAsync(
-            visit.Caller.Tenant,
-            period.Since,
-            period.Interval,
-            visit.Cancellation
-        );
+        Task<UsageHistory> reading = ReadUsageAsync(visit, visit.Caller.Tenant, period);
         await Task.WhenAll(counting, reading);
         Chart[] stored = StoredCharts(await reading, period);
         Chart[] charts = period.Text == Live ? live : [stored[0], live[1], stored[2]];
@@ -99,12 +94,7 @@ internal static class OverviewPage
 
     private static async Task<Html> AllTenantsAsync(Visit visit, Period period)
     {
-        UsageHistory history = await visit.Tenants.GetUsageHistoryAsync(
-            null,
-            period.Since,
-            period.Interval,
-            visit.Cancellation
-        );
+        UsageHistory history = await ReadUsageAsync(visit, tenant: null, period);
         IEnumerable<Visit> failing = history
             .Tenants.Where(tenant => tenant.Failures > 0)
             .Take(FailingTenants)
@@ -131,6 +121,9 @@ internal static class OverviewPage
         );
     }
 
+    private static Task<UsageHistory> ReadUsageAsync(Visit visit, string? tenant, Period period) =>
+        visit.Tenants.GetUsageHistoryAsync(tenant, period.Since, period.Interval, visit.Cancellation);
+
     private static async Task<Html> GroupRowsAsync(IEnumerable<Visit> tenants, Period period, bool showsTenant)
     {
         List<(Visit Tenant, FailureGroup Group)> groups = [];
@@ -142,13 +135,10 @@ internal static class OverviewPage
             );
             groups.AddRange(own.Select(group => (tenant, group)));
         }
-        Html[] rows = await Task.WhenAll(
-            groups
-                .OrderByDescending(one => one.Group.Count)
-                .Take(ShownFailures)
-                .Select(one => FailuresPage.BriefRowAsync(one.Tenant, one.Group, period, showsTenant))
+        var mostFrequent = groups.OrderByDescending(one => one.Group.Count).Take(ShownFailures);
+        return await EachAsync(mostFrequent, one =>
+            FailuresPage.BriefRowAsync(one.Tenant, one.Group, period, showsTenant)
         );
-        return Each(rows, row => row);
     }
 
     private static Html FailureCard(Html rows, Period period, Html aside) =>
@@ -332,12 +322,10 @@ internal static class OverviewPage
                 .GroupBy(one => one.Index, (bucket, counts) => (bucket, counts.Sum(one => (long)one.Item))),
         ];
         double left = share * buckets.Sum(one => one.Count);
-        double bound =
-            left == 0
-                ? 0
-                : ActivityInterval
-                    .LatencyBound(buckets.First(one => (left -= one.Count) <= 0).Bucket)
-                    .TotalMilliseconds;
+        if (left == 0)
+            return 0;
+        int reached = buckets.First(one => (left -= one.Count) <= 0).Bucket;
+        double bound = ActivityInterval.LatencyBound(reached).TotalMilliseconds;
         return bound < 10 ? bound : Math.Round(bound);
     }
 }

@@ -126,14 +126,36 @@ internal static class Parts
         };
 
     /// <summary>A form that is one button. Its reply goes to the element <c>#result</c>.</summary>
-    /// <param name="question">What the user must confirm first.</param>
-    public static Html Button(string link, string text, string question, string style = "") =>
+    /// <param name="question">What the user must confirm first; null for nothing.</param>
+    public static Html Button(string link, string text, string? question = null, string style = "") =>
         H(
             $"""
-            <form method="post" action="{link}" data-confirm="{question}"
-              data-target="result"><button class="{style}">{text}</button></form>
-            """
+<form method="post" action="{link}" {Confirmation(question)}
+data-target="result"><button class="{style}">{text}</button></form>
+"""
         );
+
+    /// <summary>A form that shows its reply below its button.</summary>
+    public static Html ReplyForm(string link, Html fields, string button, string? question = null, string style = "") =>
+        H(
+            $"""
+<form class="call" method="post" action="{link}" {Confirmation(question)}>{fields}
+<button class="{style}">{button}</button><div class="reply" data-keep aria-live="polite"></div></form>
+"""
+        );
+
+    public static Html Confirmation(string? question) => When(question is not null, $"data-confirm=\"{question}\"");
+
+    public static Html TextField(string label, string name, string placeholder = "", Html? attributes = null) =>
+        H(
+            $"""
+<label class="grow">{label} <input name="{name}" placeholder="{placeholder}" autocomplete="off"
+{attributes}></label>
+"""
+        );
+
+    public static Html NoteField(string placeholder) =>
+        TextField("Note", "note", placeholder, H($"maxlength=\"{DeployOptions.MaxNoteLength}\""));
 
     /// <summary>Links to the first and the next page of a list.</summary>
     /// <param name="next">The parameter's value for the next page; null if this is the last.</param>
@@ -228,11 +250,4 @@ internal static class Parts
         };
 
     public static string Format(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
-
-    /// <summary>A tenant's pages keep it when a form replaces their query.</summary>
-    public static Html TenantField(Visit visit) =>
-        When(
-            visit.Caller.Tenant != ProgramId.DefaultTenant,
-            $"""<input type="hidden" name="tenant" value="{visit.Caller.Tenant}">"""
-        );
 }

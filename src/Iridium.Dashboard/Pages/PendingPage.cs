@@ -70,12 +70,7 @@ internal static class PendingPage
     private static Html Forms(Visit visit, PendingCall call)
     {
         bool isApproval = call.Kind == PendingCallKind.Approval;
-        Html result = When(
-            !isApproval,
-            $"""
-            <label class="grow">Result <input name="result" placeholder="JSON or text" autocomplete="off"></label>
-            """
-        );
+        Html result = isApproval ? None : TextField("Result", "result", "JSON or text");
         return H(
             $"""
             <div class="decision">

@@ -9,28 +9,25 @@ internal static class PlanView
 {
     private const int MaxShown = 10;
 
-    public static Html Render(Visit visit, DeploymentPlan plan) =>
-        plan.StartFailure is { } failure
-            ? Problem("The top-level code fails in a new instance.", visit.Wording.Of(failure))
-        : plan is { FromVersion: 0, HasFailures: true } ? H($"{Verdict(plan)}{Failures(visit, plan)}")
-        : plan.FromVersion == 0
-            ? H(
+    public static Html Render(Visit visit, DeploymentPlan plan)
+    {
+        if (plan.StartFailure is { } failure)
+            return Problem("The top-level code fails in a new instance.", visit.Wording.Of(failure));
+        if (plan is { FromVersion: 0, HasFailures: true })
+            return H($"{Verdict(plan)}{Failures(visit, plan)}");
+        Html items = Each(plan.Items, item => Item(visit, item));
+        if (plan.FromVersion == 0)
+            return H(
                 $"""
-                <div class="notice">This creates the deployment <code>{plan.Deployment}</code>.
-                  The first call to a key creates its instance.</div>
-                <ul class="plan">{Each(plan.Items, item => Item(visit, item))}</ul>
-                """
-            )
-        : plan.FromVersion == plan.ToVersion
-            ? H($"""<div class="notice">Version {plan.FromVersion} has this source already.</div>""")
-        : H(
-            $"""
-            {Verdict(plan)}
-            {Failures(visit, plan)}
-            <ul class="plan">{Each(plan.Items, item => Item(visit, item))}{Rejections(visit, plan)}</ul>
-            {Differences(visit, plan)}
-            """
-        );
+<div class="notice">This creates the deployment <code>{plan.Deployment}</code>.
+The first call to a key creates its instance.</div><ul class="plan">{items}</ul>
+"""
+            );
+        if (plan.FromVersion == plan.ToVersion)
+            return Notice(H($"Version {plan.FromVersion} has this source already."));
+        Html changes = H($"""<ul class="plan">{items}{Rejections(visit, plan)}</ul>""");
+        return H($"{Verdict(plan)}{Failures(visit, plan)}{changes}{Differences(visit, plan)}");
+    }
 
     private static Html Rejections(Visit visit, DeploymentPlan plan) =>
         Each(plan.Rejections.GroupBy(rejection => rejection.Reason).Take(MaxShown), same =>
@@ -143,6 +140,9 @@ internal static class PlanView
         part.Index == 0 ? H($"{part.Text}") : H($"\n<strong>→ {part.Text}</strong>");
 
     public static Html Row(Html badge, Html content) => H($"""<li>{badge}<div class="grow">{content}</div></li>""");
+
+    public static Html Rows(IEnumerable<string> lines, string label, string tone) =>
+        Each(lines, line => Row(Badge(label, tone), H($"<pre>{line}</pre>")));
 
     /// <summary>The link opens a new tab, so that the plan stays in view.</summary>
     private static Html LinkTo(Visit visit, string program) =>

@@ -29,16 +29,9 @@ internal static class ProgramActions
         bool isAdmin = visit.Can(IridiumRoles.Admin);
         bool canOperate = visit.Can(IridiumRoles.Operate);
         bool canMove = isAdmin && visit.SeesCluster && program.IsDurable && !program.HasEnded;
-        string[] nodes = !canMove
-            ? []
-            :
-            [
-                .. (await visit.Cluster.GetMembersAsync(visit.Cancellation))
-                    .Select(member => member.Alias)
-                    .OfType<string>()
-                    .Where(alias => alias != program.Node)
-                    .Order(StringComparer.Ordinal),
-            ];
+        IEnumerable<ClusterMember> members = canMove ? await visit.Cluster.GetMembersAsync(visit.Cancellation) : [];
+        IEnumerable<string> aliases = members.Select(member => member.Alias).OfType<string>();
+        string[] nodes = [.. aliases.Where(alias => alias != program.Node).Order(StringComparer.Ordinal)];
         Html move = When(
             nodes.Length > 0,
             $"""
@@ -100,23 +93,10 @@ internal static class ProgramActions
     {
         if (program.HasEnded || !visit.Can(IridiumRoles.Call))
             return None;
-        if (program.Kind == ProgramKind.Service)
-            return CallForms(
-                visit,
-                await InterfaceOfAsync(visit, program.Id.Deployment),
-                program.Id.Name,
-                asksForKey: false
-            );
-        return Card(
-            "Input",
-            H(
-                $"""
-                <form class="call" method="post" action="{visit.Link("input", program.Id)}">
-                <label class="grow">Line <input name="line" autocomplete="off"></label>
-                  <button>Send</button><div class="reply" data-keep aria-live="polite"></div></form>
-                """
-            )
-        );
+        if (program.Kind != ProgramKind.Service)
+            return Card("Input", ReplyForm(visit.Link("input", program.Id), TextField("Line", "line"), "Send"));
+        DeploymentInterface code = await InterfaceOfAsync(visit, program.Id.Deployment);
+        return CallForms(visit, code, program.Id.Name, asksForKey: false);
     }
 
     /// <summary>One form per function, made from its signature.</summary>
@@ -131,31 +111,24 @@ internal static class ProgramActions
     private static Html CallForm(Visit visit, FunctionDescription function, string name, bool asksForKey)
     {
         string call = visit.Link("call", ("name", name), ("function", function.Name));
-        Html key = When(
-            asksForKey,
-            $"""
-            <label class="grow">Instance key <input name="key" placeholder="Empty for the singleton"
-              autocomplete="off"></label>
-            """
-        );
-        Html arguments = Each(function.Parameters.Take(MaxFields), parameter => H(
-                $"""
-                <label class="grow">{parameter.Name} <input name="argument:{parameter.Name}"
-                  placeholder="{parameter.JsonType ?? "JSON or text"}" autocomplete="off"
-                  {When(parameter.IsRequired, $"required")}></label>
-                """
-            ));
+        Html help = When(function.Documentation is not null, $"""<p class="muted">{function.Documentation}</p>""");
+        Html key = asksForKey ? TextField("Instance key", "key", "Empty for the singleton") : None;
+        Html arguments = Each(function.Parameters.Take(MaxFields), parameter =>
+        {
+            Html required = When(parameter.IsRequired, $"required");
+            return TextField(
+                parameter.Name,
+                $"argument:{parameter.Name}",
+                parameter.JsonType ?? "JSON or text",
+                required
+            );
+        });
         return H(
             $"""
-            <details class="function" data-function="{function.Name}">
-              <summary><code>{function.Signature}</code></summary>
-              <form class="call" method="post" action="{call}">
-                {When(function.Documentation is not null, $"""<p class="muted">{function.Documentation}</p>""")}
-                {key}
-                {arguments}
-                <button class="primary">Call</button>
-                <div class="reply" data-keep aria-live="polite"></div></form></details>
-            """
+<details class="function" data-function="{function.Name}">
+<summary><code>{function.Signature}</code></summary>
+{ReplyForm(call, H($"{help}{key}{arguments}"), "Call", style: "primary")}</details>
+"""
         );
     }
 
@@ -168,10 +141,8 @@ internal static class ProgramActions
         visit.AuditDetail = program.Id.Name;
         DeploymentInterface code = await InterfaceOfAsync(visit, program.Id.Deployment);
         JsonObject arguments = [];
-        foreach (
-            (string name, string? type, _) in code.Functions.FirstOrDefault(one => one.Name == function)?.Parameters
-                ?? []
-        )
+        FunctionDescription? signature = code.Functions.FirstOrDefault(one => one.Name == function);
+        foreach ((string name, string? type, _) in signature?.Parameters ?? [])
         {
             if (visit.Field($"argument:{name}") is { Length: > 0 } text)
                 arguments[name] = type == "string" ? text : JsonOrText(text);
@@ -207,20 +178,12 @@ internal static class ProgramActions
         }
     }
 
-    public static Html QueryForm(Visit visit, ProgramDescription program) =>
-        program.HasEnded
-            ? None
-            : Card(
-                "Query",
-                H(
-                    $"""
-                    <form class="call" method="post" action="{visit.Link("query", program.Id)}">
-                      <label class="grow">A Python expression. It changes nothing. <input name="expression" required
-                        autocomplete="off" spellcheck="false" placeholder="len(items)"></label>
-                      <button>Evaluate</button><div class="reply" data-keep aria-live="polite"></div></form>
-                    """
-                )
-            );
+    public static Html QueryForm(Visit visit, ProgramDescription program)
+    {
+        Html attributes = H($"required spellcheck=\"false\"");
+        Html field = TextField("A Python expression. It changes nothing.", "expression", "len(items)", attributes);
+        return program.HasEnded ? None : Card("Query", ReplyForm(visit.Link("query", program.Id), field, "Evaluate"));
+    }
 
     public static async Task<Html> QueryAsync(Visit visit) =>
         Result(await visit.Program.QueryAsync<JsonElement>(visit.Field("expression"), visit.Cancellation));
@@ -261,36 +224,26 @@ internal static class ProgramActions
 
     public static Html RestoreForm(Visit visit, ProgramDescription program, IEnumerable<TimelineEntry> timeline)
     {
-        Html points = Each(
-            timeline
-                .Where(entry => entry is { SequenceNr: not null, IsStep: false, Kind: not TimelineEntryKind.Upgrade })
-                .DistinctBy(entry => entry.SequenceNr),
-            entry =>
-            {
-                string time = Format($"{entry.Time.UtcDateTime:HH:mm:ss} UTC");
-                return H(
-                    $"""<option value="{entry.SequenceNr}">{entry.Name}, {time}, entry {entry.SequenceNr}</option>"""
-                );
-            }
-        );
+        IEnumerable<TimelineEntry> restorable = timeline
+            .Where(entry => entry is { SequenceNr: not null, IsStep: false, Kind: not TimelineEntryKind.Upgrade })
+            .DistinctBy(entry => entry.SequenceNr);
+        Html points = Each(restorable, entry =>
+        {
+            string time = Format($"{entry.Time.UtcDateTime:HH:mm:ss} UTC");
+            return H($"""<option value="{entry.SequenceNr}">{entry.Name}, {time}, entry {entry.SequenceNr}</option>""");
+        });
+        if (!visit.Can(IridiumRoles.Admin) || points.IsEmpty)
+            return None;
         string question =
             $"Return {program.Id.Name} to that point, code and state? "
             + "Pending calls fail, and what it has done outside is not undone.";
-        return !visit.Can(IridiumRoles.Admin) || points.IsEmpty
-            ? None
-            : Card(
-                "Restore",
-                H(
-                    $"""
-                    <form class="call" method="post" action="{visit.Link("restore", program.Id)}"
-                      data-confirm="{question}">
-                      <label class="grow">To the state after <select name="to" required>
-                        <option value="">Choose from the timeline</option>{points}</select></label>
-                      <button class="danger">Restore</button>
-                      <div class="reply" data-keep aria-live="polite"></div></form>
-                    """
-                )
-            );
+        Html field = H(
+            $"""
+<label class="grow">To the state after <select name="to" required>
+<option value="">Choose from the timeline</option>{points}</select></label>
+"""
+        );
+        return Card("Restore", ReplyForm(visit.Link("restore", program.Id), field, "Restore", question, "danger"));
     }
 
     public static async Task<Html> RestoreAsync(Visit visit)

@@ -1,5 +1,3 @@
-using static Iridium.Dashboard.Pages.Parts;
-
 namespace Iridium.Dashboard.Pages;
 
 /// <summary>The parameters of an address that select programs, for a list or a batch.</summary>
@@ -54,7 +52,9 @@ internal sealed class ProgramFilter(Visit visit)
         Html fields = Each(Parameters(shown), one =>
             H($"""<input type="hidden" name="{one.Name}" value="{one.Value}">""")
         );
-        return H($"{TenantField(visit)}{fields}");
+        // A tenant's pages keep it when a form replaces their query.
+        Html tenant = H($"""<input type="hidden" name="tenant" value="{visit.Caller.Tenant}">""");
+        return visit.Caller.Tenant == ProgramId.DefaultTenant ? fields : H($"{tenant}{fields}");
     }
 
     /// <summary>Describes each filter that is set, except the deployment.</summary>

@@ -40,17 +40,7 @@ internal sealed class ProgramsPage(Visit visit)
             .FirstOrDefaultAsync(program => program.IsDurable, visit.Cancellation);
         if (sample is null)
             return None;
-        VariablePage page = await visit.Site.Histories.UseAsync(
-            visit.Client,
-            sample,
-            null,
-            history =>
-            {
-                history.GoTo(history.End);
-                return history.GetVariables();
-            },
-            visit.Cancellation
-        );
+        VariablePage page = await new VariablesView(visit, sample).ReadAsync(new VariableQuery());
         return Each(
             page.Variables.Where(variable => variable.Type is not ("module" or "function" or "type")),
             variable => H($"""<option value="{variable.Name}">{variable.Value}</option>""")

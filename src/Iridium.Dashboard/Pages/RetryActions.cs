@@ -1,4 +1,5 @@
 using static Iridium.Dashboard.Pages.Parts;
+using static Iridium.Dashboard.Pages.PlanView;
 
 namespace Iridium.Dashboard.Pages;
 
@@ -13,16 +14,9 @@ internal static class RetryActions
         bool mayRetry = visit.Can(IridiumRoles.Operate) && program is { IsDurable: true, HasEnded: false };
         bool hasFailed = program is { OpenFailures: > 0 } or { LastFailure.Type: "CancelledError", WaitingAt: null };
         bool waits = run is null && program is { Kind: ProgramKind.Service, WaitingAt: not null };
-        return H($"{Button(hasFailed, "Retry…", null)}{Button(waits, "Use new code…", 1)}");
-
-        Html Button(bool applies, string label, int? move) =>
-            When(
-                mayRetry && applies,
-                $"""
-                <form method="post" action="{visit.Link("try-retry", program.Id, ("move", move), ("run", ~run))}"
-                  data-target="result"><button>{label}</button></form>
-                """
-            );
+        Html retry = Button(visit.Link("try-retry", program.Id, ("run", ~run)), "Retry…");
+        Html move = Button(visit.Link("try-retry", program.Id, ("move", 1)), "Use new code…");
+        return When(mayRetry, $"{(hasFailed ? retry : None)}{(waits ? move : None)}");
     }
 
     public static async Task<Html> TryAsync(Visit visit)
@@ -69,8 +63,7 @@ internal static class RetryActions
             <div class="notice {(trial.FailsAgain || options.RepeatStep ? "warn" : "info")}"><div class="row">
               <span class="grow"><strong>{verdict}</strong><br>{trial.Function}() of {trial.Program}
                 was retried on a copy. Nothing was changed.</span>
-              <form method="post" action="{retry}"
-                data-target="result"><button class="primary">{label} on version {trial.Version}</button></form></div>
+              {Button(retry, $"{label} on version {trial.Version}", style: "primary")}</div>
               <ul class="plan">{done}{repeated}{next}{callees}</ul></div>
             """
         );
@@ -94,7 +87,4 @@ internal static class RetryActions
             // A key is negative, and the numbers in an address are not.
             Run = ~visit.Number("run"),
         };
-
-    private static Html Rows(IEnumerable<string> lines, string label, string tone) =>
-        Each(lines, line => PlanView.Row(Badge(label, tone), H($"<pre>{line}</pre>")));
 }

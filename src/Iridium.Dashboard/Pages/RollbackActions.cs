@@ -5,12 +5,6 @@ namespace Iridium.Dashboard.Pages;
 /// <summary>Rolls a deployment back in two steps, like a deploy: its plan first, and then the change.</summary>
 internal static class RollbackActions
 {
-    public static Html PlanButton(Visit visit, Deployment current)
-    {
-        string link = visit.Link("rollback-plan", ("name", current.Name), ("version", current.Version));
-        return H($"""<form method="post" action="{link}" data-target="result"><button>Roll back…</button></form>""");
-    }
-
     public static async Task<Html> PlanAsync(Visit visit)
     {
         DraftActions.RequireRead(visit, "A plan");
@@ -49,14 +43,8 @@ internal static class RollbackActions
             ("allow-failures", plan.HasFailures ? "true" : null)
         );
         string label = plan.HasFailures ? "Roll back despite the failures" : $"Roll back to version {earlier}";
-        Html confirmation = When(
-            !plan.HasRejections,
-            $"""
-            <label class="grow">Note <input name="note" maxlength="{DeployOptions.MaxNoteLength}" placeholder="Why"
-              autocomplete="off"></label>
-            <button class="danger" formaction="{link}">{label}</button>
-            """
-        );
+        Html button = H($"""<button class="danger" formaction="{link}">{label}</button>""");
+        Html confirmation = When(!plan.HasRejections, $"{NoteField("Why")}{button}");
         return Card(
             $"Plan: deploy the source of version {earlier} as version {plan.ToVersion}",
             H(

@@ -42,11 +42,7 @@ internal sealed record SummaryView(
     }
 
     /// <summary>Renders the lines at which most programs wait, as the items of a list.</summary>
-    public async Task<Html> RenderLinesAsync()
-    {
-        Html[] rows = await Task.WhenAll(Summary.Lines.Take(ShownLines).Select(LineAsync));
-        return Each(rows, row => row);
-    }
+    public Task<Html> RenderLinesAsync() => EachAsync(Summary.Lines.Take(ShownLines), LineAsync);
 
     /// <remarks>
     /// The text comes from a program that waits there, because that may run the code of an old version.

@@ -34,13 +34,7 @@ internal static class TenantPage
     {
         string name = visit.Caller.Tenant;
         TenantDescription tenant = await visit.Tenants.GetAsync(name, visit.Cancellation)
-            ?? new TenantDescription
-            {
-                Name = name,
-                Limits = new TenantLimits(),
-                Usage = new TenantUsage(),
-                IsSuspended = false,
-            };
+            ?? new TenantDescription { Name = name };
         DateTimeOffset since = new DateTimeOffset(DateTime.UtcNow.Date, TimeSpan.Zero).AddDays(1 - Days);
         UsageHistory history = await visit.Tenants.GetUsageHistoryAsync(
             name,

@@ -18,30 +18,21 @@ internal sealed record VariablesView(
 
     public static async Task<Html> RenderPartAsync(Visit visit)
     {
-        var view = new VariablesView(
-            visit,
-            await visit.Program.DescribeAsync(visit.Cancellation),
-            visit.Number("at"),
-            visit.Count("frame"),
-            visit.Text("task")
-        );
+        ProgramDescription program = await visit.Program.DescribeAsync(visit.Cancellation);
+        var view = new VariablesView(visit, program, visit.Number("at"), visit.Count("frame"), visit.Text("task"));
         var query = new VariableQuery(visit.Text("path") ?? "", visit.Count("offset") ?? 0) { TaskId = view.TaskId };
-        return view.Items(
-            query,
-            !view.Program.IsDurable
-                ? await visit.Program.BrowseVariablesAsync(query, visit.Cancellation)
-                : await visit.Site.Histories.UseAsync(
-                    visit.Client,
-                    view.Program,
-                    view.At,
-                    history =>
-                    {
-                        history.GoTo(view.At ?? history.End);
-                        return history.GetVariables(query, view.Frame);
-                    },
-                    visit.Cancellation
-                )
-        );
+        return view.Items(query, await view.ReadAsync(query));
+    }
+
+    public Task<VariablePage> ReadAsync(VariableQuery query)
+    {
+        if (!Program.IsDurable)
+            return Visit.Program.BrowseVariablesAsync(query, Visit.Cancellation);
+        return Visit.UseHistoryAsync(Program, At, history =>
+        {
+            history.GoTo(At ?? history.End);
+            return history.GetVariables(query, Frame);
+        });
     }
 
     public Html Render(VariablePage roots, string empty) =>
@@ -67,12 +58,7 @@ internal sealed record VariablesView(
               data-more="{PartLink(query.Path, next)}">Show more ({page.Total - next:N0} left)</button></li>
             """
         );
-        return H(
-            $"""
-            {Each(page.Variables, Item)}{none}
-            {more}
-            """
-        );
+        return H($"{Each(page.Variables, Item)}{none}{more}");
     }
 
     private Html Item(ProgramVariable variable)
@@ -86,17 +72,7 @@ internal sealed record VariablesView(
             variable.Count > 0,
             $"""<span class="size">{variable.Type}{When(variable.Type != "str", $" · {variable.Count:N0}")}</span>"""
         );
-        string rewind = Visit.Link(
-            "debug",
-            Program.Id,
-            [
-                ("at", At),
-                ("frame", Frame),
-                ("do", "change"),
-                ("path", variable.Path),
-                .. DebuggerPage.BreakpointsOf(Visit),
-            ]
-        );
+        string rewind = Link("debug", ("do", "change"), ("path", variable.Path));
         Html node =
             variable.Count == 0
                 ? H($"""<div class="leaf">{row}</div>""")
@@ -113,25 +89,13 @@ internal sealed record VariablesView(
               aria-label="Run back to the last change of {variable.Path}">{Icon(RewindIcon)}</a>
             """
         );
-        return H(
-            $"""
-            <li data-path="{variable.Path}">{node}
-              {clock}</li>
-            """
-        );
+        return H($"""<li data-path="{variable.Path}">{node} {clock}</li>""");
     }
 
     private string PartLink(string path, int offset) =>
-        Visit.Link(
-            "variables",
-            Program.Id,
-            [
-                ("at", At),
-                ("frame", Frame),
-                ("task", TaskId),
-                ("path", path),
-                ("offset", offset),
-                .. DebuggerPage.BreakpointsOf(Visit),
-            ]
-        );
+        Link("variables", ("task", TaskId), ("path", path), ("offset", offset));
+
+    /// <summary>Returns a link that keeps the debugger's position, frame and breakpoints.</summary>
+    private string Link(string page, params (string, object?)[] query) =>
+        Visit.Link(page, Program.Id, [("at", At), ("frame", Frame), .. query, .. DebuggerPage.BreakpointsOf(Visit)]);
 }

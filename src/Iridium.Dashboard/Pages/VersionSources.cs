@@ -7,7 +7,14 @@ namespace Iridium.Dashboard.Pages;
 /// The files of a deployment's version. Vendored libraries can have far more lines than a browser lays out in a second,
 /// so most are only listed.
 /// </summary>
-internal sealed class VersionSources
+/// <param name="earlier">The version before it; null if there is none, or it has been pruned.</param>
+internal sealed class VersionSources(
+    Visit visit,
+    int version,
+    IReadOnlyList<PythonModule> code,
+    IReadOnlyList<PythonModule>? earlier,
+    SourceMap map
+)
 {
     /// <summary>The lines of one page. Changed files after the first are shown while all together fit.</summary>
     private const int MaxLines = 2000;
@@ -15,61 +22,9 @@ internal sealed class VersionSources
     /// <summary>The unchanged lines before the first change, if the page starts there.</summary>
     private const int ContextLines = 20;
 
-    private readonly Visit _visit;
-    private readonly int _version;
-    private readonly SourceMap _map;
-    private readonly SourceFile[] _files;
-    private readonly List<SourceFile> _shown;
+    private readonly SourceFile[] _files = [.. Pair(earlier ?? code, code)];
 
-    /// <param name="earlier">The version before it; null if there is none, or it has been pruned.</param>
-    public VersionSources(
-        Visit visit,
-        int version,
-        IReadOnlyList<PythonModule> code,
-        IReadOnlyList<PythonModule>? earlier,
-        SourceMap map
-    )
-    {
-        _visit = visit;
-        _version = version;
-        _map = map;
-        // The main module is compared with the earlier one even if its file has another name. An image can have a file
-        // under two module names.
-        ILookup<string, PythonModule> old = (earlier ?? code).ToLookup(module => module.File);
-        _files =
-        [
-            .. code.DistinctBy(module => module.File)
-                .Select(
-                    (module, index) =>
-                        new SourceFile(
-                            module.File,
-                            (index == 0 && earlier is [var main, ..] ? main : old[module.File].FirstOrDefault())?.Text,
-                            module.Text
-                        )
-                ),
-            .. (earlier ?? [])
-                .Skip(1)
-                .ExceptBy(code.Select(module => module.File), module => module.File)
-                .Select(module => new SourceFile(module.File, module.Text, null)),
-        ];
-        int lines = 0;
-        _shown = visit.Text("file") is { } name
-            ? [.. _files.Where(file => file.Name == name)]
-            :
-            [
-                .. _files
-                    .Where(file => file.Change is not null || map.HasMarks(file.Name))
-                    .TakeWhile(
-                        (file, index) =>
-                        {
-                            lines += file.Lines;
-                            return lines <= MaxLines || index == 0;
-                        }
-                    ),
-            ];
-        if (_shown.Count == 0)
-            _shown.AddRange(_files.Take(1));
-    }
+    private SourceFile[] Shown => field ??= Choose().ToArray() is [_, ..] chosen ? chosen : [.. _files.Take(1)];
 
     /// <param name="Before">Null if the file was added.</param>
     /// <param name="After">Null if the file was removed.</param>
@@ -84,12 +39,12 @@ internal sealed class VersionSources
         public int Lines => Math.Max(new SourceLines(Before).Count, new SourceLines(After).Count);
     }
 
-    public Html Render() => Each(_shown, file =>
+    public Html Render() => Each(Shown, file =>
         {
             string comparison = file.Change is null
-                ? $"Unchanged from version {_version - 1}"
-                : $"Changes from version {_version - 1} to {_version}";
-            return Card(file.Name, Source(file), When(_version > 1, $"""<span class="muted">{comparison}</span>"""));
+                ? $"Unchanged from version {version - 1}"
+                : $"Changes from version {version - 1} to {version}";
+            return Card(file.Name, Source(file), When(version > 1, $"""<span class="muted">{comparison}</span>"""));
         });
 
     public Html RenderList()
@@ -100,15 +55,41 @@ internal sealed class VersionSources
         return Card("Files", H($"""<ul class="list files">{rows}</ul>"""));
     }
 
+    /// <remarks>
+    /// The main module is compared with the earlier one even if its file has another name. An image can have a file
+    /// under two module names.
+    /// </remarks>
+    private static IEnumerable<SourceFile> Pair(IReadOnlyList<PythonModule> before, IReadOnlyList<PythonModule> after)
+    {
+        ILookup<string, PythonModule> old = before.ToLookup(module => module.File);
+        foreach ((int index, PythonModule module) in after.DistinctBy(module => module.File).Index())
+        {
+            PythonModule? previous = index == 0 && before is [var main, ..] ? main : old[module.File].FirstOrDefault();
+            yield return new SourceFile(module.File, previous?.Text, module.Text);
+        }
+        foreach (PythonModule removed in before.Skip(1).ExceptBy(after.Select(one => one.File), one => one.File))
+            yield return new SourceFile(removed.File, removed.Text, null);
+    }
+
+    private IEnumerable<SourceFile> Choose()
+    {
+        if (visit.Text("file") is { } name)
+            return _files.Where(file => file.Name == name);
+        int lines = 0;
+        return _files
+            .Where(file => file.Change is not null || map.HasMarks(file.Name))
+            .TakeWhile((file, index) => (lines += file.Lines) <= MaxLines || index == 0);
+    }
+
     private string LinkTo(SourceFile file, int? skip = null) =>
-        _visit.LinkWith(("version", _version), ("file", file.Name), ("skip", skip));
+        visit.LinkWith(("version", version), ("file", file.Name), ("skip", skip));
 
     private Html FileRow(SourceFile file)
     {
         Html badge = file.Change is { } change ? Badge(change, "info") : None;
         return H(
             $"""
-            <li aria-current="{_shown.Contains(file)}"><a href="{LinkTo(file)}">
+            <li aria-current="{Shown.Contains(file)}"><a href="{LinkTo(file)}">
               <code class="grow clip">{file.Name}</code>{badge}</a></li>
             """
         );
@@ -122,7 +103,7 @@ internal sealed class VersionSources
             after
         );
         int unchanged = file.Change is null ? 0 : all.TakeWhile(line => line.Change == 0).Count();
-        int skip = _visit.Count("skip") ?? (unchanged < MaxLines ? 0 : unchanged - ContextLines);
+        int skip = visit.Count("skip") ?? (unchanged < MaxLines ? 0 : unchanged - ContextLines);
         Html lines = Each(all.Skip(skip).Take(MaxLines), line =>
         {
             (string style, string number) = line.Change switch
@@ -131,14 +112,14 @@ internal sealed class VersionSources
                 -1 => ("removed", "−"),
                 _ => ("", $"{line.Number}"),
             };
-            Html marks = _map.Render(file.Name, line.Change < 0 ? -1 : line.Number);
+            Html marks = map.Render(file.Name, line.Change < 0 ? -1 : line.Number);
             Html gutter = H($"""{marks}<span class="number">{number}</span>""");
             return H($"""<div class="line {style}">{gutter}<code>{line.Text}</code></div>""");
         });
-        string mapped = _map.HasMarks(file.Name) ? "mapped" : "";
-        Html earlier = PageLink(skip > 0, "Earlier lines", Math.Max(0, skip - MaxLines));
+        string mapped = map.HasMarks(file.Name) ? "mapped" : "";
+        Html back = PageLink(skip > 0, "Earlier lines", Math.Max(0, skip - MaxLines));
         Html later = PageLink(all.Skip(skip).Skip(MaxLines).Any(), "Later lines", skip + MaxLines);
-        Html pages = When(!earlier.IsEmpty || !later.IsEmpty, $"""<footer class="row end">{earlier}{later}</footer>""");
+        Html pages = When(!back.IsEmpty || !later.IsEmpty, $"""<footer class="row end">{back}{later}</footer>""");
         return H($"""<div class="source {mapped}" data-python tabindex="0">{lines}</div>{pages}""");
 
         Html PageLink(bool exists, string text, int first) =>

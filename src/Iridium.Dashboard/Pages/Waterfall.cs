@@ -4,22 +4,13 @@ namespace Iridium.Dashboard.Pages;
 
 /// <summary>A part of a program's timeline as bars on one time axis, with each step under its call.</summary>
 /// <remarks>The bars are SVG, because the content security policy allows no style attributes.</remarks>
-internal sealed class Waterfall
+/// <param name="entries">At least one, latest first.</param>
+internal sealed class Waterfall(Visit visit, ProgramDescription program, IEnumerable<TimelineEntry> entries)
 {
-    private readonly Visit _visit;
-    private readonly ProgramDescription _program;
-    private readonly TimelineEntry[] _entries;
+    private readonly TimelineEntry[] _entries = [.. entries.Reverse().OrderBy(entry => entry.Start)];
     private readonly DateTimeOffset _now = DateTimeOffset.UtcNow;
-    private readonly TimeAxis _axis;
 
-    /// <param name="entries">At least one, latest first.</param>
-    public Waterfall(Visit visit, ProgramDescription program, IEnumerable<TimelineEntry> entries)
-    {
-        _visit = visit;
-        _program = program;
-        _entries = [.. entries.Reverse().OrderBy(entry => entry.Start)];
-        _axis = new TimeAxis(_entries.Select(entry => entry.Time).Concat(_entries.Select(EndOf)));
-    }
+    private TimeAxis Axis => field ??= new(_entries.Select(entry => entry.Time).Concat(_entries.Select(EndOf)));
 
     public static string TextOf(TimelineEntry entry) =>
         entry.HasArguments ? $"{entry.Name}({entry.Arguments})" : entry.Name;
@@ -32,9 +23,9 @@ internal sealed class Waterfall
         );
         return H(
             $"""
-            <div class="scale"><span class="axis"><span>{Period.Clock(_axis.Start)}</span>
-            {When(_axis.IsShortened, $"<span>long pauses are shortened</span>")}
-            <span>+{Duration(_axis.Length)}</span></span></div>
+            <div class="scale"><span class="axis"><span>{Period.Clock(Axis.Start)}</span>
+            {When(Axis.IsShortened, $"<span>long pauses are shortened</span>")}
+            <span>+{Duration(Axis.Length)}</span></span></div>
             <ol class="timeline">{rows}</ol>
             """
         );
@@ -60,7 +51,7 @@ internal sealed class Waterfall
             : earlier.LastOrDefault(entry => entry.Call == step.Call);
     }
 
-    private bool IsInFlight(TimelineEntry entry) => entry.End is null && !_program.HasEnded;
+    private bool IsInFlight(TimelineEntry entry) => entry.End is null && !program.HasEnded;
 
     private TimeSpan? DurationOf(TimelineEntry entry) =>
         IsInFlight(entry) && _now > entry.Time ? _now - entry.Time : entry.Duration;
@@ -73,29 +64,24 @@ internal sealed class Waterfall
         Html name = entry.Program is { Length: > 0 } callee
             ? H(
                 $"""
-                <a class="callee clip" href="{_visit.Link("program", ("name", callee))}"
+                <a class="callee clip" href="{visit.Link("program", ("name", callee))}"
                   title="Open {callee}"><code>{text}</code></a>
                 """
             )
             : H($"""<code class="clip">{text}</code>""");
         Html outcome =
-            entry.Failure is { } failure ? H($"""<span class="error clip">{_visit.Wording.Of(failure)}</span>""")
-            : entry.End is null
-                ? Badge(
-                    !IsInFlight(entry) ? "Unfinished"
-                        : entry.IsStep ? "Waiting"
-                        : "In flight",
-                    "warn"
-                )
+            entry.Failure is { } failure ? H($"""<span class="error clip">{visit.Wording.Of(failure)}</span>""")
+            : IsInFlight(entry) ? Badge(entry.IsStep ? "Waiting" : "In flight", "warn")
+            : entry.End is null ? Badge("Unfinished", "warn")
             : When(entry.Result is not (null or "None"), $"""<code class="muted clip">→ {entry.Result}</code>""");
         string state =
             entry.Failure is not null ? "failed"
             : IsInFlight(entry) ? "open"
             : "";
         TimeSpan? duration = DurationOf(entry);
-        double left = _axis.PlaceOf(entry.Time);
-        double width = Math.Max(0.1, _axis.PlaceOf(EndOf(entry)) - left);
-        string debug = _visit.Link("debug", _program.Id, ("do", "entry"), ("at", entry.Start), ("end", entry.End));
+        double left = Axis.PlaceOf(entry.Time);
+        double width = Math.Max(0.1, Axis.PlaceOf(EndOf(entry)) - left);
+        string debug = visit.Link("debug", program.Id, ("do", "entry"), ("at", entry.Start), ("end", entry.End));
         return H(
             $"""
             <li class="is-{KindOf(entry).ToLowerInvariant()} {state} {(isNested ? "nested" : "")}">
@@ -126,7 +112,7 @@ internal sealed class Waterfall
 
     /// <summary>An identity that is bound to a tenant is shown nothing about the cluster's nodes.</summary>
     private string MoveText(TimelineEntry move) =>
-        (_visit.SeesCluster, move.Name) switch
+        (visit.SeesCluster, move.Name) switch
         {
             (false, _) => move.Name,
             (true, "recovered") => $"recovered on {move.Node} after a node failure",

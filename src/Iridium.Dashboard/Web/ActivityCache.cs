@@ -6,37 +6,23 @@ namespace Iridium.Dashboard.Web;
 /// </summary>
 internal sealed class ActivityCache
 {
-    private readonly Dictionary<string, Dictionary<(string Node, DateTimeOffset Start), ActivityInterval>> _tenants =
-    [];
+    private readonly Dictionary<(string Tenant, string Node, DateTimeOffset Start), ActivityInterval> _intervals = [];
 
     /// <summary>
     /// Adds what the nodes report now, and returns all of a tenant's intervals that have not expired.
     /// </summary>
     public ActivityInterval[] Merge(string tenant, IReadOnlyList<NodeActivity> activity, DateTimeOffset now)
     {
-        lock (_tenants)
+        lock (_intervals)
         {
-            if (!_tenants.TryGetValue(tenant, out var known))
-            {
-                known = [];
-                _tenants[tenant] = known;
-            }
             foreach (NodeActivity node in activity)
             {
                 foreach (ActivityInterval interval in node.Intervals)
-                    known[(node.Node, interval.Start)] = interval;
+                    _intervals[(tenant, node.Node, interval.Start)] = interval;
             }
-            foreach ((string name, var intervals) in _tenants)
-            {
-                foreach ((string Node, DateTimeOffset Start) key in intervals.Keys)
-                {
-                    if (now - key.Start > ActivityInterval.Retention)
-                        intervals.Remove(key);
-                }
-                if (intervals.Count == 0)
-                    _tenants.Remove(name);
-            }
-            return [.. known.Values];
+            foreach (var expired in _intervals.Keys.Where(key => now - key.Start > ActivityInterval.Retention))
+                _intervals.Remove(expired);
+            return [.. _intervals.Where(one => one.Key.Tenant == tenant).Select(one => one.Value)];
         }
     }
 }

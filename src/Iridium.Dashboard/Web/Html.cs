@@ -38,6 +38,10 @@ internal sealed class Html
 
     public static Html Each<T>(IEnumerable<T> items, Func<T, Html> render) => new([.. items.Select(render)]);
 
+    /// <summary>Renders the items concurrently, and keeps their order.</summary>
+    public static async Task<Html> EachAsync<T>(IEnumerable<T> items, Func<T, Task<Html>> render) =>
+        Each(await Task.WhenAll(items.Select(render)), row => row);
+
     public override string ToString() => string.Create(_length, this, static (text, markup) => markup.CopyTo(text));
 
     private void CopyTo(Span<char> text)

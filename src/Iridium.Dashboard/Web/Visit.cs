@@ -53,6 +53,10 @@ internal sealed record Visit(
     /// <summary>What the request changed, for the audit log, if its address does not say.</summary>
     public string? AuditDetail { get; set; }
 
+    /// <inheritdoc cref="HistoryCache.UseAsync"/>
+    public Task<T> UseHistoryAsync<T>(ProgramDescription program, long? position, Func<IProgramHistory, T> use) =>
+        Site.Histories.UseAsync(Client, program, position, use, Cancellation);
+
     public bool Can(IridiumRoles role) => !IsReadOnly && Caller.HasAny(role);
 
     /// <summary>Returns whether the user may start or cancel a job with this action.</summary>
@@ -61,11 +65,16 @@ internal sealed record Visit(
     public void RequireRoleFor(JobAction action)
     {
         string role = IridiumAuthorization.RoleFor(action).ToString().ToLowerInvariant();
-        if (!CanRun(action))
-            throw new BadHttpRequestException(
-                $"A job with the action {action} needs the role {role}, and a dashboard that is not read-only.",
-                StatusCodes.Status403Forbidden
-            );
+        string refusal =
+            $"A job with the action {action} needs the role {role}, and a dashboard that is not read-only.";
+        Require(IridiumAuthorization.RoleFor(action), refusal);
+    }
+
+    /// <param name="refusal">What a user without the role is told.</param>
+    public void Require(IridiumRoles role, string refusal)
+    {
+        if (!Can(role))
+            throw new BadHttpRequestException(refusal, StatusCodes.Status403Forbidden);
     }
 
     /// <summary>A query parameter; null if it is missing or empty.</summary>
