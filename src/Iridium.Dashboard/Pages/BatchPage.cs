@@ -41,7 +41,7 @@ internal static class BatchPage
         Html buttons = Each(Actions.Where(one => visit.CanRun(one.Action)), one =>
         {
             string style = IsDestructive(one.Action) ? "danger" : "";
-            return H($"""<button class="small {style}" name="do" value="{one.Action}">{one.Action}…</button>""");
+            return $"""<button class="small {style}" name="do" value="{one.Action}">{one.Action}…</button>""";
         });
         return When(
             visit.Can(IridiumRoles.Operate) && visit.Site.Has("batch"),
@@ -65,18 +65,16 @@ internal static class BatchPage
         bool isChosen = batch is not { Action: JobAction.Call, Function: null };
         Html body = batch.Action == JobAction.Call ? await FunctionFormAsync(visit, filter, batch) : None;
         if (isChosen)
-            body = H($"{body}{await PreviewAsync(visit, filter, batch)}");
-        Html chips = Each(await filter.DescribeAsync(), one => H($"""<span class="chip">{one.Text}</span>"""));
+            body = $"{body}{await PreviewAsync(visit, filter, batch)}";
+        Html chips = Each(await filter.DescribeAsync(), one => $"""<span class="chip">{one.Text}</span>""");
         Html selection = When(
             batch.Programs is not null,
             $"""<span class="chip">{batch.Programs!.Count:N0} selected</span>"""
         );
-        Html content = H(
-            $"""
+        Html content = $"""
             <div class="single"><h1>{title}</h1><div class="lead"><p class="muted">{effect}</p></div>
             <div class="chips totals">{chips}{selection}</div>{body}</div>
-            """
-        );
+            """;
         return Layout.Render(visit, title, "programs", content);
     }
 
@@ -93,7 +91,7 @@ internal static class BatchPage
         );
         return Card(
             "Tried on copies",
-            H($"{JobsPage.OutcomeTable(visit, shown)}<footer class=\"muted\">{counts}</footer>"),
+            $"{JobsPage.OutcomeTable(visit, shown)}<footer class=\"muted\">{counts}</footer>",
             Muted("Nothing was changed.")
         );
     }
@@ -154,21 +152,17 @@ internal static class BatchPage
         Html functions = Each(code.Functions, function =>
         {
             Html choice = When(function.Name == batch.Function, $"selected");
-            return H($"""<option value="{function.Name}" {choice}>{function.Signature}</option>""");
+            return $"""<option value="{function.Name}" {choice}>{function.Signature}</option>""";
         });
-        Html selected = Each(batch.Programs ?? [], name =>
-            H($"""<input type="hidden" name="program" value="{name}">""")
-        );
-        return H(
-            $"""
+        Html selected = Each(batch.Programs ?? [], name => $"""<input type="hidden" name="program" value="{name}">""");
+        return $"""
             <form class="card call" action="batch" data-batch-call>{filter.HiddenFields()}{selected}
               <input type="hidden" name="do" value="{batch.Action}">
               <label class="grow">Function <select name="function">{functions}</select></label>
               <label class="grow">Arguments, as a JSON array <input class="code" name="arguments"
                 value="{visit.Text("arguments")}" placeholder="[]" autocomplete="off"></label>
               <button>Preview</button></form>
-            """
-        );
+            """;
     }
 
     private static async Task<Html> PreviewAsync(Visit visit, ProgramFilter filter, Batch batch)
@@ -178,12 +172,10 @@ internal static class BatchPage
         string count = $"{(isPartial ? "at least " : "")}{Count(preview.Count, "program")}";
         Html back = LinkButton(visit.Link("programs", filter.Parameters()), "Show the list");
         if (preview.Count == 0 && !isPartial)
-            return H(
-                $"""<section class="card">{Empty(H($"No program matches."))}</section><div class="row">{back}</div>"""
-            );
+            return $"""<section class="card">{Empty($"No program matches.")}</section><div class="row">{back}</div>""";
         Html table = Table(
             preview.Sample,
-            H($"The search has found none yet."),
+            $"The search has found none yet.",
             new("Name", program => ProgramLink(visit, program.Id.Name)),
             new("Status", program => Status(program.Status)),
             new("~Detail", program => DetailOf(visit, program), "grow muted")
@@ -194,7 +186,7 @@ internal static class BatchPage
         bool isRisky = IsDestructive(batch.Action) || batch.RepeatStep;
         Html question = Confirmation(isRisky ? $"{VerbOf(batch)} {count} of {batch.Query.Deployment}?" : null);
         Html repetition = batch.RepeatStep
-            ? H($"""<div class="notice warn">A step that cannot be resumed runs again, with all its effects.</div>""")
+            ? $"""<div class="notice warn">A step that cannot be resumed runs again, with all its effects.</div>"""
             : When(
                 batch.Action == JobAction.Retry,
                 $"""
@@ -207,8 +199,7 @@ internal static class BatchPage
             table
         );
         string style = IsDestructive(batch.Action) ? "danger solid" : "primary";
-        return H(
-            $"""
+        return $"""
             <div id="preview"><div class="row pager">
               <form method="post" action="start-batch{address}" data-target="result" {question}>
                 <input type="hidden" name="key" value="{Guid.NewGuid()}">
@@ -216,8 +207,7 @@ internal static class BatchPage
             {await UnchangedNoticeAsync(visit, batch, preview)}<div id="result" aria-live="polite"></div>{sample}
             <p class="muted">The filter is checked again for each program, together with the action.
               One that no longer matches is skipped.</p></div>
-            """
-        );
+            """;
     }
 
     private static string? DetailOf(Visit visit, ProgramDescription program) =>

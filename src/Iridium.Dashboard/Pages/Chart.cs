@@ -12,12 +12,10 @@ internal sealed record Chart(string Title, string Headline, Html Note, double[] 
     public string Unit { get; init; } = "";
 
     public static Html Sparkline(double[] values) =>
-        H(
-            $"""
+        $"""
             <svg class="spark" viewBox="0 0 {values.Length} 100" preserveAspectRatio="none"
               aria-hidden="true">{Bars(values, Parts.Compact)}</svg>
-            """
-        );
+            """;
 
     public static Chart Of(string title, Period period, double[] values, string style = "") =>
         new(title, Parts.Compact(values.Sum()), period.Phrase, values, Period.Clock(period.Since))
@@ -29,15 +27,13 @@ internal sealed record Chart(string Title, string Headline, Html Note, double[] 
     public Html Render()
     {
         Html peak = When(Values.Max() > 0, $"""<span>peak {Format(Values.Max())} {Unit}</span>""");
-        return H(
-            $"""
+        return $"""
             <section class="card chart {Style}"><h2>{Title}</h2>
               <p><strong>{Headline}</strong> <span class="muted grow">{Note}</span></p>
               <svg viewBox="0 0 {Values.Length} 100" preserveAspectRatio="none" role="img"
                 aria-label="{Title} over time">{Bars(Values, Format)}</svg>
               <div class="axis"><span>{Start}</span>{peak}<span>now</span></div></section>
-            """
-        );
+            """;
     }
 
     private static Html Bars(double[] values, Func<double, string> format)
@@ -48,7 +44,7 @@ internal sealed record Chart(string Title, string Headline, Html Note, double[] 
             double x = bar.Index + 0.15;
             double y = 100 - Math.Max(3, 100 * bar.Item / top);
             string title = format(bar.Item);
-            return H($"""<rect x="{x:0.##}" y="{y:0.#}" width="0.7" height="100"><title>{title}</title></rect>""");
+            return $"""<rect x="{x:0.##}" y="{y:0.#}" width="0.7" height="100"><title>{title}</title></rect>""";
         });
     }
 }

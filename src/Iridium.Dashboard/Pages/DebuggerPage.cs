@@ -34,12 +34,10 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription program, IPro
     ];
 
     /// <summary>Stands where a notice would, so that the source does not jump from one step to the next.</summary>
-    private static readonly Html Hint = H(
-        $"""
+    private static readonly Html Hint = $"""
         <div class="notice muted">Step with the arrow keys.
           Choose a line's number for a breakpoint, or a variable's clock to find its last change.</div>
-        """
-    );
+        """;
 
     private readonly Breakpoint[] _breakpoints =
     [
@@ -80,8 +78,7 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription program, IPro
         Html source = frame is null ? Card("Source", NoLine()) : Card($"{frame.File}:{frame.Line}", Source(frame));
         Html locals = frame is { IsTopLevel: false } ? Locals(variables, selected) : None;
         Html globals = variables.Render(history.GetVariables(), "No variable has a value yet.");
-        return H(
-            $"""
+        return $"""
             {Heading(frame)}
             {Toolbar()}
             <div id="notice" aria-live="polite">{(notice.IsEmpty ? Hint : notice)}</div>
@@ -93,8 +90,7 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription program, IPro
                 {CallStack(frames, selected)}
                 {Card("Calls", Calls())}</div>
             </div>
-            """
-        );
+            """;
     }
 
     private Html Heading(ProgramFrame? frame)
@@ -107,35 +103,29 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription program, IPro
             ("line", frame?.Line)
         );
         bool canEdit = visit.Can(IridiumRoles.Deploy) && program.Deployment.Length > 0;
-        return H(
-            $"""
+        return $"""
             <div class="title">
               <h1><a class="muted" href="{parent}">{program.Id.Name}</a> <span class="muted">/</span> Debugger</h1>
               <span class="muted">A copy on version {history.Version}.<span
                 class="wide"> The program itself is not affected.</span></span>
               <div class="row end grow">{(canEdit ? LinkButton(editor, "Edit the code") : None)}</div></div>
-            """
-        );
+            """;
     }
 
     private Html Toolbar()
     {
-        Html buttons = Each(Commands, command => H(
-                $"""
+        Html buttons = Each(Commands, command => $"""
                 <a class="button" data-soft data-command="{command.Command}" data-key="{command.Key}"
                   aria-keyshortcuts="{command.Key}" href="{Link(_breakpoints, ("do", command.Command))}"
                   title="{command.Title} ({command.Key.Replace("Arrow", "")})"
                   aria-label="{command.Title}">{Icon(command.Icon)}<span>{command.Title}</span></a>
-                """
-            ));
+                """);
         string seek = visit.Link("debug", program.Id, [("do", "seek"), .. BreakpointsOf(visit)]);
-        return H(
-            $"""
+        return $"""
             <div class="card toolbar"><div class="row" role="group" aria-label="Steps">{buttons}</div>
               <input class="grow" type="range" min="{history.Start}" max="{history.End}" value="{history.Position}"
                 aria-label="Position in the history" data-seek="{seek}"></div>
-            """
-        );
+            """;
     }
 
     private Html Output()
@@ -143,7 +133,7 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription program, IPro
         if (history.Output.Length == 0)
             return None;
         string tail = visit.Wording.Of(history.Output[^Math.Min(history.Output.Length, 4000)..]);
-        return Card("Output so far", H($"""<div class="output" tabindex="0"><pre>{tail}</pre></div>"""));
+        return Card("Output so far", $"""<div class="output" tabindex="0"><pre>{tail}</pre></div>""");
     }
 
     private Html Locals(VariablesView variables, int frame)
@@ -156,7 +146,7 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription program, IPro
     private Html CallStack(ImmutableArray<ProgramFrame> frames, int selected)
     {
         Html rows = Each(frames.Take(MaxFrames).Index(), one => FrameRow(one.Index, one.Item, selected));
-        return frames.IsEmpty ? None : Card("Call stack", H($"""<ol class="list">{rows}</ol>"""));
+        return frames.IsEmpty ? None : Card("Call stack", $"""<ol class="list">{rows}</ol>""");
     }
 
     /// <summary>Goes to the address's position, and performs its command.</summary>
@@ -213,19 +203,17 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription program, IPro
     private Html LastChange(string path)
     {
         if (history.RunBackToChange(path, visit.Count("frame"), visit.Cancellation) is not { } change)
-            return Notice(H($"No earlier change of <code>{path}</code> was found in the retained history."));
+            return Notice($"No earlier change of <code>{path}</code> was found in the retained history.");
         string cause = change.IsByLine ? "This line changes" : "An argument, an upgrade or a restore has set";
         Html before = When(change.Before is not null, $"from <code>{change.Before}</code>");
-        Html after = H($"to <code>{change.After ?? "nothing"}</code>");
-        return Notice(H($"{cause} <code>{change.Part ?? path}</code> {before} {after}."), "info");
+        Html after = $"to <code>{change.After ?? "nothing"}</code>";
+        return Notice($"{cause} <code>{change.Part ?? path}</code> {before} {after}.", "info");
     }
 
     private Html NoLine() =>
-        Empty(
-            history.Assembly is not null
-                ? H($"This program is assembly. Step through it with !debug in the shell.")
-                : H($"No line is running at this position.")
-        );
+        history.Assembly is not null
+            ? Empty($"This program is assembly. Step through it with !debug in the shell.")
+            : Empty($"No line is running at this position.");
 
     private Html Source(ProgramFrame frame)
     {
@@ -237,7 +225,7 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription program, IPro
             .SkipWhile(index => source[index].IsEmpty)
             .Take(count);
         Html lines = Each(shown, index => SourceLine(frame, index + 1, source[index]));
-        return H($"""<div class="source" data-python>{lines}</div>""");
+        return $"""<div class="source" data-python>{lines}</div>""";
     }
 
     private Html SourceLine(ProgramFrame frame, int number, ReadOnlyMemory<char> text)
@@ -249,24 +237,20 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription program, IPro
             isSet ? _breakpoints.Except([here]) : [.. _breakpoints, here],
             ("frame", visit.Text("do") is null ? visit.Count("frame") : null)
         );
-        Html gutter = H(
-            $"""
+        Html gutter = $"""
             <a class="number {(isSet ? "set" : "")}" data-soft href="{toggle}"
               aria-label="{(isSet ? "Remove the" : "Set a")} breakpoint at line {number}"
               tabindex="{(isCurrent || isSet ? 0 : -1)}">{number}</a>
-            """
-        );
+            """;
         string style = isCurrent ? "current" : "";
-        return H($"""<div class="line {style}" data-line="{number}">{gutter}<code>{text}</code></div>""");
+        return $"""<div class="line {style}" data-line="{number}">{gutter}<code>{text}</code></div>""";
     }
 
     private Html FrameRow(int index, ProgramFrame frame, int selected) =>
-        H(
-            $"""
+        $"""
             <li aria-current="{index == selected}"><a data-soft href="{Link(_breakpoints, ("frame", index))}">
             <code class="grow">{frame.Function}</code><span class="muted">{frame.File}:{frame.Line}</span></a></li>
-            """
-        );
+            """;
 
     /// <summary>The calls around the position, so that a step into an earlier one shows which that is.</summary>
     private Html Calls()
@@ -288,7 +272,7 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription program, IPro
         }
         TimelineEntry? current = earlier.Where(entry => !(entry.End < history.Position)).MaxBy(entry => entry.Start);
         Html rows = Each(later.Concat(earlier), entry => CallRow(entry, ReferenceEquals(entry, current)));
-        return H($"""<ol class="list" id="calls">{rows}</ol>""");
+        return $"""<ol class="list" id="calls">{rows}</ol>""";
     }
 
     private Html CallRow(TimelineEntry entry, bool isCurrent)
@@ -299,12 +283,10 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription program, IPro
             [("do", "entry"), ("at", entry.Start), ("end", entry.End), .. BreakpointsOf(visit)]
         );
         string style = entry.Failure is null ? "" : "error";
-        return H(
-            $"""
+        return $"""
             <li aria-current="{isCurrent}"><a data-soft href="{link}">
               <code class="grow clip {style}">{Waterfall.TextOf(entry)}</code>{Time(entry)}</a></li>
-            """
-        );
+            """;
     }
 
     private string Link(IEnumerable<Breakpoint> breakpoints, (string, object?) more) =>

@@ -23,7 +23,7 @@ internal static class DeploymentsPage
             new("Name", one => DeploymentLink(visit, one.Name), "name"),
             new("Version", VersionBadge),
             new("~Kind", one => one.Kind),
-            new("~File", one => H($"""<code class="muted">{one.File}</code>"""), "grow"),
+            new("~File", one => (Html)$"""<code class="muted">{one.File}</code>""", "grow"),
             new("Deployed", one => Time(one.DeployedAt)),
             new("", one => LinkButton(visit.Link("programs", ("deployment", one.Name)), "Instances", "small"), "num")
         );
@@ -31,7 +31,7 @@ internal static class DeploymentsPage
         Html add = visit.Can(IridiumRoles.Deploy)
             ? LinkButton(visit.Link("editor"), "New deployment", "primary")
             : None;
-        Html content = H($"""{TitleBar("Deployments", None, add)}<section class="card">{table}</section>{pager}""");
+        Html content = $"""{TitleBar("Deployments", None, add)}<section class="card">{table}</section>{pager}""";
         return Layout.Render(visit, "Deployments", "deployments", content, isLive: true);
     }
 
@@ -51,48 +51,42 @@ internal static class DeploymentsPage
         SummaryView summary = await counting;
         SourceMap map = await SourceMap.ReadAsync(visit, shown, status, summary.Summary);
         var sources = new VersionSources(visit, shown, modules, earlier, map);
-        Html rejections = Each(status.Rejections, one => H(
-                $"""
+        Html rejections = Each(status.Rejections, one => $"""
                 <li><span class="grow"><a href="{visit.Link("program", ("name", one.Program))}">{one.Program}</a>
                   <pre class="error">{visit.Wording.Of(one.Reason)}</pre></span></li>
-                """
-            ));
+                """);
         Html history = Each(versions.Reverse().Take(ShownVersions), one => VersionRow(visit, one, status, shown));
         Html rejected = rejections.IsEmpty
             ? None
-            : Card("Instances that rejected the upgrade", H($"""<ul class="list">{rejections}</ul>"""));
+            : Card("Instances that rejected the upgrade", $"""<ul class="list">{rejections}</ul>""");
         bool canCall = visit.Can(IridiumRoles.Call) && current.Kind == ProgramKind.Service && shown == current.Version;
         Html heading = Breadcrumb(visit, "deployments", "Deployments", current.Name);
-        Html content = H(
-            $"""
+        Html content = $"""
             {TitleBar(heading, VersionBadge(current), Buttons(visit, current, isPython: modules.Count > 0))}
             {When(code.Documentation is not null, $"""<p class="muted">{code.Documentation}</p>""")}
             <div id="result" data-keep aria-live="polite"></div>
             <div class="totals">{summary.RenderStatuses()}</div>
             <div class="columns">
             <div>{sources.Render()}</div>
-            <div>{Card("Versions", H($"""<ol class="list">{history}</ol>{LagNote(status)}"""))}
+            <div>{Card("Versions", $"""<ol class="list">{history}</ol>{LagNote(status)}""")}
             <div>{rejected}</div>
             {(canCall ? ProgramActions.CallForms(visit, code, current.Name, asksForKey: true) : None)}
             <div>{sources.RenderList()}</div></div>
             </div>
-            """
-        );
+            """;
         return Layout.Render(visit, current.Name, "deployments", content, isLive: true);
     }
 
     public static async Task<Html> PromoteAsync(Visit visit)
     {
         Deployment promoted = await visit.Client.GetDeploymentHandle(visit.Name).PromoteAsync(visit.Cancellation);
-        return Done(H($"All keys now get version {promoted.Version}."));
+        return Done($"All keys now get version {promoted.Version}.");
     }
 
     private static Html EmptyHint(Visit visit)
     {
         Html command = When(visit.SeesCluster, $", or run <code>iridium deploy cart.py</code>");
-        return H(
-            $"Nothing is deployed yet.{When(visit.Can(IridiumRoles.Deploy), $" Choose New deployment{command}.")}"
-        );
+        return $"Nothing is deployed yet.{When(visit.Can(IridiumRoles.Deploy), $" Choose New deployment{command}.")}";
     }
 
     private static Html Buttons(Visit visit, Deployment current, bool isPython)
@@ -106,7 +100,7 @@ internal static class DeploymentsPage
         string plan = visit.Link("rollback-plan", ("name", current.Name), ("version", current.Version));
         Html rollBack = current.Version == 1 ? None : Button(plan, "Roll back…");
         Html edit = isPython ? LinkButton(visit.Link("editor", ("name", current.Name)), "Edit", "primary") : None;
-        return H($"{instances} {runs} {When(visit.Can(IridiumRoles.Deploy), $"{promote} {rollBack} {edit}")}");
+        return $"{instances} {runs} {When(visit.Can(IridiumRoles.Deploy), $"{promote} {rollBack} {edit}")}";
     }
 
     private static Html LagNote(RolloutStatus status) =>
@@ -128,13 +122,11 @@ internal static class DeploymentsPage
             !author.IsEmpty || version.Note is not null,
             $"""<span class="note">{version.Note} {author}</span>"""
         );
-        return H(
-            $"""
+        return $"""
             <li aria-current="{version.Version == shown}"><a href="{link}"><strong>v{version.Version}</strong>
             <meter value="{instances}" max="{total}" aria-label="Share of the instances"></meter>
             <span class="grow">{Count(instances, "instance")} {rollback}</span>
             {Time(version.DeployedAt)}{note}</a></li>
-            """
-        );
+            """;
     }
 }

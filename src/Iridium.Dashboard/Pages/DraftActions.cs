@@ -15,7 +15,7 @@ internal static class DraftActions
         ProgramSource source = await Draft.ReadAsync(visit);
         CompilationResult result = await HandleOf(visit).CompileAsync(source, visit.Cancellation);
         if (result.Errors.IsEmpty && result.Warnings.IsEmpty)
-            return H($"""<p class="muted">{Badge("Compiles", "good")} No errors.</p>""");
+            return $"""<p class="muted">{Badge("Compiles", "good")} No errors.</p>""";
         // Libraries have many warnings, which would bury those about the user's own files.
         ILookup<bool, SourceError> warnings = result.Warnings.ToLookup(warning =>
             !warning.File.Contains('/') || visit.Context.Request.Form.ContainsKey($"file:{warning.File}")
@@ -29,20 +29,18 @@ internal static class DraftActions
             """
         );
         Html errors = Each(result.Errors, error => Notice(error, "bad"));
-        return H($"{errors}{Each(warnings[true], warning => Notice(warning, "warn"))}{folded}");
+        return $"{errors}{Each(warnings[true], warning => Notice(warning, "warn"))}{folded}";
 
         string HintOf(SourceError error) => error.Hint is null ? "" : visit.Wording.Of($"; {error.Hint}");
 
         // The script knows the main module by an empty path, because a new deployment's changes with its name.
         Html Notice(SourceError error, string tone) =>
-            H(
-                $"""
+            $"""
                 <div class="notice {tone}" data-problem="{(error.File == source.File ? "" : error.File)}"
                   data-line="{error.Line}" data-column="{error.Column}" data-length="{error.Length}">
                   <button type="button">{error.File}:{error.Line}</button>
                   <span>{error.Kind}: {visit.Wording.Of(error.Message)}{HintOf(error)}</span></div>
-                """
-            );
+                """;
     }
 
     public static async Task<Html> TryAsync(Visit visit)
@@ -56,20 +54,20 @@ internal static class DraftActions
         Html outcome = trial switch
         {
             { Error: { } error } => Problem(visit.Wording.Of(error), visit.Wording.Of(trial.Traceback)),
-            { Result: { } result } => Done(H($"<strong>{subject}, the call returns</strong><pre>{result}</pre>")),
-            _ => H($"""<div class="notice">{subject}, the call gets this far, and then waits.</div>"""),
+            { Result: { } result } => Done($"<strong>{subject}, the call returns</strong><pre>{result}</pre>"),
+            _ => $"""<div class="notice">{subject}, the call gets this far, and then waits.</div>""",
         };
         Html requests = PlanView.Rows(trial.Requests, "Not sent", "warn");
         Html changes = Each(trial.Variables.Where(variable => variable.Before != variable.After), Change);
         Html output = trial.Output.Length > 0 ? PlanView.Rows([visit.Wording.Of(trial.Output)], "Printed", "") : None;
-        return H($"""{outcome}<ul class="plan">{requests}{changes}{output}</ul>""");
+        return $"""{outcome}<ul class="plan">{requests}{changes}{output}</ul>""";
 
         static Html Change(DraftVariable variable)
         {
             Html before = When(variable.Before is not null, $"{variable.Before} → ");
             return PlanView.Row(
                 variable.Before is null ? Badge("New", "good") : Badge("Changed", "info"),
-                H($"<pre>{variable.Name} = {before}<strong>{variable.After}</strong></pre>")
+                $"<pre>{variable.Name} = {before}<strong>{variable.After}</strong></pre>"
             );
         }
     }
@@ -80,20 +78,18 @@ internal static class DraftActions
         IReadOnlyList<TestOutcome> outcomes = await HandleOf(visit)
             .RunTestsAsync(await Draft.ReadAsync(visit), visit.Cancellation);
         if (outcomes.Count == 0)
-            return H(
-                $"""
+            return $"""
                 <div class="notice">There are no tests. Choose New file, and name it
                 <code>test_{Draft.NameOf(visit)}.py</code>.
                   A test is a function whose name begins with <code>test_</code>.</div>
-                """
-            );
+                """;
         int passed = outcomes.Count(outcome => outcome.HasPassed);
         int failed = outcomes.Count(outcome => outcome.HasFailed);
         int skipped = outcomes.Count - passed - failed;
         Html rows = Each(outcomes.OrderBy(outcome => !outcome.HasFailed).Take(MaxShownTests), Test);
-        Html counts = H($"{passed:N0} passed, {failed:N0} failed{When(skipped > 0, $", {skipped:N0} skipped")}.");
-        Html verdict = Notice(H($"<strong>{counts}</strong>"), failed > 0 ? "bad" : "good");
-        return H($"""{verdict}<ul class="plan">{rows}</ul>""");
+        Html counts = $"{passed:N0} passed, {failed:N0} failed{When(skipped > 0, $", {skipped:N0} skipped")}.";
+        Html verdict = Notice($"<strong>{counts}</strong>", failed > 0 ? "bad" : "good");
+        return $"""{verdict}<ul class="plan">{rows}</ul>""";
 
         Html Test(TestOutcome outcome)
         {
@@ -110,7 +106,7 @@ internal static class DraftActions
             );
             return PlanView.Row(
                 badge,
-                H($"""<code>{outcome.Name}</code> <span class="muted">{outcome.Skipped}</span>{failure}""")
+                $"""<code>{outcome.Name}</code> <span class="muted">{outcome.Skipped}</span>{failure}"""
             );
         }
     }
@@ -129,8 +125,8 @@ internal static class DraftActions
             ("allow-failures", plan.HasFailures ? "true" : null)
         );
         Html button = plan.HasFailures
-            ? H($"""<button class="danger" formaction="{deploy}">Deploy despite the failures</button>""")
-            : H($"""<button class="primary" formaction="{deploy}">Deploy version {plan.ToVersion}</button>""");
+            ? (Html)$"""<button class="danger" formaction="{deploy}">Deploy despite the failures</button>"""
+            : $"""<button class="primary" formaction="{deploy}">Deploy version {plan.ToVersion}</button>""";
         Html canary = When(
             plan.FromVersion > 0,
             $"""
@@ -139,9 +135,8 @@ internal static class DraftActions
             """
         );
         bool canDeploy = plan.ToVersion != plan.FromVersion && !plan.HasRejections;
-        return H(
-            $"""{PlanView.Render(visit, plan)}{When(canDeploy, $"""<div class="row end">{canary}{button}</div>""")}"""
-        );
+        Html actions = When(canDeploy, $"""<div class="row end">{canary}{button}</div>""");
+        return $"{PlanView.Render(visit, plan)}{actions}";
     }
 
     public static async Task<Html> DeployAsync(Visit visit)

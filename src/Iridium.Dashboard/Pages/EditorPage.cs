@@ -38,10 +38,9 @@ internal static class EditorPage
         string parent = version == 0 ? visit.Link("deployments") : visit.Link("deployment", ("name", name));
         Html stubs = Each(modules, stub => Text("data-stub", stub.File, stub.Text));
         Html actions = visit.Can(IridiumRoles.Deploy)
-            ? H($"{DeployCard(visit, target)}{await TrialCardAsync(visit, version, target)}{TestCard(visit, target)}")
-            : Card("Deploy", Empty(H($"You can read these files, but not deploy them.")));
-        Html content = H(
-            $"""
+            ? $"{DeployCard(visit, target)}{await TrialCardAsync(visit, version, target)}{TestCard(visit, target)}"
+            : Card("Deploy", Empty($"You can read these files, but not deploy them."));
+        Html content = $"""
             <link rel="stylesheet" href="{Assets.Link("editor.css")}">
             <link rel="stylesheet" href="{Assets.Link("monaco/editor.main.css")}">
             <div class="title"><h1><a class="muted" href="{parent}">{name ?? "Deployments"}</a>
@@ -59,8 +58,7 @@ internal static class EditorPage
             <script defer src="{Assets.Link("monaco/loader.js")}"></script>
             <script defer src="{Assets.Link("completion.js")}"></script>
             <script defer src="{Assets.Link("editor.js")}"></script>
-            """
-        );
+            """;
         return Layout.Render(visit, name is null ? "New deployment" : $"Edit {name}", "deployments", content);
     }
 
@@ -96,7 +94,7 @@ internal static class EditorPage
         string? opened = Array.Find(others, path => path == visit.Text("file"));
         IEnumerable<string> own = others.Where(path => path.Split('/') is [_] or ["tests", ..]).Take(MaxTabs - 1);
         string[] tabs = [.. opened is null ? own : own.Union([opened])];
-        Html rest = Each(others.Except(tabs), path => H($"<option>{path}</option>"));
+        Html rest = Each(others.Except(tabs), path => $"<option>{path}</option>");
         Html picker = When(
             !rest.IsEmpty,
             $"""
@@ -113,8 +111,7 @@ internal static class EditorPage
         );
         Html texts = Each(tabs, path => Text("data-file", path, Draft.TextOf(source, path)));
         string key = $"{visit.Caller.Name} {visit.Caller.Tenant} {visit.Text("name")}";
-        return H(
-            $"""
+        return $"""
             <section class="card" id="workspace" aria-label="Files" data-key-of-draft="{key}" data-opened="{opened}"
               data-line="{visit.Count("line")}" data-editable="{visit.Can(IridiumRoles.Deploy)}"
               data-page="{visit.Link("editor", target)}" data-check="{visit.Link("check", target)}"
@@ -126,28 +123,25 @@ internal static class EditorPage
                 F1 lists all commands.</footer>
               {Text("data-main", source.File, source.Text)}{texts}
             </section>
-            """
-        );
+            """;
     }
 
     /// <remarks>A browser drops the line break that follows the tag.</remarks>
     private static Html Text(string attribute, string path, string text) =>
-        H($"<textarea hidden {attribute}=\"{path}\">\n{text}</textarea>");
+        $"<textarea hidden {attribute}=\"{path}\">\n{text}</textarea>";
 
     private static Html DeployCard(Visit visit, (string, object?)[] target)
     {
-        Html name = visit.Text("name") is null ? TextField("Name", "deployment", "rules", H($"required")) : None;
+        Html name = visit.Text("name") is null ? TextField("Name", "deployment", "rules", $"required") : None;
         return Card(
             "Deploy",
-            H(
-                $"""
-                <form class="call" method="post" action="{visit.Link("plan", target)}" data-target="plan" data-draft>
-                  <div class="reply" id="problems" aria-live="polite"></div>{name}
-                  {NoteField("What changes, and why")}
-                  <button id="show-plan">Show the plan</button>
-                  <div class="reply" id="plan" aria-live="polite"></div></form>
-                """
-            )
+            $"""
+            <form class="call" method="post" action="{visit.Link("plan", target)}" data-target="plan" data-draft>
+              <div class="reply" id="problems" aria-live="polite"></div>{name}
+              {NoteField("What changes, and why")}
+              <button id="show-plan">Show the plan</button>
+              <div class="reply" id="plan" aria-live="polite"></div></form>
+            """
         );
     }
 
@@ -162,21 +156,19 @@ internal static class EditorPage
                     .ToListAsync(visit.Cancellation);
         if (instances.Exists(instance => instance.Kind != ProgramKind.Service))
             return None;
-        Html keys = Each(instances, instance => H($"""<option value="{instance.Id.Key}"></option>"""));
+        Html keys = Each(instances, instance => $"""<option value="{instance.Id.Key}"></option>""");
         return Card(
             "Run on a copy",
-            H(
-                $"""
-                <form class="call" method="post" action="{visit.Link("try", target)}" data-target="trial" data-draft>
-                  <label class="grow">Key or subject <input name="key" list="keys" placeholder="Any, or a new one"
-                    autocomplete="off"></label>
-                  <label class="grow">Function <select name="function" required></select></label>
-                  <datalist id="keys">{keys}</datalist>
-                  <label class="grow whole">Arguments as JSON, separated by commas, or the event's data
-                    <input name="arguments" autocomplete="off" spellcheck="false"></label>
-                  <button>Run</button><div class="reply" id="trial" aria-live="polite"></div></form>
-                """
-            ),
+            $"""
+            <form class="call" method="post" action="{visit.Link("try", target)}" data-target="trial" data-draft>
+              <label class="grow">Key or subject <input name="key" list="keys" placeholder="Any, or a new one"
+                autocomplete="off"></label>
+              <label class="grow">Function <select name="function" required></select></label>
+              <datalist id="keys">{keys}</datalist>
+              <label class="grow whole">Arguments as JSON, separated by commas, or the event's data
+                <input name="arguments" autocomplete="off" spellcheck="false"></label>
+              <button>Run</button><div class="reply" id="trial" aria-live="polite"></div></form>
+            """,
             Muted("Nothing is changed or sent")
         );
     }
@@ -184,12 +176,10 @@ internal static class EditorPage
     private static Html TestCard(Visit visit, (string, object?)[] target) =>
         Card(
             "Tests",
-            H(
-                $"""
-                <form class="call" method="post" action="{visit.Link("test", target)}" data-target="tests" data-draft>
-                  <button>Run the tests</button><div class="reply" id="tests" aria-live="polite"></div></form>
-                """
-            ),
-            H($"""<span class="muted">The files <code>test_*.py</code>, in virtual time</span>""")
+            $"""
+            <form class="call" method="post" action="{visit.Link("test", target)}" data-target="tests" data-draft>
+              <button>Run the tests</button><div class="reply" id="tests" aria-live="polite"></div></form>
+            """,
+            $"""<span class="muted">The files <code>test_*.py</code>, in virtual time</span>"""
         );
 }

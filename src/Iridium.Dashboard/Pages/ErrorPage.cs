@@ -26,14 +26,13 @@ internal static class ErrorPage
             return SignInForm(context, options);
         string title = status == StatusCodes.Status404NotFound ? "Not found" : "This page cannot be shown";
         Html home = Parts.LinkButton(visit?.Link("") ?? "./", "Go to the overview");
-        Html content = H($"""<div class="card centered"><h1>{title}</h1>{problem} {home}</div>""");
+        Html content = $"""<div class="card centered"><h1>{title}</h1>{problem} {home}</div>""";
         return Layout.Render(options, visit, "Error", null, content, isLive: status >= 500);
     }
 
     private static Html SignInForm(HttpContext context, IridiumDashboardOptions options)
     {
-        Html form = H(
-            $"""
+        Html form = $"""
             <form class="card centered" method="post" action="sign-in" data-reload>
             <h1>Sign in</h1>
             <p class="muted">{HintOf(options)}</p>
@@ -41,19 +40,16 @@ internal static class ErrorPage
             <label>Token <input name="token" type="password" required autofocus autocomplete="off"></label>
             <button class="primary">Sign in</button>
             </form>
-            """
-        );
+            """;
         return Layout.Render(options, null, "Sign in", "", form);
     }
 
     /// <summary>A product's customers get their tokens from that product.</summary>
     private static Html HintOf(IridiumDashboardOptions options) =>
         options.ProductName is { } product
-            ? H($"Paste your access token for {product}.")
-            : H(
-                $"""
+            ? (Html)$"Paste your access token for {product}."
+            : $"""
                 Paste a token with the role <code>read</code>.
                 An administrator creates one with <code>iridium token create</code>.
-                """
-            );
+                """;
 }

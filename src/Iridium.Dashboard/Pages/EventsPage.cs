@@ -19,15 +19,13 @@ internal static class EventsPage
         IAsyncEnumerable<WaitingEvent> list = ListAsync(visit, visit.Number("after") ?? 0);
         (List<WaitingEvent> events, Html pager) = await ReadPageAsync(visit, list, PageSize, one => one.Number);
         Html rows = Each(events, one => Row(visit, one));
-        Html table = Table(rows, H($"No event waits for its handler."), "Event", "~Waits because", "#~Published", "");
+        Html table = Table(rows, $"No event waits for its handler.", "Event", "~Waits because", "#~Published", "");
         bool canDiscardAll = events.Count > 0 && (visit.Text("program") ?? visit.Text("deployment")) is not null;
         Html discardAll = DiscardButton(visit, ScopeOf(visit), "Discard all", "all of these events, on every page");
-        Html content = H(
-            $"""
-{TitleBar("Waiting events", ScopeChip(visit), canDiscardAll ? discardAll : None)}
-<div id="result" aria-live="polite"></div><section class="card" id="events">{table}</section>{pager}
-"""
-        );
+        Html content = $"""
+            {TitleBar("Waiting events", ScopeChip(visit), canDiscardAll ? discardAll : None)}
+            <div id="result" aria-live="polite"></div><section class="card" id="events">{table}</section>{pager}
+            """;
         return Layout.Render(visit, "Events", "events", content);
     }
 
@@ -52,17 +50,15 @@ internal static class EventsPage
             .Where(one => one.LastAt >= since)
             .OrderByDescending(one => one.LastAt)
             .GroupBy(one => one.What);
-        Html rejections = Each(rejected.Take(ShownReasons), same => H(
-                $"""
+        Html rejections = Each(rejected.Take(ShownReasons), same => $"""
                 <li>{Invisible.Escape(same.Key)}: {Count(same.Sum(one => one.Count), "time")}, most recently
                   {Time(same.First().LastAt)}. {Invisible.Escape(visit.Wording.Of(same.First().Reason))}</li>
-                """
-            ));
+                """);
         List<WaitingEvent> oldest = await ListAsync(visit, after: 0).Take(MaxCounted).ToListAsync(visit.Cancellation);
         DateTimeOffset overdue = DateTimeOffset.UtcNow.AddMinutes(-1);
         WaitingEvent[] held = [.. oldest.Where(one => one.Reason != WaitingEvent.OnItsWay || one.Time < overdue)];
         Html reasons = Each(held.CountBy(visit.Wording.Of).Take(ShownReasons), same =>
-            H($"<li>{same.Value:N0} because {same.Key}</li>")
+            $"<li>{same.Value:N0} because {same.Key}</li>"
         );
         string count = $"{(oldest.Count == MaxCounted ? "At least " : "")}{Count(held.Length, "event")}";
         Html waiting = When(
@@ -77,7 +73,7 @@ internal static class EventsPage
             !rejections.IsEmpty,
             $"""<div class="notice bad" id="rejected"><strong>Rejected</strong><ul>{rejections}</ul></div>"""
         );
-        return H($"{notice}{waiting}");
+        return $"{notice}{waiting}";
     }
 
     private static EventQuery QueryOf(Visit visit) =>
@@ -91,16 +87,14 @@ internal static class EventsPage
         string reason = visit.Wording.Of(one);
         string deployment = one.Program.Split('/')[0];
         Html discard = DiscardButton(visit, [("id", one.Id), ("program", one.Program)], "Discard", "this event");
-        return H(
-            $"""
+        return $"""
             <tr><td class="name"><a href="{visit.Link("events", ("program", one.Program))}"
               title="Show this instance's events">{one.Type} {Invisible.Escape(one.Subject ?? "")}</a>
               <small class="muted clip"><a class="muted" href="{visit.Link("events", ("deployment", deployment))}"
                 title="Show this deployment's events">{deployment}</a>.{one.Handler}() ·
                 Event {Invisible.Escape(one.Id)}</small><span class="narrow reason">{reason}</span></td>
               <td class="wide detail">{reason}</td><td class="num wide">{Time(one.Time)}</td><td>{discard}</td></tr>
-            """
-        );
+            """;
     }
 
     private static Html DiscardButton(Visit visit, (string, object?)[] query, string text, string what) =>

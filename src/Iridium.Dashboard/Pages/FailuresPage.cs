@@ -23,8 +23,8 @@ internal static class FailuresPage
         int skip = visit.Count("skip") ?? 0;
         Html rows = await EachAsync(groups.Skip(skip).Take(PageSize), group => RowAsync(visit, group, period));
         Html list = rows.IsEmpty
-            ? Empty(H($"No run has failed {period.Phrase}."))
-            : H($"""<ul class="list groups">{rows}</ul>""");
+            ? Empty($"No run has failed {period.Phrase}.")
+            : $"""<ul class="list groups">{rows}</ul>""";
         string failures = Count(groups.Sum(group => group.Count), "failure");
         Html total = When(
             groups.Count > 0,
@@ -33,7 +33,7 @@ internal static class FailuresPage
         Html deployment = query.Deployment is { } name ? FilterChip(visit.LinkWith(("deployment", null)), name) : None;
         Html next = Pager(visit, "skip", groups.Count > skip + PageSize ? skip + PageSize : null);
         Html title = TitleBar("Failures", deployment, period.RenderPicker(visit, Periods));
-        Html content = H($"""{title}<div class="lead">{total}</div><section class="card">{list}</section>{next}""");
+        Html content = $"""{title}<div class="lead">{total}</div><section class="card">{list}</section>{next}""";
         return Layout.Render(visit, "Failures", "failures", content, isLive: true);
     }
 
@@ -43,7 +43,7 @@ internal static class FailuresPage
         FailureGroup group = await FindAsync(visit, period.Since);
         Deployment? current = await DeploymentOfAsync(visit, group);
         Chart chart = Chart.Of("Failures", period, period.Distribute(group.Counts), "failing");
-        Html actions = H($"{OpenPart(visit, group)}{Buttons(visit, group, current, "")}");
+        Html actions = $"{OpenPart(visit, group)}{Buttons(visit, group, current, "")}";
         Html facts = FactCard(
             ("Deployment", current is null ? None : DeploymentLink(visit, group.Deployment)),
             ("Versions", string.Join(", ", group.Versions.Select(version => $"v{version}"))),
@@ -52,14 +52,12 @@ internal static class FailuresPage
             ("Last in", ProgramLink(visit, group.LastProgram)),
             ("Programs", Anchor(ProgramsLink(visit, group), "All that have failed here"))
         );
-        Html content = H(
-            $"""
+        Html content = $"""
             {TitleBar(Breadcrumb(visit, "failures", "Failures", TitleOf(group)), FixedBadge(group, current), actions)}
             <div class="notice bad"><strong>{visit.Wording.Of(group)}</strong></div>{facts}
             <div class="columns"><div>{await SourceAsync(visit, group, current)}</div>
             <div>{chart.Render()}<div class="row end">{period.RenderPicker(visit, Periods)}</div></div></div>
-            """
-        );
+            """;
         return Layout.Render(visit, TitleOf(group), "failures", content, isLive: true);
     }
 
@@ -77,7 +75,7 @@ internal static class FailuresPage
         };
         long open = await visit.Client.CountProgramsAsync(query, visit.Cancellation);
         if (open == 0)
-            return H($"""<span class="badge" title="{NoneOpen}">None open</span>""");
+            return $"""<span class="badge" title="{NoneOpen}">None open</span>""";
         string batch = visit.Link(
             "batch",
             ("do", JobAction.Retry),
@@ -90,7 +88,7 @@ internal static class FailuresPage
             $"""<a class="button small" href="{batch}">Retry all</a>"""
         );
         string programs = ProgramsLink(visit, group, ProgramStatus.Failed);
-        return H($"""<a class="badge bad" href="{programs}">{open:N0} open</a>{retry}""");
+        return $"""<a class="badge bad" href="{programs}">{open:N0} open</a>{retry}""";
     }
 
     /// <summary>Renders a group without its counts over time.</summary>
@@ -100,7 +98,7 @@ internal static class FailuresPage
         Html tenant = showsTenant ? Badge(visit.Caller.Tenant, "info") : None;
         Html summary = await SummaryAsync(visit, group, current, period, tenant);
         Html debug = DebugButton(visit, group, "small");
-        return H($"""<li class="group">{summary}<strong class="num">{group.Count:N0}</strong> {debug}</li>""");
+        return $"""<li class="group">{summary}<strong class="num">{group.Count:N0}</strong> {debug}</li>""";
     }
 
     public static string ProgramsLink(Visit visit, FailureGroup group, ProgramStatus? status = null) =>
@@ -131,13 +129,11 @@ internal static class FailuresPage
         Deployment? current = await DeploymentOfAsync(visit, group);
         FailureGroup? counted = await visit.Client.Failures.GetAsync(group.Id, period.Since, visit.Cancellation);
         Html buttons = Buttons(visit, group, current, "small");
-        return H(
-            $"""
+        return $"""
             <li class="group" data-path="{group.Id}">{await SummaryAsync(visit, group, current, period, None)}
               {Chart.Sparkline(period.Distribute(counted?.Counts ?? []))}<strong class="num">{group.Count:N0}</strong>
               <span class="row end actions">{OpenPart(visit, group)}{buttons}</span></li>
-            """
-        );
+            """;
     }
 
     private static async Task<Html> SummaryAsync(
@@ -152,13 +148,11 @@ internal static class FailuresPage
         Html before = FixedBadge(group, current);
         string link = visit.Link("failure", ("id", group.Id), ("since", period.Text));
         Html last = When(group.LastProgram.Length > 0, $" in {ProgramLink(visit, group.LastProgram)}");
-        return H(
-            $"""
+        return $"""
             <span class="grow"><a class="heading" href="{link}">{TitleOf(group)}</a> {tenant} {before}
               <span class="clip {(before.IsEmpty ? "error" : "past")}">{visit.Wording.Of(group)}</span>
               <span class="muted clip">Last {Time(group.LastAt)}{last} {settled}</span></span>
-            """
-        );
+            """;
     }
 
     /// <summary>Marks a group that has not failed since a later version was deployed to all keys.</summary>
@@ -172,7 +166,7 @@ internal static class FailuresPage
     private static Html OpenPart(Visit visit, FailureGroup group)
     {
         string part = visit.Link("open-failures", ("id", group.Id));
-        return H($"""<span class="row" data-keep data-path="{group.Id}" data-part="{part}"></span>""");
+        return $"""<span class="row" data-keep data-path="{group.Id}" data-part="{part}"></span>""";
     }
 
     private static Html DebugButton(Visit visit, FailureGroup group, string style)
@@ -185,7 +179,7 @@ internal static class FailuresPage
     {
         string editor = visit.Link("editor", ("name", group.Deployment), ("file", group.File), ("line", group.Line));
         bool canEdit = current is not null && group.Line > 0 && visit.Can(IridiumRoles.Deploy);
-        return H($"{DebugButton(visit, group, style)}{(canEdit ? LinkButton(editor, "Edit", style) : None)}");
+        return $"{DebugButton(visit, group, style)}{(canEdit ? LinkButton(editor, "Edit", style) : None)}";
     }
 
     /// <summary>Renders the lines around the failure, in the latest version that has failed there.</summary>
@@ -202,15 +196,13 @@ internal static class FailuresPage
         var source = new SourceLines(modules.FirstOrDefault(module => module.File == group.File)?.Text);
         Html lines = Each(source.Range(group.Line - 1 - ContextLines, 2 * ContextLines + 1), index =>
         {
-            int number = index + 1;
-            string style = number == group.Line ? "wrong" : "";
-            return H(
-                $"""<div class="line {style}"><span class="number">{number}</span><code>{source[index]}</code></div>"""
-            );
+            Html number = $"""<span class="number">{index + 1}</span>""";
+            string style = index + 1 == group.Line ? "wrong" : "";
+            return $"""<div class="line {style}">{number}<code>{source[index]}</code></div>""";
         });
         return Card(
             group.File,
-            H($"""<div class="source" data-python tabindex="0">{lines}</div>"""),
+            $"""<div class="source" data-python tabindex="0">{lines}</div>""",
             Muted($"Version {version}")
         );
     }

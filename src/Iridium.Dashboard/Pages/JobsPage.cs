@@ -12,7 +12,7 @@ internal static class JobsPage
         IReadOnlyList<JobDescription> jobs = await visit.Client.Jobs.ListAsync(visit.Cancellation);
         Html table = Table(
             jobs,
-            H($"There are no jobs. Batches, upgrades and deletions of many programs appear here."),
+            $"There are no jobs. Batches, upgrades and deletions of many programs appear here.",
             new("Job", job => Anchor(visit.Link("job", ("id", job.Id)), TitleOf(job)), "name"),
             new("Status", StatusOf),
             new("~Progress", ProgressOf, "grow"),
@@ -21,7 +21,7 @@ internal static class JobsPage
             new("#~Skipped", job => job.Skipped),
             new("~Started", job => Time(job.CreatedAt))
         );
-        Html content = H($"""<h1>Jobs</h1><section class="card">{table}</section>""");
+        Html content = $"""<h1>Jobs</h1><section class="card">{table}</section>""";
         return Layout.Render(visit, "Jobs", "jobs", content, isLive: true);
     }
 
@@ -34,22 +34,20 @@ internal static class JobsPage
         Html cancel = canCancel ? Button(visit.Link("cancel-job", ("id", job.Id)), "Cancel", Question, "danger") : None;
         Html facts = FactCard(
             ("Progress", ProgressOf(job)),
-            ("Succeeded", H($"{job.Succeeded:N0}")),
-            ("Failed", H($"{job.Failed:N0}")),
-            ("Skipped", H($"{job.Skipped:N0}")),
+            ("Succeeded", Format($"{job.Succeeded:N0}")),
+            ("Failed", Format($"{job.Failed:N0}")),
+            ("Skipped", Format($"{job.Skipped:N0}")),
             ("Started", Time(job.CreatedAt)),
             ("Duration", Duration((job.EndedAt ?? DateTimeOffset.UtcNow) - job.CreatedAt)),
             ("Rate", job.Rate is { } rate ? Format($"{rate:N0} per second") : "No limit"),
             ("Filter", job.Filter)
         );
-        Html content = H(
-            $"""
+        Html content = $"""
             {TitleBar(Breadcrumb(visit, "jobs", "Jobs", TitleOf(job)), StatusOf(job), cancel)}
             <div id="result" data-keep aria-live="polite"></div>
             <div>{(job.Error is null ? None : Problem(visit.Wording.OfCluster(job.Error)))}</div>
             {facts}{(IsBatch(job) ? await OutcomesAsync(visit, job) : None)}
-            """
-        );
+            """;
         return Layout.Render(visit, TitleOf(job), "jobs", content, isLive: job.Status == JobStatus.Running);
     }
 
@@ -58,13 +56,13 @@ internal static class JobsPage
         JobDescription job = await FindAsync(visit);
         visit.RequireRoleFor(job.Action);
         bool isCancelled = await visit.Client.Jobs.CancelAsync(job.Id, visit.Cancellation);
-        return Done(H($"{(isCancelled ? "The job was cancelled." : "The job had already ended.")}"));
+        return Done($"{(isCancelled ? "The job was cancelled." : "The job had already ended.")}");
     }
 
     public static Html OutcomeTable(Visit visit, IEnumerable<JobOutcome> outcomes) =>
         Table(
             outcomes,
-            H($"There are no such outcomes."),
+            $"There are no such outcomes.",
             new("Program", outcome => ProgramLink(visit, outcome.Program), "name"),
             new("Outcome", outcome => Badge($"{outcome.Status}", ToneOf(outcome.Status))),
             new("Detail", outcome => visit.Wording.Of(outcome.Detail), "detail")
@@ -101,7 +99,7 @@ internal static class JobsPage
             )
         );
         Html table = OutcomeTable(visit, outcomes);
-        return H($"""<div class="chips totals">{chips}</div><section class="card">{table}</section>{next}""");
+        return $"""<div class="chips totals">{chips}</div><section class="card">{table}</section>{next}""";
     }
 
     private static async Task<JobDescription> FindAsync(Visit visit) =>
@@ -120,12 +118,10 @@ internal static class JobsPage
         };
 
     private static Html ProgressOf(JobDescription job) =>
-        H(
-            $"""
+        $"""
             <meter value="{job.Processed}" max="{Math.Max(1, job.Total)}" aria-label="Progress"></meter>
             {job.Processed:N0} of {job.Total:N0}
-            """
-        );
+            """;
 
     private static Html StatusOf(JobDescription job) =>
         Badge(

@@ -4,15 +4,13 @@ namespace Iridium.Dashboard.Pages;
 internal static class Layout
 {
     private static Html Scripts =>
-        Each((string[])["python.js", "dashboard.js"], file => H($"""<script src="{Assets.Link(file)}"></script>"""));
+        Each((string[])["python.js", "dashboard.js"], file => $"""<script src="{Assets.Link(file)}"></script>""");
 
     private static Html ThemeButton =>
-        H(
-            $"""
+        $"""
             <button class="icon" data-theme-toggle aria-label="Switch between the light and dark themes"
               title="Switch theme">{Parts.Icon("M12 3a9 9 0 1 0 9 9 7 7 0 0 1-9-9z")}</button>
-            """
-        );
+            """;
 
     /// <param name="section">The page of the navigation that this one belongs to; null for none.</param>
     /// <param name="isLive">Whether the script loads the page again every few seconds.</param>
@@ -29,8 +27,7 @@ internal static class Layout
         bool isLive = false,
         bool hasScript = true
     ) =>
-        H(
-            $"""
+        $"""
             <!doctype html>
             <html lang="en">
             <head>
@@ -55,8 +52,7 @@ internal static class Layout
                   <button class="danger solid" value="yes">Confirm</button></div></form></dialog>
             </body>
             </html>
-            """
-        );
+            """;
 
     private static string NameOf(IridiumDashboardOptions options) => options.ProductName ?? "Iridium";
 
@@ -64,27 +60,25 @@ internal static class Layout
         options.Logo?.OriginalString ?? Assets.Link("icon.svg");
 
     private static Html AccentOf(IridiumDashboardOptions options) =>
-        options.AccentColor is { } color ? H($"""<link rel="stylesheet" href="{Assets.AccentLink(color)}">""") : None;
+        options.AccentColor is { } color ? $"""<link rel="stylesheet" href="{Assets.AccentLink(color)}">""" : None;
 
     /// <summary>The user of one tenant has nothing to choose, and need not know that there are others.</summary>
     private static Html TenantChoice(Visit visit)
     {
-        Html tenants = Each(visit.Caller.BoundTenants, tenant => H($"""<option value="{tenant}"></option>"""));
+        Html tenants = Each(visit.Caller.BoundTenants, tenant => $"""<option value="{tenant}"></option>""");
         return visit.Caller.BoundTenants is [var own]
-            ? H($"""<strong class="tenant">{own}</strong>""")
-            : H(
-                $"""
+            ? (Html)$"""<strong class="tenant">{own}</strong>"""
+            : $"""
                 <form class="tenant" action="./"><label><span>Tenant</span>
                   <input name="tenant" value="{visit.Caller.Tenant}" list="tenants"></label></form>
                 <datalist id="tenants">{tenants}</datalist>
-                """
-            );
+                """;
     }
 
     private static Html Navigation(Visit visit, string? section)
     {
         Html links = Each(visit.Site.Sections, one =>
-            H($"""<a href="{visit.Link(one.Path)}" aria-current="{one.Path == section}">{one.Title}</a>""")
+            $"""<a href="{visit.Link(one.Path)}" aria-current="{one.Path == section}">{one.Title}</a>"""
         );
         Html signOut = When(
             TokenSignIn.IsSignedIn(visit.Context),
@@ -93,13 +87,11 @@ internal static class Layout
             </form>
             """
         );
-        return H(
-            $"""
+        return $"""
             <nav aria-label="Sections">{links}</nav>
             {When(visit.IsReadOnly, $"""<span class="badge">Read-only</span>""")}
             {TenantChoice(visit)}
             {signOut}
-            """
-        );
+            """;
     }
 }

@@ -12,17 +12,15 @@ internal static class LinkPage
     {
         Html fields = Each(
             context.Request.Query.SelectMany(one => one.Value.Select(value => (one.Key, value))).Take(MaxFields),
-            one => H($"""<label>{one.Key} <input class="code" name="{one.Key}" value="{one.value}"></label>""")
+            one => $"""<label>{one.Key} <input class="code" name="{one.Key}" value="{one.value}"></label>"""
         );
-        Html form = H(
-            $"""
+        Html form = $"""
             <form class="card centered" action="./{route.Path}">
               <h1>Open {(route.Path.Length == 0 ? "the overview" : route.Path)}?</h1>
               <p class="muted">You have come from another site. Continue only if you meant to open this page.</p>
               {fields}<button class="primary">Open</button>
             </form>
-            """
-        );
+            """;
         // The script loads the page again when the address's fragment changes, which the other site could cause.
         return Layout.Render(options, null, "Open a link", null, form, hasScript: false);
     }

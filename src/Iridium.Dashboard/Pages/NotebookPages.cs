@@ -15,7 +15,7 @@ internal static class NotebookPages
     {
         var list = visit.Client.Notebooks.ListAsync(visit.Text("after"), visit.Cancellation);
         (List<ProgramDescription> notebooks, Html next) = await ReadPageAsync(visit, list, PageSize, one => one.Id.Key);
-        Html empty = H($"There are no notebooks. An agent with code mode creates one for each conversation.");
+        Html empty = $"There are no notebooks. An agent with code mode creates one for each conversation.";
         Html table = Table(
             notebooks,
             empty,
@@ -24,7 +24,7 @@ internal static class NotebookPages
             new("#Calls", one => one.Calls),
             new("~Created", one => Time(one.CreatedAt))
         );
-        Html content = H($"""<h1>Notebooks</h1><section class="card">{table}</section>{next}""");
+        Html content = $"""<h1>Notebooks</h1><section class="card">{table}</section>{next}""";
         return Layout.Render(visit, "Notebooks", "notebooks", content, isLive: true);
     }
 
@@ -36,7 +36,7 @@ internal static class NotebookPages
         Html cards = Each(cells, cell => CellCard(visit, notebook.Id, cell));
         Html details = LinkButton(visit.Link("program", notebook.Id), "Variables and timeline");
         Html title = TitleBar(Breadcrumb(visit, "notebooks", "Notebooks", notebook.Name), None, details);
-        Html content = H($"{title}{(cells.Count == 0 ? Empty(H($"The notebook has run no cell yet.")) : cards)}");
+        Html content = $"{title}{(cells.Count == 0 ? Empty($"The notebook has run no cell yet.") : cards)}";
         return Layout.Render(visit, notebook.Name, "notebooks", content);
     }
 
@@ -59,19 +59,17 @@ internal static class NotebookPages
         };
         var source = new SourceLines(cell.Code);
         Html lines = Each(source.Range(0, SeparateLines), index =>
-            H($"<code>{Invisible.Escape($"{source[index]}")}</code>\n")
+            $"<code>{Invisible.Escape($"{source[index]}")}</code>\n"
         );
-        Html code = H($"{lines}{Invisible.Escape($"{source.From(SeparateLines)}")}");
-        Html calls = H($"{Each(result.ToolCalls, CallRow)}{Each(result.Pending, PendingRow)}");
+        Html code = $"{lines}{Invisible.Escape($"{source.From(SeparateLines)}")}";
+        Html calls = $"{Each(result.ToolCalls, CallRow)}{Each(result.Pending, PendingRow)}";
         string? error = result.Error?.Traceback is { Length: > 0 } traceback ? traceback : result.Error?.Message;
-        Html content = H(
-            $"""
+        Html content = $"""
             <pre class="cell code" tabindex="0" data-python>{code}</pre>
             {When(!calls.IsEmpty, $"""<ul class="list">{calls}</ul>""")}
             {Block(visit.Wording.Of(result.Output), "")}{Block(result.Value, "returned")}
             {Block(visit.Wording.Of(error), "error")}
-            """
-        );
+            """;
         // The debugger runs back from the end of the history to the cell's first statement.
         int line =
             1
@@ -79,9 +77,8 @@ internal static class NotebookPages
                 .Range(0, source.Count)
                 .FirstOrDefault(index => source[index].Span.TrimStart() is [not ('#' or '`'), ..]);
         string debug = visit.Link("debug", program, ("do", "reverse"), ("break", $"<cell {cell.Number}>:{line}"));
-        Html aside = H(
-            $"""<span class="row">{Time(cell.StartedAt)}{status}{LinkButton(debug, "Debug", "small")}</span>"""
-        );
+        Html aside =
+            $"""<span class="row">{Time(cell.StartedAt)}{status}{LinkButton(debug, "Debug", "small")}</span>""";
         return Card($"Cell {cell.Number}", content, aside);
     }
 
@@ -89,18 +86,14 @@ internal static class NotebookPages
         When(!string.IsNullOrEmpty(text), $"""<pre class="cell {style}" tabindex="0">{text}</pre>""");
 
     private static Html CallRow(ToolCall call) =>
-        H(
-            $"""
+        $"""
             <li>{Badge($"{call.Status}", "")}<code class="grow clip">{call.Tool} {call.Arguments}</code>
               <code class="muted clip">{call.Result}</code></li>
-            """
-        );
+            """;
 
     private static Html PendingRow(PendingCall call) =>
-        H(
-            $"""
+        $"""
             <li>{Badge("Needs approval", "warn")}<code class="grow">{call.Function} {call.Arguments}</code>
               <code class="muted clip">{call.Id}</code></li>
-            """
-        );
+            """;
 }

@@ -19,12 +19,10 @@ internal static partial class OutputView
             program.IsDurable || program.Node is not null
                 ? await ReadAsync(visit, run?.Run.OutputStart ?? 0, until ?? run?.Run.OutputEnd ?? long.MaxValue)
                 : ([], false);
-        Html entries = Each(ToEntries(page), entry => H(
-                $"""
+        Html entries = Each(ToEntries(page), entry => $"""
                 <pre class="log" data-at="{entry.Time.UtcDateTime:O}"
                   data-level="{entry.Level}"><span>{visit.Wording.Of(entry.Text.ToString())}</span></pre>
-                """
-            ));
+                """);
         Html earlier = hasEarlier ? SoftButton(visit.LinkWith(("output", page[0].Offset)), "Earlier") : None;
         Html latest = until is null ? None : SoftButton(visit.LinkWith(("output", null)), "Latest");
         return Card(
@@ -33,9 +31,9 @@ internal static partial class OutputView
                 ? "Output"
                 : "The instance's output during this run",
             entries.IsEmpty
-                ? Empty(H($"What the program prints or logs appears here."))
-                : H($"""<div class="output" tabindex="0"><div>{entries}</div></div>"""),
-            H($"{earlier}{latest}")
+                ? Empty($"What the program prints or logs appears here.")
+                : $"""<div class="output" tabindex="0"><div>{entries}</div></div>""",
+            $"{earlier}{latest}"
         );
     }
 

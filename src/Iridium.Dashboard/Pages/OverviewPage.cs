@@ -34,15 +34,14 @@ internal static class OverviewPage
         {
             Html problems = isAll ? None : await EventsPage.RenderProblemsAsync(visit, period.Since, activity);
             body = isAll ? await AllTenantsAsync(visit, period) : await TenantAsync(visit, period, live, recent);
-            body = H($"<div>{problems}</div>{body}");
+            body = $"<div>{problems}</div>{body}";
         }
         catch (StoreUnavailableException outage)
         {
             // The nodes matter most during an outage.
             Html failures = Each(recent.Take(ShownFailures), one => FailureRow(visit, one));
-            body = H(
-                $"{Problem(visit.Wording.Of(outage))}{Charts(live)}{FailureCard(failures, Period.Parse(Live), None)}"
-            );
+            body =
+                $"{Problem(visit.Wording.Of(outage))}{Charts(live)}{FailureCard(failures, Period.Parse(Live), None)}";
         }
         string own = visit.Link("", ("since", period.Text));
         string all = $"./?scope=all&since={Uri.EscapeDataString(period.Text)}";
@@ -54,13 +53,11 @@ internal static class OverviewPage
             <a class="button" href="{all}" aria-current="{isAll}">All tenants</a></div>
             """
         );
-        Html content = H(
-            $"""
+        Html content = $"""
             {TitleBar("Overview", scope, period.RenderPicker(visit, Periods))}
             <div>{MissingNotice(visit, members, activity)}</div><div>{body}</div>
             {(visit.SeesCluster ? Card("Nodes", Nodes(visit, members, activity)) : None)}
-            """
-        );
+            """;
         return Layout.Render(visit, "Overview", "", content, isLive: true);
     }
 
@@ -80,16 +77,12 @@ internal static class OverviewPage
         string failures = visit.Link("failures", ("since", groups.IsEmpty ? "30d" : period.Text));
         Html all = LinkButton(failures, "Show all", "small");
         SummaryView summary = await counting;
-        Html programs = H(
-            $"""{summary.RenderStatuses()}<ul class="list lines">{await summary.RenderLinesAsync()}</ul>"""
-        );
-        return H(
-            $"""
-            {Charts(charts)}<div class="columns"><div>{FailureCard(H($"{groups}{scripts}"), period, all)}</div>
+        Html programs = $"""{summary.RenderStatuses()}<ul class="list lines">{await summary.RenderLinesAsync()}</ul>""";
+        return $"""
+            {Charts(charts)}<div class="columns"><div>{FailureCard($"{groups}{scripts}", period, all)}</div>
               <div><div>{(summary.Summary.Total > 0 ? Card("Programs", programs) : None)}</div>
             {await DeploymentsAsync(visit)}</div></div>
-            """
-        );
+            """;
     }
 
     private static async Task<Html> AllTenantsAsync(Visit visit, Period period)
@@ -102,7 +95,7 @@ internal static class OverviewPage
         Html groups = await GroupRowsAsync(failing, period, showsTenant: true);
         Html tenants = Table(
             history.Tenants,
-            H($"No tenant was active {period.Phrase}."),
+            $"No tenant was active {period.Phrase}.",
             new(
                 "Tenant",
                 one => Anchor(visit.InTenant(one.Tenant).Link("", ("since", period.Text)), one.Tenant),
@@ -112,13 +105,11 @@ internal static class OverviewPage
             new("#Calls", one => one.Calls),
             new("#~Fuel", one => FuelLink(visit.InTenant(one.Tenant), one.Fuel))
         );
-        return H(
-            $"""
+        return $"""
             {Charts(StoredCharts(history, period))}
             <div class="columns"><div>{FailureCard(groups, period, None)}</div>
             <div>{Card("Most active tenants", tenants)}</div></div>
-            """
-        );
+            """;
     }
 
     private static Task<UsageHistory> ReadUsageAsync(Visit visit, string? tenant, Period period) =>
@@ -146,14 +137,12 @@ internal static class OverviewPage
             "Most frequent failures",
             rows.IsEmpty
                 ? Empty(
-                    H(
-                        $"""
-                        No run has failed {period.Phrase}.
-                        When a call raises an exception, it appears here and opens in the debugger.
-                        """
-                    )
+                    $"""
+                    No run has failed {period.Phrase}.
+                    When a call raises an exception, it appears here and opens in the debugger.
+                    """
                 )
-                : H($"""<ul class="list groups" id="failures">{rows}</ul>"""),
+                : $"""<ul class="list groups" id="failures">{rows}</ul>""",
             aside
         );
 
@@ -181,13 +170,11 @@ internal static class OverviewPage
     }
 
     private static Html FailureRow(Visit visit, RecentFailure recent) =>
-        H(
-            $"""
+        $"""
             <li class="group"><span class="grow">
             <a class="heading" href="{visit.Link("program", recent.Program)}">{recent.Program.Name}</a>
               <span class="clip error">{visit.Wording.Of(recent.Failure)}</span></span>{Time(recent.Failure.Time)}</li>
-            """
-        );
+            """;
 
     private static async Task<Html> DeploymentsAsync(Visit visit)
     {
@@ -195,16 +182,14 @@ internal static class OverviewPage
             .Client.ListDeploymentsAsync(visit.Cancellation)
             .Take(ShownDeployments + 1)
             .ToListAsync(visit.Cancellation);
-        Html rows = Each(first.Take(ShownDeployments), one => H(
-                $"""
+        Html rows = Each(first.Take(ShownDeployments), one => $"""
                 <li><a href="{visit.Link("deployment", ("name", one.Name))}"><span class="grow clip">{one.Name}</span>
                 {VersionBadge(one)}{Time(one.DeployedAt)}</a></li>
-                """
-            ));
+                """);
         Html hint = When(visit.SeesCluster, $" Start with <code>iridium deploy cart.py</code>.");
         return Card(
             "Deployments",
-            rows.IsEmpty ? Empty(H($"Nothing is deployed yet.{hint}")) : H($"""<ul class="list">{rows}</ul>"""),
+            rows.IsEmpty ? Empty($"Nothing is deployed yet.{hint}") : $"""<ul class="list">{rows}</ul>""",
             first.Count > ShownDeployments ? LinkButton(visit.Link("deployments"), "Show all", "small")
                 : visit.Can(IridiumRoles.Deploy) ? LinkButton(visit.Link("editor"), "New", "small")
                 : None
@@ -212,7 +197,7 @@ internal static class OverviewPage
     }
 
     private static Html FuelLink(Visit visit, long fuel) =>
-        H($"""<a href="{visit.Link("tenant")}" title="Usage by day">{Compact(fuel)}</a>""");
+        $"""<a href="{visit.Link("tenant")}" title="Usage by day">{Compact(fuel)}</a>""";
 
     private static Html Nodes(Visit visit, ImmutableArray<ClusterMember> known, IReadOnlyList<NodeActivity> activity)
     {
@@ -242,26 +227,22 @@ internal static class OverviewPage
             : Badge("Unreachable", "bad");
         Html memory = load is null
             ? None
-            : H(
-                $"""
+            : $"""
                 <meter class="wide" value="{load.ReservedBytes}" max="{load.BudgetBytes}"
                   aria-label="Memory in use"></meter>
                 {Bytes(load.ReservedBytes)} <span class="muted wide">of {Bytes(load.BudgetBytes)}</span>
-                """
-            );
-        return H(
-            $"""
+                """;
+        return $"""
             <tr data-node="{member.Alias}"><td><strong>{member.Alias ?? "unknown"}</strong>{leader}</td>
               <td>{status}</td>
               <td class="wide grow"><code class="muted">{member.Address}</code></td>
               <td class="num">{load?.ActivePrograms:N0}</td>
               <td class="num">{memory}</td></tr>
-            """
-        );
+            """;
     }
 
     private static Html Charts(Chart[] charts) =>
-        H($"""<div class="charts">{Each(charts, chart => chart.Render())}</div>""");
+        $"""<div class="charts">{Each(charts, chart => chart.Render())}</div>""";
 
     /// <returns>The calls, the fuel and the failures.</returns>
     private static Chart[] StoredCharts(UsageHistory history, Period period) =>
@@ -291,10 +272,10 @@ internal static class OverviewPage
         double[] failures = [.. intervals.Select(parts => (double)parts.Sum(part => part.Failures))];
         // The totals include it, so that they agree with the list of recent failures.
         ActivityInterval[] all = [.. intervals.SelectMany(parts => parts), .. recorded[now]];
-        Html recent = H($"in the last 5 minutes");
-        Html start = H($"5 min ago");
+        Html recent = $"in the last 5 minutes";
+        Html start = $"5 min ago";
         double slow = Percentile(all, 0.95);
-        Html median = H($"{(slow > 0 ? Format($"median {Percentile(all, 0.5):#,0.#} ms") : "no calls")} {recent}");
+        Html median = $"{(slow > 0 ? Format($"median {Percentile(all, 0.5):#,0.#} ms") : "no calls")} {recent}";
         double[] latencies = [.. intervals.Select(parts => Percentile(parts, 0.95))];
         return
         [

@@ -10,7 +10,7 @@ internal sealed record Column<T>(string Heading, Func<T, object?> Cell, string S
 internal static class Parts
 {
     public static Html Card(string title, Html content, Html? aside = null) =>
-        H($"""<section class="card"><header><h2>{title}</h2>{aside}</header>{content}</section>""");
+        $"""<section class="card"><header><h2>{title}</h2>{aside}</header>{content}</section>""";
 
     /// <param name="empty">What to do next if there are no rows.</param>
     /// <param name="columns">
@@ -20,23 +20,21 @@ internal static class Parts
     public static Html Table(Html rows, Html empty, params string[] columns) =>
         rows.IsEmpty
             ? Empty(empty)
-            : H(
-                $"""
+            : $"""
                 <div class="scroll"><table><thead><tr>{Each(columns, ColumnHeading)}</tr></thead>
                 <tbody>{rows}</tbody></table></div>
-                """
-            );
+                """;
 
     /// <summary>Renders a row for each item. A whole number in a column of numbers gets its separators.</summary>
     public static Html Table<T>(IEnumerable<T> items, Html empty, params Column<T>[] columns)
     {
-        Html rows = Each(items, item => H($"<tr>{Each(columns, column => Cell(column, column.Cell(item)))}</tr>"));
+        Html rows = Each(items, item => $"<tr>{Each(columns, column => Cell(column, column.Cell(item)))}</tr>");
         return Table(rows, empty, [.. columns.Select(column => column.Heading)]);
 
         static Html Cell(Column<T> column, object? value)
         {
-            Html text = column.Heading.Contains('#') ? H($"{value:N0}") : H($"{value}");
-            return H($"""<td class="{StyleOf(column.Heading)} {column.Style}">{text}</td>""");
+            Html text = column.Heading.Contains('#') ? (Html)$"{value:N0}" : $"{value}";
+            return $"""<td class="{StyleOf(column.Heading)} {column.Style}">{text}</td>""";
         }
     }
 
@@ -46,53 +44,53 @@ internal static class Parts
     private static Html ColumnHeading(string column)
     {
         Html text =
-            column.Length == 0 ? H($"""<span class="unseen">Actions</span>""") : H($"{column.TrimStart('#', '~')}");
-        return H($"""<th scope="col" class="{StyleOf(column)}">{text}</th>""");
+            column.Length == 0 ? (Html)$"""<span class="unseen">Actions</span>""" : $"{column.TrimStart('#', '~')}";
+        return $"""<th scope="col" class="{StyleOf(column)}">{text}</th>""";
     }
 
     /// <summary>The first line of a page: its heading with a badge, and its actions at the end.</summary>
     public static Html TitleBar(object heading, Html badge, Html actions) =>
-        H($"""<div class="title"><h1>{heading}</h1>{badge}<div class="row end grow">{actions}</div></div>""");
+        $"""<div class="title"><h1>{heading}</h1>{badge}<div class="row end grow">{actions}</div></div>""";
 
     /// <summary>The heading of one item, after a link to its list.</summary>
     public static Html Breadcrumb(Visit visit, string list, string listTitle, string item) =>
-        H($"""<span class="muted wide"><a class="muted" href="{visit.Link(list)}">{listTitle}</a> / </span>{item}""");
+        $"""<span class="muted wide"><a class="muted" href="{visit.Link(list)}">{listTitle}</a> / </span>{item}""";
 
-    public static Html Anchor(string link, string text) => H($"""<a href="{link}">{text}</a>""");
+    public static Html Anchor(string link, string text) => $"""<a href="{link}">{text}</a>""";
 
     public static Html LinkButton(string link, string text, string style = "") =>
-        H($"""<a class="{$"button {style}".TrimEnd()}" href="{link}">{text}</a>""");
+        $"""<a class="{$"button {style}".TrimEnd()}" href="{link}">{text}</a>""";
 
-    public static Html Muted(string? text) => H($"""<span class="muted">{text}</span>""");
+    public static Html Muted(string? text) => $"""<span class="muted">{text}</span>""";
 
     /// <summary>A number of failures, which stands out unless it is zero.</summary>
-    public static Html ErrorCount(long count) => H($"""<span class="{(count > 0 ? "error" : "")}">{count:N0}</span>""");
+    public static Html ErrorCount(long count) => $"""<span class="{(count > 0 ? "error" : "")}">{count:N0}</span>""";
 
-    public static Html Empty(Html text) => H($"""<p class="empty">{text}</p>""");
+    public static Html Empty(Html text) => $"""<p class="empty">{text}</p>""";
 
     /// <summary>A card of names and values. A fact whose value is null is left out.</summary>
     public static Html FactCard(params (string Name, object? Value)[] facts)
     {
         Html rows = Each(facts.Where(fact => fact.Value is not null), fact => Fact(fact.Name, fact.Value));
-        return H($"""<dl class="card facts">{rows}</dl>""");
+        return $"""<dl class="card facts">{rows}</dl>""";
     }
 
-    public static Html Fact(string name, object? value) => H($"<div><dt>{name}</dt><dd>{value ?? "–"}</dd></div>");
+    public static Html Fact(string name, object? value) => $"<div><dt>{name}</dt><dd>{value ?? "–"}</dd></div>";
 
     public static Html Problem(string message, string? details = null)
     {
         Html more = When(!string.IsNullOrEmpty(details), $"<pre>{details}</pre>");
-        return H($"""<div class="notice bad" role="alert"><strong>{message}</strong>{more}</div>""");
+        return $"""<div class="notice bad" role="alert"><strong>{message}</strong>{more}</div>""";
     }
 
-    public static Html Notice(Html text, string tone = "") => H($"""<div class="notice {tone}">{text}</div>""");
+    public static Html Notice(Html text, string tone = "") => $"""<div class="notice {tone}">{text}</div>""";
 
     public static Html Done(Html text) => Notice(text, "good");
 
     public static Html Icon(string path) =>
-        H($"""<svg class="glyph" viewBox="0 0 24 24" aria-hidden="true"><path d="{path}"/></svg>""");
+        $"""<svg class="glyph" viewBox="0 0 24 24" aria-hidden="true"><path d="{path}"/></svg>""";
 
-    public static Html Badge(string text, string tone) => H($"""<span class="badge {tone}">{text}</span>""");
+    public static Html Badge(string text, string tone) => $"""<span class="badge {tone}">{text}</span>""";
 
     public static Html Status(ProgramStatus status) => Badge($"{status.Shown}", ToneOf(status.Shown));
 
@@ -128,34 +126,28 @@ internal static class Parts
     /// <summary>A form that is one button. Its reply goes to the element <c>#result</c>.</summary>
     /// <param name="question">What the user must confirm first; null for nothing.</param>
     public static Html Button(string link, string text, string? question = null, string style = "") =>
-        H(
-            $"""
-<form method="post" action="{link}" {Confirmation(question)}
-data-target="result"><button class="{style}">{text}</button></form>
-"""
-        );
+        $"""
+            <form method="post" action="{link}" {Confirmation(question)}
+            data-target="result"><button class="{style}">{text}</button></form>
+            """;
 
     /// <summary>A form that shows its reply below its button.</summary>
     public static Html ReplyForm(string link, Html fields, string button, string? question = null, string style = "") =>
-        H(
-            $"""
-<form class="call" method="post" action="{link}" {Confirmation(question)}>{fields}
-<button class="{style}">{button}</button><div class="reply" data-keep aria-live="polite"></div></form>
-"""
-        );
+        $"""
+            <form class="call" method="post" action="{link}" {Confirmation(question)}>{fields}
+            <button class="{style}">{button}</button><div class="reply" data-keep aria-live="polite"></div></form>
+            """;
 
     public static Html Confirmation(string? question) => When(question is not null, $"data-confirm=\"{question}\"");
 
     public static Html TextField(string label, string name, string placeholder = "", Html? attributes = null) =>
-        H(
-            $"""
-<label class="grow">{label} <input name="{name}" placeholder="{placeholder}" autocomplete="off"
-{attributes}></label>
-"""
-        );
+        $"""
+            <label class="grow">{label} <input name="{name}" placeholder="{placeholder}" autocomplete="off"
+            {attributes}></label>
+            """;
 
     public static Html NoteField(string placeholder) =>
-        TextField("Note", "note", placeholder, H($"maxlength=\"{DeployOptions.MaxNoteLength}\""));
+        TextField("Note", "note", placeholder, $"maxlength=\"{DeployOptions.MaxNoteLength}\"");
 
     /// <summary>Links to the first and the next page of a list.</summary>
     /// <param name="next">The parameter's value for the next page; null if this is the last.</param>
@@ -164,7 +156,7 @@ data-target="result"><button class="{style}">{text}</button></form>
         Html first = visit.Text(parameter) is null ? None : LinkButton(visit.LinkWith(), "First page");
         string link = visit.LinkWith((parameter, next));
         Html more = When(next is not null, $"""<a class="button" rel="next" href="{link}">Next page</a>""");
-        return H($"""<div class="row end pager">{first} {more}</div>""");
+        return $"""<div class="row end pager">{first} {more}</div>""";
     }
 
     /// <summary>Reads one page of a list that continues at the parameter <c>after</c>.</summary>
@@ -179,19 +171,17 @@ data-target="result"><button class="{style}">{text}</button></form>
         return ([.. items.Take(size)], Pager(visit, "after", items.Count > size ? positionOf(items[size - 1]) : null));
     }
 
-    /// <summary>A link that changes the page in place, which keeps its scroll position.</summary>
+    /// <summary>A link that the script follows without loading a new document.</summary>
     public static Html SoftButton(string link, string text) =>
-        H($"""<a class="button small" data-soft href="{link}">{text}</a>""");
+        $"""<a class="button small" data-soft href="{link}">{text}</a>""";
 
     /// <summary>A filter that can be chosen, with the number of items that it would show.</summary>
     public static Html CountChip(string link, object label, long count, bool isCurrent, string tone = "") =>
-        H(
-            $"""<a class="chip {tone}" href="{link}" aria-current="{isCurrent}">{label} <strong>{count:N0}</strong></a>"""
-        );
+        $"""<a class="chip {tone}" href="{link}" aria-current="{isCurrent}">{label} <strong>{count:N0}</strong></a>""";
 
     /// <param name="link">The page without this filter.</param>
     public static Html FilterChip(string link, string text) =>
-        H($"""<a class="chip" aria-current="true" href="{link}" title="Remove this filter">{text} ×</a>""");
+        $"""<a class="chip" aria-current="true" href="{link}" title="Remove this filter">{text} ×</a>""";
 
     /// <summary>The parameters that limit a list to one deployment or program.</summary>
     public static (string, object?)[] ScopeOf(Visit visit) =>
@@ -205,8 +195,8 @@ data-target="result"><button class="{style}">{text}</button></form>
     /// <summary>The script rewrites the text as a distance from now.</summary>
     public static Html Time(DateTimeOffset? time) =>
         time is { } known
-            ? H($"""<time datetime="{known.UtcDateTime:O}">{known.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC</time>""")
-            : H($"<span class=\"muted\">–</span>");
+            ? $"""<time datetime="{known.UtcDateTime:O}">{known.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC</time>"""
+            : Muted("–");
 
     /// <summary>
     /// A timeline is ordered by the ends of its entries, so the times of their starts would look unsorted.

@@ -14,13 +14,13 @@ internal static class PendingPage
         var query = new PendingCallQuery { Program = visit.Text("program"), After = visit.Text("after") };
         IAsyncEnumerable<PendingCall> all = visit.Client.PendingCalls.ListAsync(query, visit.Cancellation);
         (List<PendingCall> calls, Html pager) = await ReadPageAsync(visit, all, PageSize, call => call.Id);
-        Html empty = H($"No call is pending. Host calls that wait for an approval or a callback appear here.");
+        Html empty = $"No call is pending. Host calls that wait for an approval or a callback appear here.";
         Html list =
             calls.Count > 0
                 ? Each(calls, call => Render(visit, call))
-                : H($"""<section class="card">{Empty(empty)}</section>""");
-        Html title = H($"""<div class="title"><h1>Pending calls</h1>{ScopeChip(visit)}</div>""");
-        return Layout.Render(visit, "Pending", "pending", H($"""<div class="single">{title}{list}{pager}</div>"""));
+                : $"""<section class="card">{Empty(empty)}</section>""";
+        Html title = $"""<div class="title"><h1>Pending calls</h1>{ScopeChip(visit)}</div>""";
+        return Layout.Render(visit, "Pending", "pending", $"""<div class="single">{title}{list}{pager}</div>""");
     }
 
     public static async Task<Html> CompleteAsync(Visit visit)
@@ -49,21 +49,19 @@ internal static class PendingPage
     private static Html Confirm(Visit visit, PendingCall call, string outcome)
     {
         visit.AuditDetail = $"{call.Function}() of {call.Program}";
-        return Done(H($"The call was {outcome}."));
+        return Done($"The call was {outcome}.");
     }
 
     private static Html Render(Visit visit, PendingCall call) =>
         Card(
             $"{call.Function}()",
-            H(
-                $"""
-                <div class="pending"><p>{call.Description}</p>
-                <p class="muted">From {ProgramLink(visit, call.Program)}, {Time(call.CreatedAt)}.
-                It expires {Time(call.ExpiresAt)}.</p>
-                <pre tabindex="0">{Invisible.Escape(ProgramActions.Indent(call.Arguments))}</pre>
-                {(visit.Can(IridiumRoles.Approve) ? Forms(visit, call) : None)}</div>
-                """
-            ),
+            $"""
+            <div class="pending"><p>{call.Description}</p>
+            <p class="muted">From {ProgramLink(visit, call.Program)}, {Time(call.CreatedAt)}.
+            It expires {Time(call.ExpiresAt)}.</p>
+            <pre tabindex="0">{Invisible.Escape(ProgramActions.Indent(call.Arguments))}</pre>
+            {(visit.Can(IridiumRoles.Approve) ? Forms(visit, call) : None)}</div>
+            """,
             Badge($"{call.Kind}", call.Kind == PendingCallKind.Approval ? "warn" : "info")
         );
 
@@ -71,8 +69,7 @@ internal static class PendingPage
     {
         bool isApproval = call.Kind == PendingCallKind.Approval;
         Html result = isApproval ? None : TextField("Result", "result", "JSON or text");
-        return H(
-            $"""
+        return $"""
             <div class="decision">
             <form class="call" method="post" action="{visit.Link("complete", ("id", call.Id))}" data-target="{call.Id}">
             {result}<button class="primary">{(isApproval ? "Approve" : "Complete")}</button></form>
@@ -82,7 +79,6 @@ internal static class PendingPage
             <button class="danger">{(isApproval ? "Reject" : "Fail")}</button></form>
             </div>
             <div id="{call.Id}" aria-live="polite"></div>
-            """
-        );
+            """;
     }
 }

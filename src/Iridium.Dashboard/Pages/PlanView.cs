@@ -14,19 +14,17 @@ internal static class PlanView
         if (plan.StartFailure is { } failure)
             return Problem("The top-level code fails in a new instance.", visit.Wording.Of(failure));
         if (plan is { FromVersion: 0, HasFailures: true })
-            return H($"{Verdict(plan)}{Failures(visit, plan)}");
+            return $"{Verdict(plan)}{Failures(visit, plan)}";
         Html items = Each(plan.Items, item => Item(visit, item));
         if (plan.FromVersion == 0)
-            return H(
-                $"""
-<div class="notice">This creates the deployment <code>{plan.Deployment}</code>.
-The first call to a key creates its instance.</div><ul class="plan">{items}</ul>
-"""
-            );
+            return $"""
+                <div class="notice">This creates the deployment <code>{plan.Deployment}</code>.
+                The first call to a key creates its instance.</div><ul class="plan">{items}</ul>
+                """;
         if (plan.FromVersion == plan.ToVersion)
-            return Notice(H($"Version {plan.FromVersion} has this source already."));
-        Html changes = H($"""<ul class="plan">{items}{Rejections(visit, plan)}</ul>""");
-        return H($"{Verdict(plan)}{Failures(visit, plan)}{changes}{Differences(visit, plan)}");
+            return Notice($"Version {plan.FromVersion} has this source already.");
+        Html changes = $"""<ul class="plan">{items}{Rejections(visit, plan)}</ul>""";
+        return $"{Verdict(plan)}{Failures(visit, plan)}{changes}{Differences(visit, plan)}";
     }
 
     private static Html Rejections(Visit visit, DeploymentPlan plan) =>
@@ -35,7 +33,7 @@ The first call to a key creates its instance.</div><ul class="plan">{items}</ul>
             Html first = LinkTo(visit, same.First().Program);
             Html others = When(same.Count() > 1, $" and {same.Count() - 1} more");
             string reason = visit.Wording.Of(same.Key);
-            return Row(Badge("Rejected", "bad"), H($"""{first}{others}<pre class="error">{reason}</pre>"""));
+            return Row(Badge("Rejected", "bad"), $"""{first}{others}<pre class="error">{reason}</pre>""");
         });
 
     private static Html Differences(Visit visit, DeploymentPlan plan)
@@ -46,12 +44,10 @@ The first call to a key creates its instance.</div><ul class="plan">{items}</ul>
         Html rows = Each(plan.Differences.CountBy(difference => difference).Take(MaxShown), same =>
             Difference(visit, same.Key, same.Value)
         );
-        return H(
-            $"""
+        return $"""
             <h3>{different:N0} of {plan.ReplayedCalls:N0} recent calls would have gone differently</h3>
             <ul class="plan">{rows}</ul>
-            """
-        );
+            """;
     }
 
     private static Html Verdict(DeploymentPlan plan)
@@ -59,55 +55,53 @@ The first call to a key creates its instance.</div><ul class="plan">{items}</ul>
         if (plan.Rejected > 0)
             return Notice(
                 "bad",
-                H($"{plan.Rejected:N0} of {plan.Tried:N0} copies rejected version {plan.ToVersion}."),
+                $"{plan.Rejected:N0} of {plan.Tried:N0} copies rejected version {plan.ToVersion}.",
                 "Change the code, or add a migration."
             );
         if (plan.NewlyFailingCalls > 0)
-            return Notice("bad", H($"Version {plan.ToVersion} breaks calls."), "Correct the code.");
+            return Notice("bad", $"Version {plan.ToVersion} breaks calls.", "Correct the code.");
         if (plan.HasFailures)
-            return Notice("bad", H($"Version {plan.ToVersion} uses an undefined name."), "Correct the code.");
+            return Notice("bad", $"Version {plan.ToVersion} uses an undefined name.", "Correct the code.");
         if (plan.Untried > 0)
             return Notice(
                 "warn",
-                H($"The plan is incomplete."),
+                $"The plan is incomplete.",
                 $"It was tried on only {plan.Tried:N0} of {plan.Instances:N0} instances, and others can still fail."
             );
         if (plan.Tried == 0)
-            return H($"""<div class="notice">There was no instance to try version {plan.ToVersion} on.</div>""");
+            return $"""<div class="notice">There was no instance to try version {plan.ToVersion} on.</div>""";
         return Notice(
             "good",
-            H($"Version {plan.ToVersion} can be deployed."),
+            $"Version {plan.ToVersion} can be deployed.",
             $"It was tried on copies of {plan.Tried:N0} of {plan.Instances:N0} instances."
         );
 
         Html Notice(string tone, Html verdict, string detail) =>
-            H($"""<div class="notice {tone}"><strong>{verdict}</strong> {Counts(plan)} {detail}</div>""");
+            $"""<div class="notice {tone}"><strong>{verdict}</strong> {Counts(plan)} {detail}</div>""";
     }
 
     private static Html Counts(DeploymentPlan plan) =>
         plan.ReplayedCalls == 0
             ? When(plan.Tried > 0, $"No calls were replayed.")
-            : H(
-                $"Recent calls: {plan.FixedCalls:N0} fixed, {plan.NewlyFailingCalls:N0} newly failing, "
-                    + $"{plan.ChangedCalls:N0} changed."
-            );
+            : $"Recent calls: {plan.FixedCalls:N0} fixed, {plan.NewlyFailingCalls:N0} newly failing, "
+                + $"{plan.ChangedCalls:N0} changed.";
 
     private static Html Failures(Visit visit, DeploymentPlan plan)
     {
         Html calls = Each(plan.NewFailures.Take(MaxShown), failure => Failure(visit, failure));
         Html names = Each(plan.UndefinedNames.Take(MaxShown), name =>
-            Row(Badge("Undefined", "bad"), H($"""<pre class="error">{name}</pre>"""))
+            Row(Badge("Undefined", "bad"), $"""<pre class="error">{name}</pre>""")
         );
         return When(plan.HasFailures, $"""<ul class="plan">{calls}{names}</ul>""");
     }
 
     private static Html Failure(Visit visit, NewFailure failure)
     {
-        Html example = H($"{LinkTo(visit, failure.Program)} <code>{failure.Call}</code>");
+        Html example = $"{LinkTo(visit, failure.Program)} <code>{failure.Call}</code>";
         string error = $"{failure.Location}  {visit.Wording.Of(failure.Error)}".TrimStart();
         return Row(
             Badge(failure.Calls == 1 ? "Fails" : $"{failure.Calls} fail", "bad"),
-            H($"""{example}<pre class="error">{error}</pre>""")
+            $"""{example}<pre class="error">{error}</pre>"""
         );
     }
 
@@ -121,7 +115,7 @@ The first call to a key creates its instance.</div><ul class="plan">{items}</ul>
                 PlanItemKind.OldCode => Badge("Old code", ""),
                 _ => Badge($"{item.Kind}", ""),
             },
-            H($"<pre>{visit.Wording.Of(item.Text)}</pre>")
+            $"<pre>{visit.Wording.Of(item.Text)}</pre>"
         );
 
     private static Html Difference(Visit visit, ReplayDifference difference, int count)
@@ -131,20 +125,20 @@ The first call to a key creates its instance.</div><ul class="plan">{items}</ul>
             difference.IsFixed
                 ? Badge(count == 1 ? "Fixed" : $"{count} fixed", "good")
                 : Badge(count == 1 ? "Differs" : $"{count} differ", "warn"),
-            H($"{LinkTo(visit, difference.Program)} <code>{difference.Call}</code><pre>{outcomes}</pre>")
+            $"{LinkTo(visit, difference.Program)} <code>{difference.Call}</code><pre>{outcomes}</pre>"
         );
     }
 
     /// <summary>The new outcome gets a line of its own, because the old one can be a long error message.</summary>
     private static Html Outcome((int Index, string Text) part) =>
-        part.Index == 0 ? H($"{part.Text}") : H($"\n<strong>→ {part.Text}</strong>");
+        part.Index == 0 ? (Html)$"{part.Text}" : $"\n<strong>→ {part.Text}</strong>";
 
-    public static Html Row(Html badge, Html content) => H($"""<li>{badge}<div class="grow">{content}</div></li>""");
+    public static Html Row(Html badge, Html content) => $"""<li>{badge}<div class="grow">{content}</div></li>""";
 
     public static Html Rows(IEnumerable<string> lines, string label, string tone) =>
-        Each(lines, line => Row(Badge(label, tone), H($"<pre>{line}</pre>")));
+        Each(lines, line => Row(Badge(label, tone), $"<pre>{line}</pre>"));
 
     /// <summary>The link opens a new tab, so that the plan stays in view.</summary>
     private static Html LinkTo(Visit visit, string program) =>
-        H($"""<a target="_blank" href="{visit.Link("program", ("name", program))}">{program}</a>""");
+        $"""<a target="_blank" href="{visit.Link("program", ("name", program))}">{program}</a>""";
 }

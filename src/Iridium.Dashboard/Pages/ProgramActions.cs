@@ -37,7 +37,7 @@ internal static class ProgramActions
             $"""
             <form class="joined" method="post" action="{visit.Link("move", id)}"
               data-confirm="Move {id.Name}? Its calls wait while it moves." data-target="result">
-              <select name="to" aria-label="Node to move to">{Each(nodes, node => H($"<option>{node}</option>"))}
+              <select name="to" aria-label="Node to move to">{Each(nodes, node => $"<option>{node}</option>")}
               </select><button>Move</button></form>
             """
         );
@@ -53,8 +53,7 @@ internal static class ProgramActions
             $"Delete {id.Name} with its state, its history and its unnamed children? This cannot be undone.",
             "danger"
         );
-        return H(
-            $"""
+        return $"""
             {(program.IsDurable ? LinkButton(visit.Link("debug", id), "Debug", "primary") : None)}
             {(program.IsDurable ? LinkButton(visit.Link("runs", ("program", id.Name)), "Runs") : None)}
             {move}
@@ -63,8 +62,7 @@ internal static class ProgramActions
             {DismissButton(visit, program)}
             {(isAdmin && !program.HasEnded ? terminate : None)}
             {(isAdmin && id.Node is null ? delete : None)}
-            """
-        );
+            """;
     }
 
     public static Html DismissButton(Visit visit, ProgramDescription program) =>
@@ -86,7 +84,7 @@ internal static class ProgramActions
             "Skip the call",
             $"Fail the call that caused the fault, and let {id.Name} run again?"
         );
-        return H($"{resume}{skip}");
+        return $"{resume}{skip}";
     }
 
     public static async Task<Html> FormsAsync(Visit visit, ProgramDescription program)
@@ -123,13 +121,11 @@ internal static class ProgramActions
                 required
             );
         });
-        return H(
-            $"""
-<details class="function" data-function="{function.Name}">
-<summary><code>{function.Signature}</code></summary>
-{ReplyForm(call, H($"{help}{key}{arguments}"), "Call", style: "primary")}</details>
-"""
-        );
+        return $"""
+            <details class="function" data-function="{function.Name}">
+            <summary><code>{function.Signature}</code></summary>
+            {ReplyForm(call, $"{help}{key}{arguments}", "Call", style: "primary")}</details>
+            """;
     }
 
     public static async Task<Html> CallAsync(Visit visit)
@@ -159,16 +155,14 @@ internal static class ProgramActions
                 options,
                 visit.Cancellation
             );
-            return H($"{Result(result)}{link}");
+            return $"{Result(result)}{link}";
         }
         catch (CallTimeoutException)
         {
-            return H(
-                $"""
+            return $"""
                 <div class="notice">The call has not returned yet, and continues.
                   The timeline will show its result.</div>{link}
-                """
-            );
+                """;
         }
         catch (PythonException raised)
             when (raised is UncaughtException or LimitException && !visit.Caller.HasAny(IridiumRoles.Read))
@@ -180,7 +174,7 @@ internal static class ProgramActions
 
     public static Html QueryForm(Visit visit, ProgramDescription program)
     {
-        Html attributes = H($"required spellcheck=\"false\"");
+        Html attributes = $"required spellcheck=\"false\"";
         Html field = TextField("A Python expression. It changes nothing.", "expression", "len(items)", attributes);
         return program.HasEnded ? None : Card("Query", ReplyForm(visit.Link("query", program.Id), field, "Evaluate"));
     }
@@ -198,19 +192,19 @@ internal static class ProgramActions
     {
         visit.AuditDetail = $"to {visit.Field("to")}";
         await visit.Program.MoveAsync(visit.Field("to"), visit.Cancellation);
-        return Done(H($"The program runs on {visit.Field("to")}."));
+        return Done($"The program runs on {visit.Field("to")}.");
     }
 
     public static async Task<Html> ResumeAsync(Visit visit)
     {
         await visit.Program.ResumeAsync(skip: visit.Text("skip") is not null, visit.Cancellation);
-        return Done(H($"The program was resumed."));
+        return Done($"The program was resumed.");
     }
 
     public static async Task<Html> DismissAsync(Visit visit)
     {
         await visit.Program.DismissFailuresAsync(visit.Cancellation);
-        return Done(H($"The failures were dismissed."));
+        return Done($"The failures were dismissed.");
     }
 
     public static async Task<Html> CancelAsync(Visit visit)
@@ -219,7 +213,7 @@ internal static class ProgramActions
             throw new BadHttpRequestException("'call' must be the id of a call.");
         visit.AuditDetail = call.Program;
         bool isCancelled = await visit.Client.CancelAsync(call, visit.Cancellation);
-        return Done(H($"{(isCancelled ? "The call was cancelled." : "The call had already completed.")}"));
+        return Done($"{(isCancelled ? "The call was cancelled." : "The call had already completed.")}");
     }
 
     public static Html RestoreForm(Visit visit, ProgramDescription program, IEnumerable<TimelineEntry> timeline)
@@ -230,19 +224,17 @@ internal static class ProgramActions
         Html points = Each(restorable, entry =>
         {
             string time = Format($"{entry.Time.UtcDateTime:HH:mm:ss} UTC");
-            return H($"""<option value="{entry.SequenceNr}">{entry.Name}, {time}, entry {entry.SequenceNr}</option>""");
+            return $"""<option value="{entry.SequenceNr}">{entry.Name}, {time}, entry {entry.SequenceNr}</option>""";
         });
         if (!visit.Can(IridiumRoles.Admin) || points.IsEmpty)
             return None;
         string question =
             $"Return {program.Id.Name} to that point, code and state? "
             + "Pending calls fail, and what it has done outside is not undone.";
-        Html field = H(
-            $"""
-<label class="grow">To the state after <select name="to" required>
-<option value="">Choose from the timeline</option>{points}</select></label>
-"""
-        );
+        Html field = $"""
+            <label class="grow">To the state after <select name="to" required>
+            <option value="">Choose from the timeline</option>{points}</select></label>
+            """;
         return Card("Restore", ReplyForm(visit.Link("restore", program.Id), field, "Restore", question, "danger"));
     }
 
@@ -251,13 +243,13 @@ internal static class ProgramActions
         visit.AuditDetail = $"to {visit.Field("to")}";
         await visit.Program.RestoreAsync(RestorePoint.Parse(visit.Field("to")), visit.Cancellation);
         visit.Site.Histories.Invalidate(visit.Program.Id);
-        return Done(H($"The program was restored."));
+        return Done($"The program was restored.");
     }
 
     public static async Task<Html> TerminateAsync(Visit visit)
     {
         await visit.Program.TerminateAsync(visit.Cancellation);
-        return Done(H($"The program was terminated."));
+        return Done($"The program was terminated.");
     }
 
     public static async Task<Html> DeleteAsync(Visit visit)
@@ -288,8 +280,7 @@ internal static class ProgramActions
             : json.GetRawText();
     }
 
-    private static Html Result(JsonElement result) =>
-        Done(H($"<pre>{Excerpt.Of(Indent(result), MaxShownResult)}</pre>"));
+    private static Html Result(JsonElement result) => Done($"<pre>{Excerpt.Of(Indent(result), MaxShownResult)}</pre>");
 
     public static JsonNode? JsonOrText(string text)
     {

@@ -50,11 +50,11 @@ internal sealed class ProgramFilter(Visit visit)
     public Html HiddenFields(params string[] shown)
     {
         Html fields = Each(Parameters(shown), one =>
-            H($"""<input type="hidden" name="{one.Name}" value="{one.Value}">""")
+            $"""<input type="hidden" name="{one.Name}" value="{one.Value}">"""
         );
         // A tenant's pages keep it when a form replaces their query.
-        Html tenant = H($"""<input type="hidden" name="tenant" value="{visit.Caller.Tenant}">""");
-        return visit.Caller.Tenant == ProgramId.DefaultTenant ? fields : H($"{tenant}{fields}");
+        Html tenant = $"""<input type="hidden" name="tenant" value="{visit.Caller.Tenant}">""";
+        return visit.Caller.Tenant == ProgramId.DefaultTenant ? fields : $"{tenant}{fields}";
     }
 
     /// <summary>Describes each filter that is set, except the deployment.</summary>

@@ -11,9 +11,7 @@ internal static class ProgramPage
     private const int ShownPendingCalls = 10;
 
     /// <summary>The script refreshes a page sooner while it has this.</summary>
-    private static readonly Html Loading = H(
-        $"""<p class="empty" data-loading>Loading from the program's history…</p>"""
-    );
+    private static readonly Html Loading = $"""<p class="empty" data-loading>Loading from the program's history…</p>""";
 
     private sealed record State(
         VariablePage Variables,
@@ -60,9 +58,8 @@ internal static class ProgramPage
         Html lastFailure = program.LastFailure is { } failure
             ? FailureNotice(visit, program, failure, settled, isOld: laterVersion == program.Version)
             : None;
-        Html content = H(
-            $"""
-            {TitleBar(heading, Status(program.Status), H($"{NotebookPages.LinkFrom(visit, program.Id)}{buttons}"))}
+        Html content = $"""
+            {TitleBar(heading, Status(program.Status), $"{NotebookPages.LinkFrom(visit, program.Id)}{buttons}")}
             <div id="result" data-keep data-follow="{program.IsDurable}" aria-live="polite"></div>
             {Facts(visit, program)}
             <div>{problem}{lastFailure}
@@ -76,21 +73,20 @@ internal static class ProgramPage
                 <div>{await ProgramActions.FormsAsync(visit, program)}</div>
                 {ProgramActions.QueryForm(visit, program)}</div>
             </div>
-            """
-        );
+            """;
         return Layout.Render(visit, program.Id.Name, "programs", content, isLive: true);
     }
 
     private static Html Facts(Visit visit, ProgramDescription program)
     {
-        Html deployment = H($"{DeploymentLink(visit, program.Deployment)} {Muted($"v{program.Version}")}");
+        Html deployment = $"{DeploymentLink(visit, program.Deployment)} {Muted($"v{program.Version}")}";
         Html pending = When(program.Pending > 0, $" completed, {program.Pending:N0} pending");
         return FactCard(
             ("Deployment", program.Deployment.Length == 0 ? program.File : deployment),
             ("Kind", $"{program.Kind}, {(program.IsDurable ? "durable" : "in memory")}"),
             ("Node", visit.SeesCluster ? program.Node ?? "–" : null),
-            ("Calls", H($"{program.Calls:N0}{pending}")),
-            ("Fuel", H($"{program.Fuel:N0}")),
+            ("Calls", Format($"{program.Calls:N0}{pending}")),
+            ("Fuel", Format($"{program.Fuel:N0}")),
             ("Created", Time(program.CreatedAt)),
             ("Labels", program.Labels.Count == 0 ? null : LabelLinks(visit, program)),
             ("Waits at", program.WaitingAt?.ToString()),
@@ -100,13 +96,11 @@ internal static class ProgramPage
 
     private static Html RejectionNotice(Visit visit, ProgramDescription program) =>
         program.Rejection is { } rejection
-            ? H(
-                $"""
+            ? $"""
                 <div class="notice warn">
                   <strong>It rejected version {rejection.Version}, and stays on version {program.Version}.</strong>
                   <pre>{visit.Wording.Of(rejection.Reason)}</pre></div>
                 """
-            )
             : None;
 
     private static async Task<Html> WaitingCardAsync(Visit visit, ProgramDescription program, State state)
@@ -115,8 +109,8 @@ internal static class ProgramPage
         Html line = Each(state.Frames.Take(program.HasEnded ? 0 : 1), WaitingRow);
         Html tasks = Each(program.Tasks, task => TaskRow(visit, program, task));
         Html timers = Each(state.Timers.Take(10), timer => TimerRow(program, timer));
-        Html rows = H($"{calls}{line}{tasks}{timers}");
-        return rows.IsEmpty ? None : Card("Waiting for", H($"""<ul class="list">{rows}</ul>"""));
+        Html rows = $"{calls}{line}{tasks}{timers}";
+        return rows.IsEmpty ? None : Card("Waiting for", $"""<ul class="list">{rows}</ul>""");
     }
 
     private static async Task<State?> ReadStateAsync(Visit visit, ProgramDescription program)
@@ -174,15 +168,13 @@ internal static class ProgramPage
             failure.Traceback.Length > 0,
             $"<details><summary>Traceback</summary><pre>{visit.Wording.Of(failure.Traceback)}</pre></details>"
         );
-        return H(
-            $"""
+        return $"""
             <div class="notice {(isOld || !settled.IsEmpty ? "" : "bad")}"><div class="row">
               <span class="grow"><strong>{visit.Wording.Of(failure)}</strong>
                 <span class="muted">{function}{Time(failure.Time)}{version}</span> {settled}</span>
               {(program.IsDurable ? debug : None)}</div>
               {traceback}</div>
-            """
-        );
+            """;
     }
 
     /// <summary>A running program has its call as its detail. Any other has the reason why it is held back.</summary>
@@ -192,53 +184,43 @@ internal static class ProgramPage
             : visit.Wording.OfCluster(program.Detail!);
 
     private static Html WaitingRow(ProgramFrame frame) =>
-        H(
-            $"""
+        $"""
             <li><code class="grow clip">{new SourceLines(frame.Source)[frame.Line - 1].Trim()}</code>
               <span class="muted">{frame.File}:{frame.Line}</span></li>
-            """
-        );
+            """;
 
     private static Html TaskRow(Visit visit, ProgramDescription program, ProgramTask task)
     {
         Html place = When(task.Line > 0, $", {task.File}:{task.Line}");
         Html locals =
             task.Line > 0 ? new VariablesView(visit, program, TaskId: task.Id).RenderClosed("Local variables") : None;
-        return H(
-            $"""
+        return $"""
             <li class="task">{Badge("Task", "")}<span class="grow"><code class="clip">{task.Source.Trim()}</code>
               <span class="muted clip">{task.Function}(){place} · {task.WaitsFor}</span></span>
               {(task.Until is null ? None : Time(task.Until))}{CancelButton(visit, task)}
               {locals}</li>
-            """
-        );
+            """;
     }
 
     private static Html TimerRow(ProgramDescription program, ProgramTimer timer)
     {
-        Html target = When(timer.Program != program.Id.Name, $"{timer.Program}.");
-        return H(
-            $"""<li>{Badge("Timer", "")}<code class="grow">{target}{timer.Function}()</code>{Time(timer.Due)}</li>"""
-        );
+        string function = timer.Program == program.Id.Name ? timer.Function : $"{timer.Program}.{timer.Function}";
+        return $"""<li>{Badge("Timer", "")}<code class="grow">{function}()</code>{Time(timer.Due)}</li>""";
     }
 
     private static Html Timeline(Visit visit, ProgramDescription program, List<TimelineEntry> entries, int skip)
     {
         if (entries.Count == 0)
-            return Empty(
-                program.IsDurable
-                    ? H($"There is nothing here.")
-                    : H($"An unnamed script has no history. Spawn it with a name to record one.")
-            );
+            return program.IsDurable
+                ? Empty($"There is nothing here.")
+                : Empty($"An unnamed script has no history. Spawn it with a name to record one.");
         Html newer = skip > 0 ? SoftButton(visit.LinkWith(("skip", Math.Max(0, skip - TimelinePage))), "Newer") : None;
         bool hasOlder = entries.Count > TimelinePage;
         Html older = hasOlder ? SoftButton(visit.LinkWith(("skip", skip + TimelinePage)), "Older") : None;
-        return H(
-            $"""
+        return $"""
             {new Waterfall(visit, program, entries.Take(TimelinePage)).Render()}
             {When(!newer.IsEmpty || !older.IsEmpty, $"""<footer class="row end">{newer}{older}</footer>""")}
-            """
-        );
+            """;
     }
 
     /// <summary>Renders the program's host calls that wait for a decision.</summary>
@@ -251,17 +233,15 @@ internal static class ProgramPage
             .Take(ShownPendingCalls)
             .ToListAsync(visit.Cancellation);
         string link = visit.Link("pending", ("program", program.Id.Name));
-        return Each(calls, call => H(
-                $"""
+        return Each(calls, call => $"""
                 <li>{Badge($"{call.Kind}", "warn")}<code class="grow clip">{call.Function}()</code>
                   {Time(call.CreatedAt)}<a class="button small" href="{link}">Review</a></li>
-                """
-            ));
+                """);
     }
 
     private static Html LabelLinks(Visit visit, ProgramDescription program) =>
         Each(program.Labels.Select(label => $"{label.Key}={label.Value}"), label =>
-            H($"""<a class="badge" href="{visit.Link("programs", ("label", label))}">{label}</a> """)
+            $"""<a class="badge" href="{visit.Link("programs", ("label", label))}">{label}</a> """
         );
 
     private static Html CancelButton(Visit visit, ProgramTask task) =>

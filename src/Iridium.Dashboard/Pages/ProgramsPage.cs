@@ -43,7 +43,7 @@ internal sealed class ProgramsPage(Visit visit)
         VariablePage page = await new VariablesView(visit, sample).ReadAsync(new VariableQuery());
         return Each(
             page.Variables.Where(variable => variable.Type is not ("module" or "function" or "type")),
-            variable => H($"""<option value="{variable.Name}">{variable.Value}</option>""")
+            variable => $"""<option value="{variable.Name}">{variable.Value}</option>"""
         );
     }
 
@@ -67,15 +67,13 @@ internal sealed class ProgramsPage(Visit visit)
                 ? [.. (await visit.Client.ListScriptsAsync(visit.Cancellation)).Scripts.TakeLast(PageSize)]
                 : [];
         Html statuses = _filter.Where is null ? summary.RenderStatuses(isFilter: true) : None;
-        Html content = H(
-            $"""
+        Html content = $"""
             <h1>Programs</h1>{await FormAsync()}
             <div class="row totals">{removable}{statuses}</div>
             <div>{When(!lines.IsEmpty, $"""<ul class="card list lines">{lines}</ul>""")}</div>
             <div>{await listing}</div>
             {(scripts.Length > 0 ? Card("Unnamed scripts", Rows(scripts, None, isSelectable: false)) : None)}
-            """
-        );
+            """;
         // Variables are read from copies, whose fuel the tenant pays for, so they are read only when the user asks.
         bool isLive = _filter.Where is null && _search.Variables.Length == 0;
         return Layout.Render(visit, "Programs", "programs", content, isLive);
@@ -89,8 +87,8 @@ internal sealed class ProgramsPage(Visit visit)
             if (_filter.Where is not { } where)
                 return await PageAsync(query);
             await _search.SearchAsync(where, query);
-            Html empty = H($"{(_search.IsComplete ? "No program matches." : "No program has matched yet.")}");
-            return H($"{_search.RenderProgress()}{Listing(_search.Matches, empty)}");
+            Html empty = $"{(_search.IsComplete ? "No program matches." : "No program has matched yet.")}";
+            return $"{_search.RenderProgress()}{Listing(_search.Matches, empty)}";
         }
         catch (InvalidScriptException invalid)
         {
@@ -106,14 +104,12 @@ internal sealed class ProgramsPage(Visit visit)
         if (_search.Variables.Length > 0)
             await _search.ReadValuesAsync(query, PageSize);
         Html empty = _filter.IsEmpty
-            ? H(
-                $"""
+            ? $"""
                 There are no programs yet.
                 <a href="{visit.Link("deployments")}">Deploy a module</a>; its first call creates an instance.
                 """
-            )
-            : H($"""No program matches. <a href="{visit.Link("programs")}">Clear the filters</a>.""");
-        return H($"{Listing(programs, empty)}{pager}");
+            : (Html)$"""No program matches. <a href="{visit.Link("programs")}">Clear the filters</a>.""";
+        return $"{Listing(programs, empty)}{pager}";
     }
 
     private Html Listing(List<ProgramDescription> programs, Html empty)
@@ -129,7 +125,7 @@ internal sealed class ProgramsPage(Visit visit)
             $"""<p class="batch muted">Choose a deployment to act on many of its programs at once.</p>"""
         );
         Html rows = Rows(programs, empty, isSelectable: !actions.IsEmpty);
-        return H($"""<section class="card" id="programs">{actions}{hint}{rows}</section>""");
+        return $"""<section class="card" id="programs">{actions}{hint}{rows}</section>""";
     }
 
     private async Task<Html> FormAsync()
@@ -140,10 +136,9 @@ internal sealed class ProgramsPage(Visit visit)
             .Select(one => one.Name)
             .ToListAsync(visit.Cancellation);
         Html choices = Each(deployments.Union(Query.Deployment is null ? [] : [Query.Deployment]), name =>
-            H($"""<option value="{name}" {When(name == Query.Deployment, $"selected")}>{name}</option>""")
+            $"""<option value="{name}" {When(name == Query.Deployment, $"selected")}>{name}</option>"""
         );
-        return H(
-            $"""
+        return $"""
             <form class="filters" action="programs" data-filter role="search"
               data-names="{visit.Link("names", _filter.Parameters(except: "where"))}">
               <label>Deployment <select name="deployment"><option value="">All</option>{choices}</select></label>
@@ -160,8 +155,7 @@ internal sealed class ProgramsPage(Visit visit)
               <input type="hidden" name="order" value="{visit.Text("order")}"><button class="primary">Search</button>
               <datalist id="names" data-keep></datalist>{_filter.HiddenFields(Fields)}
             </form>
-            """
-        );
+            """;
     }
 
     private Html Rows(IEnumerable<ProgramDescription> programs, Html empty, bool isSelectable)
@@ -179,23 +173,21 @@ internal sealed class ProgramsPage(Visit visit)
             isSelectable,
             $"""<td class="select"><input type="checkbox" data-select-all aria-label="Select all on this page"></td>"""
         );
-        return H(
-            $"""
+        return $"""
             <div class="scroll"><table><thead><tr>{all}
               <th scope="col">{SortLink("Name", null, Order == ProgramOrder.Name ? "↑" : "")}</th>
               <th scope="col">Status</th>
-              {Each(_search.Variables, name => H($"""<th scope="col"><code>{name}</code></th>"""))}
+              {Each(_search.Variables, name => $"""<th scope="col"><code>{name}</code></th>""")}
               <th scope="col" class="wide">Version</th>
               {When(visit.SeesCluster, $"""<th scope="col" class="wide">Node</th>""")}
               <th scope="col" class="wide">{created}</th>
               <th scope="col" class="wide">Last failure or labels</th></tr></thead>
             <tbody>{rows}</tbody></table></div>
-            """
-        );
+            """;
     }
 
     private Html SortLink(string heading, string? order, string arrow) =>
-        H($"""<a href="{visit.LinkWith(("order", order))}" title="Sort by this column">{heading} {arrow}</a>""");
+        $"""<a href="{visit.LinkWith(("order", order))}" title="Sort by this column">{heading} {arrow}</a>""";
 
     private Html Row(ProgramDescription program, bool isSelectable)
     {
@@ -211,19 +203,17 @@ internal sealed class ProgramsPage(Visit visit)
         string tone = program.Status.Shown == ProgramStatus.Failed ? "error" : "past";
         IEnumerable<string> labels = program.Labels.Select(label => $"{label.Key}={label.Value}");
         Html detail = program.LastFailure is { } failure
-            ? H($"""{Time(failure.Time)} <span class="{tone}">{visit.Wording.Of(failure)}</span>""")
-            : H($"""<span class="muted">{string.Join(", ", labels)}</span>""");
-        return H(
-            $"""
+            ? $"""{Time(failure.Time)} <span class="{tone}">{visit.Wording.Of(failure)}</span>"""
+            : Muted(string.Join(", ", labels));
+        return $"""
             <tr data-path="{name}">{box}<td class="name"><a href="{visit.Link("program", program.Id)}">{name}</a></td>
               <td>{Status(program.Status)} <span class="muted wide">{program.WaitingAt?.ToString()}</span></td>
               {Each(_search.Variables.Index(), one =>
-                H($"<td><code>{values.ElementAtOrDefault(one.Index)}</code></td>")
+                $"<td><code>{values.ElementAtOrDefault(one.Index)}</code></td>"
             )}
               <td class="wide">{(program.Version > 0 ? $"v{program.Version}" : "–")}</td>
               {When(visit.SeesCluster, $"""<td class="wide">{program.Node ?? "–"}</td>""")}
               <td class="wide">{Time(program.CreatedAt)}</td><td class="wide grow">{detail}</td></tr>
-            """
-        );
+            """;
     }
 }

@@ -42,9 +42,8 @@ internal static class RetryActions
         Html done = Rows(trial.Effects, "Not repeated", "");
         Html next = Rows(trial.Next, "Next", "info");
         Html callees = Rows(trial.Callees, "Also retried", "info");
-        Html repeated = H(
-            $"{Rows(trial.RepeatedSteps, "Made anew", "info")}{Rows(trial.RepeatedEffects, "Repeated", "warn")}"
-        );
+        Html repeated =
+            $"{Rows(trial.RepeatedSteps, "Made anew", "info")}{Rows(trial.RepeatedEffects, "Repeated", "warn")}";
         string label =
             options.RepeatStep ? "Repeat the step"
             : options.Waiting ? "Continue"
@@ -58,15 +57,13 @@ internal static class RetryActions
             ("move", options.Waiting ? 1 : null),
             ("repeat", options.RepeatStep ? 1 : null)
         );
-        return H(
-            $"""
+        return $"""
             <div class="notice {(trial.FailsAgain || options.RepeatStep ? "warn" : "info")}"><div class="row">
               <span class="grow"><strong>{verdict}</strong><br>{trial.Function}() of {trial.Program}
                 was retried on a copy. Nothing was changed.</span>
               {Button(retry, $"{label} on version {trial.Version}", style: "primary")}</div>
               <ul class="plan">{done}{repeated}{next}{callees}</ul></div>
-            """
-        );
+            """;
     }
 
     public static async Task<Html> RetryAsync(Visit visit)
@@ -76,7 +73,7 @@ internal static class RetryActions
         visit.Site.Histories.Invalidate(visit.Program.Id);
         return result.FailsAgain
             ? Problem($"{result.Function}() has failed again: {visit.Wording.Of(result.Outcome)}")
-            : Done(H($"{result.Function}() was retried on version {result.Version}."));
+            : Done($"{result.Function}() was retried on version {result.Version}.");
     }
 
     private static RetryOptions OptionsOf(Visit visit) =>

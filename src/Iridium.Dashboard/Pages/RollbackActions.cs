@@ -22,13 +22,13 @@ internal static class RollbackActions
                 .Client.GetDeploymentHandle(visit.Name)
                 .RollbackAsync(DraftActions.OptionsOf(visit), visit.Cancellation);
             visit.AuditDetail = $"{deployed.Name} version {deployed.Version}";
-            return Done(H($"Version {deployed.Version} has the source of version {deployed.RolledBackTo}."));
+            return Done($"Version {deployed.Version} has the source of version {deployed.RolledBackTo}.");
         }
         // The instances have changed since the plan was shown. A plan shows their state.
         catch (DeploymentRejectedException rejected) when (rejected.Plan is { } plan && visit.Can(IridiumRoles.Read))
         {
             visit.SetStatus(StatusCodes.Status409Conflict);
-            return H($"{Problem("Nothing was rolled back.")}{await RenderAsync(visit, plan)}");
+            return $"{Problem("Nothing was rolled back.")}{await RenderAsync(visit, plan)}";
         }
     }
 
@@ -43,16 +43,14 @@ internal static class RollbackActions
             ("allow-failures", plan.HasFailures ? "true" : null)
         );
         string label = plan.HasFailures ? "Roll back despite the failures" : $"Roll back to version {earlier}";
-        Html button = H($"""<button class="danger" formaction="{link}">{label}</button>""");
+        Html button = $"""<button class="danger" formaction="{link}">{label}</button>""";
         Html confirmation = When(!plan.HasRejections, $"{NoteField("Why")}{button}");
         return Card(
             $"Plan: deploy the source of version {earlier} as version {plan.ToVersion}",
-            H(
-                $"""
-                <form class="call" method="post" data-target="result">
-                  <div class="reply">{PlanView.Render(visit, plan)}</div>{confirmation}</form>
-                """
-            ),
+            $"""
+            <form class="call" method="post" data-target="result">
+              <div class="reply">{PlanView.Render(visit, plan)}</div>{confirmation}</form>
+            """,
             Muted("A rollback does not undo migrations")
         );
     }

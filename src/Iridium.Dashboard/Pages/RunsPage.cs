@@ -23,13 +23,12 @@ internal static class RunsPage
         };
         ListedRun[] runs = await visit.Client.Runs.ListAsync(query, visit.Cancellation);
         Html chips = Each(statuses, status =>
-            H($"""<a class="chip" href="{Link(status)}" aria-current="{status == chosen}">{NameOf(status)}</a>""")
+            $"""<a class="chip" href="{Link(status)}" aria-current="{status == chosen}">{NameOf(status)}</a>"""
         );
         Html rows = Each(runs.Take(PageSize), run => Row(visit, run));
-        Html empty = H($"There are no such runs. Each event, call and timer appears here when it starts.");
+        Html empty = $"There are no such runs. Each event, call and timer appears here when it starts.";
         Html table = Table(rows, empty, "Started by", "Status", "~Result", "#~Duration", "#~Started");
-        Html content = H(
-            $"""
+        Html content = $"""
             <div class="title"><h1>Runs</h1>{ScopeChip(visit)}</div>
             <div>{await EventsPage.RenderProblemsAsync(visit, DateTimeOffset.UtcNow.AddDays(-1))}</div>
             <div class="totals"><div class="chips">{chips}</div></div>
@@ -37,8 +36,7 @@ internal static class RunsPage
             {Pager(visit, "from", runs.Length > PageSize ? runs[^1].Number : null)}
             <p class="muted">Every event and every failure is listed. Of the calls and timers that succeed, about
               {Tenant.RunsPerSecond} a second are. An instance keeps about {RunTable.MaxPerProgram:N0} runs.</p>
-            """
-        );
+            """;
         return Layout.Render(visit, "Runs", "runs", content, isLive: true);
 
         static string NameOf(RunStatus? status) => status?.ToString() ?? "All";
@@ -64,8 +62,7 @@ internal static class RunsPage
         );
         string siblings = visit.Link("runs", ("program", one.Program));
         string outcome = run.Traceback.Length > 0 ? visit.Wording.Of(run.Traceback) : OutcomeOf(visit, one);
-        Html content = H(
-            $"""
+        Html content = $"""
             <div class="title"><h1>{TitleOf(cause)}</h1>{StatusOf(run.Status)}
               <div class="row end grow"><a class="button" href="{siblings}">Runs of this instance</a>
                 {actions}</div></div>
@@ -76,8 +73,7 @@ internal static class RunsPage
             {TextCard(cause.EventType.Length > 0 ? "Data" : "Arguments", Invisible.Escape(cause.Input))}
             {TextCard(run.Status == RunStatus.Succeeded ? "Result" : $"{run.Status}", outcome)}
             {await OutputView.RenderAsync(visit, program, one)}
-            """
-        );
+            """;
         return Layout.Render(visit, TitleOf(cause), "runs", content, isLive: true);
     }
 
@@ -102,16 +98,14 @@ internal static class RunsPage
                 ? $"{one.Program.Split('/')[0]}.{cause.Function}() · Event {cause.EventId}"
                 : $"{cause.Trigger} · {one.Program}";
         string tone = run.Status == RunStatus.Failed ? "error" : "";
-        Html outcome = H($"""<code class="clip {tone}">{OutcomeOf(visit, one)}</code>""");
-        return H(
-            $"""
+        Html outcome = $"""<code class="clip {tone}">{OutcomeOf(visit, one)}</code>""";
+        return $"""
             <tr data-path="{one.Number}"><td class="name"><a href="{link}">{TitleOf(cause)}</a>
               <small class="muted clip">{Invisible.Escape(detail)}</small><span class="narrow">{outcome}</span></td>
               <td>{StatusOf(run.Status)}<span class="narrow">{Time(run.StartedAt)}</span></td>
               <td class="wide grow">{outcome}</td><td class="num wide">{DurationOf(run)}</td>
               <td class="num wide">{Time(run.StartedAt)}</td></tr>
-            """
-        );
+            """;
     }
 
     private static string TitleOf(RunCause cause) =>
@@ -123,7 +117,7 @@ internal static class RunsPage
         Duration((run.EndedAt ?? DateTimeOffset.UtcNow) - run.StartedAt);
 
     private static Html TextCard(string title, string text) =>
-        text.Length == 0 ? None : Card(title, H($"""<pre class="cell" tabindex="0">{text}</pre>"""));
+        text.Length == 0 ? None : Card(title, $"""<pre class="cell" tabindex="0">{text}</pre>""");
 
     private static Html StatusOf(RunStatus status) =>
         Badge(

@@ -58,26 +58,21 @@ internal sealed class SearchView(Visit visit)
         string budget = _progress.Status == SearchStatus.OutOfFuel ? "fuel" : "bytes";
         Html state = _progress.Status switch
         {
-            SearchStatus.Completed => H(
-                $"<span class=\"grow\"><strong>{matched:N0}</strong> of {Count(examined, "program")} match.</span>"
-            ),
-            SearchStatus.Running => H(
-                $"""
+            SearchStatus.Completed =>
+                $"<span class=\"grow\"><strong>{matched:N0}</strong> of {Count(examined, "program")} match.</span>",
+            SearchStatus.Running => $"""
                 <meter value="{examined}" max="{total}" aria-label="Programs examined"></meter>
                 <span class="grow"><strong>{matched:N0}</strong> match so far, after {examined:N0} of
                 {Count(total, "program")}.</span>
                 <button class="small" data-stop hidden>Stop</button>
                 <a class="button small" data-continue href="{next}">Continue</a>
-                """
-            ),
-            _ => H(
-                $"""
+                """,
+            _ => $"""
                 <span class="grow error">The search ran out of {budget} at {_progress.Last},
                 with {Count(matched, "match", "matches")}.
                   Check that the filter does not loop, or add other filters.</span>
                 <a class="button small" href="{next}">Continue after it</a>
-                """
-            ),
+                """,
         };
         Html failed = When(
             errors > 0,
@@ -86,7 +81,7 @@ internal sealed class SearchView(Visit visit)
               The first is {error}</p>
             """
         );
-        return H($"""<div class="notice" id="progress" role="status"><div class="row">{state}</div>{failed}</div>""");
+        return $"""<div class="notice" id="progress" role="status"><div class="row">{state}</div>{failed}</div>""";
     }
 
     private async Task RunAsync(string where, ProgramQuery query, Func<bool> isEnough)

@@ -46,14 +46,12 @@ internal sealed class SourceMap(
         Html waiting = Each(_waits[place], one =>
         {
             string link = visit.Link("programs", ("deployment", visit.Name), ("version", version), ("waiting", place));
-            return H($"""<a class="badge info" href="{link}">{one.Count:N0} waiting</a>""");
+            return $"""<a class="badge info" href="{link}">{one.Count:N0} waiting</a>""";
         });
-        Html failed = Each(_failures[place], group => H(
-                $"""
+        Html failed = Each(_failures[place], group => $"""
                 <a class="badge bad" href="{FailuresPage.ProgramsLink(visit, group)}"
                   title="{group.Exception} in the last 30 days">{group.Count:N0} failed</a>
-                """
-            ));
-        return H($"""<span class="marks">{waiting}{failed}</span>""");
+                """);
+        return $"""<span class="marks">{waiting}{failed}</span>""";
     }
 }

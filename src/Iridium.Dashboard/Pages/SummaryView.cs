@@ -38,7 +38,7 @@ internal sealed record SummaryView(
                 ToneOf(one.Status)
             )
         );
-        return H($"""<div class="chips" role="group" aria-label="Programs by status">{all}{each}</div>""");
+        return $"""<div class="chips" role="group" aria-label="Programs by status">{all}{each}</div>""";
     }
 
     /// <summary>Renders the lines at which most programs wait, as the items of a list.</summary>
@@ -53,11 +53,9 @@ internal sealed record SummaryView(
             .Client.ListProgramsAsync(Query with { Status = null, WaitingAt = line.WaitingAt }, Visit.Cancellation)
             .FirstOrDefaultAsync(Visit.Cancellation);
         string? source = sample?.Tasks.FirstOrDefault(task => task.Line == line.WaitingAt.Line)?.Source;
-        return H(
-            $"""
+        return $"""
             <li><a href="{Link(null, line.WaitingAt)}"><strong class="tally">{line.Count:N0}</strong>
               <span class="muted">waiting at {line.WaitingAt}</span><code class="grow clip">{source}</code></a></li>
-            """
-        );
+            """;
     }
 }

@@ -20,13 +20,11 @@ internal static class TenantPage
                 visit.Can(IridiumRoles.Deploy),
                 $"""<a class="button" href="{visit.Link("editor")}">Create it with a first deployment</a>"""
             );
-            Html content = H(
-                $"""
+            Html content = $"""
                 <div class="card centered"><h1>There is no tenant {visit.Caller.Tenant}</h1>
                   <p class="muted">Check its spelling. A tenant exists from its first use until it is deleted.</p>
                   <a class="button primary" href="./?scope=all">Show all tenants</a>{deploy}</div>
-                """
-            );
+                """;
             return Layout.Render(visit, "Not found", null, content);
         };
 
@@ -43,8 +41,8 @@ internal static class TenantPage
             visit.Cancellation
         );
         IReadOnlyList<SecretDescription> secrets = await visit.Client.Secrets.ListAsync(visit.Cancellation);
-        Html start = H($"{since:MMM d}");
-        Html period = H($"in the last {Days} days");
+        Html start = $"{since:MMM d}";
+        Html period = $"in the last {Days} days";
         double[] calls = [.. history.Intervals.Select(day => (double)day.Calls)];
         double[] fuel = [.. history.Intervals.Select(day => (double)day.Fuel)];
         double[] stored = [.. history.Intervals.Select(day => (double)day.StoredBytes)];
@@ -52,22 +50,20 @@ internal static class TenantPage
         [
             new("Calls", Compact(calls.Sum()), period, calls, start) { Unit = "per day" },
             new("Fuel", Compact(fuel.Sum()), period, fuel, start) { Unit = "per day", Style = "second" },
-            new("Stored", Bytes(tenant.Usage.StoredBytes), H($"now"), stored, start)
+            new("Stored", Bytes(tenant.Usage.StoredBytes), $"now", stored, start)
             {
                 Format = bytes => Bytes((long)bytes),
                 Style = "third",
             },
         ];
         Html status = tenant.IsSuspended ? Badge("Suspended", "warn") : None;
-        Html content = H(
-            $"""
+        Html content = $"""
             <div class="title"><h1><span class="muted">Tenant</span> {name}</h1>{status}</div>
             <div class="charts">{Each(charts, chart => chart.Render())}</div>
             <div class="columns"><div>{Card("Usage by day", DayTable(history, tenant.Usage), Muted("UTC"))}
             {Card("Grants", GrantFacts(tenant.Grants))}{Card("Secrets", SecretTable(secrets))}</div>
             <div>{Card("Limits", Limits(tenant))}{(visit.SeesCluster ? Workers(visit, tenant) : None)}</div></div>
-            """
-        );
+            """;
         return Layout.Render(visit, $"Tenant {name}", "tenant", content, isLive: true);
     }
 
@@ -92,15 +88,15 @@ internal static class TenantPage
     {
         Html table = Table(
             history.Intervals.SkipWhile(day => day is { Fuel: 0, StoredBytes: 0 }).Reverse(),
-            H($"Nothing has been used yet."),
-            new("Day", day => H($"{day.Start:yyyy-MM-dd}")),
+            $"Nothing has been used yet.",
+            new("Day", day => Format($"{day.Start:yyyy-MM-dd}")),
             new("#Calls", day => day.Calls),
             new("#Fuel", day => day.Fuel),
             new("#~Failures", day => day.Failures),
             new("#~Stored", day => Bytes(day.StoredBytes))
         );
-        Html sum = H($"Since the tenant was created: {Count(total.Calls, "call")} and {total.Fuel:N0} fuel.");
-        return H($"""{table}<footer class="muted">{sum} Fuel measures computation.</footer>""");
+        Html sum = $"Since the tenant was created: {Count(total.Calls, "call")} and {total.Fuel:N0} fuel.";
+        return $"""{table}<footer class="muted">{sum} Fuel measures computation.</footer>""";
     }
 
     private static Html Limits(TenantDescription tenant)
@@ -132,31 +128,29 @@ internal static class TenantPage
                 (null, { } limit) => row.Text(limit),
                 _ => "No limit",
             };
-            return H($"""<li><span class="grow">{row.Name}</span>{meter}<span class="num">{text}</span></li>""");
+            return $"""<li><span class="grow">{row.Name}</span>{meter}<span class="num">{text}</span></li>""";
         });
-        return H($"""<ul class="list">{items}</ul>""");
+        return $"""<ul class="list">{items}</ul>""";
     }
 
     private static Html GrantFacts(Grants grants)
     {
         static string Names(IReadOnlyList<string> names) => names.Count == 0 ? "None" : string.Join(", ", names);
         static string Answer(bool isGranted) => isGranted ? "Yes" : "No";
-        return H(
-            $"""
+        return $"""
             <dl class="facts">{Fact("Host modules", grants.HostModules is { } modules ? Names(modules) : "All")}
               {Fact("HTTP hosts", grants.HttpHosts is { } hosts ? Names(hosts) : "The default")}
               {Fact("Private hosts", Names(grants.PrivateHosts ?? []))}
               {Fact("Call programs", Answer(grants.CallPrograms))}{Fact("Start programs", Answer(grants.StartPrograms))}
               {Fact("End programs", Answer(grants.EndPrograms))}</dl>
-            """
-        );
+            """;
     }
 
     private static Html SecretTable(IReadOnlyList<SecretDescription> secrets) =>
         Table(
             secrets,
-            H($"There are no secrets."),
-            new("Name", secret => H($"<code>{secret.Name}</code>")),
+            $"There are no secrets.",
+            new("Name", secret => (Html)$"<code>{secret.Name}</code>"),
             new("Sent to", secret => $"{secret.Use.Host} {string.Join(", ", secret.Use.Paths ?? [])}"),
             new("~Place", secret => secret.Use.Place),
             new("~Changed", secret => Time(secret.UpdatedAt))
@@ -167,8 +161,8 @@ internal static class TenantPage
         string? shared = tenant.Isolation is { Kind: IsolationKind.Shared } ? tenant.Isolation.ToString() : null;
         Html table = Table(
             visit.Cluster.Status.Workers.Where(worker => worker.Owner == (shared ?? tenant.Name)),
-            H($"This node runs no worker process for the tenant."),
-            new("Process", worker => H($"{worker.ProcessId} {WarningOf(worker)}")),
+            $"This node runs no worker process for the tenant.",
+            new("Process", worker => (Html)$"{worker.ProcessId} {WarningOf(worker)}"),
             new("#Programs", worker => worker.RunsTools ? "Tools" : worker.Programs),
             new("#Memory", worker => Bytes(worker.MemoryBytes)),
             new("#CPU", worker => Duration(worker.CpuTime))

@@ -36,16 +36,14 @@ internal sealed record VariablesView(
     }
 
     public Html Render(VariablePage roots, string empty) =>
-        roots.Total == 0 ? Empty(H($"{empty}")) : H($"""<ul class="tree">{Items(new VariableQuery(), roots)}</ul>""");
+        roots.Total == 0 ? Empty($"{empty}") : $"""<ul class="tree">{Items(new VariableQuery(), roots)}</ul>""";
 
     /// <summary>Renders a closed node, whose variables are loaded when it is opened.</summary>
     public Html RenderClosed(string label) =>
-        H(
-            $"""
+        $"""
             <ul class="tree"><li data-path="{TaskId}"><details data-source="{PartLink("", 0)}">
               <summary class="muted">{label}</summary><ul data-keep></ul></details></li></ul>
-            """
-        );
+            """;
 
     private Html Items(VariableQuery query, VariablePage page)
     {
@@ -58,16 +56,14 @@ internal sealed record VariablesView(
               data-more="{PartLink(query.Path, next)}">Show more ({page.Total - next:N0} left)</button></li>
             """
         );
-        return H($"{Each(page.Variables, Item)}{none}{more}");
+        return $"{Each(page.Variables, Item)}{none}{more}";
     }
 
     private Html Item(ProgramVariable variable)
     {
-        Html row = H(
-            $"""
+        Html row = $"""
             <span class="key">{variable.Name}</span><span class="value" title="{variable.Type}">{variable.Value}</span>
-            """
-        );
+            """;
         Html size = When(
             variable.Count > 0,
             $"""<span class="size">{variable.Type}{When(variable.Type != "str", $" · {variable.Count:N0}")}</span>"""
@@ -75,13 +71,11 @@ internal sealed record VariablesView(
         string rewind = Link("debug", ("do", "change"), ("path", variable.Path));
         Html node =
             variable.Count == 0
-                ? H($"""<div class="leaf">{row}</div>""")
-                : H(
-                    $"""
+                ? (Html)$"""<div class="leaf">{row}</div>"""
+                : $"""
                     <details data-source="{PartLink(variable.Path, 0)}">
                       <summary>{row}{size}</summary><ul data-keep></ul></details>
-                    """
-                );
+                    """;
         Html clock = When(
             Program.IsDurable && TaskId is null,
             $"""
@@ -89,7 +83,7 @@ internal sealed record VariablesView(
               aria-label="Run back to the last change of {variable.Path}">{Icon(RewindIcon)}</a>
             """
         );
-        return H($"""<li data-path="{variable.Path}">{node} {clock}</li>""");
+        return $"""<li data-path="{variable.Path}">{node} {clock}</li>""";
     }
 
     private string PartLink(string path, int offset) =>

@@ -52,7 +52,7 @@ internal sealed class VersionSources(
         if (_files.Length < 2)
             return None;
         Html rows = Each(_files.OrderBy(file => file.Change is null), FileRow);
-        return Card("Files", H($"""<ul class="list files">{rows}</ul>"""));
+        return Card("Files", $"""<ul class="list files">{rows}</ul>""");
     }
 
     /// <remarks>
@@ -87,12 +87,10 @@ internal sealed class VersionSources(
     private Html FileRow(SourceFile file)
     {
         Html badge = file.Change is { } change ? Badge(change, "info") : None;
-        return H(
-            $"""
+        return $"""
             <li aria-current="{Shown.Contains(file)}"><a href="{LinkTo(file)}">
               <code class="grow clip">{file.Name}</code>{badge}</a></li>
-            """
-        );
+            """;
     }
 
     private Html Source(SourceFile file)
@@ -113,14 +111,14 @@ internal sealed class VersionSources(
                 _ => ("", $"{line.Number}"),
             };
             Html marks = map.Render(file.Name, line.Change < 0 ? -1 : line.Number);
-            Html gutter = H($"""{marks}<span class="number">{number}</span>""");
-            return H($"""<div class="line {style}">{gutter}<code>{line.Text}</code></div>""");
+            Html gutter = $"""{marks}<span class="number">{number}</span>""";
+            return $"""<div class="line {style}">{gutter}<code>{line.Text}</code></div>""";
         });
         string mapped = map.HasMarks(file.Name) ? "mapped" : "";
         Html back = PageLink(skip > 0, "Earlier lines", Math.Max(0, skip - MaxLines));
         Html later = PageLink(all.Skip(skip).Skip(MaxLines).Any(), "Later lines", skip + MaxLines);
         Html pages = When(!back.IsEmpty || !later.IsEmpty, $"""<footer class="row end">{back}{later}</footer>""");
-        return H($"""<div class="source {mapped}" data-python tabindex="0">{lines}</div>{pages}""");
+        return $"""<div class="source {mapped}" data-python tabindex="0">{lines}</div>{pages}""";
 
         Html PageLink(bool exists, string text, int first) =>
             exists ? LinkButton(LinkTo(file, first), text, "small") : None;

@@ -19,16 +19,14 @@ internal sealed class Waterfall(Visit visit, ProgramDescription program, IEnumer
     {
         ILookup<TimelineEntry?, TimelineEntry> children = _entries.ToLookup(ParentOf);
         Html rows = Each(children[null], root =>
-            H($"{Row(root, isNested: false)}{Each(children[root], step => Row(step, isNested: true))}")
+            $"{Row(root, isNested: false)}{Each(children[root], step => Row(step, isNested: true))}"
         );
-        return H(
-            $"""
+        return $"""
             <div class="scale"><span class="axis"><span>{Period.Clock(Axis.Start)}</span>
             {When(Axis.IsShortened, $"<span>long pauses are shortened</span>")}
             <span>+{Duration(Axis.Length)}</span></span></div>
             <ol class="timeline">{rows}</ol>
-            """
-        );
+            """;
     }
 
     private static string KindOf(TimelineEntry entry) =>
@@ -62,15 +60,13 @@ internal sealed class Waterfall(Visit visit, ProgramDescription program, IEnumer
     {
         string text = entry.Kind == TimelineEntryKind.Move ? MoveText(entry) : TextOf(entry);
         Html name = entry.Program is { Length: > 0 } callee
-            ? H(
-                $"""
+            ? $"""
                 <a class="callee clip" href="{visit.Link("program", ("name", callee))}"
                   title="Open {callee}"><code>{text}</code></a>
                 """
-            )
-            : H($"""<code class="clip">{text}</code>""");
+            : (Html)$"""<code class="clip">{text}</code>""";
         Html outcome =
-            entry.Failure is { } failure ? H($"""<span class="error clip">{visit.Wording.Of(failure)}</span>""")
+            entry.Failure is { } failure ? $"""<span class="error clip">{visit.Wording.Of(failure)}</span>"""
             : IsInFlight(entry) ? Badge(entry.IsStep ? "Waiting" : "In flight", "warn")
             : entry.End is null ? Badge("Unfinished", "warn")
             : When(entry.Result is not (null or "None"), $"""<code class="muted clip">→ {entry.Result}</code>""");
@@ -82,8 +78,7 @@ internal sealed class Waterfall(Visit visit, ProgramDescription program, IEnumer
         double left = Axis.PlaceOf(entry.Time);
         double width = Math.Max(0.1, Axis.PlaceOf(EndOf(entry)) - left);
         string debug = visit.Link("debug", program.Id, ("do", "entry"), ("at", entry.Start), ("end", entry.End));
-        return H(
-            $"""
+        return $"""
             <li class="is-{KindOf(entry).ToLowerInvariant()} {state} {(isNested ? "nested" : "")}">
               <span class="what"><span class="kind">{KindOf(entry)}</span>
                 <span class="grow">{name}{outcome}</span>{CopyButton(entry)}</span>
@@ -92,8 +87,7 @@ internal sealed class Waterfall(Visit visit, ProgramDescription program, IEnumer
                 aria-label="Debug {text}">
                 <svg aria-hidden="true"><rect x="{left:0.##}%" width="{width:0.##}%" y="3" height="8"/></svg></a>
               <span class="muted num">{(duration is { } known ? Duration(known) : "")}</span></li>
-            """
-        );
+            """;
     }
 
     /// <summary>The whole row is a link, so its text cannot be selected.</summary>

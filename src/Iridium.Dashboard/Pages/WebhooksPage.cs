@@ -10,26 +10,22 @@ internal static class WebhooksPage
     {
         var webhooks = await visit.Client.Context.Webhooks.ListAsync(visit.Client.Tenant, visit.Cancellation);
         Html cards = Each(webhooks, one => Render(one.Webhook, one.Activity));
-        Html empty = H($"There are no webhooks. The URLs at which other services deliver events appear here.");
-        Html list = cards.IsEmpty ? H($"""<section class="card">{Empty(empty)}</section>""") : cards;
-        Html content = H($"""<div class="single"><div class="title"><h1>Webhooks</h1></div>{list}</div>""");
+        Html empty = $"There are no webhooks. The URLs at which other services deliver events appear here.";
+        Html list = cards.IsEmpty ? $"""<section class="card">{Empty(empty)}</section>""" : cards;
+        Html content = $"""<div class="single"><div class="title"><h1>Webhooks</h1></div>{list}</div>""";
         return Layout.Render(visit, "Webhooks", "webhooks", content, isLive: true);
     }
 
     private static Html Render(Webhook webhook, WebhookActivity activity)
     {
-        Html rows = Each(activity.Recent, one => H(
-                $"""
+        Html rows = Each(activity.Recent, one => $"""
                 <tr><td>{Time(one.Time)}</td><td><code>{one.Id}</code></td><td class="num">{Bytes(one.Bytes)}</td></tr>
-                """
-            ));
-        Html content = H(
-            $"""
+                """);
+        Html content = $"""
             <dl class="facts">{Fact("Accepted", activity.Accepted)}{Fact("Rejected", activity.Rejected)}
               {Fact("Latest rejection", activity.LastRejection)}</dl>
-            {Table(rows, H($"No delivery has been accepted yet."), "Received", "Event", "#Size")}
-            """
-        );
+            {Table(rows, $"No delivery has been accepted yet.", "Received", "Event", "#Size")}
+            """;
         return Card(
             webhook.Name,
             content,

@@ -10,8 +10,9 @@ namespace Iridium.Dashboard.Web;
 /// </summary>
 /// <remarks>
 /// Razor would make every page a public type, and add its compiler to the build. Attribute values must be in double
-/// quotes.
+/// quotes. A conditional with two interpolated strings is a string, so one of them needs a cast.
 /// </remarks>
+[InterpolatedStringHandler]
 internal sealed class Html
 {
     /// <summary>
@@ -19,30 +20,53 @@ internal sealed class Html
     /// </summary>
     private readonly List<object> _parts;
 
-    private readonly int _length;
+    private int _length;
 
-    private Html(List<object> parts)
-    {
-        _parts = parts;
-        _length = parts.Sum(part => part is Html markup ? markup._length : ((string)part).Length);
-    }
+    public Html(int literalLength, int formattedCount) => _parts = new(2 * formattedCount + 1);
 
-    public static Html None { get; } = new([]);
+    /// <summary>For <see cref="When"/>, whose values are evaluated only if its condition holds.</summary>
+    public Html(int literalLength, int formattedCount, bool condition, out bool isEnabled)
+        : this(literalLength, condition ? formattedCount : 0) => isEnabled = condition;
+
+    public static Html None { get; } = $"";
 
     public bool IsEmpty => _length == 0;
 
-    public static Html H(Builder markup) => new(markup.Parts);
+    public static Html When(bool condition, [InterpolatedStringHandlerArgument(nameof(condition))] Html markup) =>
+        condition ? markup : None;
 
-    public static Html When(bool condition, [InterpolatedStringHandlerArgument(nameof(condition))] Builder markup) =>
-        condition ? H(markup) : None;
-
-    public static Html Each<T>(IEnumerable<T> items, Func<T, Html> render) => new([.. items.Select(render)]);
+    public static Html Each<T>(IEnumerable<T> items, Func<T, Html> render)
+    {
+        Html all = $"";
+        foreach (T item in items)
+            all.AppendFormatted(render(item));
+        return all;
+    }
 
     /// <summary>Renders the items concurrently, and keeps their order.</summary>
     public static async Task<Html> EachAsync<T>(IEnumerable<T> items, Func<T, Task<Html>> render) =>
         Each(await Task.WhenAll(items.Select(render)), row => row);
 
+    /// <remarks>Only the compiler may call this, because it encodes nothing.</remarks>
+    public void AppendLiteral(string markup) => Append(markup, markup.Length);
+
+    public void AppendFormatted<T>(T value, string? format = null)
+    {
+        if (value is Html markup)
+            Append(markup, markup._length);
+        else
+            AppendLiteral(WebUtility.HtmlEncode(TextOf(value, format)));
+    }
+
     public override string ToString() => string.Create(_length, this, static (text, markup) => markup.CopyTo(text));
+
+    private static string TextOf<T>(T value, string? format) =>
+        value switch
+        {
+            bool truth => truth ? "true" : "false",
+            IFormattable formattable => formattable.ToString(format, CultureInfo.InvariantCulture),
+            _ => value?.ToString() ?? "",
+        };
 
     private void CopyTo(Span<char> text)
     {
@@ -56,29 +80,9 @@ internal sealed class Html
         }
     }
 
-    [InterpolatedStringHandler]
-    public readonly struct Builder
+    private void Append(object part, int length)
     {
-        public Builder(int literalLength, int formattedCount) => Parts = new(2 * formattedCount + 1);
-
-        public Builder(int literalLength, int formattedCount, bool condition, out bool isEnabled)
-            : this(literalLength, condition ? formattedCount : 0) => isEnabled = condition;
-
-        internal List<object> Parts { get; }
-
-        public void AppendLiteral(string markup) => Parts.Add(markup);
-
-        public void AppendFormatted<T>(T value, string? format = null) =>
-            Parts.Add(
-                value switch
-                {
-                    Html markup => markup,
-                    bool truth => truth ? "true" : "false",
-                    IFormattable formattable => WebUtility.HtmlEncode(
-                        formattable.ToString(format, CultureInfo.InvariantCulture)
-                    ),
-                    _ => WebUtility.HtmlEncode(value?.ToString() ?? ""),
-                }
-            );
+        _parts.Add(part);
+        _length = checked(_length + length);
     }
 }

@@ -24,7 +24,7 @@ internal sealed record Period(string Text, string? Name, DateTimeOffset Since, D
         );
 
     /// <summary>Completes a sentence, as in "in the last 2 hours".</summary>
-    public Html Phrase => Name is null ? H($"since {Clock(Since)}") : H($"in the last {Name}");
+    public Html Phrase => Name is null ? (Html)$"since {Clock(Since)}" : $"in the last {Name}";
 
     public static Period Of(Visit visit, string fallback) => Parse(visit.Text("since") ?? fallback);
 
@@ -58,7 +58,7 @@ internal sealed record Period(string Text, string? Name, DateTimeOffset Since, D
 
     /// <summary>The script rewrites the text in the browser's time zone.</summary>
     public static Html Clock(DateTimeOffset time) =>
-        H($"""<time data-clock datetime="{time.UtcDateTime:O}">{time.UtcDateTime:MMM d, HH:mm} UTC</time>""");
+        $"""<time data-clock datetime="{time.UtcDateTime:O}">{time.UtcDateTime:MMM d, HH:mm} UTC</time>""";
 
     /// <summary>Adds up counts in the period's intervals.</summary>
     public double[] Distribute(IEnumerable<FailureCount> counts)
@@ -76,15 +76,13 @@ internal sealed record Period(string Text, string? Name, DateTimeOffset Since, D
         Html links = Each(choices, choice =>
         {
             string link = visit.LinkWith(("since", choice));
-            return H($"""<a class="button" href="{link}" aria-current="{choice == Text}">{choice}</a>""");
+            return $"""<a class="button" href="{link}" aria-current="{choice == Text}">{choice}</a>""";
         });
-        return H(
-            $"""
+        return $"""
             <div class="segments" role="group" aria-label="Period">{links}</div>
             <form class="joined" data-since="{visit.LinkWith(("since", null))}">
             <input type="time" required aria-label="Since this time of day"><button>Since</button></form>
-            """
-        );
+            """;
     }
 
     private long IndexOf(DateTimeOffset time) => (time - DateTimeOffset.UnixEpoch).Ticks / Interval.Ticks;
