@@ -16,7 +16,7 @@ namespace Iridium.Actors.Events;
 internal sealed class WatchDelivery(
     StoreSession session,
     Transmitter transmitter,
-    TimeSpan timeout,
+    LimitOptions limits,
     TimeProvider time,
     ILogger logger
 )
@@ -107,7 +107,7 @@ internal sealed class WatchDelivery(
         // A watcher that was deleted is not created again.
         var request = new PendingRequest(target, call) { Creation = null, FailsWhenBusy = true };
         IResponse response = await transmitter
-            .SendAsync(request, timeout, CancellationToken.None)
+            .SendAsync(request, limits.CallTimeout, CancellationToken.None)
             .ConfigureAwait(false);
         bool isFinal =
             response

@@ -9,6 +9,7 @@ using Iridium.Actors.Protocol;
 using Iridium.Actors.RateLimits;
 using Iridium.Actors.Routing;
 using Iridium.Actors.Store;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Iridium.Actors.Hosting;
 
@@ -18,14 +19,14 @@ namespace Iridium.Actors.Hosting;
 internal sealed class GuardianActor : ReceiveActor
 {
     private readonly NodeServices _node;
-    private readonly IClusterNetwork _network;
+    private readonly IServiceProvider _parts;
     private readonly ClientContext _clients;
     private IActorRef _membership = ActorRefs.Nobody;
 
-    public GuardianActor(NodeServices node, IClusterNetwork network, ClientContext clients)
+    public GuardianActor(NodeServices node, IServiceProvider parts, ClientContext clients)
     {
         _node = node;
-        _network = network;
+        _parts = parts;
         _clients = clients;
         Receive<IMembershipMessage>(message => _membership.Forward(message));
     }
@@ -50,7 +51,7 @@ internal sealed class GuardianActor : ReceiveActor
         _membership = Context.ActorOf(node.Membership.Props, "membership");
         node.Transmitter.Start(Context, routes, node.Membership);
         routes.LocalNode = Context.ActorOf(NodeProps(node), Routes.NodeActorName);
-        node.Session.Start(Context, _network, routes.LocalNode, node.Clock);
+        node.Session.Start(Context, _parts.GetRequiredService<IClusterNetwork>(), routes.LocalNode, node.Clock);
         routes.LocalRateLimits = Context.ActorOf(RateLimitProps(node), "rate-limits");
         if (node.Membership.HasClustering)
             Context.ActorOf(Props.Create(() => new LargeBodyActor()), LargeBodies.ActorName);
@@ -64,44 +65,13 @@ internal sealed class GuardianActor : ReceiveActor
 
     protected override void PostStop() => _node.HasStopped = true;
 
-    private static Props NodeProps(NodeServices node)
+    private Props NodeProps(NodeServices node)
     {
-        var parts = new NodeActor.Parts(
-            node.Membership,
-            node.Session,
-            node.Routes,
-            new ProgramPlacer(
-                node.Session,
-                node.Membership,
-                node.Tenants,
-                node.Hosts,
-                node.Catalog,
-                node.Upgrades,
-                node.Memory,
-                node.Workers,
-                node.Clock,
-                node.Logger
-            ),
-            new ScriptSpawner(
-                node.Membership,
-                node.Tenants,
-                node.Catalog,
-                node.Workers,
-                node.Memory,
-                node.Clock,
-                node.Options.Node.DataFolder
-            ),
-            new StoreReconciler(node.Session, node.Catalog, node.Tenants, node.Upgrades, node.Transmitter, node.Logger),
-            new NodeResources(node.Membership, node.Tenants, node.Memory, node.Workers, node.Clock),
-            node.CellRequests,
-            node.Changes,
-            node.Environment,
-            VmPropsOf(node)
-        );
+        var parts = ActivatorUtilities.CreateInstance<NodeActor.Parts>(_parts, VmPropsOf(node));
         return Props.Create(() => new NodeActor(parts, node.Options.Node.MaxEndedScripts));
     }
 
-    private static Func<Activation, Props> VmPropsOf(NodeServices node)
+    private Func<Activation, Props> VmPropsOf(NodeServices node)
     {
         var settings = new ActivationSettings(
             node.Id,
@@ -113,21 +83,8 @@ internal sealed class GuardianActor : ReceiveActor
             node.Logger
         );
         var turns = new ProbationTurns(node.Environment.Time);
-        var outlets = new ProgramOutlets(
-            node.OutputSinks,
-            node.ProgramLogger,
-            node.Transmitter,
-            node.Watches,
-            node.Events,
-            node.Changes
-        );
-        var functions = new HostFunctionCaller(
-            node.Hosts,
-            node.Ledger,
-            node.Permits,
-            node.Options.Limits,
-            node.Environment.Time
-        );
+        var outlets = _parts.GetRequiredService<ProgramOutlets>();
+        var functions = _parts.GetRequiredService<HostFunctionCaller>();
         var modules = new ModuleTemplates(node.Catalog, node.Session, node.Environment);
         VmActor.PartsFactory createParts = (activation, actor) =>
             new VmActor.Parts(

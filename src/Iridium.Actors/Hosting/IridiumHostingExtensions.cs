@@ -71,11 +71,9 @@ public static partial class IridiumHostingExtensions
         ));
         services.TryAddSingleton<IIridiumAdmin>(provider => provider.GetRequiredService<IridiumClient>());
         services.TryAddSingleton<IIridiumClient>(provider => provider.GetRequiredService<IridiumClient>());
-        services.TryAddSingleton(provider => new IridiumCluster(provider.GetRequiredService<ClientContext>()));
+        services.TryAddSingleton<IridiumCluster>();
         services.TryAddSingleton<IIridiumCluster>(provider => provider.GetRequiredService<IridiumCluster>());
-        services.TryAddSingleton<IIridiumTenants>(provider => new IridiumTenants(
-            provider.GetRequiredService<ClientContext>()
-        ));
+        services.TryAddSingleton<IIridiumTenants, IridiumTenants>();
         services.TryAddSingleton(provider => new ConfiguredStore(
             OptionsOf(provider).Store is { Location.Length: > 0 } store
                 ? new ProgramStore(store, LoggerOf(provider))
@@ -273,9 +271,7 @@ public static partial class IridiumHostingExtensions
                         ?? throw new InvalidOperationException(
                             "WithIridium() needs Iridium's services. Call services.AddIridium() first."
                         );
-                    new NodeFactory(context.Options, context.Host, context.Node, LoggerOf(provider), provider).Start(
-                        system
-                    );
+                    new NodeFactory(context, LoggerOf(provider), provider).Start(system);
                 }
             );
     }

@@ -10,7 +10,6 @@ using Iridium.Actors.Routing;
 using Iridium.Actors.Store;
 using Iridium.Actors.Tenants;
 using Iridium.Actors.Workers;
-using Iridium.Palladium;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
@@ -31,14 +30,10 @@ internal sealed record ClusterBinding(
 );
 
 /// <summary>Assembles a node in an actor system, and arranges its graceful shutdown.</summary>
-internal sealed class NodeFactory(
-    IridiumOptions options,
-    HostFunctions host,
-    NodeAccessor accessor,
-    ILogger logger,
-    IServiceProvider services
-)
+internal sealed class NodeFactory(ClientContext clients, ILogger logger, IServiceProvider services)
 {
+    private readonly IridiumOptions _options = clients.Options;
+
     /// <summary>What the actor system must know by name.</summary>
     public static string Hocon =>
         string.Create(
@@ -54,7 +49,7 @@ internal sealed class NodeFactory(
 
     public void Start(ActorSystem system)
     {
-        var membership = new ClusterMembership(system, options.Node, host.Names);
+        var membership = new ClusterMembership(system, _options.Node, clients.Host.Names);
         var cluster = new ClusterBinding(
             membership,
             new AkkaClusterNetwork(system, membership, Routes.NodeActorName),
@@ -71,93 +66,24 @@ internal sealed class NodeFactory(
         NodeServices node = Start(system, cluster);
         system.RegisterOnTermination(node.Workers.Dispose);
         AddShutdownTasks(system, node, cluster.IsDowningProvider);
-        if (options.Isolation.Confinement == Confinement.Required)
+        if (_options.Isolation.Confinement == Confinement.Required)
             RequireConfinement(node);
         if (node.Session.IsConfigured)
-            _ = Task.Run(() => ContractCheck.WatchAsync(services.GetRequiredService<ClientContext>()));
+            _ = Task.Run(() => ContractCheck.WatchAsync(clients));
     }
 
-    /// <summary>Builds the node's services, each from those that it needs, and starts its actors.</summary>
+    /// <summary>Builds the node's parts in a container of their own, and starts its actors.</summary>
     public NodeServices Start(ActorSystem system, ClusterBinding cluster)
     {
         ClusterMembership membership = cluster.Membership;
         services
             .GetRequiredService<NodePorts>()
             .PublishTo(ports => membership.UpdateProfile(profile => profile with { Ports = ports }));
-        NodeEnvironment environment = accessor.Environment;
-        long id = membership.View.Self.Profile.Id;
-        long budget = options.Node.EffectiveMemoryBudgetBytes;
         ProgramStore? store = services.GetRequiredService<ConfiguredStore>().Store;
         membership.UpdateProfile(profile => profile with { HasStore = store is not null });
-        var lease = new LeaseOptions(
-            store?.Description ?? "",
-            cluster.Formation,
-            cluster.IsDowningProvider,
-            options.Membership,
-            logger
-        );
-        var session = new StoreSession(store, lease, membership, environment);
-        var clock = new ClusterClock(services.GetService<TimeProvider>(), environment);
-        var transmitter = new Transmitter(id, cluster.Transmitters, environment)
-        {
-            LatestDeletion = new LatestDeletion(() => session.Store),
-        };
-        var catalog = new ProgramCatalog(session, environment.Time);
-        var tenants = new TenantRegistry(system, session, options, environment);
-        catalog.Tenants = tenants;
-        var workers = new WorkerPool(options.Isolation, options.Vm, options.Node.MaxWorkerBytes, logger, environment)
-        {
-            StartProblemSet = pool =>
-                membership.UpdateProfile(own => own with { CannotStartWorkers = pool.StartProblem is not null }),
-        };
-        var hosts = new TenantHosts(
-            host,
-            [.. services.GetServices<ITenantHostFunctions>()],
-            catalog,
-            workers,
-            options.Limits.EffectiveHostCallTimeout,
-            logger
-        );
-        var notifier = new PendingCallNotifier(
-            new Lazy<IPendingCallSubscriber[]>(() => [.. services.GetServices<IPendingCallSubscriber>()]),
-            options.Limits.EffectiveHostCallTimeout,
-            clock.Provider,
-            logger
-        );
-        var events = new EventDelivery(session, transmitter, environment.Time, logger);
-        var rateLimits = new RateLimitCatalog([.. services.GetServices<StoredRateLimit>()], session, logger);
-        var node = new NodeServices
-        {
-            Options = options,
-            Logger = logger,
-            Clock = clock,
-            Membership = membership,
-            Session = session,
-            Host = host,
-            Hosts = hosts,
-            Catalog = catalog,
-            Tenants = tenants,
-            Permits = new NodePermits(rateLimits, membership, session, transmitter),
-            Links = new LinkIssuer(session, tenants, clock, options.Node.Api),
-            Routes = new Routes(membership, cluster.Network),
-            Transmitter = transmitter,
-            Watches = new WatchDelivery(session, transmitter, options.Limits.CallTimeout, environment.Time, logger),
-            Events = events,
-            Publisher = new EventPublisher(session, tenants, transmitter.LatestDeletion, events, clock, logger),
-            Changes = new ChangeNotices(membership, transmitter, environment),
-            CellRequests = new CellRequests(environment.Time),
-            Upgrades = new UpgradeSource(session, catalog, hosts),
-            Memory = new MemoryBudget(budget, options.Node.MaxActivePrograms, () => environment.Milliseconds),
-            Workers = workers,
-            ProgramLogger = services.GetService<ILoggerFactory>()?.CreateLogger(ProgramLog.Category) ?? logger,
-            OutputSinks = [.. services.GetServices<IProgramOutputSink>()],
-            Ledger = new LedgerServices(session, clock, options.Store, notifier, id),
-        };
-        ClientContext clients = services.GetRequiredService<ClientContext>();
-        system.ActorOf(
-            Props.Create(() => new GuardianActor(node, cluster.Network, clients)),
-            ClusterMembership.GuardianName
-        );
+        IServiceProvider parts = AddParts(Configure(cluster, store).AddSingleton(system)).BuildServiceProvider();
+        NodeServices node = parts.GetRequiredService<NodeServices>();
+        system.ActorOf(Props.Create(() => new GuardianActor(node, parts, clients)), ClusterMembership.GuardianName);
         return node;
     }
 
@@ -168,6 +94,80 @@ internal sealed class NodeFactory(
             .Routes.LocalNode.Ask(new NodeActor.Vacate(IsStopping: true), Timeout.InfiniteTimeSpan)
             .ConfigureAwait(false);
         await node.Session.SuspendAsync().ConfigureAwait(false);
+    }
+
+    /// <summary>Adds the parts that need only other parts.</summary>
+    private static IServiceCollection AddParts(IServiceCollection parts) =>
+        parts
+            .AddSingleton<TenantRegistry>()
+            .AddSingleton<ProgramCatalog>()
+            .AddSingleton<TenantHosts>()
+            .AddSingleton<UpgradeSource>()
+            .AddSingleton<Routes>()
+            .AddSingleton<NodePermits>()
+            .AddSingleton<WatchDelivery>()
+            .AddSingleton<EventDelivery>()
+            .AddSingleton<EventPublisher>()
+            .AddSingleton<ChangeNotices>()
+            .AddSingleton<LinkIssuer>()
+            .AddSingleton<HostFunctionCaller>()
+            .AddSingleton<CellRequests>()
+            .AddSingleton<ProgramPlacer>()
+            .AddSingleton<ScriptSpawner>()
+            .AddSingleton<StoreReconciler>()
+            .AddSingleton<NodeResources>()
+            .AddSingleton<NodeServices>();
+
+    /// <summary>Returns the settings, and the parts made from them or from the application's services.</summary>
+    private IServiceCollection Configure(ClusterBinding cluster, ProgramStore? store)
+    {
+        ClusterMembership membership = cluster.Membership;
+        NodeEnvironment environment = clients.Node.Environment;
+        long id = membership.View.Self.Profile.Id;
+        long budget = _options.Node.EffectiveMemoryBudgetBytes;
+        var lease = new LeaseOptions(
+            store?.Description ?? "",
+            cluster.Formation,
+            cluster.IsDowningProvider,
+            _options.Membership,
+            logger
+        );
+        var session = new StoreSession(store, lease, membership, environment);
+        var clock = new ClusterClock(services.GetService<TimeProvider>(), environment);
+        var deletion = new LatestDeletion(() => session.Store);
+        var workers = new WorkerPool(_options.Isolation, _options.Vm, _options.Node.MaxWorkerBytes, logger, environment)
+        {
+            StartProblemSet = pool =>
+                membership.UpdateProfile(own => own with { CannotStartWorkers = pool.StartProblem is not null }),
+        };
+        var notifier = new PendingCallNotifier(
+            new Lazy<IPendingCallSubscriber[]>(() => [.. services.GetServices<IPendingCallSubscriber>()]),
+            _options.Limits.EffectiveHostCallTimeout,
+            clock.Provider,
+            logger
+        );
+        IProgramOutputSink[] sinks = [.. services.GetServices<IProgramOutputSink>()];
+        ILogger programLogger = services.GetService<ILoggerFactory>()?.CreateLogger(ProgramLog.Category) ?? logger;
+        return new ServiceCollection()
+            .AddSingleton(_options)
+            .AddSingleton(_options.Limits)
+            .AddSingleton(_options.Node.Api)
+            .AddSingleton(clients.Host)
+            .AddSingleton(logger)
+            .AddSingleton(environment)
+            .AddSingleton(environment.Time)
+            .AddSingleton(membership)
+            .AddSingleton(cluster.Network)
+            .AddSingleton(session)
+            .AddSingleton(clock)
+            .AddSingleton(deletion)
+            .AddSingleton(workers)
+            .AddSingleton<IReadOnlyList<ITenantHostFunctions>>([.. services.GetServices<ITenantHostFunctions>()])
+            .AddSingleton(new Transmitter(id, cluster.Transmitters, environment) { LatestDeletion = deletion })
+            .AddSingleton(new RateLimitCatalog([.. services.GetServices<StoredRateLimit>()], session, logger))
+            .AddSingleton(new MemoryBudget(budget, _options.Node.MaxActivePrograms, () => environment.Milliseconds))
+            .AddSingleton(new LedgerServices(session, clock, _options.Store, notifier, id))
+            .AddSingleton(parts => ActivatorUtilities.CreateInstance<ProgramOutlets>(parts, sinks, programLogger));
     }
 
     /// <summary>Starts a worker, which is the only way to learn whether this system confines one.</summary>
@@ -187,7 +187,7 @@ internal sealed class NodeFactory(
     /// Cluster Bootstrap is recognized by its configuration, because this package does not reference Akka.Management.
     /// </remarks>
     private bool JoinsByItself(ActorSystem system) =>
-        options.Node.AwaitCluster
+        _options.Node.AwaitCluster
         || HasSeedNodes(system)
         || system
             .Settings.Config.GetStringList("akka.extensions", [])
@@ -227,7 +227,7 @@ internal sealed class NodeFactory(
     {
         var vacated = new Lazy<Task<Akka.Done>>(async () =>
         {
-            await accessor.Started.ConfigureAwait(false);
+            await clients.Node.Started.ConfigureAwait(false);
             await VacateAsync(node).ConfigureAwait(false);
             if (isDowningProvider)
                 DownSelfIfBlocked(system);

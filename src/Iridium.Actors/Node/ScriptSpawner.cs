@@ -18,10 +18,10 @@ internal sealed class ScriptSpawner(
     WorkerPool workers,
     MemoryBudget memory,
     ClusterClock clock,
-    string? dataFolder
+    IridiumOptions options
 )
 {
-    private readonly ScriptNumbers _numbers = new(dataFolder, membership.Alias, clock.Environment.Time);
+    private readonly ScriptNumbers _numbers = new(options.Node.DataFolder, membership.Alias, clock.Environment.Time);
 
     /// <summary>A request to spawn a script, whose image a worker has checked.</summary>
     public sealed record Verified(Request Request, Template Template, Blob Image, Tenant Tenant);

@@ -6,7 +6,7 @@ namespace Iridium.Actors.Tenants;
 /// <summary>
 /// Caches what programs are made from: deployments, templates and images. It never decodes an image. It is thread-safe.
 /// </summary>
-internal sealed class ProgramCatalog(StoreSession session, TimeProvider time)
+internal sealed class ProgramCatalog(StoreSession session, TenantRegistry tenants, TimeProvider time)
 {
     /// <summary>What an entry takes besides its data.</summary>
     private const int EntryBytes = 1000;
@@ -24,11 +24,6 @@ internal sealed class ProgramCatalog(StoreSession session, TimeProvider time)
     private sealed record KnownRollout(Rollout Rollout, (long Revision, long Generation) ReadAt);
 
     /// <summary>
-    /// Set before the node starts. The registry reads tenants through a reader that needs this catalog.
-    /// </summary>
-    public TenantRegistry Tenants { get; set; } = null!;
-
-    /// <summary>
     /// Returns what changes whenever a tenant or one of its deployments may have been changed or deleted.
     /// </summary>
     public (long Revision, long Invalidations) GenerationOf(string tenant) =>
@@ -36,7 +31,7 @@ internal sealed class ProgramCatalog(StoreSession session, TimeProvider time)
 
     /// <summary>Returns an image if it is in memory: in the cache, or in use by one of a tenant's programs.</summary>
     public Blob? FindImage(string tenant, string hash) =>
-        _images.Find(hash) ?? Tenants[tenant].Memory.Images.Find(hash);
+        _images.Find(hash) ?? tenants[tenant].Memory.Images.Find(hash);
 
     /// <exception cref="StoreDamagedException">The image is missing or corrupt.</exception>
     public ValueTask<Blob> GetImageAsync(string tenant, string hash) =>
@@ -77,7 +72,7 @@ internal sealed class ProgramCatalog(StoreSession session, TimeProvider time)
     public async Task<BlobHash> PutAsync(BlobOwner owner, Template template, ReadOnlyMemory<byte> image)
     {
         ProgramStore store = await session.GetAsync().ConfigureAwait(false);
-        long? maxStoredBytes = (await Tenants.GetAsync(owner.Tenant).ConfigureAwait(false)).Limits.MaxStoredBytes;
+        long? maxStoredBytes = (await tenants.GetAsync(owner.Tenant).ConfigureAwait(false)).Limits.MaxStoredBytes;
         BlobHash[] hashes = await store
             .Blobs.PutAllAsync([image, template.ToByteArray()], owner, maxStoredBytes)
             .ConfigureAwait(false);

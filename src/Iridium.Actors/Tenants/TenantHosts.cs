@@ -16,9 +16,10 @@ namespace Iridium.Actors.Tenants;
 internal sealed class TenantHosts(
     HostFunctions ofNode,
     IReadOnlyList<ITenantHostFunctions> suppliers,
+    TenantRegistry tenants,
     ProgramCatalog catalog,
     WorkerPool workers,
-    TimeSpan timeout,
+    LimitOptions limits,
     ILogger logger
 )
 {
@@ -65,8 +66,7 @@ internal sealed class TenantHosts(
 
     /// <summary>Returns a function's contract. It asks the suppliers only for one that the node lacks.</summary>
     public async ValueTask<FunctionContract?> FindContractAsync(string tenant, string function) =>
-        ofNode.ContractOf(function)
-        ?? (await GetAsync(catalog.Tenants[tenant]).ConfigureAwait(false)).ContractOf(function);
+        ofNode.ContractOf(function) ?? (await GetAsync(tenants[tenant]).ConfigureAwait(false)).ContractOf(function);
 
     /// <summary>Returns the host functions that a version uses, with the signatures that it has recorded.</summary>
     public async ValueTask<IEnumerable<(string Name, string Signature)>> ListCallsAsync(string tenant, Template version)
@@ -76,10 +76,7 @@ internal sealed class TenantHosts(
         {
             // Only the image has the signatures of an old template. It also has those of earlier versions' code.
             var examine = new Examine(await catalog.GetImageAsync(tenant, version.Image).ConfigureAwait(false));
-            Examined image = await new TenantTools(
-                workers,
-                await catalog.Tenants.GetAsync(tenant).ConfigureAwait(false)
-            )
+            Examined image = await new TenantTools(workers, await tenants.GetAsync(tenant).ConfigureAwait(false))
                 .AskBesideProgramsAsync<Examined>(examine, CancellationToken.None)
                 .ConfigureAwait(false);
             calls = image.Summary.HostFunctions.IntersectBy(version.HostFunctions, call => call.Name);
@@ -114,7 +111,7 @@ internal sealed class TenantHosts(
     private async Task<HostFunctions> LoadAsync(Tenant tenant)
     {
         HostFunctions host = ofNode.Copy();
-        using var patience = new CancellationTokenSource(timeout, tenant.Environment.Time);
+        using var patience = new CancellationTokenSource(limits.EffectiveHostCallTimeout, tenant.Environment.Time);
         try
         {
             foreach (ITenantHostFunctions supplier in suppliers)

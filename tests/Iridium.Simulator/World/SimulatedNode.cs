@@ -60,10 +60,7 @@ internal sealed class SimulatedNode : ILogger
         Gossip = new SimulatedCluster(world, this);
         Formation formation = world.Settings.JoinsThroughStore ? Formation.ThroughStore : Formation.Automatic;
         var cluster = new ClusterBinding(Membership, Gossip, formation, IsDowningProvider: true, Transmitters: 1);
-        _services = new NodeFactory(context.Options, context.Host, context.Node, this, _provider).Start(
-            _system,
-            cluster
-        );
+        _services = new NodeFactory(context, this, _provider).Start(_system, cluster);
         _services.Workers.SetSupervisor(start =>
         {
             var worker = new SimulatedWorker(start.Worker, Process, world.Timeline, world.Random);
