@@ -40,11 +40,7 @@ internal sealed class ActivationTable(int maxRetired)
     public bool IsActive(ActiveProgram program) =>
         ReferenceEquals(Find(program.Id), program) && !_retired.Exists(one => ReferenceEquals(one, program));
 
-    public long NextNumber()
-    {
-        Started++;
-        return Started;
-    }
+    public long NextNumber() => ++Started;
 
     public void Add(ActiveProgram program)
     {

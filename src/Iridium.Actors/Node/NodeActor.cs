@@ -43,8 +43,8 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers, IPlacementHost
         Receive<Request>(OnNodeRequest);
         Receive<ScriptSpawner.Verified>(OnVerified);
         Receive<OpenSession>(open => Sender.Tell(StartPrompt(open.Tenant)));
-        Receive<Vacate>(OnVacate);
-        Receive<Drained>(OnDrained);
+        Receive<Vacate>(vacate => StartDrain(vacate.IsStopping, new(Sender, new Done())));
+        Receive<Drained>(drained => _machine.Vacate(drained.IsStopping, drained.Done));
         Receive<DropActivations>(_ => _machine.Drop(new(Sender, new ActivationsDropped())));
         Receive<LeaseChanged>(changed => _machine.OnLeaseChanged(changed.Status));
         Receive<TenantRegistry.Changed>(changed => OnTenantChanged(changed.Tenant));
@@ -84,8 +84,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers, IPlacementHost
     private sealed record Placed(ProgramId Program, Placement Placement);
 
     /// <summary>The node no longer advertises that it accepts named programs.</summary>
-    /// <param name="Vacate">Null for a drain that an operator has asked for.</param>
-    private sealed record Drained(Vacate? Vacate, Acknowledgement Done);
+    private sealed record Drained(bool IsStopping, Acknowledgement Done);
 
     /// <param name="Announcement">Null if the node has found the new versions by itself.</param>
     private sealed record Offered(IResponse Outcome, Request? Announcement);
@@ -216,14 +215,12 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers, IPlacementHost
                 break;
             case Evict evict:
                 _parts.Changes.OnChanged(ProgramChange.Now(evict.Instance));
-                _parts.Reconciler.InvalidateDeployments();
                 _machine.Discard(
                     Named(evict.Name).Where(one => one.Activation.Record.Instance == evict.Instance),
                     done
                 );
                 break;
             case EvictDeleted:
-                _parts.Reconciler.InvalidateDeployments();
                 _parts.Routes.LocalJobs.Tell(new JobActor.ReadJobs());
                 _machine.OnDeploymentsChanged(tenant);
                 _machine.EvictDeleted(done);
@@ -256,7 +253,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers, IPlacementHost
                 Respond(request, _parts.Resources.ActivityOf(tenant));
                 break;
             case Drain:
-                _parts.Session.DrainAsync().PipeTo(Self, success: () => new Drained(null, done));
+                StartDrain(isStopping: false, done);
                 break;
             default:
                 Respond(request, new Busy("the request could not be transferred"));
@@ -284,25 +281,12 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers, IPlacementHost
     private ActiveProgram StartPrompt(string tenant) =>
         _machine.Start(_parts.Scripts.NewPrompt(tenant, _programs.Started + 1));
 
-    private void OnVacate(Vacate vacate)
-    {
-        var done = new Acknowledgement(Sender, new Done());
-        _parts.Session.DrainAsync(vacate.IsStopping).PipeTo(Self, success: () => new Drained(vacate, done));
-    }
-
-    private void OnDrained(Drained drained)
-    {
-        if (drained.Vacate is { } vacate)
-            _machine.Vacate(vacate.IsStopping, drained.Done);
-        else
-            _machine.Passivate(_programs.Named, Passivation.Shutdown, drained.Done);
-    }
+    private void StartDrain(bool isStopping, Acknowledgement done) =>
+        _parts.Session.DrainAsync(isStopping).PipeTo(Self, success: () => new Drained(isStopping, done));
 
     private void OfferUpgrades(ActiveProgram[] programs, Request? announcement, IActorRef? sender) =>
         _parts
-            .Reconciler.OfferUpgradesAsync(programs, static (program, offer) =>
-                ((IActorRef)program.Address).Tell(offer, ActorRefs.NoSender)
-            )
+            .Reconciler.OfferUpgradesAsync(programs)
             .PipeTo(Self, sender, outcome => new Offered(outcome, announcement));
 
     private void OnOffered(Offered offered)

@@ -48,18 +48,9 @@ internal sealed class ScriptNumbers(string? folder, string alias, TimeProvider c
             );
             Span<byte> text = stackalloc byte[20];
             int length = file.ReadAtLeast(text, text.Length, throwOnEndOfStream: false);
-            bool isNumber = long.TryParse(
-                text[..length],
-                NumberStyles.None,
-                CultureInfo.InvariantCulture,
-                out long free
-            );
-            long first = Math.Max(
-                _next,
-                isNumber ? free
-                    : length == 0 ? 1
-                    : Now
-            );
+            if (!long.TryParse(text[..length], NumberStyles.None, CultureInfo.InvariantCulture, out long free))
+                free = length == 0 ? 1 : Now;
+            long first = Math.Max(_next, free);
             // With a fixed length, an interrupted write cannot leave a smaller number behind.
             file.Position = 0;
             file.Write(Encoding.ASCII.GetBytes((first + Block).ToString("D19", CultureInfo.InvariantCulture)));

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Akka.Actor;
 using Iridium.Actors.Activations;
 using Iridium.Actors.Diagnostics;
 using Iridium.Actors.Routing;
@@ -39,21 +40,19 @@ internal sealed class StoreReconciler(
         return tenants.ReloadAsync(tenants[tenant]);
     }
 
-    public void InvalidateDeployments() => catalog.InvalidateDeployments();
-
     /// <summary>Notes an announced deletion, so that this node's next request is one for the successor.</summary>
-    public void NoteDeletion(long number) => transmitter.LatestDeletion.Raise(number);
+    public void NoteDeletion(long number)
+    {
+        transmitter.LatestDeletion.Raise(number);
+        catalog.InvalidateDeployments();
+    }
 
     /// <summary>Offers active programs the versions of their deployments.</summary>
-    /// <param name="offer">Sends a program its offer, from any thread.</param>
     /// <returns>
     /// <see cref="Done"/> if their next requests wait for the upgrade, <see cref="Busy"/> if the store is unavailable,
     /// and <see cref="Failed"/> if a version is damaged.
     /// </returns>
-    public async Task<IResponse> OfferUpgradesAsync(
-        ActiveProgram[] programs,
-        Action<ActiveProgram, ActivationCommand> offer
-    )
+    public async Task<IResponse> OfferUpgradesAsync(ActiveProgram[] programs)
     {
         catalog.InvalidateDeployments();
         int offers = 0;
@@ -94,14 +93,14 @@ internal sealed class StoreReconciler(
             OfferedVersion? next = await upgrades
                 .FindAsync(program.Id, current.Deployment, Math.Max(current.Version, offered))
                 .ConfigureAwait(false);
+            if (next is null)
+                return;
+            var actor = (IActorRef)program.Address;
             // During a release of the application, another node may serve what this one would have to reject.
-            if (next is { Obstacle: not null } && next.Version > (activation.Published.Rejection?.Version ?? 0))
-                offer(program, new ActivationCommand.Passivate(Passivation.Pressure));
-            if (next is not null)
-                offer(
-                    program,
-                    new ActivationCommand.Offer(next, Interlocked.Increment(ref offers) <= MaxEagerUpgrades)
-                );
+            if (next.Obstacle is not null && next.Version > (activation.Published.Rejection?.Version ?? 0))
+                actor.Tell(new ActivationCommand.Passivate(Passivation.Pressure), ActorRefs.NoSender);
+            bool isEager = Interlocked.Increment(ref offers) <= MaxEagerUpgrades;
+            actor.Tell(new ActivationCommand.Offer(next, isEager), ActorRefs.NoSender);
         }
     }
 
