@@ -16,7 +16,6 @@ internal sealed class ClusterMembership
     private readonly Lock _lock = new();
     private readonly TaskCompletionSource<IActorRef> _actor = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile ClusterView _view;
-    private ImmutableArray<ClusterMember> _members = [];
 
     /// <param name="hostFunctions">The qualified names of this node's host functions.</param>
     public ClusterMembership(ActorSystem system, NodeOptions options, ImmutableArray<string> hostFunctions)
@@ -101,15 +100,6 @@ internal sealed class ClusterMembership
         }
     }
 
-    /// <summary>Lists the members as this node sees them, by address. It is empty without a cluster.</summary>
-    public Task<ImmutableArray<ClusterMember>> GetMembersAsync(CancellationToken cancellationToken = default)
-    {
-        if (cancellationToken.IsCancellationRequested)
-            return Task.FromCanceled<ImmutableArray<ClusterMember>>(cancellationToken);
-        lock (_lock)
-            return Task.FromResult(_members);
-    }
-
     /// <summary>Forms a cluster of one, and returns when this node is its member.</summary>
     /// <exception cref="JoinFailedException">
     /// The node has no cluster endpoint, is leaving, or is joining another cluster.
@@ -130,10 +120,6 @@ internal sealed class ClusterMembership
             CancellationToken.None
         );
 
-    /// <summary>Subscribes to events; see <c>IridiumCluster.SubscribeAsync</c>.</summary>
-    public IAsyncEnumerable<NodeEvent> SubscribeAsync(CancellationToken cancellationToken = default) =>
-        Events.SubscribeAsync(cancellationToken);
-
     /// <summary>Sets the <see cref="StoreUnavailable"/> condition, or clears it with null.</summary>
     public void SetStoreProblem(string? reason) =>
         Events.SetCondition(reason is null ? null : new StoreUnavailable(reason));
@@ -148,13 +134,10 @@ internal sealed class ClusterMembership
 
     /// <summary>Called by the actor after each change of the cluster.</summary>
     /// <param name="change">Makes the new view from the current one, which has the latest profile.</param>
-    internal void Update(Func<ClusterView, ClusterView> change, ImmutableArray<ClusterMember> members)
+    internal void Update(Func<ClusterView, ClusterView> change)
     {
         lock (_lock)
-        {
-            _members = members;
             Publish(change(_view));
-        }
     }
 
     private static ClusterView WithSelf(ClusterView view, Peer self) =>

@@ -34,6 +34,9 @@ internal sealed record ClusterView(Peer Self)
     /// </summary>
     public ImmutableHashSet<long> Leases { get; init; } = [];
 
+    /// <summary>The members as people see them, by address. It is empty without a cluster.</summary>
+    public ImmutableArray<ClusterMember> Descriptions { get; init; } = [];
+
     /// <summary>The address of an older member that has this node's alias; otherwise null.</summary>
     public string? AliasHolder { get; init; }
 

@@ -20,23 +20,19 @@ internal sealed class JoinActor : ReceiveActor, IWithTimers
 
     private readonly NodeOptions _options;
     private readonly NodeProfile _profile;
-    private readonly string _host;
-    private readonly int _port;
-    private readonly bool _isExact;
+    private readonly MembershipActor.JoinCluster _join;
     private readonly TimeSpan _timeout;
     private readonly Akka.Cluster.Cluster _cluster = Akka.Cluster.Cluster.Get(Context.System);
     private readonly HashSet<Address> _refused = [];
     private Queue<Address> _peers = [];
     private Address? _accepted;
 
-    public JoinActor(NodeOptions options, NodeProfile profile, string host, int port, bool isExact, TimeSpan timeout)
+    public JoinActor(NodeOptions options, NodeProfile profile, MembershipActor.JoinCluster join)
     {
         _options = options;
         _profile = profile;
-        _host = host;
-        _port = port;
-        _isExact = isExact;
-        _timeout = timeout;
+        _join = join;
+        _timeout = join.Timeout < options.JoinTimeout ? join.Timeout.Value : options.JoinTimeout;
         Receive<PeersFound>(OnPeers);
         Receive<HelloAck>(_ => Join(Sender.Path.Address));
         Receive<HelloRejected>(OnRejected);
@@ -62,19 +58,19 @@ internal sealed class JoinActor : ReceiveActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    private string AddressHost => _host.Contains(':') ? $"[{_host}]" : _host;
+    private string AddressHost => _join.Host.Contains(':') ? $"[{_join.Host}]" : _join.Host;
 
-    private string Endpoint => $"{AddressHost}:{_port}";
+    private string Endpoint => $"{AddressHost}:{_join.Port}";
 
     protected override void PreStart()
     {
         Context.System.EventStream.Subscribe(Self, typeof(AssociationErrorEvent));
         Timers.StartPeriodicTimer("retry", new Retry(), _options.HelloInterval);
         Timers.StartSingleTimer("timeout", new TimedOut(), _timeout);
-        if (_isExact)
+        if (_join.IsExact)
             Self.Tell(new PeersFound([AddressHost]));
         else
-            PeerHosts.FindAsync(_host).PipeTo(Self, success: hosts => new PeersFound(hosts));
+            PeerHosts.FindAsync(_join.Host).PipeTo(Self, success: hosts => new PeersFound(hosts));
     }
 
     protected override void PostStop() => Context.System.EventStream.Unsubscribe(Self);
@@ -82,7 +78,7 @@ internal sealed class JoinActor : ReceiveActor, IWithTimers
     private void OnPeers(PeersFound found)
     {
         Address self = _cluster.SelfAddress;
-        _peers = new(found.Hosts.Select(host => new Address(self.Protocol, self.System, host, _port)));
+        _peers = new(found.Hosts.Select(host => new Address(self.Protocol, self.System, host, _join.Port)));
         if (_peers.Count == 0)
         {
             Fail(JoinFailure.CannotConnect, $"{Endpoint} (there is no such host)");

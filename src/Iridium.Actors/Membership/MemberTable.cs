@@ -125,20 +125,7 @@ internal sealed class MemberTable(UniqueAddress self, string alias, string role)
     public string NameOf(Member member) =>
         AliasOf(member) ?? NodeAlias.FromRoles(member.Roles) ?? $"{member.Address.Host}:{member.Address.Port}";
 
-    public ImmutableArray<KnownMember> Known() =>
-        [
-            .. ByAge.Select(
-                (member, age) =>
-                    new KnownMember(
-                        AliasOf(member),
-                        member.Address,
-                        member.Status,
-                        IsReachable(member),
-                        IsSelf(member),
-                        age
-                    )
-            ),
-        ];
+    public ImmutableArray<KnownMember> Known() => [.. ByAge.Select(ToKnown)];
 
     /// <summary>This node and the members that have said Hello, the oldest first.</summary>
     public ImmutableArray<Peer> Peers(Peer own)
@@ -178,6 +165,9 @@ internal sealed class MemberTable(UniqueAddress self, string alias, string role)
     private bool HasJoined(MemberStatus? status) =>
         status is MemberStatus.WeaklyUp or MemberStatus.Up or MemberStatus.Leaving
         || (status is MemberStatus.Joining && _unreachable.Count > 0);
+
+    private KnownMember ToKnown(Member member, int age) =>
+        new(AliasOf(member), member.Address, member.Status, IsReachable(member), IsSelf(member), age);
 
     private string? AliasOf(Member member) =>
         IsSelf(member) ? alias

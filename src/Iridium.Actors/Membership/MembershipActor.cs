@@ -118,10 +118,7 @@ internal sealed class MembershipActor : ReceiveActor, IWithTimers
             Sender.Tell(new JoinActor.Failed(reason, $"{join.Host}:{join.Port}"));
             return;
         }
-        TimeSpan timeout = join.Timeout < _options.JoinTimeout ? join.Timeout.Value : _options.JoinTimeout;
-        IActorRef joiner = Context.ActorOf(
-            Props.Create(() => new JoinActor(_options, Profile, join.Host, join.Port, join.IsExact, timeout))
-        );
+        IActorRef joiner = Context.ActorOf(Props.Create(() => new JoinActor(_options, Profile, join)));
         _join = new PendingJoin(Sender, joiner, Through: null);
     }
 
@@ -244,7 +241,7 @@ internal sealed class MembershipActor : ReceiveActor, IWithTimers
                 Alias,
                 holder
             );
-        _membership.Update(Change, _members.Describe());
+        _membership.Update(Change);
         _membership.Events.SetCondition(holder is null ? null : new AliasTaken(Alias, holder));
 
         ClusterView Change(ClusterView view)
@@ -258,6 +255,7 @@ internal sealed class MembershipActor : ReceiveActor, IWithTimers
                 Nodes = _members.Peers(self),
                 IsComplete = _members.IsComplete,
                 Members = _members.Members,
+                Descriptions = _members.Describe(),
                 AliasHolder = holder,
             };
         }

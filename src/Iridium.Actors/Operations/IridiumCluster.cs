@@ -88,9 +88,7 @@ internal sealed class IridiumCluster(ClientContext context) : IIridiumCluster
     }
 
     public async Task<ImmutableArray<ClusterMember>> GetMembersAsync(CancellationToken cancellationToken = default) =>
-        await (await context.Node.GetAsync(cancellationToken).ConfigureAwait(false))
-            .Membership.GetMembersAsync(cancellationToken)
-            .ConfigureAwait(false);
+        (await context.Node.GetAsync(cancellationToken).ConfigureAwait(false)).Membership.View.Descriptions;
 
     /// <summary>
     /// Subscribes to this node's events. The subscription starts when this method returns, before the enumeration does,
@@ -99,7 +97,7 @@ internal sealed class IridiumCluster(ClientContext context) : IIridiumCluster
     /// </summary>
     /// <param name="cancellationToken">Ends the subscription.</param>
     public IAsyncEnumerable<NodeEvent> SubscribeAsync(CancellationToken cancellationToken = default) =>
-        context.Node.Current?.Membership.SubscribeAsync(cancellationToken)
+        context.Node.Current?.Membership.Events.SubscribeAsync(cancellationToken)
         ?? SubscribeWhenStartedAsync(cancellationToken);
 
     /// <summary>
@@ -171,7 +169,9 @@ internal sealed class IridiumCluster(ClientContext context) : IIridiumCluster
     )
     {
         NodeServices node = await context.Node.Started.WaitAsync(cancellationToken).ConfigureAwait(false);
-        await foreach (NodeEvent happened in node.Membership.SubscribeAsync(cancellationToken).ConfigureAwait(false))
+        await foreach (
+            NodeEvent happened in node.Membership.Events.SubscribeAsync(cancellationToken).ConfigureAwait(false)
+        )
             yield return happened;
     }
 

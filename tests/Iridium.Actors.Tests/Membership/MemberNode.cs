@@ -51,7 +51,7 @@ internal sealed class MemberNode : IAsyncDisposable
             JoinTimeout = Timeout,
         };
         Membership = new ClusterMembership(System, options, [$"host.{alias}"]);
-        Events = Membership.SubscribeAsync().GetAsyncEnumerator();
+        Events = Membership.Events.SubscribeAsync(default).GetAsyncEnumerator();
         System.ActorOf(Props.Create(() => new Guardian(Membership.Props)), ClusterMembership.GuardianName);
     }
 

@@ -18,7 +18,7 @@ public sealed class MembershipSpec
         Assert.Equal(["host.two"], one.View.Find("two")!.Profile.HostFunctions.ToArray());
         Assert.Equal(ClusterMembership.GuardianAt(two.Address), one.View.Find("two")!.Guardian.Path);
         Assert.True(one.View is { IsMember: true, IsComplete: true, Members.Length: 2 });
-        Assert.Equal(["one", "two"], (await one.Membership.GetMembersAsync()).Select(member => member.Alias).Order());
+        Assert.Equal(["one", "two"], one.View.Descriptions.Select(member => member.Alias).Order());
 
         await two.System.ThrottleAsync(one.System, Blackhole.Instance);
         two.Membership.UpdateProfile(profile => profile with { StoreId = "a" });
@@ -50,7 +50,7 @@ public sealed class MembershipSpec
         var taken = new AliasTaken("twin", $"{one.Address}");
         Assert.Equal(taken, await two.NextEventAsync<AliasTaken>());
         Assert.Equal((null, taken.Holder), (one.View.AliasHolder, two.View.AliasHolder));
-        Assert.Equal(taken, await two.Membership.SubscribeAsync().FirstAsync());
+        Assert.Equal(taken, await two.Membership.Events.SubscribeAsync(default).FirstAsync());
 
         await CoordinatedShutdown.Get(one.System).Run(CoordinatedShutdown.ClusterLeavingReason.Instance);
         await two.WaitForViewAsync(view => view.AliasHolder is null);
@@ -100,19 +100,19 @@ public sealed class MembershipSpec
         using var system = ActorSystem.Create("shop", "akka.stdout-loglevel = OFF, akka.loglevel = OFF");
         var membership = new ClusterMembership(system, new NodeOptions(), []);
         Assert.Equal(("shop", false), (Assert.Single(membership.View.Nodes).Profile.Alias, membership.HasClustering));
-        Assert.Empty(await membership.GetMembersAsync());
+        Assert.Empty(membership.View.Descriptions);
         Assert.Equal(JoinFailure.NoEndpoint, await FailureOf(membership.StartClusterAsync()));
 
         membership.SetStoreProblem("full");
-        IAsyncEnumerable<NodeEvent> early = membership.SubscribeAsync(),
-            slow = membership.SubscribeAsync();
+        IAsyncEnumerable<NodeEvent> early = membership.Events.SubscribeAsync(default),
+            slow = membership.Events.SubscribeAsync(default);
         membership.SetStoreProblem("full");
         membership.SetStoreProblem("gone");
         Assert.Equal([new StoreUnavailable("full"), new StoreUnavailable("gone")], await early.Take(2).ToListAsync());
         for (int number = 0; number < 1000; number++)
             membership.SetStoreProblem($"{number}");
         membership.SetStoreProblem(null);
-        IAsyncEnumerable<NodeEvent> late = membership.SubscribeAsync();
+        IAsyncEnumerable<NodeEvent> late = membership.Events.SubscribeAsync(default);
         await system.Terminate();
         Assert.Equal(new StoreUnavailable("0"), await slow.FirstAsync());
         Assert.Empty(await late.ToListAsync());

@@ -204,7 +204,7 @@ internal sealed class SimulatedCluster(Simulation world, SimulatedNode self) : I
             && before.Nodes.SequenceEqual(after.Nodes)
             && before.Members.SequenceEqual(after.Members);
         if (!isSame)
-            self.Membership.Update(_ => after, []);
+            self.Membership.Update(_ => after);
 
         Peer? ToPeer(SimulatedNode node) =>
             node == self ? own
