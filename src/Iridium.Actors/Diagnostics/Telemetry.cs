@@ -16,42 +16,14 @@ internal static class Telemetry
 
     private static readonly ActivitySource Source = new(Name);
 
-    private static readonly InstrumentAdvice<double> Seconds = new()
-    {
-        HistogramBucketBoundaries =
-        [
-            0.0005,
-            0.001,
-            0.0025,
-            0.005,
-            0.01,
-            0.025,
-            0.05,
-            0.1,
-            0.25,
-            0.5,
-            1,
-            2.5,
-            5,
-            10,
-            30,
-        ],
-    };
-
-    private static readonly Histogram<double> CallDuration = Meter.CreateHistogram(
+    private static readonly Histogram<double> CallDuration = CreateDuration(
         "iridium.call.duration",
-        "s",
-        "How long a client waited for a call or a send.",
-        null,
-        Seconds
+        "How long a client waited for a call or a send."
     );
 
-    private static readonly Histogram<double> HostCallDuration = Meter.CreateHistogram(
+    private static readonly Histogram<double> HostCallDuration = CreateDuration(
         "iridium.host_call.duration",
-        "s",
-        "How long a program waited for a host function.",
-        null,
-        Seconds
+        "How long a program waited for a host function."
     );
 
     private static readonly Counter<long> Fuel = Meter.CreateCounter<long>(
@@ -66,12 +38,9 @@ internal static class Telemetry
         "Programs that were upgraded to a new version, or rejected it."
     );
 
-    private static readonly Histogram<double> UpgradeDuration = Meter.CreateHistogram(
+    private static readonly Histogram<double> UpgradeDuration = CreateDuration(
         "iridium.program.upgrade.duration",
-        "s",
-        "How long a program computed its upgrade.",
-        null,
-        Seconds
+        "How long a program computed its upgrade."
     );
 
     private static readonly Counter<double> RequestCpuTime = Meter.CreateCounter<double>(
@@ -119,16 +88,10 @@ internal static class Telemetry
     private static readonly BoundedTag HostErrors = new("error.type", 50);
 
     public static Histogram<double> QueueTime { get; } =
-        Meter.CreateHistogram(
-            "iridium.call.queue.duration",
-            "s",
-            "How long a call waited in its program's queue.",
-            null,
-            Seconds
-        );
+        CreateDuration("iridium.call.queue.duration", "How long a call waited in its program's queue.");
 
     public static Histogram<double> TimerLateness { get; } =
-        Meter.CreateHistogram("iridium.timer.lateness", "s", "How long after its time a timer fired.", null, Seconds);
+        CreateDuration("iridium.timer.lateness", "How long after its time a timer fired.");
 
     public static Counter<long> Activations { get; } =
         Meter.CreateCounter<long>(
@@ -182,14 +145,11 @@ internal static class Telemetry
     public static bool IsTracing => Source.HasListeners();
 
     /// <summary>Starts the span of a client's call or send, as a child of the current one.</summary>
-    public static Activity? StartCall(ProgramId program, string function, bool isSend) =>
-        IsTracing
-            ? Describe(
-                Source.StartActivity(isSend ? "send" : "call", isSend ? ActivityKind.Producer : ActivityKind.Client),
-                program,
-                function
-            )
-            : null;
+    public static Activity? StartCall(ProgramId program, string function, bool isSend)
+    {
+        (string name, ActivityKind kind) = isSend ? ("send", ActivityKind.Producer) : ("call", ActivityKind.Client);
+        return IsTracing ? Describe(Source.StartActivity(name, kind), program, function) : null;
+    }
 
     /// <summary>Starts the span in which a program runs a call. It does not become the current span.</summary>
     /// <param name="cause">The <c>traceparent</c> of what made the call; empty if that is not traced.</param>
@@ -203,14 +163,9 @@ internal static class Telemetry
         bool hasCause = ActivityContext.TryParse(cause, null, isRemote: true, out ActivityContext context);
         // The actors' threads serve many programs, so they must have no current span.
         Activity.Current = null;
+        ActivityLink[]? links = isLinked && hasCause ? [new(context)] : null;
         Activity? span =
-            isLinked
-                ? Source.StartActivity(
-                    "run",
-                    ActivityKind.Consumer,
-                    default(ActivityContext),
-                    links: hasCause ? [new ActivityLink(context)] : null
-                )
+            isLinked ? Source.StartActivity("run", ActivityKind.Consumer, default(ActivityContext), links: links)
             : hasCause ? Source.StartActivity("run", ActivityKind.Server, context)
             : null;
         if (span is { Recorded: false })
@@ -304,6 +259,14 @@ internal static class Telemetry
 
     public static void RecordWaitingCalls(string limit, string tenant, long change) =>
         WaitingCalls.Add(change, Tenants.Of(tenant), new("iridium.limit", limit));
+
+    /// <remarks>The default buckets are meant for milliseconds, and would put nearly everything in the first.</remarks>
+    private static Histogram<double> CreateDuration(string name, string description)
+    {
+        double[] seconds = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30];
+        var advice = new InstrumentAdvice<double> { HistogramBucketBoundaries = seconds };
+        return Meter.CreateHistogram(name, "s", description, tags: null, advice);
+    }
 
     /// <param name="function">The program's function, which the span is then named after.</param>
     private static Activity? Describe(Activity? span, ProgramId program, string? function = null)

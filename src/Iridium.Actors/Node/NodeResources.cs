@@ -44,21 +44,8 @@ internal sealed class NodeResources(
         return new Usage(calls, fuel) { Requests = tenants[tenant].Requests.Usage };
     }
 
-    public RecentActivity ActivityOf(string tenant)
-    {
-        (var intervals, var failures) = tenants[tenant].Activity.Read(clock.Now);
-        return new RecentActivity(
-            new NodeActivity(
-                membership.Alias,
-                memory.Programs,
-                memory.UsedBytes,
-                memory.BudgetBytes,
-                intervals,
-                failures,
-                tenants[tenant].Activity.ReadRejections()
-            )
-        );
-    }
+    public RecentActivity ActivityOf(string tenant) =>
+        new(tenants[tenant].Activity.Read(membership.Alias, memory, clock.Now));
 
     public void ForgetActivity(string tenant) => tenants[tenant].Activity.Clear();
 }

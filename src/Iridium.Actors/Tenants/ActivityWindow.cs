@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Iridium.Palladium.Errors;
 
 namespace Iridium.Actors.Tenants;
@@ -46,14 +45,8 @@ internal sealed class ActivityWindow
 
     public void AddFailure(ProgramId program, ProgramFailure failure, DateTimeOffset now)
     {
-        var recent = new RecentFailure(
-            program,
-            failure with
-            {
-                Message = failure.Message[..Math.Min(failure.Message.Length, MaxMessageLength)],
-                Traceback = "",
-            }
-        );
+        string message = Excerpt.Of(failure.Message, MaxMessageLength, ellipsis: "");
+        var recent = new RecentFailure(program, failure with { Message = message, Traceback = "" });
         lock (_lock)
         {
             IntervalAt(now).Failures++;
@@ -75,23 +68,21 @@ internal sealed class ActivityWindow
         }
     }
 
-    public RecentRejection[] ReadRejections()
-    {
-        lock (_lock)
-            return [.. _rejections.Values];
-    }
-
-    public (ImmutableArray<ActivityInterval> Intervals, ImmutableArray<RecentFailure> Failures) Read(DateTimeOffset now)
+    public NodeActivity Read(string node, MemoryBudget memory, DateTimeOffset now)
     {
         lock (_lock)
         {
-            return (
-                [
-                    .. _intervals
-                        .Where(one => now - one.Start <= ActivityInterval.Retention)
-                        .Select(one => new ActivityInterval(one.Start, one.Calls, one.Failures, [.. one.Latencies])),
-                ],
-                [.. _failures]
+            IEnumerable<ActivityInterval> intervals = _intervals
+                .Where(one => now - one.Start <= ActivityInterval.Retention)
+                .Select(one => new ActivityInterval(one.Start, one.Calls, one.Failures, [.. one.Latencies]));
+            return new NodeActivity(
+                node,
+                memory.Programs,
+                memory.UsedBytes,
+                memory.BudgetBytes,
+                [.. intervals],
+                [.. _failures],
+                [.. _rejections.Values]
             );
         }
     }
