@@ -17,7 +17,6 @@ internal static class IridiumWorkers
     /// </exception>
     public static async Task<string?> CheckAsync(IridiumOptions options, CancellationToken cancellationToken = default)
     {
-        ArgumentNullException.ThrowIfNull(options);
         using var pool = new WorkerPool(
             options.Isolation,
             options.Vm,

@@ -1,10 +1,7 @@
 namespace Iridium.Actors;
 
 /// <summary>Something that happened to this node or its cluster.</summary>
-internal abstract record NodeEvent
-{
-    private protected NodeEvent() { }
-}
+internal abstract record NodeEvent;
 
 /// <summary>A member's state changed.</summary>
 /// <param name="Change">What happened.</param>

@@ -32,7 +32,6 @@ internal sealed record UpgradeSummary(long Upgraded, long Rejected, long Skipped
     /// <exception cref="JobException">The job has not reached all instances.</exception>
     public static UpgradeSummary Of(JobDescription job)
     {
-        ArgumentNullException.ThrowIfNull(job);
         if (job.Status == JobStatus.Completed || (job.Failed > 0 && job.Processed == job.Total))
             return new UpgradeSummary(job.Succeeded, job.Failed, job.Skipped);
         string reason = job.Error ?? (job.Status == JobStatus.Cancelled ? "It was cancelled." : "It is still running.");

@@ -12,9 +12,7 @@ internal static class ServiceHostModule
 {
     /// <summary>Adds one function per method: <c>ChargeCardAsync</c> becomes <c>charge_card</c>.</summary>
     /// <param name="name">The module's name; <c>host</c> for <c>from host import</c>.</param>
-    /// <param name="type">
-    /// Resolved from a new scope for each call. A class that is not registered is constructed for the call.
-    /// </param>
+    /// <param name="type">Resolved from a new scope for each call.</param>
     /// <exception cref="ArgumentException">
     /// The type has no methods, two methods get the same name, or Python cannot call one.
     /// </exception>
@@ -73,24 +71,13 @@ internal static class ServiceHostModule
     )
     {
         AsyncServiceScope scope = services.CreateAsyncScope();
-        object? constructed = null;
-        try
+        await using (scope.ConfigureAwait(false))
         {
-            object target = scope.ServiceProvider.GetService(type)
-                ?? (constructed = ActivatorUtilities.CreateInstance(scope.ServiceProvider, type));
-            object? result = await call(target).ConfigureAwait(false);
+            object? result = await call(scope.ServiceProvider.GetRequiredService(type)).ConfigureAwait(false);
             // A query or an iterator must run before its scope is disposed.
             return result is IQueryable or (IEnumerable and IEnumerator)
                 ? ((IEnumerable)result).Cast<object?>().ToList()
                 : result;
-        }
-        finally
-        {
-            if (constructed is IAsyncDisposable disposable)
-                await disposable.DisposeAsync().ConfigureAwait(false);
-            else
-                (constructed as IDisposable)?.Dispose();
-            await scope.DisposeAsync().ConfigureAwait(false);
         }
     }
 

@@ -61,7 +61,7 @@ internal sealed class RateLimitCatalog(StoredRateLimit[] declared, StoreSession 
     {
         if (!IsStale && !isChanged)
             return Current;
-        await _loading.WaitAsync().ConfigureAwait(false);
+        using var turn = await SemaphoreTurn.TakeAsync(_loading, default).ConfigureAwait(false);
         try
         {
             long revision = session.Revisions.Latest;
@@ -77,10 +77,6 @@ internal sealed class RateLimitCatalog(StoredRateLimit[] declared, StoreSession 
         catch (StoreUnavailableException) when (_revision is not null)
         {
             // The next use tries again.
-        }
-        finally
-        {
-            _loading.Release();
         }
         return Current;
     }

@@ -50,15 +50,12 @@ internal sealed class IridiumSerializer(ExtendedActorSystem system) : Akka.Seria
             return bytes;
         return obj switch
         {
-            Request request => ToBinary(
-                request with
-                {
-                    Body = LargeBodies.Of(system).Offer(request.Program.Tenant, bytes),
-                }
-            ),
-            Reply reply => ToBinary(reply with { Body = LargeBodies.Of(system).Offer(reply.Tenant, bytes) }),
+            Request request => ToBinary(request with { Body = Offer(request.Program.Tenant) }),
+            Reply reply => ToBinary(reply with { Body = Offer(reply.Tenant) }),
             _ => bytes,
         };
+
+        LargeBody Offer(string tenant) => LargeBodies.Of(system).Offer(tenant, bytes);
     }
 
     /// <exception cref="SerializationException">The bytes are not a complete message of Iridium's.</exception>

@@ -25,6 +25,7 @@ public sealed class ServiceHostModuleTests
     {
         await using ServiceProvider services = new ServiceCollection()
             .AddScoped(_ => new Database(_log))
+            .AddScoped<Billing>()
             .BuildServiceProvider(validateScopes: true);
         ServiceHostModule.AddTo(_host, "billing", typeof(Billing), services);
         Assert.Equal(
