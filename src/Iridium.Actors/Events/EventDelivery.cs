@@ -103,7 +103,7 @@ internal sealed class EventDelivery(StoreSession session, Transmitter transmitte
     private async Task<bool> WaitForProgressAsync(Task<bool>[] lines)
     {
         Task all = Task.WhenAll(lines);
-        await all.WaitAsync(WatchDelivery.Patience, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await all.WaitAsync(WatchDelivery.PageTimeout, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return lines.Any(line => line is { IsCompleted: true, Result: true });
     }
 

@@ -24,7 +24,7 @@ internal sealed class WatchDelivery(
     public const int MaxLargeInFlight = 4;
 
     /// <summary>How long a pass waits for the deliveries of a page.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+    public static readonly TimeSpan PageTimeout = TimeSpan.FromSeconds(1);
 
     private const int Page = 200;
 
@@ -63,7 +63,7 @@ internal sealed class WatchDelivery(
                 Task deliveries = Task.WhenAll(
                     page.Select(due => _watches.Start(due.Key, () => DeliverAsync(tenant, due, store), follows: false))
                 );
-                await deliveries.WaitAsync(Patience, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await deliveries.WaitAsync(PageTimeout, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 if (page.Count < Page)
                     return true;
                 after = page[^1].Key;
@@ -85,7 +85,7 @@ internal sealed class WatchDelivery(
         if (await TrySendLargeAsync(watch.Key, store).ConfigureAwait(false))
             return true;
         // The pause keeps watches that cannot be delivered from being read at full speed again and again.
-        await Task.Delay(Patience, time).ConfigureAwait(false);
+        await Task.Delay(PageTimeout, time).ConfigureAwait(false);
         return false;
     }
 
@@ -109,14 +109,12 @@ internal sealed class WatchDelivery(
         IResponse response = await transmitter
             .SendAsync(request, limits.CallTimeout, CancellationToken.None)
             .ConfigureAwait(false);
-        bool isFinal =
-            response
-            is Accepted
-                or Done
-                or Failed
-                {
-                    Kind: not (FailureKind.Faulted or FailureKind.NodeUnavailable or FailureKind.StoreUnavailable)
-                };
+        bool isTemporary =
+            response is Failed
+            {
+                Kind: FailureKind.Faulted or FailureKind.NodeUnavailable or FailureKind.StoreUnavailable
+            };
+        bool isFinal = response is Accepted or Done or Failed && !isTemporary;
         if (isFinal)
             await store.Watches.RemoveAsync(watch.Key).ConfigureAwait(false);
         return isFinal;

@@ -304,13 +304,9 @@ internal sealed class ToolModule(
         CancellationToken cancellationToken
     )
     {
-        ((_, string name, NotebookTool tool), JsonElement arguments) = await RequireAsync(
-                id,
-                ParseArguments(json),
-                call,
-                cancellationToken
-            )
+        var (named, arguments) = await RequireAsync(id, ParseArguments(json), call, cancellationToken)
             .ConfigureAwait(false);
+        (_, string name, NotebookTool tool) = named;
         if (tool.RequiresApproval || tool.RequiresApprovalWhen?.Invoke(arguments) == true)
         {
             var approval = new PendingCallOptions

@@ -198,11 +198,8 @@ internal sealed class MembershipMachine(
                 || _unreachableFor.GetValueOrDefault(node.Member) >= options.UnreachableTimeout
             select node.Member,
         ];
-        if (
-            view.Nodes.Any(peer =>
-                peer is { IsAvailable: true, Profile.HasClusterStore: true } && !gone.Contains(peer.Member)
-            )
-        )
+        IEnumerable<Peer> withStore = view.Nodes.Where(peer => peer.IsAvailable && peer.Profile.HasClusterStore);
+        if (withStore.Any(peer => !gone.Contains(peer.Member)))
             return;
         foreach (MemberId member in gone)
             host.Down(member);

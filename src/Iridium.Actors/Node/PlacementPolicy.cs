@@ -167,14 +167,11 @@ internal static class PlacementPolicy
         }
         if (store.IsProblemLasting)
             return Fail(FailureKind.StoreUnavailable, store.Problem!);
-        return Wait(
-            store.Problem?.TrimEnd('.')
-                ?? (
-                    view.IsMember || store.IsStandalone
-                        ? "no node is ready to host named programs yet"
-                        : "this node has not joined its cluster yet"
-                )
-        );
+        string reason =
+            view.IsMember || store.IsStandalone
+                ? "no node is ready to host named programs yet"
+                : "this node has not joined its cluster yet";
+        return Wait(store.Problem?.TrimEnd('.') ?? reason);
     }
 
     /// <summary>

@@ -81,13 +81,9 @@ internal sealed class TransmitterMachine(ITransmitterHost host, long firstCorrel
     /// <summary>The actor has stopped.</summary>
     public void Stop()
     {
+        const string Reason = "This node is shutting down. The outcome of the request is unknown.";
         foreach (PendingRequest request in _pending.Values)
-            request.Complete(
-                new Failed(
-                    FailureKind.NodeUnavailable,
-                    "This node is shutting down. The outcome of the request is unknown."
-                )
-            );
+            request.Complete(new Failed(FailureKind.NodeUnavailable, Reason));
     }
 
     public void OnSubmit(PendingRequest request)
@@ -190,13 +186,8 @@ internal sealed class TransmitterMachine(ITransmitterHost host, long firstCorrel
                 break;
             case Failed { Kind: FailureKind.Faulted or FailureKind.StoreUnavailable } failure
                 when request is { Body: Invoke, Attempt: > 1 }:
-                Finish(
-                    request,
-                    failure with
-                    {
-                        Message = $"{failure.Message} The call may have been accepted; its id is {request.CallId}.",
-                    }
-                );
+                string doubt = $"The call may have been accepted; its id is {request.CallId}.";
+                Finish(request, failure with { Message = $"{failure.Message} {doubt}" });
                 break;
             case var result
                 when request is { Owner: null, Channel: { } channel } && ResultSize.Of(result) >= ResultSize.Large:

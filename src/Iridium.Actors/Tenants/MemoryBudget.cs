@@ -23,6 +23,12 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>
     /// <summary>How long to wait after a search that found too little to passivate.</summary>
     private const long SearchPauseMilliseconds = 20;
 
+    /// <summary>A search frees one in this many bytes or places extra, so that the next is not due at once.</summary>
+    private const int OvershootFraction = 50;
+
+    /// <summary>Searching this many programs is too cheap to need a pause afterward.</summary>
+    private const int CheapSearchPrograms = 100;
+
     private readonly Lock _lock = new();
     private readonly Account _node = new() { Limit = budgetBytes };
     private readonly HashSet<Reservation> _admitted = [];
@@ -398,23 +404,18 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>
         // one more.
         if (reservation.Wanted > 0 && account.Used - account.InMemory > account.Limit)
             return false;
-        if (
-            account.Overdrawn is not null
-            || !(reservation.IsDurable || account.InMemory - reservation.Bytes <= account.Limit / 2)
-        )
+        bool mayOverdraw = reservation.IsDurable || account.InMemory - reservation.Bytes <= account.Limit / 2;
+        if (account.Overdrawn is not null || !mayOverdraw)
             return false;
         account.Overdrawn = reservation;
         return true;
     }
 
-    /// <summary>
-    /// Passivates programs of an account until it has room. It overshoots a little, so that the next search is not due
-    /// at once.
-    /// </summary>
+    /// <summary>Passivates programs of an account until it has room.</summary>
     private void MakeRoom(Account account, long wanted, Reservation? requester = null)
     {
         long now = Now;
-        int slack = account == _node ? maxPrograms / 50 : 0;
+        int slack = account == _node ? maxPrograms / OvershootFraction : 0;
         long bytes = account.Used - account.Leaving + wanted - account.Limit;
         int programs =
             account != _node
@@ -422,7 +423,7 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>
                 : _admitted.Count - account.LeavingPrograms + (wanted > 0 ? 1 : 0) - (maxPrograms - slack);
         if ((bytes <= 0 && programs <= 0) || now - account.SearchedAt < SearchPauseMilliseconds)
             return;
-        bytes = bytes > 0 ? bytes + account.Limit / 50 : 0;
+        bytes = bytes > 0 ? bytes + account.Limit / OvershootFraction : 0;
         programs = programs > 0 ? programs + slack : 0;
         bool isContended = _waiting.Count > 0 || requester is not null;
         // Passivating small programs makes no room for a large one, unless there are many of them.
@@ -439,12 +440,12 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>
                 return;
             if (programs <= 0 && sparesSmall && victim.Bytes <= SmallBytes)
                 continue;
-            bytes = bytes - victim.Bytes;
-            programs = programs - 1;
+            bytes -= victim.Bytes;
+            programs--;
             SetLeaving(victim, true);
             victim.Notify(Notice.Passivate);
         }
-        if (_admitted.Count > 100)
+        if (_admitted.Count > CheapSearchPrograms)
             account.SearchedAt = now;
 
         bool MayLeave(Reservation one) =>

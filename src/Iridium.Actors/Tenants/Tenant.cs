@@ -168,13 +168,10 @@ internal sealed class Tenant
     /// <inheritdoc cref="TenantDescription.EffectiveLimits"/>
     public static TenantLimits EffectiveLimitsOf(string name, TenantLimits limits, IridiumOptions options)
     {
+        int programBytes = limits.MaxProgramMemoryBytes ?? options.Vm.MaxHeapBytes;
         TenantLimits common = limits with
         {
-            MaxProgramMemoryBytes = (int)
-                Math.Min(
-                    limits.MaxProgramMemoryBytes ?? options.Vm.MaxHeapBytes,
-                    limits.MaxMemoryBytes ?? long.MaxValue
-                ),
+            MaxProgramMemoryBytes = (int)Math.Min(programBytes, limits.MaxMemoryBytes ?? long.MaxValue),
             MaxFuelPerCall = limits.MaxFuelPerCall ?? options.Vm.MaxCallFuel,
             MaxConcurrentHostCalls = limits.MaxConcurrentHostCalls ?? options.Limits.MaxConcurrentHostCalls,
         };
@@ -287,14 +284,11 @@ internal sealed class Tenant
         _configured = configured;
     }
 
-    private ConcurrencyLimiter NewLimiter() =>
-        new(
-            new ConcurrencyLimiterOptions
-            {
-                PermitLimit = Limits.MaxConcurrentHostCalls!.Value,
-                QueueLimit = int.MaxValue,
-            }
-        );
+    private ConcurrencyLimiter NewLimiter()
+    {
+        int permits = Limits.MaxConcurrentHostCalls!.Value;
+        return new(new ConcurrencyLimiterOptions { PermitLimit = permits, QueueLimit = int.MaxValue });
+    }
 
     private RecordedLimits ProgramLimitsOf(TenantLimits limits) =>
         new()

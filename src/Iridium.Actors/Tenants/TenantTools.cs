@@ -31,19 +31,15 @@ internal sealed class TenantTools(WorkerPool pool, Tenant tenant)
         where T : WorkerResponse => pool.AskAsync<T>(tenant.ProgramsWorker, tenant.Name, request, cancellationToken);
 
     /// <summary>Returns the request that compiles a source against some host functions.</summary>
-    public static Compile CompilationOf(ProgramSource source, HostFunctions? host) =>
-        new(
-            new SourceData(
-                new PythonModule(source.Text, source.File),
-                [.. source.Modules.Select(module => (module.Key, module.Value))],
-                [
-                    .. Vm
-                        .Image.ProgramFiles.From(source.Files)
-                        .Bundles.Select(bundle => new Blob(Convert.ToHexStringLower(bundle.Hash.Span), bundle.Bytes)),
-                ]
-            ),
-            HostInterface.Of(host)
-        );
+    public static Compile CompilationOf(ProgramSource source, HostFunctions? host)
+    {
+        var modules = source.Modules.Select(module => (module.Key, module.Value));
+        IEnumerable<Blob> files = Vm
+            .Image.ProgramFiles.From(source.Files)
+            .Bundles.Select(bundle => new Blob(Convert.ToHexStringLower(bundle.Hash.Span), bundle.Bytes));
+        var data = new SourceData(new PythonModule(source.Text, source.File), [.. modules], [.. files]);
+        return new Compile(data, HostInterface.Of(host));
+    }
 
     public async Task<CompilationResult> CompileAsync(
         ProgramSource source,

@@ -30,16 +30,12 @@ internal sealed class UpgradeSource(StoreSession session, ProgramCatalog catalog
     {
         ProgramStore store = await session.GetAsync().ConfigureAwait(false);
         IReadOnlyList<WatchRecord> watches = await store.Watches.ListAsync(id, MaxWatches).ConfigureAwait(false);
-        return new OfferedVersion(
-            target,
-            [
-                .. watches.Select(watch => new Call
-                {
-                    Function = watch.Function,
-                    Arguments = watch.Arguments.ToByteString(),
-                }),
-            ],
-            await hosts.FindObstacleAsync(id.Tenant, target.Template).ConfigureAwait(false)
-        );
+        var calls = watches.Select(one => new Call
+        {
+            Function = one.Function,
+            Arguments = one.Arguments.ToByteString(),
+        });
+        string? obstacle = await hosts.FindObstacleAsync(id.Tenant, target.Template).ConfigureAwait(false);
+        return new OfferedVersion(target, [.. calls], obstacle);
     }
 }
