@@ -121,12 +121,8 @@ public static class IridiumMcpExtensions
             builder.Services.AddKeyedSingleton(key, (services, _) =>
                 new ServerTools(server, prefix, services.GetRequiredService<ILoggerFactory>())
             );
-            builder.Services.AddSingleton<INotebookToolProvider>(services =>
-                services.GetRequiredKeyedService<ServerTools>(key)
-            );
-            builder.Services.AddSingleton<IHostedService>(services =>
-                services.GetRequiredKeyedService<ServerTools>(key)
-            );
+            Func<IServiceProvider, ServerTools> tools = services => services.GetRequiredKeyedService<ServerTools>(key);
+            builder.Services.AddSingleton<INotebookToolProvider>(tools).AddSingleton<IHostedService>(tools);
         }
         return builder;
     }

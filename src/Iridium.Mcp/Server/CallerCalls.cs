@@ -33,7 +33,7 @@ internal sealed class CallerCalls(
 
     public IridiumClient Client => client;
 
-    public bool CanApprove => Has(IridiumRoles.Approve);
+    public bool CanApprove => caller.HasAny(IridiumRoles.Approve);
 
     public Task<string> DescribeNotebookAsync(CancellationToken cancellationToken) =>
         NotebookOf(BuiltInTools.DefaultNotebook).DescribeAsync(cancellationToken);
@@ -139,8 +139,6 @@ internal sealed class CallerCalls(
         && pending.Program == id.Program
         && (IsCell(id) || pending.CallId == id.ToString());
 
-    private bool Has(IridiumRoles role) => (caller.Roles & (role | IridiumRoles.Admin)) != 0;
-
     private bool IsCell(CallId id) => id.Program.Split('/')[0] == client.Notebooks.Get(_notebookPrefix).Id.Deployment;
 
     private bool IsOwnCell(CallId id) =>
@@ -189,17 +187,17 @@ internal sealed class CallerCalls(
     {
         try
         {
-            return Replies.Returned(
-                id,
-                await client.GetResultAsync<JsonElement>(id, cancellationToken).ConfigureAwait(false)
-            );
+            JsonElement result = await client.GetResultAsync<JsonElement>(id, cancellationToken).ConfigureAwait(false);
+            return Replies.Returned(id, result);
         }
         catch (Exception failure) when (failure is PythonException or ProgramEndedException)
         {
             // A traceback shows source code and variables.
             var raised = failure as UncaughtException;
             string text =
-                raised is { Traceback.Length: > 0 } && Has(IridiumRoles.Read) ? raised.Traceback : failure.Message;
+                raised is { Traceback.Length: > 0 } && caller.HasAny(IridiumRoles.Read)
+                    ? raised.Traceback
+                    : failure.Message;
             return new CallProgress(id, Replies.Text(text, isError: true), HasEnded: true)
             {
                 IsCancelled = raised?.Type == Replies.CancelledType,

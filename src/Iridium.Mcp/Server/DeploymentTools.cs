@@ -116,11 +116,7 @@ internal sealed class DeploymentTools(IReadOnlyList<string> published)
         List<Tool> described = [];
         long bytes = 0;
         List<DeploymentTool> tools = await ListAsync(client, cancellationToken).ConfigureAwait(false);
-        foreach (
-            IGrouping<(string Name, int Version), DeploymentTool> own in tools.GroupBy(tool =>
-                (tool.Deployment, tool.Version)
-            )
-        )
+        foreach (var own in tools.GroupBy(tool => (Name: tool.Deployment, tool.Version)))
         {
             IReadOnlyList<FunctionSchemas> schemas = [];
             try

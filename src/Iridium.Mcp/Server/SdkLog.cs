@@ -32,13 +32,8 @@ internal sealed class SdkLog(ILoggerFactory application) : ILoggerFactory
         )
         {
             bool isBug = exception is not (null or OperationCanceledException or McpException or JsonException);
-            inner.Log(
-                isBug || logLevel < LogLevel.Debug ? logLevel : LogLevel.Debug,
-                eventId,
-                state,
-                exception,
-                formatter
-            );
+            LogLevel level = isBug || logLevel < LogLevel.Debug ? logLevel : LogLevel.Debug;
+            inner.Log(level, eventId, state, exception, formatter);
         }
     }
 }

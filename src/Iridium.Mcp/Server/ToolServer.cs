@@ -62,10 +62,8 @@ internal sealed class ToolServer(
     {
         try
         {
-            if (
-                notification.Params.Deserialize<CancelledNotificationParams>(McpJsonUtilities.DefaultOptions) is
-                { } asked
-            )
+            var asked = notification.Params.Deserialize<CancelledNotificationParams>(McpJsonUtilities.DefaultOptions);
+            if (asked is not null)
                 await CancelAsync(asked.RequestId, cancellationToken).ConfigureAwait(false);
         }
         catch (JsonException)
@@ -184,11 +182,8 @@ internal sealed class ToolServer(
                 CallId id = calls.Resolve(TextOf(asked.Arguments, "id"));
                 bool wasRunning = await calls.CancelAsync(id, cancellationToken).ConfigureAwait(false);
                 string outcome = wasRunning ? "The call is being cancelled." : "The call had already ended.";
-                return new CallProgress(
-                    id,
-                    Replies.Text($"{outcome} {BuiltInTools.Wait} says what it has done."),
-                    HasEnded: true
-                );
+                CallToolResult reply = Replies.Text($"{outcome} {BuiltInTools.Wait} says what it has done.");
+                return new CallProgress(id, reply, HasEnded: true);
             default:
                 List<DeploymentTool> published = await deployments
                     .ListAsync(calls.Client, cancellationToken)
