@@ -130,19 +130,21 @@ internal static class EditorPage
     private static Html Text(string attribute, string path, string text) =>
         $"<textarea hidden {attribute}=\"{path}\">\n{text}</textarea>";
 
+    /// <param name="reply">The id of the element that shows the form's reply.</param>
+    private static Html DraftForm(string link, string reply, Html fields) =>
+        $"""
+            <form class="call" method="post" action="{link}" data-target="{reply}" data-draft>{fields}
+            <div class="reply" id="{reply}" aria-live="polite"></div></form>
+            """;
+
     private static Html DeployCard(Visit visit, (string, object?)[] target)
     {
         Html name = visit.Text("name") is null ? TextField("Name", "deployment", "rules", $"required") : None;
-        return Card(
-            "Deploy",
-            $"""
-            <form class="call" method="post" action="{visit.Link("plan", target)}" data-target="plan" data-draft>
-              <div class="reply" id="problems" aria-live="polite"></div>{name}
-              {NoteField("What changes, and why")}
-              <button id="show-plan">Show the plan</button>
-              <div class="reply" id="plan" aria-live="polite"></div></form>
-            """
-        );
+        Html fields = $"""
+            <div class="reply" id="problems" aria-live="polite"></div>{name}{NoteField("What changes, and why")}
+            <button id="show-plan">Show the plan</button>
+            """;
+        return Card("Deploy", DraftForm(visit.Link("plan", target), "plan", fields));
     }
 
     private static async Task<Html> TrialCardAsync(Visit visit, int version, (string, object?)[] target)
@@ -157,29 +159,21 @@ internal static class EditorPage
         if (instances.Exists(instance => instance.Kind != ProgramKind.Service))
             return None;
         Html keys = Each(instances, instance => $"""<option value="{instance.Id.Key}"></option>""");
-        return Card(
-            "Run on a copy",
-            $"""
-            <form class="call" method="post" action="{visit.Link("try", target)}" data-target="trial" data-draft>
-              <label class="grow">Key or subject <input name="key" list="keys" placeholder="Any, or a new one"
-                autocomplete="off"></label>
-              <label class="grow">Function <select name="function" required></select></label>
-              <datalist id="keys">{keys}</datalist>
-              <label class="grow whole">Arguments as JSON, separated by commas, or the event's data
-                <input name="arguments" autocomplete="off" spellcheck="false"></label>
-              <button>Run</button><div class="reply" id="trial" aria-live="polite"></div></form>
-            """,
-            Muted("Nothing is changed or sent")
-        );
+        Html fields = $"""
+            {TextField("Key or subject", "key", "Any, or a new one", $"list=\"keys\"")}
+            <label class="grow">Function <select name="function" required></select></label>
+            <datalist id="keys">{keys}</datalist>
+            <label class="grow whole">Arguments as JSON, separated by commas, or the event's data
+            <input name="arguments" autocomplete="off" spellcheck="false"></label><button>Run</button>
+            """;
+        Html form = DraftForm(visit.Link("try", target), "trial", fields);
+        return Card("Run on a copy", form, Muted("Nothing is changed or sent"));
     }
 
     private static Html TestCard(Visit visit, (string, object?)[] target) =>
         Card(
             "Tests",
-            $"""
-            <form class="call" method="post" action="{visit.Link("test", target)}" data-target="tests" data-draft>
-              <button>Run the tests</button><div class="reply" id="tests" aria-live="polite"></div></form>
-            """,
+            DraftForm(visit.Link("test", target), "tests", $"<button>Run the tests</button>"),
             $"""<span class="muted">The files <code>test_*.py</code>, in virtual time</span>"""
         );
 }

@@ -83,10 +83,9 @@ internal static class FailuresPage
             ("failure", group.Id),
             ("status", query.Status)
         );
-        Html retry = When(
-            visit.Can(IridiumRoles.Operate) && await DeploymentOfAsync(visit, group) is { Kind: ProgramKind.Service },
-            $"""<a class="button small" href="{batch}">Retry all</a>"""
-        );
+        bool canRetry =
+            visit.Can(IridiumRoles.Operate) && await DeploymentOfAsync(visit, group) is { Kind: ProgramKind.Service };
+        Html retry = canRetry ? LinkButton(batch, "Retry all", "small") : None;
         string programs = ProgramsLink(visit, group, ProgramStatus.Failed);
         return $"""<a class="badge bad" href="{programs}">{open:N0} open</a>{retry}""";
     }
@@ -114,9 +113,8 @@ internal static class FailuresPage
 
     private static async Task<FailureGroup> FindAsync(Visit visit, DateTimeOffset since) =>
         await visit.Client.Failures.GetAsync(visit.Text("id") ?? "", since, visit.Cancellation)
-        ?? throw new BadHttpRequestException(
-            "There is no such group of failures. A group is kept for 30 days after its last failure.",
-            StatusCodes.Status404NotFound
+        ?? throw Visit.NotFound(
+            "There is no such group of failures. A group is kept for 30 days after its last failure."
         );
 
     private static async Task<Deployment?> DeploymentOfAsync(Visit visit, FailureGroup group) =>

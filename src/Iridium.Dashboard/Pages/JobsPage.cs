@@ -104,10 +104,7 @@ internal static class JobsPage
 
     private static async Task<JobDescription> FindAsync(Visit visit) =>
         await visit.Client.Jobs.GetAsync(visit.Text("id") ?? "", visit.Cancellation)
-        ?? throw new BadHttpRequestException(
-            "There is no such job. Only the latest jobs are kept.",
-            StatusCodes.Status404NotFound
-        );
+        ?? throw Visit.NotFound("There is no such job. Only the latest jobs are kept.");
 
     private static string TitleOf(JobDescription job) =>
         job.Action switch

@@ -71,11 +71,8 @@ internal static class NotebookPages
             {Block(visit.Wording.Of(error), "error")}
             """;
         // The debugger runs back from the end of the history to the cell's first statement.
-        int line =
-            1
-            + source
-                .Range(0, source.Count)
-                .FirstOrDefault(index => source[index].Span.TrimStart() is [not ('#' or '`'), ..]);
+        bool IsStatement(int index) => source[index].Span.TrimStart() is [not ('#' or '`'), ..];
+        int line = 1 + source.Range(0, source.Count).FirstOrDefault(IsStatement);
         string debug = visit.Link("debug", program, ("do", "reverse"), ("break", $"<cell {cell.Number}>:{line}"));
         Html aside =
             $"""<span class="row">{Time(cell.StartedAt)}{status}{LinkButton(debug, "Debug", "small")}</span>""";

@@ -132,19 +132,15 @@ internal static class OverviewPage
         );
     }
 
-    private static Html FailureCard(Html rows, Period period, Html aside) =>
-        Card(
-            "Most frequent failures",
-            rows.IsEmpty
-                ? Empty(
-                    $"""
-                    No run has failed {period.Phrase}.
-                    When a call raises an exception, it appears here and opens in the debugger.
-                    """
-                )
-                : $"""<ul class="list groups" id="failures">{rows}</ul>""",
-            aside
-        );
+    private static Html FailureCard(Html rows, Period period, Html aside)
+    {
+        Html none = $"""
+            No run has failed {period.Phrase}.
+            When a call raises an exception, it appears here and opens in the debugger.
+            """;
+        Html list = $"""<ul class="list groups" id="failures">{rows}</ul>""";
+        return Card("Most frequent failures", rows.IsEmpty ? Empty(none) : list, aside);
+    }
 
     private static Html MissingNotice(
         Visit visit,
@@ -152,10 +148,8 @@ internal static class OverviewPage
         IReadOnlyList<NodeActivity> activity
     )
     {
-        string[] silent =
-        [
-            .. members.Select(member => member.Alias).OfType<string>().Except(activity.Select(node => node.Node)),
-        ];
+        IEnumerable<string> aliases = members.Select(member => member.Alias).OfType<string>();
+        string[] silent = [.. aliases.Except(activity.Select(node => node.Node))];
         string who = visit.SeesCluster
             ? $"There is no reply from {string.Join(", ", silent)}."
             : "A part of the service does not reply.";

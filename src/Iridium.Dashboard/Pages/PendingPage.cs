@@ -25,24 +25,17 @@ internal static class PendingPage
 
     public static async Task<Html> CompleteAsync(Visit visit)
     {
-        string text = visit.Field("result");
-        PendingCall call = await visit.Client.PendingCalls.CompleteAsync(
-            visit.Text("id") ?? "",
-            text.Length == 0 ? null : ProgramActions.JsonOrText(text),
-            visit.Caller.Name,
-            visit.Cancellation
-        );
+        object? result = visit.Field("result") is { Length: > 0 } text ? ProgramActions.JsonOrText(text) : null;
+        string id = visit.Text("id") ?? "";
+        var call = await visit.Client.PendingCalls.CompleteAsync(id, result, visit.Caller.Name, visit.Cancellation);
         return Confirm(visit, call, call.Kind == PendingCallKind.Approval ? "approved" : "completed");
     }
 
     public static async Task<Html> FailAsync(Visit visit)
     {
-        PendingCall call = await visit.Client.PendingCalls.FailAsync(
-            visit.Text("id") ?? "",
-            visit.Field("message"),
-            visit.Caller.Name,
-            visit.Cancellation
-        );
+        string message = visit.Field("message");
+        string id = visit.Text("id") ?? "";
+        var call = await visit.Client.PendingCalls.FailAsync(id, message, visit.Caller.Name, visit.Cancellation);
         return Confirm(visit, call, call.Kind == PendingCallKind.Approval ? "rejected" : "failed");
     }
 

@@ -52,29 +52,19 @@ internal static class PlanView
 
     private static Html Verdict(DeploymentPlan plan)
     {
-        if (plan.Rejected > 0)
-            return Notice(
-                "bad",
-                $"{plan.Rejected:N0} of {plan.Tried:N0} copies rejected version {plan.ToVersion}.",
-                "Change the code, or add a migration."
-            );
-        if (plan.NewlyFailingCalls > 0)
-            return Notice("bad", $"Version {plan.ToVersion} breaks calls.", "Correct the code.");
-        if (plan.HasFailures)
-            return Notice("bad", $"Version {plan.ToVersion} uses an undefined name.", "Correct the code.");
-        if (plan.Untried > 0)
-            return Notice(
-                "warn",
-                $"The plan is incomplete.",
-                $"It was tried on only {plan.Tried:N0} of {plan.Instances:N0} instances, and others can still fail."
-            );
-        if (plan.Tried == 0)
-            return $"""<div class="notice">There was no instance to try version {plan.ToVersion} on.</div>""";
-        return Notice(
-            "good",
-            $"Version {plan.ToVersion} can be deployed.",
-            $"It was tried on copies of {plan.Tried:N0} of {plan.Instances:N0} instances."
-        );
+        int version = plan.ToVersion;
+        string tried = $"{plan.Tried:N0} of {plan.Instances:N0} instances";
+        Html rejected = $"{plan.Rejected:N0} of {plan.Tried:N0} copies rejected version {version}.";
+        string incomplete = $"It was tried on only {tried}, and others can still fail.";
+        return plan switch
+        {
+            { Rejected: > 0 } => Notice("bad", rejected, "Change the code, or add a migration."),
+            { NewlyFailingCalls: > 0 } => Notice("bad", $"Version {version} breaks calls.", "Correct the code."),
+            { HasFailures: true } => Notice("bad", $"Version {version} uses an undefined name.", "Correct the code."),
+            { Untried: > 0 } => Notice("warn", $"The plan is incomplete.", incomplete),
+            { Tried: 0 } => Parts.Notice($"There was no instance to try version {version} on."),
+            _ => Notice("good", $"Version {version} can be deployed.", $"It was tried on copies of {tried}."),
+        };
 
         Html Notice(string tone, Html verdict, string detail) =>
             $"""<div class="notice {tone}"><strong>{verdict}</strong> {Counts(plan)} {detail}</div>""";

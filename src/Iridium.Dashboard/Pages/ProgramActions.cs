@@ -41,18 +41,10 @@ internal static class ProgramActions
               </select><button>Move</button></form>
             """
         );
-        Html terminate = Button(
-            visit.Link("terminate", id),
-            "Terminate",
-            $"Terminate {id.Name}? It stops for good, and its data is kept.",
-            "danger"
-        );
-        Html delete = Button(
-            visit.Link("delete", id),
-            "Delete",
-            $"Delete {id.Name} with its state, its history and its unnamed children? This cannot be undone.",
-            "danger"
-        );
+        string question = $"Terminate {id.Name}? It stops for good, and its data is kept.";
+        Html terminate = Button(visit.Link("terminate", id), "Terminate", question, "danger");
+        question = $"Delete {id.Name} with its state, its history and its unnamed children? This cannot be undone.";
+        Html delete = Button(visit.Link("delete", id), "Delete", question, "danger");
         return $"""
             {(program.IsDurable ? LinkButton(visit.Link("debug", id), "Debug", "primary") : None)}
             {(program.IsDurable ? LinkButton(visit.Link("runs", ("program", id.Name)), "Runs") : None)}
@@ -149,12 +141,8 @@ internal static class ProgramActions
             visit.Field("key").Length > 0 ? Anchor(visit.Link("program", program.Id), $"Open {program.Id.Name}") : None;
         try
         {
-            JsonElement result = await program.CallAsync<JsonElement>(
-                function,
-                [new JsonArguments(JsonSerializer.SerializeToElement(arguments))],
-                options,
-                visit.Cancellation
-            );
+            var json = new JsonArguments(JsonSerializer.SerializeToElement(arguments));
+            JsonElement result = await program.CallAsync<JsonElement>(function, [json], options, visit.Cancellation);
             return $"{Result(result)}{link}";
         }
         catch (CallTimeoutException)

@@ -48,7 +48,7 @@ internal static class RunsPage
     {
         var query = new RunQuery(1, Program: visit.Name) { From = visit.Number("id") };
         if (await visit.Client.Runs.ListAsync(query, visit.Cancellation) is not [var one] || one.Number != query.From)
-            throw new BadHttpRequestException("This run is no longer kept.", StatusCodes.Status404NotFound);
+            throw Visit.NotFound("This run is no longer kept.");
         (ProgramRun run, RunCause cause) = (one.Run, one.Run.Cause);
         ProgramDescription program = await visit.Program.DescribeAsync(visit.Cancellation);
         Html retry = RetryActions.RenderButtons(visit, program, run.Key);
@@ -60,12 +60,10 @@ internal static class RunsPage
             {Fact("Event id", Invisible.Escape(cause.EventId))}
             """
         );
-        string siblings = visit.Link("runs", ("program", one.Program));
+        Html siblings = LinkButton(visit.Link("runs", ("program", one.Program)), "Runs of this instance");
         string outcome = run.Traceback.Length > 0 ? visit.Wording.Of(run.Traceback) : OutcomeOf(visit, one);
         Html content = $"""
-            <div class="title"><h1>{TitleOf(cause)}</h1>{StatusOf(run.Status)}
-              <div class="row end grow"><a class="button" href="{siblings}">Runs of this instance</a>
-                {actions}</div></div>
+            {TitleBar(TitleOf(cause), StatusOf(run.Status), $"{siblings}{actions}")}
             <div id="result" data-keep aria-live="polite"></div>
             <dl class="card facts">{Fact("Started by", cause.Trigger)}{ofEvent}{Fact("Function", $"{cause.Function}()")}
               {Fact("Instance", ProgramLink(visit, one.Program))}{Fact("Started", Time(run.StartedAt))}

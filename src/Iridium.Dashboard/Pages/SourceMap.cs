@@ -24,16 +24,12 @@ internal sealed class SourceMap(
         ProgramSummary ofAllVersions
     )
     {
+        var programs = new ProgramQuery { Deployment = visit.Name, Version = version };
         ProgramSummary summary = status.Versions.All(usage => usage.Version == version || usage.Instances == 0)
             ? ofAllVersions
-            : await visit.Client.SummarizeProgramsAsync(
-                new ProgramQuery { Deployment = visit.Name, Version = version },
-                visit.Cancellation
-            );
-        IReadOnlyList<FailureGroup> failures = await visit.Client.Failures.ListAsync(
-            new FailureQuery { Deployment = visit.Name },
-            visit.Cancellation
-        );
+            : await visit.Client.SummarizeProgramsAsync(programs, visit.Cancellation);
+        var query = new FailureQuery { Deployment = visit.Name };
+        IReadOnlyList<FailureGroup> failures = await visit.Client.Failures.ListAsync(query, visit.Cancellation);
         return new SourceMap(visit, version, summary.Lines, failures);
     }
 

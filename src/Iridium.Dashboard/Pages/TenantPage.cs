@@ -16,14 +16,12 @@ internal static class TenantPage
             if (!await IsUnknownAsync(visit))
                 return await render(visit);
             visit.SetStatus(StatusCodes.Status404NotFound);
-            Html deploy = When(
-                visit.Can(IridiumRoles.Deploy),
-                $"""<a class="button" href="{visit.Link("editor")}">Create it with a first deployment</a>"""
-            );
+            Html deploy = LinkButton(visit.Link("editor"), "Create it with a first deployment");
             Html content = $"""
                 <div class="card centered"><h1>There is no tenant {visit.Caller.Tenant}</h1>
                   <p class="muted">Check its spelling. A tenant exists from its first use until it is deleted.</p>
-                  <a class="button primary" href="./?scope=all">Show all tenants</a>{deploy}</div>
+                  <a class="button primary" href="./?scope=all">Show all tenants</a>
+                {(visit.Can(IridiumRoles.Deploy) ? deploy : None)}</div>
                 """;
             return Layout.Render(visit, "Not found", null, content);
         };

@@ -62,9 +62,8 @@ internal sealed class HistoryCache
             if (_entries.Count == MaxEntries)
                 _entries.RemoveAt(0);
             _entries.Add(entry);
-            (
-                _expiry ??= TimeProvider.System.CreateTimer(_ => Clear(), null, IdleTimeout, Timeout.InfiniteTimeSpan)
-            ).Change(IdleTimeout, Timeout.InfiniteTimeSpan);
+            _expiry ??= TimeProvider.System.CreateTimer(_ => Clear(), null, IdleTimeout, Timeout.InfiniteTimeSpan);
+            _expiry.Change(IdleTimeout, Timeout.InfiniteTimeSpan);
         }
         return result;
     }

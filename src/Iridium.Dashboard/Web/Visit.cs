@@ -125,5 +125,7 @@ internal sealed record Visit(
             ? new Visit(Context, Caller with { Tenant = tenant }, Site, Path, Cancellation)
             : throw new InvalidOperationException("The caller is bound to its tenants.");
 
+    public static BadHttpRequestException NotFound(string message) => new(message, StatusCodes.Status404NotFound);
+
     public void SetStatus(int status) => Context.Response.StatusCode = status;
 }
