@@ -13,7 +13,7 @@ public sealed class RoleTests(SecuredApplication app) : IClassFixture<SecuredApp
         "call callSingleton send sendSingleton getResult cancel writeInput writeInputSingleton "
             + "describeDeployment getDeploymentOpenApi getOpenApi runCell streamCell getCell describeNotebookTools "
             + "deleteNotebook listNotebookFiles readNotebookFile writeNotebookFile deleteNotebookFile publishEvent "
-            + "createLink"
+            + "createLink startProgram startProgramSingleton"
     )]
     [InlineData(
         IridiumRoles.Deploy,

@@ -51,7 +51,7 @@ public sealed class CrashStories(ITestOutputHelper output) : NodeStories(output)
 
         await nodes[0].SaysAll("node2/1 endless.iasm was lost", "node2/2 endless.iasm was lost", "node2 was removed");
         await nodes[0].Type("!ps");
-        await nodes[0].Says("No programs are running");
+        await nodes[0].Says("There are no programs");
         Assert.Equal(2, nodes[0].Count("was lost"));
     }
 

@@ -62,8 +62,10 @@ public sealed class DurableStories(ITestOutputHelper output) : NodeStories(outpu
                 return total
             """
         );
-        await nodes[0].Type($"!start {counter} --on node2");
+        await nodes[0].Type($"!start {counter}");
         await nodes[0].Says("Started counter");
+        await nodes[0].Type("!move counter node2");
+        await nodes[0].Says("Moved counter to node2");
         for (int call = 1; call <= 50; call++)
         {
             if (call == 20)

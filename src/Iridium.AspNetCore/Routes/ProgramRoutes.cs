@@ -88,6 +88,9 @@ internal static class ProgramRoutes
                 .WithSummary("Gives a script a line of input, or ends its input.")
                 .AsTraffic()
                 .Runs<ProgramInput>(WriteInputAsync),
+            Post("startProgram", $"{Program}/-/start", IridiumRoles.Call)
+                .WithSummary("Creates an instance unless it exists, and waits for its top-level code.")
+                .Runs(async request => await (await FindAsync(request)).StartAsync(node: null, request.Cancellation)),
             Post("moveProgram", $"{Program}/-/move", IridiumRoles.Admin)
                 .WithSummary("Moves a durable program to a node.")
                 .AsClusterWide()

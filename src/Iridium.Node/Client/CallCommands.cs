@@ -16,11 +16,7 @@ internal static class CallCommands
     {
         var program = new TextArgument("program", "The instance: deployment, or deployment/key");
         var function = new TextArgument("function", "One of its functions");
-        var arguments = new Argument<string[]>("arguments")
-        {
-            Description = "JSON, or else strings; name=value is a named argument",
-            Arity = ArgumentArity.ZeroOrMore,
-        };
+        var arguments = new ListArgument("arguments", "JSON, or else strings; name=value is a named argument");
         var id = new TextArgument("id", "The call id that `send` printed");
         var expression = new TextArgument("expression", "A Python expression over the program's variables");
         var follow = new FlagOption(

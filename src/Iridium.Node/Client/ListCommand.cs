@@ -17,6 +17,7 @@ internal sealed class ListCommand
         ("CALLS", row => row.Calls),
         ("FAILURES", row => row.Failures),
         ("CREATED", row => row.CreatedAt),
+        ("FILE", row => row.File),
     ];
 
     private readonly OptionalArgument _deployment = new(
@@ -133,10 +134,19 @@ internal sealed class ListCommand
         IEnumerable<Received<ProgramDescription>> scripts = list?.Items<ProgramDescription>(nameof(ScriptList.Scripts))
             ?? [];
         string path = ApiPath.WithQuery($"/programs{filters}", ("total", "false"));
-        await session.PrintTableAsync(
-            scripts.ToAsyncEnumerable().Concat(session.ListAsync<ProgramDescription>(path, after)),
-            isWhole ? "There are no programs. The first call to a deployment creates one." : "No program matches.",
-            Columns
-        );
+        try
+        {
+            await session.PrintTableAsync(
+                scripts.ToAsyncEnumerable().Concat(session.ListAsync<ProgramDescription>(path, after)),
+                isWhole ? "There are no programs. The first call to a deployment creates one." : "No program matches.",
+                Columns
+            );
+        }
+        catch (ApiException) when (scripts.Any() && !session.Json)
+        {
+            // Unnamed scripts need no store, so they are shown while it is unavailable.
+            await session.PrintTableAsync(scripts, "", Columns);
+            throw;
+        }
     }
 }

@@ -147,6 +147,7 @@ internal static class ProgramCommands
                 $"{program.Calls:N0} completed" + (program.Node is null ? "" : $", {program.Pending:N0} pending")
             ),
             ("Fuel", $"{program.Fuel:N0}"),
+            ("Restarts", program.Restarts > 0 ? program.Restarts : null),
             ("Created", program.CreatedAt),
             ("Next timer", program.NextWakeUp),
             ("Ended", program.EndedAt is { } end ? $"{ClientSession.Format(end)}, exit code {program.ExitCode}" : null),

@@ -8,7 +8,7 @@ using Iridium.Node.Terminal;
 
 namespace Iridium.Node.Client;
 
-/// <summary><c>deploy</c>, <c>rollback</c>, <c>promote</c>, <c>upgrade</c> and <c>restore</c>.</summary>
+/// <summary><c>deploy</c>, and the other commands that change which code instances run.</summary>
 internal sealed class RolloutCommands
 {
     private readonly DependencyOptions _dependencies = new();
@@ -81,23 +81,42 @@ internal sealed class RolloutCommands
             Required = true,
         };
 
-        Task DeployFileAsync(
-            ParseResult words,
-            ClientSession session,
-            SourceBundle sources,
-            Func<string[], Task<bool>>? confirm
-        )
+        var arguments = new ListArgument("arguments", "What its instances find in sys.argv");
+
+        string NameOf(ParseResult words) =>
+            words.GetValue(name) ?? Path.GetFileNameWithoutExtension(words.GetRequiredValue(file));
+
+        Task DeployFileAsync(ParseResult words, ClientSession session)
         {
-            DeployRequest body = sources.Read() with { ExpireAfter = words.GetValue(expireAfter) };
-            if (words.GetValue(grants) is { Length: > 0 } changes)
-                body = body with
-                {
-                    Grants = GrantArguments.Apply([], changes, "--grant").Deserialize<Grants>(ClientJson.Options),
-                };
-            string path = PathOf(
-                words.GetValue(name) ?? Path.GetFileNameWithoutExtension(words.GetRequiredValue(file))
+            var sources = new SourceBundle(
+                words.GetRequiredValue(file),
+                _dependencies.Read(words),
+                session.MaxSourceBytes
             );
-            return DeployAsync(words, session, path, body, sources.File, confirm);
+            return words.GetValue(watch)
+                ? new DeployWatcher(sources, session).RunAsync(DeployOnceAsync)
+                : DeployOnceAsync(confirm: null);
+
+            Task DeployOnceAsync(Func<string[], Task<bool>>? confirm)
+            {
+                DeployRequest body = sources.Read() with
+                {
+                    Arguments = words.GetValue(arguments) is [_, ..] given ? given : null,
+                    ExpireAfter = words.GetValue(expireAfter),
+                    Grants = words.GetValue(grants) is [_, ..] changes
+                        ? GrantArguments.Apply([], changes, "--grant").Deserialize<Grants>(ClientJson.Options)
+                        : null,
+                };
+                return DeployAsync(words, session, PathOf(NameOf(words)), body, sources.File, confirm);
+            }
+        }
+
+        async Task StartAsync(ParseResult words, ClientSession session)
+        {
+            await DeployFileAsync(words, session);
+            string singleton = NameOf(words);
+            await session.Api.SendAsync(HttpMethod.Post, $"/programs/{ApiPath.Segment(singleton)}/-/start");
+            session.Report($"Started {singleton}. `iridium call {singleton} FUNCTION` calls it.");
         }
 
         return
@@ -106,19 +125,13 @@ internal sealed class RolloutCommands
                 "deploy",
                 "Deploy a Python module, or upgrade its instances to changed source",
                 [file, name, .. _dependencies.All, grants, expireAfter, watch, .. Shared],
-                (words, session) =>
-                {
-                    var sources = new SourceBundle(
-                        words.GetRequiredValue(file),
-                        _dependencies.Read(words),
-                        session.MaxSourceBytes
-                    );
-                    return words.GetValue(watch)
-                        ? new DeployWatcher(sources, session).RunAsync(confirm =>
-                            DeployFileAsync(words, session, sources, confirm)
-                        )
-                        : DeployFileAsync(words, session, sources, null);
-                }
+                DeployFileAsync
+            ),
+            new ClientCommand(
+                "start",
+                "Deploy a Python module, and start its singleton without waiting for a call",
+                [file, arguments, name, .. _dependencies.All, _force, _allowFailures],
+                StartAsync
             ),
             new ClientCommand(
                 "rollback",
@@ -129,9 +142,7 @@ internal sealed class RolloutCommands
                         words,
                         session,
                         $"{PathOf(words.GetRequiredValue(deployment))}/rollback",
-                        new RolloutRequest(),
-                        null,
-                        null
+                        new RolloutRequest()
                     )
             ),
             new ClientCommand("promote", "Give a canary version to all keys", [deployment], async (words, session) =>
@@ -247,8 +258,8 @@ internal sealed class RolloutCommands
         ClientSession session,
         string path,
         RolloutRequest body,
-        string? file,
-        Func<string[], Task<bool>>? confirm
+        string? file = null,
+        Func<string[], Task<bool>>? confirm = null
     )
     {
         bool isDryRun = words.GetValue(_dryRun);

@@ -41,7 +41,7 @@ internal sealed class ShellTool(IServiceProvider services, ShellOptions options)
             .Where(label => !label.StartsWith('-') || line.Split(' ')[^1].StartsWith('-'));
 
     /// <inheritdoc cref="ToolRunner"/>
-    public async Task RunAsync(
+    public async Task<bool> RunAsync(
         ImmutableArray<string> words,
         TextWriter output,
         TextWriter errors,
@@ -52,7 +52,7 @@ internal sealed class ShellTool(IServiceProvider services, ShellOptions options)
         try
         {
             if (RunnableCommand.Preprocess(parsed, output, errors) is not null)
-                return;
+                return true;
             using var http = new HttpClient(new InProcessApi(services, User, cancellationToken))
             {
                 Timeout = Timeout.InfiniteTimeSpan,
@@ -63,11 +63,12 @@ internal sealed class ShellTool(IServiceProvider services, ShellOptions options)
                 OwnsConsole = false,
                 MaxSourceBytes = options.MaxFileBytes,
             };
-            await ((ClientCommand)parsed.CommandResult.Command).RunAsync(parsed, session);
+            return await ((ClientCommand)parsed.CommandResult.Command).RunAsync(parsed, session) == ExitCode.Ok;
         }
         catch (UserErrorException failure)
         {
             errors.Write(failure.Errors[0].ToText());
+            return false;
         }
     }
 

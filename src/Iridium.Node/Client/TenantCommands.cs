@@ -16,19 +16,15 @@ internal static partial class TenantCommands
     public static Command Create()
     {
         var name = new TextArgument("name", "The tenant's name");
-        var changes = new Argument<string[]>("limits")
-        {
-            Description =
-                "Limits to change, such as max-programs=1000 or max-programs=default; without any, they are shown",
-            Arity = ArgumentArity.ZeroOrMore,
-        };
-        var grants = new Argument<string[]>("grants")
-        {
-            Description =
-                "Grants to change, such as host-modules=kv,billing, http-hosts=*, http-hosts=default, "
-                + "private-hosts=10.0.0.0/8, private-hosts=none or end-programs=no; without any, they are shown",
-            Arity = ArgumentArity.ZeroOrMore,
-        };
+        var changes = new ListArgument(
+            "limits",
+            "Limits to change, such as max-programs=1000 or max-programs=default; without any, they are shown"
+        );
+        var grants = new ListArgument(
+            "grants",
+            "Grants to change, such as host-modules=kv,billing, http-hosts=*, http-hosts=default, "
+                + "private-hosts=10.0.0.0/8, private-hosts=none or end-programs=no; without any, they are shown"
+        );
         grants.CompletionSources.Add(GrantArguments.Completions);
         var isolation = new Option<string>("--isolation")
         {

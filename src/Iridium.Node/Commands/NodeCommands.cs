@@ -27,11 +27,7 @@ internal sealed class NodeCommands(SettingOptions settings)
 
     public static Command Certs()
     {
-        var nodes = new Argument<string[]>("nodes")
-        {
-            Description = "A name for each node",
-            Arity = ArgumentArity.OneOrMore,
-        };
+        var nodes = new ListArgument("nodes", "A name for each node") { Arity = ArgumentArity.OneOrMore };
         var folder = new Option<string>("--dir")
         {
             Description = "The folder of the authority and the nodes' folders",

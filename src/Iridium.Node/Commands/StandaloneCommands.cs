@@ -76,9 +76,8 @@ internal sealed class StandaloneCommands(Func<string, string?> variable)
 
     private LocalCommand Check(Option[] common)
     {
-        var files = new Argument<string[]>("programs")
+        var files = new ListArgument("programs", "Python or assembly files, or folders that contain them")
         {
-            Description = "Python or assembly files, or folders that contain them",
             Arity = ArgumentArity.OneOrMore,
         };
         var allWarnings = new FlagOption(
@@ -107,12 +106,7 @@ internal sealed class StandaloneCommands(Func<string, string?> variable)
 
     private LocalCommand Test(Option[] common)
     {
-        var files = new Argument<string[]>("files")
-        {
-            Description = "Files, folders, or file::test",
-            Arity = ArgumentArity.ZeroOrMore,
-            DefaultValueFactory = _ => ["."],
-        };
+        var files = new ListArgument("files", "Files, folders, or file::test") { DefaultValueFactory = _ => ["."] };
         var names = new TextOption("-k", "words", "Run only the tests whose names match: -k \"cart and not slow\"");
         return new(
             "test",

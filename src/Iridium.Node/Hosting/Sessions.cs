@@ -17,6 +17,9 @@ internal sealed class Sessions(
     IServiceProvider services
 )
 {
+    /// <summary>A tenant can have millions, and a screen has room for about this many.</summary>
+    private const int MaxOfferedPrograms = 100;
+
     private int _count;
     private IActorRef _local = ActorRefs.Nobody;
 
@@ -75,7 +78,7 @@ internal sealed class Sessions(
         WithinTimeout(async token =>
             await client
                 .ListProgramsAsync(new ProgramQuery { NamePrefix = prefix.Length == 0 ? null : prefix }, token)
-                .Take(RequestHandler.PageSize)
+                .Take(MaxOfferedPrograms)
                 .Where(filter)
                 .Select(program => program.Id.Name)
                 .ToArrayAsync(token)

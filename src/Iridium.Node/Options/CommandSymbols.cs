@@ -31,3 +31,10 @@ internal sealed class OptionalArgument : Argument<string?>
     public OptionalArgument(string name, string description)
         : base(name) => (Description, Arity) = (description, ArgumentArity.ZeroOrOne);
 }
+
+/// <summary>An argument that takes all remaining words, if there are any.</summary>
+internal sealed class ListArgument : Argument<string[]>
+{
+    public ListArgument(string name, string description)
+        : base(name) => Description = description;
+}

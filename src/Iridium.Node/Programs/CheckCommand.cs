@@ -120,9 +120,11 @@ internal sealed class CheckCommand(TextWriter output, TextWriter errors, bool js
         }
         PythonScript script = ProjectFile.IsInPackage(path)
             ? new ProjectFile(path, named, _imported, Dependencies).CompileModule(text)
-            : new PythonFiles(path, SourceFiles.MaxProgramBytes) { Imported = _imported, Dependencies = Dependencies }
-                .Compile(text, path)
-                .Script;
+            : new PythonFiles(path, SourceFiles.MaxProgramBytes)
+            {
+                Imported = _imported,
+                Dependencies = Dependencies,
+            }.Compile(text, path);
         return Of(script.Errors, script.Warnings);
     }
 

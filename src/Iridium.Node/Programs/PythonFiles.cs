@@ -23,23 +23,10 @@ internal sealed class PythonFiles(string path, int maxBytes)
     /// <summary>The packages and data files that the options name.</summary>
     public PythonDependencies Dependencies { get; init; } = PythonDependencies.None;
 
-    /// <summary>Compiles the main module, and returns it together with the files that it needs.</summary>
+    /// <summary>Compiles the main module together with the files that it needs.</summary>
     /// <inheritdoc cref="Collect"/>
-    public (PythonScript Script, ProgramSource Source) Compile(string text, string name, HostFunctions? host = null)
-    {
-        Dictionary<string, PythonModule> modules = [];
-        ProgramFiles collected = Collect([text]);
-        var source = new ProgramSource(text, name) { Modules = modules, Files = collected };
-        return (PythonScript.Compile(text, name, FindAndKeep, host, files: collected), source);
-
-        PythonModule? FindAndKeep(string imported)
-        {
-            PythonModule? module = Find(imported);
-            if (module is not null)
-                modules[imported] = module;
-            return module;
-        }
-    }
+    public PythonScript Compile(string text, string name, HostFunctions? host = null) =>
+        PythonScript.Compile(text, name, Find, host, files: Collect([text]));
 
     /// <summary>Reads the data files, and the modules and packages that some sources import.</summary>
     /// <exception cref="UserErrorException">A file cannot be read, or there are too many.</exception>

@@ -13,9 +13,6 @@ internal enum AttachReason
     /// <summary>The session tried to spawn a durable script that already existed.</summary>
     SpawnedAgain,
 
-    /// <summary>The session started a service, and has already said so.</summary>
-    Started,
-
     /// <summary>The user asked for it.</summary>
     Requested,
 }
@@ -60,12 +57,10 @@ internal sealed class BackgroundOutput(ShellOptions options, bool isInteractive,
 
     public bool IsAttached(ProgramId program) => _attached.ContainsKey(program);
 
-    /// <param name="isNew">
-    /// Whether the program was just created, so that offsets of an earlier one of its name do not apply.
-    /// </param>
-    public void Attach(ProgramId program, string file, AttachReason reason, bool isNew)
+    public void Attach(ProgramId program, string file, AttachReason reason)
     {
-        if (isNew)
+        // The offsets of an earlier program of this name do not apply to a new one.
+        if (reason == AttachReason.Spawned)
             _shownOffsets.Remove(program);
         // The new subscription delivers the queued lines again.
         DropQueued(program);
@@ -87,9 +82,10 @@ internal sealed class BackgroundOutput(ShellOptions options, bool isInteractive,
         return true;
     }
 
-    /// <summary>Discards a deleted program's queued output, which could take half a minute to show.</summary>
-    public void Discard(ProgramId program)
+    /// <summary>Discards an ended named program's queued output, which could take half a minute to show.</summary>
+    public void Discard(string name)
     {
+        var program = new ProgramId(ProgramId.DefaultTenant, name);
         Unsubscribe(program);
         _shownOffsets.Remove(program);
         if (DropQueued(program) is > 0 and int lines)
@@ -153,16 +149,13 @@ internal sealed class BackgroundOutput(ShellOptions options, bool isInteractive,
     private void OnAttached(Attachment program, ProgramAttached attached)
     {
         string name = program.Id.Name;
-        string? text = program switch
+        string text = program switch
         {
             { WasLocated: true } => Texts.Relocated(name, attached),
             { Reason: AttachReason.Spawned } => Texts.SpawnedOn(name, attached),
-            { Reason: AttachReason.Started } => null,
             _ => Texts.AttachedTo(name, attached),
         };
         program.WasLocated = true;
-        if (text is null)
-            return;
         // Users kill this process to see the program move, and must know if that also ends their shell.
         if (attached.Node == options.Node)
             text += Texts.AlsoRunsShell;

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Text;
 using Iridium.Vm.Assembly;
 
 namespace Iridium.Node.Shell;
@@ -78,14 +77,12 @@ public static class CommandParser
             }
             else if (!quoted && !optionsEnded && word.StartsWith("--", StringComparison.Ordinal))
             {
-                if (entry.Command == ShellCommand.Start && word == "--memory")
-                    return Invalid(entry, "Every service is durable. Remove --memory.");
                 if (OptionOf(entry, word) is not { } option)
-                    return Invalid(entry, $"There is no option {word}.");
+                    return new CommandLine.Invalid(entry, $"There is no option {word}.");
                 if (values.ContainsKey(option.Name))
-                    return Invalid(entry, $"{word} is specified twice.");
+                    return new CommandLine.Invalid(entry, $"{word} is specified twice.");
                 if (!option.IsFlag && index + 1 == words.Length)
-                    return Invalid(entry, $"{word} needs a value for <{option.Name}>.");
+                    return new CommandLine.Invalid(entry, $"{word} needs a value for <{option.Name}>.");
                 values[option.Name] = option.IsFlag ? "" : words[++index].Text;
             }
             else if (positional.TryPeek(out CommandArgument? next))
@@ -97,21 +94,19 @@ public static class CommandParser
             }
             else
             {
-                return Invalid(entry, $"Unexpected argument `{word}`.");
+                return new CommandLine.Invalid(entry, $"Unexpected argument `{word}`.");
             }
         }
         CommandArgument? missing = positional.FirstOrDefault(argument => argument.Required);
         return missing is null
             ? new CommandLine.Command(entry, values.ToImmutable(), rest.ToImmutable())
-            : Invalid(entry, $"The argument <{missing.Name}> is missing.");
+            : new CommandLine.Invalid(entry, $"The argument <{missing.Name}> is missing.");
     }
 
     private static CommandArgument? OptionOf(CommandEntry entry, string word) =>
         entry.Arguments.FirstOrDefault(argument =>
             string.Equals(argument.Option, word, StringComparison.OrdinalIgnoreCase)
         );
-
-    private static CommandLine.Invalid Invalid(CommandEntry entry, string problem) => new(entry, problem);
 
     private static ImmutableArray<Word> Split(string text)
     {
@@ -139,9 +134,8 @@ public static class CommandParser
             index = end < 0 ? text.Length : end + 1;
             return new Word(quoted, WasQuoted: true, start);
         }
-        var word = new StringBuilder();
         while (index < text.Length && !char.IsWhiteSpace(text[index]))
-            word.Append(text[index++]);
-        return new Word(word.ToString(), WasQuoted: false, start);
+            index++;
+        return new Word(text[start..index], WasQuoted: false, start);
     }
 }

@@ -54,15 +54,15 @@ public sealed record CommandArgument(
 
 /// <summary>One command of the shell.</summary>
 /// <param name="Name">The name, with its exclamation mark.</param>
-/// <param name="Arguments">The arguments, in the order that help shows.</param>
 /// <param name="Summary">One line for the list of commands.</param>
 /// <param name="Details">Further text for <c>!help &lt;command&gt;</c>; may be empty.</param>
+/// <param name="Arguments">The arguments, in the order that help shows.</param>
 public sealed record CommandEntry(
     ShellCommand Command,
     string Name,
-    ImmutableArray<CommandArgument> Arguments,
     string Summary,
-    string Details
+    string Details,
+    params ImmutableArray<CommandArgument> Arguments
 )
 {
     /// <summary>The name and arguments, as help shows them.</summary>
@@ -81,14 +81,14 @@ public static class CommandTable
 
     public static ImmutableArray<CommandEntry> Entries { get; } =
     [
-        Entry(
+        new(
             ShellCommand.Help,
             "!help",
             "Lists the commands, or describes one.",
             "",
             new CommandArgument("command", ArgumentKind.Command, Required: false)
         ),
-        Entry(
+        new(
             ShellCommand.LoadFile,
             "!load_file",
             "Runs a Python or assembly file in this shell's VM.",
@@ -99,7 +99,7 @@ public static class CommandTable
             OptionalFile,
             Rest
         ),
-        Entry(
+        new(
             ShellCommand.Spawn,
             "!spawn",
             "Runs a Python or assembly script in the background, on any node.",
@@ -118,31 +118,7 @@ public static class CommandTable
             Name,
             Rest
         ),
-        Entry(
-            ShellCommand.Start,
-            "!start",
-            "Deploys a Python module as a service, and starts its singleton.",
-            """
-            The top-level code runs once. The module's variables are then its state, and its functions can be called
-            from any node: `iridium call counter add 5`. Calling `counter/KEY` creates a separate instance for that key.
-            Instances survive node failures until `!kill` deletes them. Changed source is deployed as the next version:
-            the upgrade is tried on copies first, and every instance keeps its state. `!deploy` has more options.
-            --name    the deployment's name; the default is the file's name
-            --on      the alias of the singleton's preferred node
-            """,
-            OptionalFile,
-            Name,
-            On,
-            Rest
-        ),
-        Entry(
-            ShellCommand.Programs,
-            "!ps",
-            "Lists the programs of all nodes.",
-            "Shows all unnamed scripts and the first 100 named programs, with their last failures and reasons "
-                + "for stalling."
-        ),
-        Entry(
+        new(
             ShellCommand.Send,
             "!send",
             "Sends a line of input to a durable script.",
@@ -150,7 +126,7 @@ public static class CommandTable
             NamedProgram,
             new CommandArgument("line", ArgumentKind.Text, Required: false, TakesLine: true)
         ),
-        Entry(
+        new(
             ShellCommand.Attach,
             "!attach",
             "Shows a program's output at this prompt.",
@@ -161,14 +137,14 @@ public static class CommandTable
             """,
             NamedProgram
         ),
-        Entry(
+        new(
             ShellCommand.Detach,
             "!detach",
             "Stops showing a program's output.",
             "The program keeps running, and is no longer slowed by this shell.",
             NamedProgram
         ),
-        Entry(
+        new(
             ShellCommand.Move,
             "!move",
             "Moves a durable program to another node.",
@@ -176,14 +152,14 @@ public static class CommandTable
             NamedProgram,
             new CommandArgument("alias", ArgumentKind.Alias)
         ),
-        Entry(
+        new(
             ShellCommand.Drain,
             "!drain",
             "Moves all durable programs off a node.",
             "A node that is stopped by !quit or SIGTERM drains itself.",
             new CommandArgument("alias", ArgumentKind.Alias)
         ),
-        Entry(
+        new(
             ShellCommand.Debug,
             "!debug",
             "Steps backward and forward through a durable program's history.",
@@ -193,27 +169,24 @@ public static class CommandTable
             """,
             NamedProgram
         ),
-        Entry(
+        new(
             ShellCommand.Kill,
             "!kill",
-            "Terminates a script, or deletes a named program.",
+            "Stops the code that is running at this prompt, or terminates a program.",
             """
-            `!kill 3` terminates script 3 of this node, and `!kill node2/3` script 3 of node2. `!kill cart/ada` deletes
-            that instance with its state. `!kill counter` also deletes the deployment, unless it has other instances.
-            Without an argument, it stops the code that is running at this prompt.
-            --all     delete the deployment with all its instances
+            `!kill 3` terminates script 3 of this node, and `!kill node2/3` script 3 of node2. A named program
+            keeps its data until `!delete` removes it.
             """,
-            OptionalProgram,
-            Flag("all")
-        ),
-        Entry(
-            ShellCommand.State,
-            "!state",
-            "Shows a program's position, timers and last failure, or this prompt's variables.",
-            "",
             OptionalProgram
         ),
-        Entry(
+        new(
+            ShellCommand.State,
+            "!state",
+            "Shows the position and timers of a program's VM, or this prompt's variables.",
+            "`!describe` shows a program's waiting tasks and last failure.",
+            OptionalProgram
+        ),
+        new(
             ShellCommand.Trace,
             "!trace",
             "Traces the next instructions of a running program.",
@@ -225,13 +198,13 @@ public static class CommandTable
             },
             new CommandArgument("count", ArgumentKind.Text, Required: false)
         ),
-        Entry(
+        new(
             ShellCommand.StartCluster,
             "!start_cluster",
             "Starts a cluster that other nodes can join.",
             "If a running cluster uses this node's store, the node joins that cluster instead."
         ),
-        Entry(
+        new(
             ShellCommand.JoinCluster,
             "!join_cluster",
             "Joins the cluster of another node.",
@@ -239,19 +212,19 @@ public static class CommandTable
             new CommandArgument("host", ArgumentKind.Host),
             new CommandArgument("port", ArgumentKind.Port, Required: false)
         ),
-        Entry(ShellCommand.ClusterMembers, "!cluster_members", "Lists the nodes of the cluster.", ""),
-        Entry(ShellCommand.Registers, "!registers", "Lists the registers of this shell's VM.", ""),
-        Entry(ShellCommand.ClearRegisters, "!clear_registers", "Sets the VM's registers to zero.", ""),
-        Entry(ShellCommand.Program, "!program", "Lists the VM's program.", ""),
-        Entry(ShellCommand.ClearProgram, "!clear_program", "Clears the VM's program, stack and heap.", ""),
-        Entry(ShellCommand.Reset, "!reset", "Resets the VM: registers, program, stack, heap and variables.", ""),
-        Entry(ShellCommand.Symbols, "!symbols", "Lists the VM's labels and constants.", ""),
-        Entry(ShellCommand.History, "!history", "Lists the lines typed so far.", ""),
-        Entry(ShellCommand.Quit, "!quit", "Ends this session.", ""),
+        new(ShellCommand.ClusterMembers, "!cluster_members", "Lists the nodes of the cluster.", ""),
+        new(ShellCommand.Registers, "!registers", "Lists the registers of this shell's VM.", ""),
+        new(ShellCommand.ClearRegisters, "!clear_registers", "Sets the VM's registers to zero.", ""),
+        new(ShellCommand.Program, "!program", "Lists the VM's program.", ""),
+        new(ShellCommand.ClearProgram, "!clear_program", "Clears the VM's program, stack and heap.", ""),
+        new(ShellCommand.Reset, "!reset", "Resets the VM: registers, program, stack, heap and variables.", ""),
+        new(ShellCommand.Symbols, "!symbols", "Lists the VM's labels and constants.", ""),
+        new(ShellCommand.History, "!history", "Lists the lines typed so far.", ""),
+        new(ShellCommand.Quit, "!quit", "Ends this session.", ""),
     ];
 
     /// <summary>
-    /// Introduces a command of the tool whose name the shell also has, as in <c>!iridium ps cart</c>.
+    /// Introduces a command of the tool whose name the shell also has, as in <c>!iridium history cart</c>.
     /// </summary>
     public const string ToolPrefix = "!iridium";
 
@@ -263,7 +236,7 @@ public static class CommandTable
     [
         .. (
             "call cancel delete deploy deployments describe dismiss failures history jobs logs promote ps "
-            + "query restore result resume retry rollback send terminate upgrade"
+            + "query restore result resume retry rollback send start terminate upgrade"
         ).Split(' '),
     ];
 
@@ -281,12 +254,4 @@ public static class CommandTable
 
     private static CommandArgument Flag(string name) =>
         new(name, ArgumentKind.Text, Required: false, Option: $"--{name}", IsFlag: true);
-
-    private static CommandEntry Entry(
-        ShellCommand command,
-        string name,
-        string summary,
-        string details,
-        params CommandArgument[] arguments
-    ) => new(command, name, [.. arguments], summary, details);
 }

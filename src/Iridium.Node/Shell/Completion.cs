@@ -40,7 +40,12 @@ public static class Completion
         // Where the tool has nothing to offer, most of its commands take a program.
         return offered.Length > 0
             ? new(start, StartingWith(word, offered), ArgumentKind.Tool)
-            : Offer(tool.Words[0] == "deploy" ? ArgumentKind.File : ArgumentKind.NamedProgram, start, word, known);
+            : Offer(
+                tool.Words[0] is "deploy" or "start" ? ArgumentKind.File : ArgumentKind.NamedProgram,
+                start,
+                word,
+                known
+            );
     }
 
     /// <summary>Returns the index of the last word. An open quote groups words.</summary>

@@ -252,8 +252,7 @@ internal sealed class ReplActor : ReceiveActor, IWithTimers
 
         using var output = new ScreenWriter(TextStyle.Plain, Show);
         using var errors = new ScreenWriter(TextStyle.Warning, Show);
-        await _tool(run.Words, output, errors, token);
-        return new ShellReply.Done();
+        return await _tool(run.Words, output, errors, token) ? new ShellReply.Done() : new ShellReply.ToolFailed();
     }
 
     private void Subscribe(ProgramId program, long offset)

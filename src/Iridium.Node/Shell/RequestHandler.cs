@@ -14,9 +14,6 @@ internal sealed class RequestHandler(
     ShellOptions options
 )
 {
-    /// <summary>The number of named programs that a list shows. A tenant can have millions.</summary>
-    public const int PageSize = 100;
-
     private HistoryDebugger? _debugger;
 
     public async Task<ShellReply> ExecuteAsync(ShellRequest request, CancellationToken cancellationToken)
@@ -32,42 +29,6 @@ internal sealed class RequestHandler(
         }
     }
 
-    /// <summary>Lists the scripts of all nodes and the first page of named programs.</summary>
-    /// <param name="storeTimeout">
-    /// How long to wait for the named programs, which a node that has not joined yet cannot list.
-    /// </param>
-    public static async Task<ShellReply.Programs> ListAsync(
-        IridiumClient client,
-        IridiumCluster cluster,
-        TimeSpan storeTimeout,
-        CancellationToken cancellationToken
-    )
-    {
-        Task<ScriptList> listing = client.ListScriptsAsync(cancellationToken);
-        ProgramDescription[] named = [];
-        string? storeError = null;
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        timeout.CancelAfter(storeTimeout);
-        try
-        {
-            named = await client.ListProgramsAsync(null, timeout.Token).Take(PageSize + 1).ToArrayAsync(timeout.Token);
-        }
-        catch (Exception error)
-            when (error is IridiumException or OperationCanceledException && !cancellationToken.IsCancellationRequested)
-        {
-            storeError =
-                error is IridiumException ? error.Message : cluster.Status.Reason ?? "the store did not reply in time";
-        }
-        ScriptList scripts = await listing;
-        return new ShellReply.Programs(
-            [.. scripts.Scripts, .. named.Take(PageSize)],
-            named.Length > PageSize,
-            scripts.UnresponsiveNodes,
-            storeError,
-            DateTimeOffset.UtcNow
-        );
-    }
-
     private async Task<ShellReply> DispatchAsync(ShellRequest request, CancellationToken token) =>
         request switch
         {
@@ -77,9 +38,6 @@ internal sealed class RequestHandler(
                 ? new ShellReply.Done()
                 : new ShellReply.VmBusy(),
             ShellRequest.Spawn spawn => await SpawnAsync(spawn, token),
-            ShellRequest.Start start => await StartAsync(start, token),
-            // The list itself may wait for unresponsive nodes for one ListTimeout.
-            ShellRequest.ListPrograms => await ListAsync(client, cluster, 3 * options.Host.ListTimeout, token),
             ShellRequest.Attach attach => new ShellReply.Found(
                 await (await ResolveAsync(attach.Program, token)).DescribeAsync(token)
             ),
@@ -89,7 +47,6 @@ internal sealed class RequestHandler(
             ShellRequest.Move move => await DoneAsync(
                 (await ResolveAsync(move.Program, token)).MoveAsync(move.Node, token)
             ),
-            ShellRequest.Kill kill => await KillAsync(await ResolveAsync(kill.Program, token), kill.All, token),
             ShellRequest.Inspect inspect => await InspectAsync(
                 await ResolveAsync(inspect.Program, token),
                 inspect.TraceInstructions,
@@ -138,50 +95,6 @@ internal sealed class RequestHandler(
         return new ShellReply.Spawned(program.Id, spawn.Image.File, isNew);
     }
 
-    private async Task<ShellReply> StartAsync(ShellRequest.Start start, CancellationToken token)
-    {
-        Deployment deployment = await client.DeployAsync(start.Name, start.Source, start.Options, token);
-        ProgramHandle singleton = client.GetProgram(start.Name);
-        bool isFirst = deployment is { IsNew: true, Version: 1 },
-            isNew = isFirst || !await ExistsAsync(singleton, token);
-        try
-        {
-            await singleton.StartAsync(start.Node, token);
-        }
-        catch (PythonException) when (isFirst)
-        {
-            // A module that never started leaves nothing behind.
-            await client.DeleteDeploymentAsync(start.Name, token);
-            throw;
-        }
-        return new ShellReply.Started(deployment, singleton.Id, isNew);
-    }
-
-    private async Task<ShellReply> KillAsync(ProgramHandle program, bool all, CancellationToken token)
-    {
-        ProgramId id = program.Id;
-        if (id.Node is not null)
-        {
-            await program.TerminateAsync(token);
-            return new ShellReply.Terminated(id);
-        }
-        bool isSingleton = id.Key.Length == 0;
-        if (all && !isSingleton)
-            throw new ArgumentException($"--all takes the name of a deployment: !kill {id.Deployment} --all");
-        bool existed = await program.DeleteAsync(token);
-        bool isKept =
-            isSingleton
-            && !all
-            && await client.ListProgramsAsync(new ProgramQuery { Deployment = id.Deployment }, token).AnyAsync(token);
-        if (isSingleton && !isKept)
-            existed |= await client.DeleteDeploymentAsync(id.Deployment, token);
-        if (existed)
-            return new ShellReply.Deleted(id, isKept);
-        throw new ProgramNotFoundException(
-            isKept ? Texts.DeploymentHasInstances(id.Name) : $"There is no program {id}."
-        );
-    }
-
     private static async Task<ShellReply> InspectAsync(
         ProgramHandle program,
         int traceInstructions,
@@ -189,7 +102,7 @@ internal sealed class RequestHandler(
     )
     {
         ProgramDescription description = await program.DescribeAsync(token);
-        // These cannot be activated, but their status and last failure are what the user is looking for.
+        // These cannot be activated, but their status is what the user is looking for.
         bool cannotBeActivated =
             description.HasEnded
             || description.Status is ProgramStatus.Faulted or ProgramStatus.Stalled or ProgramStatus.Suspended;

@@ -5,7 +5,8 @@ using Iridium.Node.Text;
 namespace Iridium.Node.Shell;
 
 /// <summary>Runs one of the <see cref="CommandTable.ToolCommands"/>. It writes its own errors.</summary>
-internal delegate Task ToolRunner(
+/// <returns>Whether it has succeeded.</returns>
+internal delegate Task<bool> ToolRunner(
     ImmutableArray<string> words,
     TextWriter output,
     TextWriter errors,

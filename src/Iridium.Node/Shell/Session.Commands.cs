@@ -54,13 +54,17 @@ internal sealed partial class Session
             case ShellCommand.History:
                 Write(Tables.History([.. _history], _historyStart));
                 break;
-            case ShellCommand.LoadFile or ShellCommand.Spawn or ShellCommand.Start:
+            case ShellCommand.LoadFile or ShellCommand.Spawn:
                 ExecuteWithFile(command);
                 break;
             case ShellCommand.Detach:
                 Detach(command["name"]!);
                 break;
-            case ShellCommand.Kill when command["program"] is null:
+            case ShellCommand.Kill when command["program"] is { } program:
+                string name = program.All(char.IsAsciiDigit) ? $"{_options.Node}/{program}" : program;
+                Send(new ShellRequest.RunTool(["terminate", name]));
+                break;
+            case ShellCommand.Kill:
                 if (_isEvaluating)
                     InterruptEvaluation();
                 else
@@ -89,13 +93,11 @@ internal sealed partial class Session
             ShellCommand.ClearRegisters => new ShellRequest.ClearVm(VmPart.Registers),
             ShellCommand.ClearProgram => new ShellRequest.ClearVm(VmPart.Program),
             ShellCommand.Reset => new ShellRequest.ClearVm(VmPart.All),
-            ShellCommand.Programs => new ShellRequest.ListPrograms(),
             ShellCommand.Send => new ShellRequest.WriteLine(command["name"]!, command["line"] ?? ""),
             ShellCommand.Attach => new ShellRequest.Attach(command["name"]!),
             ShellCommand.Move => new ShellRequest.Move(command["name"]!, command["alias"]!),
             ShellCommand.Drain => new ShellRequest.Drain(command["alias"]!),
             ShellCommand.Debug => new ShellRequest.OpenHistory(command["name"]!),
-            ShellCommand.Kill => new ShellRequest.Kill(command["program"]!, command["all"] is not null),
             ShellCommand.StartCluster => new ShellRequest.StartCluster(),
             ShellCommand.ClusterMembers => new ShellRequest.ListMembers(),
             _ => throw new ArgumentOutOfRangeException(nameof(command), command.Entry.Command, null),

@@ -27,27 +27,24 @@ internal sealed partial class Session
         switch (reply)
         {
             case ShellReply.FileRead { File: SourceFile.Found file }:
-                UseFile(file, ((ShellRequest.ReadFile)request).Command);
+                CommandLine.Command command = ((ShellRequest.ReadFile)request).Command;
+                if (command.Entry.Command == ShellCommand.LoadFile)
+                    Load(file, command.Rest);
+                else if (ImageOf(file) is { } image)
+                    Spawn(new ProgramImage(file.Name, image), command);
                 break;
             case ShellReply.Spawned spawned:
-                _background.Attach(
-                    spawned.Id,
-                    spawned.File,
-                    spawned.IsNew ? AttachReason.Spawned : AttachReason.SpawnedAgain,
-                    spawned.IsNew
-                );
-                break;
-            case ShellReply.Started started when started.IsNew || !_background.IsAttached(started.Id):
-                _background.Attach(started.Id, started.Deployment.File, AttachReason.Started, started.IsNew);
+                AttachReason reason = spawned.IsNew ? AttachReason.Spawned : AttachReason.SpawnedAgain;
+                _background.Attach(spawned.Id, spawned.File, reason);
                 break;
             case ShellReply.Found { Program: var program }:
                 if (_background.IsAttached(program.Id))
                     Print(Texts.AlreadyAttached(program.Id.Name), TextStyle.Warning);
                 else
-                    _background.Attach(program.Id, program.File, AttachReason.Requested, isNew: false);
+                    _background.Attach(program.Id, program.File, AttachReason.Requested);
                 break;
-            case ShellReply.Deleted deleted:
-                _background.Discard(deleted.Id);
+            case ShellReply.Done when request is ShellRequest.RunTool { Words: ["delete" or "terminate", var name] }:
+                _background.Discard(name);
                 break;
             case ShellReply.History { Text: not null } history:
                 _debuggedProgram = history.Program;
@@ -76,7 +73,6 @@ internal sealed partial class Session
         request switch
         {
             ShellRequest.OpenHistory or ShellRequest.HistoryCommand => HistoryTimeout,
-            ShellRequest.Start => _options.RequestTimeout > HistoryTimeout ? _options.RequestTimeout : HistoryTimeout,
             // These can follow a job or a call, and each of their requests has the deadline of the API.
             ShellRequest.RunTool => TimeSpan.FromDays(1),
             // The node gives up first, and knows the reason.
@@ -99,18 +95,6 @@ internal sealed partial class Session
         Do(new SessionEffect.StopTimer(SessionTimer.Request));
     }
 
-    private void UseFile(SourceFile.Found file, CommandLine.Command command)
-    {
-        if (command.Entry.Command == ShellCommand.LoadFile)
-            Load(file, command.Rest);
-        else if (ImageOf(file) is not { } image)
-            return;
-        else if (command.Entry.Command == ShellCommand.Start)
-            Deploy(file, command);
-        else
-            Spawn(new ProgramImage(file.Name, image), command);
-    }
-
     private void Load(SourceFile.Found file, ImmutableArray<string> arguments)
     {
         if (file.Bytes.Span.StartsWith(ImageFormat.Magic))
@@ -126,34 +110,16 @@ internal sealed partial class Session
     private void Spawn(ProgramImage image, CommandLine.Command command)
     {
         bool isDurable = command["durable"] is not null;
-        Send(
-            new ShellRequest.Spawn(
-                image,
-                new SpawnOptions
-                {
-                    Name = isDurable ? NameOf(image.File, command) : null,
-                    Node = command["alias"],
-                    Arguments = command.Rest,
-                    Restart = command["restart"] is null ? RestartPolicy.Never : RestartPolicy.OnCrash,
-                    IsInputClosed = !isDurable,
-                }
-            )
-        );
-    }
-
-    private void Deploy(SourceFile.Found file, CommandLine.Command command)
-    {
-        if (file.Source is not { } source)
+        var options = new SpawnOptions
         {
-            Print(Texts.StartNeedsPython(file.Name), TextStyle.Bad);
-            return;
-        }
-        var options = new DeployOptions { Arguments = command.Rest };
-        Send(new ShellRequest.Start(NameOf(file.Name, command), source, options, command["alias"]));
+            Name = isDurable ? command["name"] ?? Path.GetFileNameWithoutExtension(image.File) : null,
+            Node = command["alias"],
+            Arguments = command.Rest,
+            Restart = command["restart"] is null ? RestartPolicy.Never : RestartPolicy.OnCrash,
+            IsInputClosed = !isDurable,
+        };
+        Send(new ShellRequest.Spawn(image, options));
     }
-
-    private static string NameOf(string file, CommandLine.Command command) =>
-        command["name"] ?? Path.GetFileNameWithoutExtension(file);
 
     /// <summary>
     /// Returns the file's image, or prints its compilation errors and returns <see langword="null"/>.

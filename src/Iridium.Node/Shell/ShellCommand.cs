@@ -14,8 +14,6 @@ public enum ShellCommand
     Symbols,
     LoadFile,
     Spawn,
-    Start,
-    Programs,
     Send,
     Attach,
     Detach,

@@ -20,22 +20,14 @@ internal abstract record ShellRequest
 
     public sealed record Spawn(ProgramImage Image, SpawnOptions Options) : ShellRequest;
 
-    /// <summary>Deploys a module and starts its singleton.</summary>
-    public sealed record Start(string Name, ProgramSource Source, DeployOptions Options, string? Node) : ShellRequest;
-
     /// <summary>Runs a command of the tool, whose output reaches <see cref="Session.OnOutput"/>.</summary>
     public sealed record RunTool(ImmutableArray<string> Words) : ShellRequest;
-
-    public sealed record ListPrograms : ShellRequest;
 
     public sealed record Attach(string Program) : ShellRequest;
 
     public sealed record WriteLine(string Program, string Line) : ShellRequest;
 
     public sealed record Move(string Program, string Node) : ShellRequest;
-
-    /// <param name="All">Whether to delete the deployment of this name with all its instances.</param>
-    public sealed record Kill(string Program, bool All) : ShellRequest;
 
     public sealed record Inspect(string Program, int TraceInstructions) : ShellRequest;
 
@@ -63,6 +55,9 @@ internal abstract record ShellReply
 
     public sealed record Failed(Exception Error) : ShellReply;
 
+    /// <summary>A command of the tool has failed, and has printed why.</summary>
+    public sealed record ToolFailed : ShellReply;
+
     public sealed record FileRead(SourceFile File) : ShellReply;
 
     public sealed record VmViewed(VmView View) : ShellReply;
@@ -75,25 +70,7 @@ internal abstract record ShellReply
     /// </param>
     public sealed record Spawned(ProgramId Id, string File, bool IsNew) : ShellReply;
 
-    /// <param name="IsNew">Whether the singleton was created.</param>
-    public sealed record Started(Deployment Deployment, ProgramId Id, bool IsNew) : ShellReply;
-
     public sealed record Found(ProgramDescription Program) : ShellReply;
-
-    /// <param name="HasMore">Whether there are more named programs than the page holds.</param>
-    /// <param name="StoreError">Why named programs could not be listed.</param>
-    public sealed record Programs(
-        ImmutableArray<ProgramDescription> All,
-        bool HasMore,
-        ImmutableArray<string> UnresponsiveNodes,
-        string? StoreError,
-        DateTimeOffset Now
-    ) : ShellReply;
-
-    public sealed record Terminated(ProgramId Id) : ShellReply;
-
-    /// <param name="IsDeploymentKept">Whether the program was a singleton whose deployment has other instances.</param>
-    public sealed record Deleted(ProgramId Id, bool IsDeploymentKept) : ShellReply;
 
     /// <param name="Inspection"><see langword="null"/> if the program cannot be activated.</param>
     public sealed record Inspected(ProgramDescription Program, ProgramInspection? Inspection) : ShellReply;

@@ -41,11 +41,6 @@ public abstract record SourceFile
         /// <summary>The files that the assembly includes, which were read together with it.</summary>
         internal ImmutableArray<PromptInclude> Includes { get; private init; } = [];
 
-        /// <summary>
-        /// The Python file with the modules that it imports; <see langword="null"/> if the file is not Python.
-        /// </summary>
-        public ProgramSource? Source { get; private init; }
-
         /// <summary>The assembler's result; <see langword="null"/> if the file is not assembly.</summary>
         public AssemblyResult? Assembled { get; private init; }
 
@@ -55,19 +50,12 @@ public abstract record SourceFile
         /// <summary>Returns a copy with the source compiled or assembled.</summary>
         /// <param name="read">Reads the includes of an assembly file.</param>
         /// <param name="compile">Compiles Python, given its text and name, with what it imports.</param>
-        internal Found Translate(
-            SourceResolver? read = null,
-            Func<string, string, (PythonScript, ProgramSource)>? compile = null
-        )
+        internal Found Translate(SourceResolver? read = null, Func<string, string, PythonScript>? compile = null)
         {
             if (Bytes.Span.StartsWith(ImageFormat.Magic))
                 return this;
             if (IsPython(Name, Bytes.Span) && SourceEncoding.TryDecode(Bytes.Span, Name, out string? text, out _))
-            {
-                (PythonScript script, ProgramSource program) = compile?.Invoke(text, Name)
-                    ?? (PythonScript.Compile(text, Name), new ProgramSource(text, Name));
-                return this with { Python = script, Source = program };
-            }
+                return this with { Python = compile?.Invoke(text, Name) ?? PythonScript.Compile(text, Name) };
             List<PromptInclude> includes = [];
             AssemblerOptions options = AssemblerOptions.Default with { Include = read is null ? null : Read };
             AssemblyResult assembled = Assembler.Assemble(Bytes.Span, Name, options);

@@ -32,8 +32,8 @@ public sealed class ClusterTests
         await one.Screen.Shows("node2/1 | Hello from Iridium", at);
         await one.Screen.Shows("node2/1 hello.iasm finished with code 0 after 2 instructions", at);
         at = await one.Type("!spawn forever.iasm --on node2", "Spawned node2/2 forever.iasm");
-        at = await one.Type("!ps", "node2/2  node2  forever.iasm  running", at);
-        await one.Type("!kill node2/2", "Killed node2/2.", at);
+        at = await one.Type("!ps", "node2/2  running    node2", at);
+        await one.Type("!kill node2/2", "Terminated node2/2.", at);
         await one.Screen.Shows("node2/2 forever.iasm was killed", at);
         at = await one.Type("!spawn crash.iasm --on node2", "node2/3 crash.iasm crashed with code 2");
         await one.Screen.Shows("div $0 $1 $2", at);
@@ -137,11 +137,11 @@ public sealed class ClusterTests
         await three.Screen.Shows("Hello from node2");
         await one.Type("!spawn forever.iasm --on node3", "Spawned node3/1 forever.iasm");
         await two.Type("!spawn forever.iasm --on node1", "Spawned node1/1 forever.iasm");
-        int at = await three.Type("!ps", "node1/1  node1  forever.iasm  running");
-        await three.Screen.Shows("node3/1  node3  forever.iasm  running", at);
+        int at = await three.Type("!ps", "node1/1  running  node1");
+        await three.Screen.Shows("node3/1  running  node3", at);
         await two.Type("!state node3/1", "node3/1 forever.iasm is running\n  at ");
         await two.Type("!trace node3/1 3", "inc $0");
-        await two.Type("!kill node3/1", "Killed node3/1.");
+        await two.Type("!kill node3/1", "Terminated node3/1.");
         await one.Screen.Shows("node3/1 forever.iasm was killed");
     }
 

@@ -10,7 +10,7 @@ public sealed class CommandParserTests
     [InlineData("", "nothing")]
     [InlineData(" \t ", "nothing")]
     [InlineData("load $0 #1", "assembly load $0 #1")]
-    [InlineData("!PS", "Programs")]
+    [InlineData("!PS", "tool ps")]
     [InlineData("  !quit  ", "Quit")]
     [InlineData("!quit now", "invalid Unexpected argument `now`.")]
     [InlineData("!kill node2/3", "Kill program=node2/3")]

@@ -17,7 +17,7 @@ public sealed class ReplActorTests
         at = await node.Type("!load_file hello.iasm", "Hello from Iridium\n", at);
         at = await node.Type("div $1 $2 $3", "division by zero", at);
         at = await node.Type("!spawn hello.iasm", "node1/1 hello.iasm finished with code 0", at);
-        at = await node.Type("!ps", "node1/1  node1  hello.iasm  completed 0", at);
+        at = await node.Type("!ps", "node1/1  completed  ", at);
         at = await node.Type("!cluster_members", "None yet", at);
         await node.Type("!quit", "Farewell! Have a great day!\n[closed 0]\n", at);
     }
@@ -27,7 +27,7 @@ public sealed class ReplActorTests
     {
         await using var node = new ShellNode("iridium.shell.foreground-timeout = 50ms");
         int at = await node.Type("again: inc $0 eq $1 $1 djmpe @again", "The program is still running");
-        at = await node.Type("!help ps", "Lists the programs of all nodes.", at);
+        at = await node.Type("!help ps", "List programs", at);
         at = await node.Type("!registers", "loop counter 0", at);
         at = await node.Type("!kill", "Stopped.\n[>>> ]", at);
         await node.Type("load $0 #7", "[>>> ]", at);
@@ -83,15 +83,16 @@ public sealed class ReplActorTests
     }
 
     [Fact]
-    public async Task State_shows_timers_and_the_last_failure()
+    public async Task State_shows_timers_and_describe_the_last_failure()
     {
         await using var node = new ShellNode();
-        int at = await node.Type("!start alarm.py", "alarm | failing");
+        int at = await node.Type($"!start '{node.Save("alarm.py")}'", "Started alarm.");
+        at = await node.Type("!attach alarm", "alarm | failing", at);
         // Calls run in order, so the failure is recorded when this one returns.
         await node.Client.GetProgram("alarm").CallAsync<object?>("ping", []);
-        at = await node.Type("!state alarm", ": ping() of alarm\nalarm last failed in fail() at ", at);
-        at = await node.Screen.Shows("1 / 0", at);
-        at = await node.Type("!ps", "alarm last failed in fail()", at);
+        at = await node.Type("!state alarm", ": ping() of alarm\n", at);
+        at = await node.Type("!describe alarm", "1 / 0", at);
+        at = await node.Type("!ps --with-failures", "alarm.py", at);
         at = await node.Type("!query alarm [n * 111 for n in (1, 2)]", "[111,222]", at);
         at = await node.Type($"!result {await node.Client.GetProgram("alarm").SendAsync("ping", [])}", "null", at);
         CallId delayed = await node
@@ -107,13 +108,13 @@ public sealed class ReplActorTests
     public async Task Start_with_other_source_prints_the_plan_and_upgrades()
     {
         await using var node = new ShellNode();
-        int at = await node.Type("!start counter.py --name cart", "Started cart.");
+        int at = await node.Type($"!start '{node.Save("counter.py")}' --name cart", "Started cart.");
         at = await node.Type(
             $"!deploy '{node.Save("alarm.py")}' --name cart --dry-run",
             "cart: version 1 -> 2, tried on 1 of 1 instances",
             at
         );
-        at = await node.Type("!start alarm.py --name cart", "Deployed cart version 2", at);
+        at = await node.Type($"!start '{node.Save("alarm.py")}' --name cart", "Deployed cart version 2", at);
         at = await node.Type("!upgrade cart", "0 rejected the version", at);
         at = await node.Type("!deployments", "1 on v2", at);
         at = await node.Type("!rollback cart", "Deployed cart version 3", at);
@@ -124,9 +125,9 @@ public sealed class ReplActorTests
     public async Task Start_and_rollback_reject_a_version_that_breaks_a_call()
     {
         await using var node = new ShellNode();
-        int at = await node.Type("!start counter.py --name cart", "Started cart.");
+        int at = await node.Type($"!start '{node.Save("counter.py")}' --name cart", "Started cart.");
         await node.Client.GetProgram("cart").CallAsync<int>("add", [1]);
-        at = await node.Type("!start alarm.py --name cart", "Nothing was deployed.", at);
+        at = await node.Type($"!start '{node.Save("alarm.py")}' --name cart", "so nothing was deployed", at);
         string deploy = $"!deploy '{node.Save("alarm.py")}' --name cart";
         at = await node.Type($"{deploy} --force", "--allow-failures deploys anyway", at);
         at = await node.Type($"{deploy} --allow-failures", "Deployed cart version 2", at);
@@ -139,7 +140,7 @@ public sealed class ReplActorTests
     public async Task A_command_of_the_tool_has_its_help_its_errors_and_its_json_and_can_be_interrupted()
     {
         await using var node = new ShellNode();
-        int at = await node.Type("!start counter.py", "Started counter.");
+        int at = await node.Type($"!start '{node.Save("counter.py")}'", "Started counter.");
         at = await node.Type("!help rollback", "iridium rollback <deployment>", at);
         at = await node.Type("!rollback counter --forse", "did you mean --force?", at);
         at = await node.Type("!call 'counter/a/b %2F' add 41 times=2", "82\n", at);
@@ -167,20 +168,36 @@ public sealed class ReplActorTests
     }
 
     [Fact]
-    public async Task Kill_frees_a_deployment_s_name_once_it_has_no_other_instances()
+    public async Task A_deployment_s_name_is_free_after_a_failed_start_and_after_its_deletion()
     {
         await using var node = new ShellNode();
-        int at = await node.Type("!start error.py --name cart", "KeyError: 'key'");
-        at = await node.Type("!start counter.py --name cart", "Deployed cart version 1\nStarted cart.", at);
-        at = await node.Type("!start alarm.py --name cart --memory", "Every service is durable. Remove --memory.", at);
+        int at = await node.Type($"!start '{node.Save("error.py")}' --name cart", "KeyError: 'key'");
+        at = await node.Type(
+            $"!start '{node.Save("counter.py")}' --name cart",
+            "Deployed cart version 1\nStarted cart.",
+            at
+        );
+        at = await node.Type(
+            $"!start '{node.Save("alarm.py")}' --name cart --memory",
+            "`--memory` is not an option",
+            at
+        );
         foreach (string key in (string[])["ada", "3"])
             await node.Client.GetProgram("cart", key).CallAsync<int>("add", [1]);
         at = await node.Type("!attach cart/ada", "cart/ada | now 1", at);
-        at = await node.Type("!kill cart/3", "Deleted cart/3.", at);
-        at = await node.Type("!kill cart", "Deleted cart. The deployment cart still has other instances.", at);
-        at = await node.Type("!kill cart --all", "Deleted cart.\n", at);
-        at = await node.Type("!start alarm.py --name cart", "Deployed cart version 1", at);
-        at = await node.Type("!kill cart", "Deleted cart.\n", at);
+        at = await node.Type("!kill cart/3", "Terminated cart/3.", at);
+        at = await node.Type("!delete cart", "Deleted cart.", at);
+        at = await node.Type("!deployments delete cart", "Deleted the deployment cart.", at);
+        at = await node.Type($"!start '{node.Save("alarm.py")}' --name cart", "Deployed cart version 1", at);
+        at = await node.Type("!deployments delete cart", "Deleted the deployment cart.", at);
         Assert.Null(await node.Client.GetDeploymentAsync("cart"));
+    }
+
+    [Fact]
+    public async Task Start_passes_arguments_to_the_singleton()
+    {
+        await using var node = new ShellNode();
+        int at = await node.Type($"!start '{node.Save("argv.py")}' tea 2", "Started argv.");
+        await node.Type("!query argv given", """["tea","2"]""", at);
     }
 }

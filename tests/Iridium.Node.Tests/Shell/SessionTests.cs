@@ -198,12 +198,12 @@ public sealed class SessionTests
     }
 
     [Fact]
-    public void Named_programs_are_attached_when_they_are_started()
+    public void Named_programs_are_attached_when_they_are_spawned()
     {
         bool isNew = true;
         var transcript = new Transcript
         {
-            Files = { ["till.py"] = "print('open')", ["hello.iasm"] = Hello },
+            Files = { ["till.py"] = "print('open')" },
             Node = request =>
                 request switch
                 {
@@ -212,21 +212,7 @@ public sealed class SessionTests
                         spawn.Image.File,
                         isNew
                     ),
-                    ShellRequest.Start start => new ShellReply.Started(
-                        new Deployment
-                        {
-                            Tenant = "default",
-                            Name = start.Name,
-                            Version = 1,
-                            File = "till.py",
-                            Kind = ProgramKind.Service,
-                            DeployedAt = Noon,
-                            IsNew = isNew,
-                        },
-                        Named(start.Name),
-                        isNew
-                    ),
-                    _ => null,
+                    _ => Find(request),
                 },
             Updates = subscribe =>
                 [
@@ -237,9 +223,9 @@ public sealed class SessionTests
         };
         transcript.Type(
             "!spawn till.py --name shop",
-            "!start hello.iasm",
             "!spawn till.py --durable",
-            "!start till.py --name shop"
+            "!start till.py --name shop",
+            "!attach shop"
         );
         transcript.Fire(SessionTimer.OutputBatch);
         isNew = false;
@@ -252,13 +238,8 @@ public sealed class SessionTests
     [Fact]
     public void The_queued_output_of_a_deleted_program_is_discarded()
     {
-        var transcript = new Transcript(Slow)
-        {
-            Node = request =>
-                request is ShellRequest.Kill kill ? new ShellReply.Deleted(Named(kill.Program), false) : Find(request),
-            Updates = _ => [Chunk(0, "1\n2\n3\n4\n5\n")],
-        };
-        Expect("ended", transcript.Type("!attach loud", "!attach calm", "!kill loud").Fire(SessionTimer.OutputBatch));
+        var transcript = new Transcript(Slow) { Node = Find, Updates = _ => [Chunk(0, "1\n2\n3\n4\n5\n")] };
+        Expect("ended", transcript.Type("!attach loud", "!attach calm", "!delete loud").Fire(SessionTimer.OutputBatch));
     }
 
     /// <summary>Detaches once while lines are queued, and once in the middle of a line.</summary>
@@ -300,53 +281,10 @@ public sealed class SessionTests
     [Fact]
     public void Programs_of_all_nodes()
     {
-        ImmutableArray<ProgramDescription> programs =
-        [
-            Describe(Script("node1", 1), "hello.iasm", ProgramStatus.Completed, 2, 31),
-            Describe(
-                Script("node1", 2),
-                "a-very-long-name-of-a-program-that-goes-on.iasm",
-                ProgramStatus.Failed,
-                99,
-                62
-            ) with
-            {
-                ExitCode = 2,
-            },
-            Describe(Script("node2", 11), "sieve.iasm", ProgramStatus.Running, 1234567, 341),
-            Describe(Script("node2", 12), "new.iasm", (ProgramStatus)99, 3, 372),
-            Describe(Named("cart/ada"), "cart.py", ProgramStatus.Stalled, 12, 90_000) with
-            {
-                Node = "node2",
-                Detail = "the store is unavailable",
-            },
-            Describe(Named("cart/bob"), "cart.py", ProgramStatus.Faulted, 12, 5) with
-            {
-                LastFailure = new ProgramFailure(Noon, "add", "KeyError", "'tea'", "cart.py:3  KeyError: 'tea'\n"),
-                Failures = 2,
-            },
-        ];
-        var transcript = new Transcript
+        ProgramDescription faulted = Describe(Named("cart/bob"), "cart.py", ProgramStatus.Faulted, 12, 5);
+        var transcript = new Transcript(new ShellOptions { Node = "node1" })
         {
-            Node = request =>
-                request switch
-                {
-                    ShellRequest.ListPrograms => new ShellReply.Programs(
-                        programs,
-                        HasMore: true,
-                        ["node3"],
-                        null,
-                        Noon
-                    ),
-                    ShellRequest.Inspect => new ShellReply.Inspected(programs[^1], null),
-
-                    ShellRequest.Kill { Program: "node2/11" } => new ShellReply.Terminated(Script("node2", 11)),
-                    ShellRequest.Kill { Program: "cart", All: var all } => new ShellReply.Deleted(
-                        Named("cart"),
-                        IsDeploymentKept: !all
-                    ),
-                    _ => new ShellReply.Failed(new ProgramEndedException("node1/1 has already ended.")),
-                },
+            Node = _ => new ShellReply.Inspected(faulted, null),
         };
         Expect(
             "programs",
@@ -356,8 +294,7 @@ public sealed class SessionTests
                 "!resume cart/bob --skip",
                 "!kill node2/11",
                 "!kill 1",
-                "!kill cart",
-                "!kill cart --all"
+                "!kill cart"
             )
         );
     }

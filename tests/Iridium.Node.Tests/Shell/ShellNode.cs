@@ -119,6 +119,7 @@ internal sealed class SampleFiles : ISourceFiles
             + "    print('now', total)\n    return total",
         ["sum.py"] = "total = 0\nwhile line := input():\n    total += int(line)\n    print(total)",
         ["nap.py"] = "import time\nhours = 8\nprint('tired')\ntime.sleep(hours * 3600)",
+        ["argv.py"] = "import sys\ngiven = sys.argv[1:]",
         ["error.py"] = "total = {}['key']",
         ["alarm.py"] =
             "from iridium import send\ndef fail():\n    print('failing')\n    1 / 0\ndef ping(): pass\n"

@@ -14,7 +14,7 @@ public sealed class LineCompletionTests
         await node.Type("!start_cluster", "Started cluster server!");
         await node.Type("!spawn sum.py --durable --name sum", "Spawned sum");
         await node.Type("!send sum 3", "sum | 3");
-        await node.Type("!start counter.py", "Started counter.");
+        await node.Type($"!start '{node.Save("counter.py")}'", "Started counter.");
         await node.Type("!spawn hello.iasm", "hello.iasm finished");
         await node.Type("!spawn forever.iasm", "Spawned node1/2");
         var sessions = new Sessions(node.System, node.Client, node.Cluster, node.Services)
@@ -43,7 +43,7 @@ public sealed class LineCompletionTests
         Assert.Equal("", Offered("!deploy a.py --dat"));
         Assert.Equal("counter", Offered("1 + coun"));
         Assert.Equal("counter.add", Offered("counter.a"));
-        await node.Type("!kill sum", "Deleted sum");
+        await node.Type("!delete sum", "Deleted sum");
 
         string Offered(string typed) => string.Join(' ', completion.For(typed).Words);
     }

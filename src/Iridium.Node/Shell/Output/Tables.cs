@@ -11,7 +11,6 @@ internal static class Tables
     private const int RegistersPerLine = 4;
     private const int CommandsPerLine = 8;
     private const int MaxSyntaxWidth = 32;
-    private const int MaxNameWidth = 40;
 
     public static ImmutableArray<ScreenLine> Commands()
     {
@@ -53,32 +52,6 @@ internal static class Tables
                 new(node.Status == "Up" ? TextStyle.Good : TextStyle.Warning, node.Status),
                 new(TextStyle.Plain, string.Join(',', node.Roles)),
                 new(node.IsReachable ? TextStyle.Good : TextStyle.Bad, reachability)
-            );
-        }
-        return table.ToLines();
-    }
-
-    public static ImmutableArray<ScreenLine> Programs(IEnumerable<ProgramDescription> programs, DateTimeOffset now)
-    {
-        var table = new TextTable(
-            new("NAME"),
-            new("NODE"),
-            new("FILE"),
-            new("STATUS"),
-            new("INSTRUCTIONS", true),
-            new("RESTARTS", true),
-            new("AGE", true)
-        );
-        foreach (ProgramDescription program in programs)
-        {
-            table.Add(
-                new(TextStyle.Heading, program.Id.Name),
-                new(TextStyle.Plain, program.Node ?? program.Id.Node ?? "-"),
-                new(TextStyle.Plain, Shortened(program.File)),
-                new(StyleOf(program.Status.Shown), Status(program)),
-                new(TextStyle.Plain, program.Fuel.ToString("N0")),
-                new(TextStyle.Plain, program.Restarts.ToString()),
-                new(TextStyle.Plain, Age(now - program.CreatedAt))
             );
         }
         return table.ToLines();
@@ -140,16 +113,6 @@ internal static class Tables
         string Number(int index) => (first + index).ToString();
     }
 
-    // Keeps the end of a long name, which is the part that distinguishes files.
-    private static string Shortened(string name)
-    {
-        string plain = TextSanitizer.Of(name);
-        if (plain.Length <= MaxNameWidth)
-            return plain;
-        string end = plain[^(MaxNameWidth - 3)..];
-        return "..." + (char.IsLowSurrogate(end[0]) ? end[1..] : end);
-    }
-
     // Syntax that is wider than its column gets its own line.
     private static IEnumerable<ScreenLine> Command(CommandEntry entry, int width)
     {
@@ -171,30 +134,4 @@ internal static class Tables
             .Chunk(RegistersPerLine)
             .Select(line => ScreenLine.Of("  " + string.Concat(line.Select(cell => cell.PadRight(width))).TrimEnd()));
     }
-
-    private static string Status(ProgramDescription program) =>
-        program is { HasEnded: true, Status: ProgramStatus.Completed or ProgramStatus.Failed }
-            ? $"{Texts.Status(program.Status)} {program.ExitCode}"
-            : Texts.Status(program.Status);
-
-    private static TextStyle StyleOf(ProgramStatus status) =>
-        status switch
-        {
-            ProgramStatus.Running => TextStyle.Good,
-            ProgramStatus.Throttled
-            or ProgramStatus.Restarting
-            or ProgramStatus.Terminated
-            or ProgramStatus.Stalled
-            or ProgramStatus.Suspended => TextStyle.Warning,
-            ProgramStatus.Faulted or ProgramStatus.Failed or ProgramStatus.Lost => TextStyle.Bad,
-            _ => TextStyle.Quiet,
-        };
-
-    private static string Age(TimeSpan age) =>
-        age switch
-        {
-            { TotalMinutes: < 1 } => $"{age.TotalSeconds:0.0} s",
-            { TotalDays: < 1 } => age.ToString(@"h\:mm\:ss"),
-            _ => $"{(long)age.TotalDays} d {age:h\\:mm}",
-        };
 }

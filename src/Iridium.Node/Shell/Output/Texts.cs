@@ -64,17 +64,11 @@ internal static class Texts
     public static string ImageInShell(string name) =>
         $"{name} is an image. Run it with !spawn; !load_file needs source code.";
 
-    public static string StartNeedsPython(string name) =>
-        $"{name} is not Python source. Only Python modules can be deployed; run it with !spawn.";
-
     public static string VmFailed(string reason) =>
         $"This shell's VM failed and was replaced by an empty one: {reason}";
 
     /// <summary>Names a program in a message. A script's id says little, so its file is added.</summary>
     public static string Label(ProgramId id, string file) => id.Node is null ? id.Name : $"{id} {file}";
-
-    public static string Status(ProgramStatus status) =>
-        Enum.IsDefined(status) ? status.Shown.ToString().ToLowerInvariant() : "unknown";
 
     public static string SpawnedOn(string program, ProgramAttached at) => $"Spawned {program} on {Location(at)}";
 
@@ -87,7 +81,7 @@ internal static class Texts
     public static string SubscriptionFailed(string program, string error) => $"Detached from {program}: {error}";
 
     public static string RunsOnce(string program) =>
-        $"A durable script runs only once. To run it again, delete it first: !kill {program}";
+        $"A durable script runs only once. To run it again, delete it first: !delete {program}";
 
     public static string AlreadyAttached(string program) => $"{program} is already attached to this shell.";
 
@@ -95,9 +89,6 @@ internal static class Texts
 
     public static string Detached(string program) =>
         $"Detached from {program}. !attach {program} continues its output.";
-
-    public static string DeploymentHasInstances(string name) =>
-        $"The deployment {name} still has other instances. `!kill {name} --all` deletes it with all of them.";
 
     public static string StoreUnavailable(string reason) =>
         $"This node cannot run named programs: {reason.TrimEnd('.')}.";
