@@ -30,9 +30,10 @@ internal sealed class Sessions(
     public Action<ScreenEvent> Open(IScreen screen, string? firstLine = null)
     {
         ShellOptions options = ShellOptions.From(system.Settings.Config) with { FirstLine = firstLine };
-        var tool = new ShellTool(services, options);
+        ToolRunner tool = new ShellTool(services, options).RunAsync;
+        var files = new SourceFiles(client.HostFunctions);
         IActorRef session = system.ActorOf(
-            ReplActor.Props(options, client, cluster, screen, new SourceFiles(client.HostFunctions), tool.RunAsync),
+            Props.Create(() => new ReplActor(options, client, cluster, screen, files, tool)),
             $"session-{Interlocked.Increment(ref _count)}"
         );
         if (screen is ILocalScreen)

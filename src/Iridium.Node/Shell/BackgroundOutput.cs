@@ -106,7 +106,7 @@ internal sealed class BackgroundOutput(ShellOptions options, bool isInteractive,
                 OnOutput(program, chunk, now);
                 break;
             case ProgramRestarted restarted:
-                Announce(id, ScreenLine.Of(Texts.ProgramRestarted(program.Label, restarted.Run), TextStyle.Warning));
+                Announce(id, ScreenLine.Of($"{program.Label} restarted, run {restarted.Run}", TextStyle.Warning));
                 break;
             case ProgramExited exited:
                 OnExited(program, exited.Exit, now);
@@ -121,7 +121,7 @@ internal sealed class BackgroundOutput(ShellOptions options, bool isInteractive,
         if (!Unsubscribe(program))
             return;
         if (error is not null)
-            Announce(program, ScreenLine.Of(Texts.SubscriptionFailed(program.Name, error), TextStyle.Bad));
+            Announce(program, ScreenLine.Of($"Detached from {program.Name}: {error}", TextStyle.Bad));
         Flush();
     }
 
@@ -149,16 +149,17 @@ internal sealed class BackgroundOutput(ShellOptions options, bool isInteractive,
     private void OnAttached(Attachment program, ProgramAttached attached)
     {
         string name = program.Id.Name;
-        string text = program switch
+        string what = program switch
         {
-            { WasLocated: true } => Texts.Relocated(name, attached),
-            { Reason: AttachReason.Spawned } => Texts.SpawnedOn(name, attached),
-            _ => Texts.AttachedTo(name, attached),
+            { WasLocated: true } => $"{name} resumed",
+            { Reason: AttachReason.Spawned } => $"Spawned {name}",
+            _ => $"Attached to {name}",
         };
+        string text = $"{what} on {attached.Node} (process {attached.ProcessId})";
         program.WasLocated = true;
         // Users kill this process to see the program move, and must know if that also ends their shell.
         if (attached.Node == options.Node)
-            text += Texts.AlsoRunsShell;
+            text += ", which also runs this shell";
         Announce(program.Id, ScreenLine.Of(text, TextStyle.Good));
     }
 

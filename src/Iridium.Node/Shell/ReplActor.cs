@@ -4,6 +4,7 @@ using Akka.Event;
 using Iridium.Actors;
 using Iridium.Node.Options;
 using Iridium.Node.Text;
+using Iridium.Palladium;
 
 namespace Iridium.Node.Shell;
 
@@ -25,6 +26,7 @@ internal sealed class ReplActor : ReceiveActor, IWithTimers
     private readonly CancellationTokenSource _stopped = new();
     private CancellationTokenSource? _request;
 
+    /// <summary>Creates a session that shows the banner and the prompt at once, and stops when it is closed.</summary>
     public ReplActor(
         ShellOptions options,
         IridiumClient client,
@@ -48,7 +50,7 @@ internal sealed class ReplActor : ReceiveActor, IWithTimers
         On<ScreenEvent.InputEnded>(_ => _session.OnInputEnded());
         Receive<Complete>(OnComplete);
         On<TimerFired>(fired => _session.OnTimer(fired.Timer));
-        On<Replied>(OnReplied);
+        On<Replied>(replied => _session.OnReply(replied.Request, replied.Reply));
         OnAsked<Printed>(printed => _session.OnOutput(printed.Request, printed.Line));
         OnAsked<PromptEvent>(_session.OnPromptEvent);
         On<Updated>(OnUpdated);
@@ -71,7 +73,7 @@ internal sealed class ReplActor : ReceiveActor, IWithTimers
 
     private sealed record TimerFired(SessionTimer Timer);
 
-    private sealed record Replied(ShellRequest Request, ShellReply Reply, bool IsUnexpected = false);
+    private sealed record Replied(ShellRequest Request, ShellReply Reply);
 
     private sealed record Printed(ShellRequest Request, ScreenLine Line);
 
@@ -82,18 +84,6 @@ internal sealed class ReplActor : ReceiveActor, IWithTimers
     public ITimerScheduler Timers { get; set; } = null!;
 
     private static TimeSpan Now => Context.System.Scheduler.MonotonicClock;
-
-    /// <summary>
-    /// Creates a session that shows the banner and the prompt when it starts, and stops when it is closed.
-    /// </summary>
-    public static Props Props(
-        ShellOptions options,
-        IridiumClient client,
-        IridiumCluster cluster,
-        IScreen screen,
-        ISourceFiles files,
-        ToolRunner tool
-    ) => Akka.Actor.Props.Create(() => new ReplActor(options, client, cluster, screen, files, tool));
 
     protected override void PreStart()
     {
@@ -143,16 +133,6 @@ internal sealed class ReplActor : ReceiveActor, IWithTimers
         _prompt
             .CompleteAsync(complete.Typed, _stopped.Token)
             .PipeTo(Sender, Self, failure: _ => ImmutableArray<string>.Empty);
-
-    private void OnReplied(Replied replied)
-    {
-        if (
-            replied is
-            { IsUnexpected: true, Reply: ShellReply.Failed { Error: not OperationCanceledException and var error } }
-        )
-            _log.Error(error, "The shell request {0} failed.", replied.Request.GetType().Name);
-        _session.OnReply(replied.Request, replied.Reply);
-    }
 
     private void OnUpdated(Updated updated)
     {
@@ -234,16 +214,24 @@ internal sealed class ReplActor : ReceiveActor, IWithTimers
         CancellationToken token = _request.Token;
         IActorRef self = Self;
         // On the thread pool, because some requests compile or replay.
-        Task.Run(() =>
-                request is ShellRequest.RunTool run
-                    ? RunToolAsync(run, self, token)
-                    : _requests.ExecuteAsync(request, token)
-            )
-            .PipeTo(
-                Self,
-                success: reply => new Replied(request, reply),
-                failure: error => new Replied(request, new ShellReply.Failed(error), IsUnexpected: true)
-            );
+        Task.Run(() => ExecuteAsync(request, self, token)).PipeTo(self, success: reply => new Replied(request, reply));
+    }
+
+    private async Task<ShellReply> ExecuteAsync(ShellRequest request, IActorRef self, CancellationToken token)
+    {
+        try
+        {
+            return request is ShellRequest.RunTool run
+                ? await RunToolAsync(run, self, token)
+                : await _requests.ExecuteAsync(request, token);
+        }
+        catch (Exception error)
+        {
+            bool isExpected = error is IridiumException or PythonException or ArgumentException or FormatException;
+            if (!isExpected && error is not OperationCanceledException)
+                _log.Error(error, "The shell request {0} failed.", request.GetType().Name);
+            return new ShellReply.Failed(error);
+        }
     }
 
     private async Task<ShellReply> RunToolAsync(ShellRequest.RunTool run, IActorRef self, CancellationToken token)

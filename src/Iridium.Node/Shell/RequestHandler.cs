@@ -16,20 +16,7 @@ internal sealed class RequestHandler(
 {
     private HistoryDebugger? _debugger;
 
-    public async Task<ShellReply> ExecuteAsync(ShellRequest request, CancellationToken cancellationToken)
-    {
-        try
-        {
-            return await DispatchAsync(request, cancellationToken);
-        }
-        catch (Exception error)
-            when (error is IridiumException or PythonException or ArgumentException or FormatException)
-        {
-            return new ShellReply.Failed(error);
-        }
-    }
-
-    private async Task<ShellReply> DispatchAsync(ShellRequest request, CancellationToken token) =>
+    public async Task<ShellReply> ExecuteAsync(ShellRequest request, CancellationToken token) =>
         request switch
         {
             ShellRequest.ReadFile read => new ShellReply.FileRead(await files.Read(read.Path, options.MaxFileBytes)),

@@ -33,7 +33,7 @@ internal sealed partial class Session
                 break;
             case CommandLine.Invalid invalid:
                 Print(invalid.Problem, TextStyle.Bad);
-                Print(Texts.Usage(invalid.Entry), TextStyle.Quiet);
+                Print($"Usage: {invalid.Entry.Syntax}", TextStyle.Quiet);
                 break;
             case CommandLine.Command command:
                 ExecuteCommand(command);
@@ -107,10 +107,10 @@ internal sealed partial class Session
     {
         if (name is null)
         {
-            Print(Texts.Commands);
+            Print("A line that starts with ! is a command. Any other line is run as Python or assembly.");
             Write(Tables.Commands());
             Write(Tables.ToolCommands());
-            Print(Texts.HelpHint, TextStyle.Quiet);
+            Print("!help <command> describes one command.", TextStyle.Quiet);
         }
         else if (CommandTable.Find(name) is { } entry)
         {
@@ -140,7 +140,7 @@ internal sealed partial class Session
         else if (kind == ShellCommand.LoadFile && _isEvaluating)
             Print(Texts.Busy, TextStyle.Warning);
         else if (kind == ShellCommand.Spawn && command["name"] is not null && command["durable"] is null)
-            Print(Texts.NameNeedsDurable, TextStyle.Bad);
+            Print("Only durable scripts have names. Add --durable, or remove --name.", TextStyle.Bad);
         else if (command["file"] is { } path)
             Send(new ShellRequest.ReadFile(path, command));
         else
@@ -156,7 +156,7 @@ internal sealed partial class Session
         _pathCommand = null;
         ImmutableArray<string> words = CommandParser.Words(line.Trim());
         if (words.IsEmpty)
-            Print(Texts.NoFile, TextStyle.Warning);
+            Print("No file was specified.", TextStyle.Warning);
         // The line holds only the path, so spaces need no quotes.
         else
             Send(new ShellRequest.ReadFile(words.Length == 1 ? words[0] : line.Trim(), command));
@@ -165,9 +165,9 @@ internal sealed partial class Session
     private void Detach(string name)
     {
         if (_background.Detach(name))
-            Print(Texts.Detached(name));
+            Print($"Detached from {name}. !attach {name} continues its output.");
         else
-            Print(Texts.NotAttached(name), TextStyle.Warning);
+            Print($"{name} is not attached to this shell.", TextStyle.Warning);
     }
 
     private void Trace(string program, string? count)
@@ -178,7 +178,7 @@ internal sealed partial class Session
         )
             Send(new ShellRequest.Inspect(program, instructions));
         else
-            Print(Texts.InvalidCount(count!, MaxTraceInstructions), TextStyle.Bad);
+            Print($"`{count}` is not a number of instructions from 1 to {MaxTraceInstructions}.", TextStyle.Bad);
     }
 
     private void Join(string host, string? port)
@@ -189,7 +189,7 @@ internal sealed partial class Session
             : null;
         if (peer is null)
         {
-            Print(port is null ? Texts.InvalidPeer(host) : Texts.InvalidPort(port), TextStyle.Bad);
+            Print(port is null ? Texts.InvalidPeer(host) : $"`{port}` is not a port from 1 to 65535.", TextStyle.Bad);
             return;
         }
         Print(Texts.JoinAttempt);

@@ -51,7 +51,7 @@ internal sealed partial class Session
                 break;
             case PromptEvent.Failed failed:
                 EndEvaluation();
-                Print(Texts.VmFailed(failed.Reason), TextStyle.Bad);
+                Print($"This shell's VM failed and was replaced by an empty one: {failed.Reason}", TextStyle.Bad);
                 break;
         }
         RunPending();
@@ -97,7 +97,7 @@ internal sealed partial class Session
         if (_wait == Wait.Evaluation)
             _wait = Wait.Nothing;
         else
-            Print(Texts.WaitsForInput, TextStyle.Warning);
+            Print("The program is waiting for input. It receives the next line that you type.", TextStyle.Warning);
     }
 
     private void WriteInput(string? line)

@@ -39,7 +39,7 @@ internal sealed partial class Session
                 break;
             case ShellReply.Found { Program: var program }:
                 if (_background.IsAttached(program.Id))
-                    Print(Texts.AlreadyAttached(program.Id.Name), TextStyle.Warning);
+                    Print($"{program.Id.Name} is already attached to this shell.", TextStyle.Warning);
                 else
                     _background.Attach(program.Id, program.File, AttachReason.Requested);
                 break;
@@ -98,7 +98,7 @@ internal sealed partial class Session
     private void Load(SourceFile.Found file, ImmutableArray<string> arguments)
     {
         if (file.Bytes.Span.StartsWith(ImageFormat.Magic))
-            Print(Texts.ImageInShell(file.Name), TextStyle.Bad);
+            Print($"{file.Name} is an image. Run it with !spawn; !load_file needs source code.", TextStyle.Bad);
         else if (!SourceEncoding.TryDecode(file.Bytes.Span, file.Name, out string? source, out Diagnostic? error))
             Print(error.ToText(), TextStyle.Bad);
         else if (file.Python is not null)

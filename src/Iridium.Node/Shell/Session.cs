@@ -89,7 +89,7 @@ internal sealed partial class Session
         if (_queue.Count < MaxQueuedLines)
             _queue.Enqueue(text);
         else
-            Print(Texts.TooManyLines, TextStyle.Bad);
+            Print("Too many lines are queued; this line was discarded.", TextStyle.Bad);
         RunPending();
     }
 
@@ -112,7 +112,7 @@ internal sealed partial class Session
         else if (wasWaiting)
         {
             _typed = null;
-            Print(Texts.Canceled, TextStyle.Quiet);
+            Print("Canceled.", TextStyle.Quiet);
         }
         RunPending();
     }
@@ -137,7 +137,7 @@ internal sealed partial class Session
         {
             case SessionTimer.Foreground when _wait == Wait.Evaluation:
                 FlushEvaluation();
-                Print(Texts.StillRunning, TextStyle.Warning);
+                Print("The program is still running. Ctrl+C or !kill stops it.", TextStyle.Warning);
                 _wait = Wait.Nothing;
                 break;
             case SessionTimer.Request when _request is { } request:
@@ -217,7 +217,7 @@ internal sealed partial class Session
                     InputMode.Continuation => Texts.ContinuationPrompt,
                     InputMode.Path => Texts.PathPrompt,
                     InputMode.Input => _inputPrompt,
-                    InputMode.History => Texts.HistoryPrompt(_debuggedProgram),
+                    InputMode.History => $"({_debuggedProgram}) ",
                     _ => Texts.Prompt,
                 }
             )

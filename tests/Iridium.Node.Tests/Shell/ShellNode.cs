@@ -53,8 +53,9 @@ internal sealed class ShellNode : IAsyncDisposable
         _host.Start();
         Screen = new FakeScreen(interactive);
         ShellOptions shell = ShellOptions.From(config);
+        ToolRunner tool = new ShellTool(Services, shell).RunAsync;
         Repl = System.ActorOf(
-            ReplActor.Props(shell, Client, Cluster, Screen, new SampleFiles(), new ShellTool(Services, shell).RunAsync)
+            Props.Create(() => new ReplActor(shell, Client, Cluster, Screen, new SampleFiles(), tool))
         );
     }
 

@@ -5,7 +5,8 @@ using Iridium.Vm.Execution;
 namespace Iridium.Node.Shell;
 
 /// <summary>
-/// The messages of a session. <see cref="ReplyTexts"/> formats replies, and <see cref="Tables"/> formats lists.
+/// The tutorial's texts, and the long or shared messages of a session. <see cref="ReplyTexts"/> formats replies, and
+/// <see cref="Tables"/> formats lists.
 /// </summary>
 internal static class Texts
 {
@@ -25,70 +26,30 @@ internal static class Texts
     public const string Symbols = "Listing symbols table:";
 
     public const string ContinuationPrompt = "... ";
-    public const string Commands =
-        "A line that starts with ! is a command. Any other line is run as Python or assembly.";
     public const string ListOfCommands = "!help lists the commands.";
-    public const string HelpHint = "!help <command> describes one command.";
-    public const string StillRunning = "The program is still running. Ctrl+C or !kill stops it.";
     public const string Busy = "A program is still running in this shell's VM. Ctrl+C or !kill stops it.";
-    public const string WaitsForInput = "The program is waiting for input. It receives the next line that you type.";
     public const string NothingRuns = "No program is running in this shell's VM. !ps lists the background programs.";
-    public const string AlsoRunsShell = ", which also runs this shell";
     public const string Stopped = "Stopped.";
-    public const string Canceled = "Canceled.";
-    public const string NameNeedsDurable = "Only durable scripts have names. Add --durable, or remove --name.";
-    public const string NoFile = "No file was specified.";
-    public const string TooManyLines = "Too many lines are queued; this line was discarded.";
 
     private static readonly string AliasRule = $"1 to {NodeAlias.MaxLength} of A-Z a-z 0-9 . _ -";
-
-    public static string HistoryPrompt(string program) => $"({program}) ";
 
     public static string LineTooLong(int limit) =>
         $"The line was discarded because it is longer than {limit} characters. Put the code in a file.";
 
     public static string DidYouMean(string name) => $"Did you mean {name}? {ListOfCommands}";
 
-    public static string Usage(CommandEntry entry) => $"Usage: {entry.Syntax}";
-
     public static string InvalidAlias(string text) => $"`{text}` is not a valid alias. Use {AliasRule}";
-
-    public static string InvalidCount(string text, int max) =>
-        $"`{text}` is not a number of instructions from 1 to {max}.";
 
     public static string InvalidPeer(string text) =>
         $"`{text}` is not a node address. Specify a host and a port, such as 127.0.0.1 2254.";
 
-    public static string InvalidPort(string text) => $"`{text}` is not a port from 1 to 65535.";
-
-    public static string ImageInShell(string name) =>
-        $"{name} is an image. Run it with !spawn; !load_file needs source code.";
-
-    public static string VmFailed(string reason) =>
-        $"This shell's VM failed and was replaced by an empty one: {reason}";
-
     /// <summary>Names a program in a message. A script's id says little, so its file is added.</summary>
     public static string Label(ProgramId id, string file) => id.Node is null ? id.Name : $"{id} {file}";
 
-    public static string SpawnedOn(string program, ProgramAttached at) => $"Spawned {program} on {Location(at)}";
-
-    public static string AttachedTo(string program, ProgramAttached at) => $"Attached to {program} on {Location(at)}";
-
-    public static string Relocated(string program, ProgramAttached at) => $"{program} resumed on {Location(at)}";
-
     public static string OutputTruncated(string program) => $"The earlier output of {program} is no longer retained.";
-
-    public static string SubscriptionFailed(string program, string error) => $"Detached from {program}: {error}";
 
     public static string RunsOnce(string program) =>
         $"A durable script runs only once. To run it again, delete it first: !delete {program}";
-
-    public static string AlreadyAttached(string program) => $"{program} is already attached to this shell.";
-
-    public static string NotAttached(string program) => $"{program} is not attached to this shell.";
-
-    public static string Detached(string program) =>
-        $"Detached from {program}. !attach {program} continues its output.";
 
     public static string StoreUnavailable(string reason) =>
         $"This node cannot run named programs: {reason.TrimEnd('.')}.";
@@ -186,9 +147,5 @@ internal static class Texts
         return text[(text.IndexOf('\n') + 1)..];
     }
 
-    public static string ProgramRestarted(string label, int run) => $"{label} restarted, run {run}";
-
     public static string Suppressed(int lines) => $"... {lines} more lines were not shown";
-
-    private static string Location(ProgramAttached at) => $"{at.Node} (process {at.ProcessId})";
 }
