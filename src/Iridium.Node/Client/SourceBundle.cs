@@ -82,18 +82,20 @@ internal sealed class SourceBundle(string file, PythonDependencies dependencies,
 
     private string ReadMain()
     {
-        SourceFile read = SourceFiles.ReadNow(file, maxBytes);
-        if (read is SourceFile.Unreadable unreadable)
-            throw new UserErrorException(unreadable.Reason, file, "give the path of the main module", ExitCode.Stopped);
-        return
-            file.EndsWith(".py", StringComparison.Ordinal)
-            && SourceEncoding.TryDecode(((SourceFile.Found)read).Bytes.Span, file, out string? text, out _)
-            ? text
-            : throw new UserErrorException(
-                "only Python source can be deployed",
-                file,
-                "give a .py file in UTF-8",
-                ExitCode.Stopped
-            );
+        try
+        {
+            if (SourceFiles.ReadBytes(file, maxBytes).Text is { } text && Path.GetExtension(file) == ".py")
+                return text;
+        }
+        catch (UnreadableFileException failure)
+        {
+            throw new UserErrorException(failure.Message, file, "give the path of the main module", ExitCode.Stopped);
+        }
+        throw new UserErrorException(
+            "only Python source can be deployed",
+            file,
+            "give a .py file in UTF-8",
+            ExitCode.Stopped
+        );
     }
 }

@@ -94,21 +94,21 @@ internal sealed class CheckCommand(TextWriter output, TextWriter errors, bool js
 
     private IEnumerable<Finding> Check(string path, string named)
     {
-        bool isPython = Path.GetExtension(path) == ".py";
-        if (isPython && SourceFiles.ReadNow(path, SourceFiles.MaxProgramBytes) is SourceFile.Found python)
+        try
         {
-            if (SourceEncoding.TryDecode(python.Bytes.Span, path, out string? text, out _))
+            if (Directory.Exists(path))
+                throw new UnreadableFileException($"There is no file *.py or *.iasm in {path}.");
+            if (Path.GetExtension(path) == ".py" && SourceFiles.ReadBytes(path).Text is { } text)
                 return CheckPython(path, named, text);
+            SourceFile source = SourceFiles.ReadProgram(path, Dependencies);
+            return source.Python is { } script
+                ? Of(script.Errors, script.Warnings)
+                : source.Assembled?.Diagnostics.Select(Of) ?? [];
         }
-        SourceFile file = Directory.Exists(path)
-            ? new SourceFile.Unreadable($"There is no file *.py or *.iasm in {path}.")
-            : SourceFiles.ReadProgram(path, Dependencies);
-        if (file is SourceFile.Unreadable { Reason: var reason })
-            return [new Finding(new ProgramError(path, 0, 0, "Unreadable", reason, null), reason)];
-        var source = (SourceFile.Found)file;
-        return source.Python is { } script
-            ? Of(script.Errors, script.Warnings)
-            : source.Assembled?.Diagnostics.Select(Of) ?? [];
+        catch (UnreadableFileException failure)
+        {
+            return [new Finding(new ProgramError(path, 0, 0, "Unreadable", failure.Message, null), failure.Message)];
+        }
     }
 
     private IEnumerable<Finding> CheckPython(string path, string named, string text)
@@ -118,13 +118,10 @@ internal sealed class CheckCommand(TextWriter output, TextWriter errors, bool js
             PythonTests tests = new ProjectFile(path, named, _imported, Dependencies).CompileTests(text);
             return Of(tests.Errors, tests.Warnings);
         }
+        var files = new PythonFiles(path) { Imported = _imported, Dependencies = Dependencies };
         PythonScript script = ProjectFile.IsInPackage(path)
             ? new ProjectFile(path, named, _imported, Dependencies).CompileModule(text)
-            : new PythonFiles(path, SourceFiles.MaxProgramBytes)
-            {
-                Imported = _imported,
-                Dependencies = Dependencies,
-            }.Compile(text, path);
+            : files.Compile(text, path);
         return Of(script.Errors, script.Warnings);
     }
 

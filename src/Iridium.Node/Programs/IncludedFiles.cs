@@ -23,21 +23,15 @@ internal sealed class IncludedFiles
     /// <summary>Resolves an include, and reads the file unless it is cached.</summary>
     public IncludedSource? Read(string path, string includedBy)
     {
-        if (Locate(path, includedBy) is not var (name, file))
-            return null;
-        _paths.TryAdd(name, file);
-        if (!_sources.ContainsKey(file))
-            _sources[file] = SourceFiles.ReadNow(file, _maxBytes) is SourceFile.Found found
-                ? IncludedSource.Decode(name, found.Bytes.Span)
-                : null;
-        return _sources[file] is { } source ? source with { Name = name } : null;
-    }
-
-    private (string Name, string File)? Locate(string path, string includedBy)
-    {
         if (path.Length == 0 || path.Contains('\0') || !_paths.TryGetValue(includedBy, out string? from))
             return null;
         string name = Path.Combine(Path.GetDirectoryName(includedBy) ?? "", path);
-        return (name, Path.GetFullPath(path, Path.GetDirectoryName(from)!));
+        string file = Path.GetFullPath(path, Path.GetDirectoryName(from)!);
+        _paths.TryAdd(name, file);
+        if (!_sources.ContainsKey(file))
+            _sources[file] = SourceFiles.TryReadBytes(file, _maxBytes) is { } found
+                ? IncludedSource.Decode(name, found.Bytes.Span)
+                : null;
+        return _sources[file] is { } source ? source with { Name = name } : null;
     }
 }

@@ -26,29 +26,27 @@ internal sealed record LoadedProgram(VerifiedImage Image, SymbolTable Symbols, I
         PythonDependencies? dependencies = null
     )
     {
-        SourceFile file = SourceFiles.ReadProgram(path, dependencies);
-        if (file is not SourceFile.Found found)
-            return Reject(((SourceFile.Unreadable)file).Reason, errors);
-        ReadOnlyMemory<byte> bytes = found.Bytes;
-        SymbolTable symbols = SymbolTable.Empty;
-        IReadOnlyList<SourceLine> lines = [];
-        if (found.Python is { } script)
+        SourceFile file;
+        try
         {
-            if (script.Image is null)
-                return Reject($"{string.Join('\n', script.Errors)}\n{Summary(path, script.Errors)}", errors);
-            bytes = script.Image;
+            file = SourceFiles.ReadProgram(path, dependencies);
         }
-        else if (found.Assembled is { } assembled)
+        catch (UnreadableFileException unreadable)
         {
-            if (!assembled.Succeeded)
-                return Reject(assembled.ErrorText(), errors);
-            bytes = assembled.Image;
-            symbols = assembled.Symbols;
-            lines = assembled.Lines;
+            return Reject(unreadable.Message, errors);
         }
-        VerificationResult verified = Verifier.Verify(bytes, limits, StandardLibrary.Instance);
+        if (file.Python is { Image: null } script)
+            return Reject($"{string.Join('\n', script.Errors)}\n{Summary(path, script.Errors)}", errors);
+        if (file.Assembled is { Succeeded: false } assembled)
+            return Reject(assembled.ErrorText(), errors);
+
+        VerificationResult verified = Verifier.Verify(file.Image, limits, StandardLibrary.Instance);
         return verified.Accepted
-            ? new LoadedProgram(verified.Image, symbols, lines)
+            ? new LoadedProgram(
+                verified.Image,
+                file.Assembled?.Symbols ?? SymbolTable.Empty,
+                file.Assembled?.Lines ?? []
+            )
             : Reject($"{path} was not run. {verified.Error.Message}", errors);
     }
 

@@ -37,7 +37,7 @@ internal sealed class ProjectFile
         _beside = Within([.. _folders.Where(IsPackage)]);
 
         PythonFiles Within(string[] folders) =>
-            new(path, SourceFiles.MaxProgramBytes)
+            new(path)
             {
                 Folders = folders,
                 Imported = imported,

@@ -10,7 +10,7 @@ namespace Iridium.Node.Programs;
 
 /// <summary>Finds the modules that a Python program imports, in the file system.</summary>
 /// <param name="path">The program's main file.</param>
-internal sealed class PythonFiles(string path, int maxBytes)
+internal sealed class PythonFiles(string path, int maxBytes = SourceFiles.MaxProgramBytes)
 {
     public const string PackageFile = "__init__.py";
 
@@ -87,11 +87,7 @@ internal sealed class PythonFiles(string path, int maxBytes)
 
     // Invalid UTF-8 is passed on as a NUL character, so that the compiler reports an error in that file.
     private PythonModule? Read(string file, bool isPackage) =>
-        File.Exists(file) && SourceFiles.ReadNow(file, maxBytes) is SourceFile.Found found
-            ? new PythonModule(
-                SourceEncoding.TryDecode(found.Bytes.Span, file, out string? text, out _) ? text : "\0",
-                Path.GetRelativePath(Environment.CurrentDirectory, file),
-                isPackage
-            )
+        File.Exists(file) && SourceFiles.TryReadBytes(file, maxBytes) is { } found
+            ? new PythonModule(found.Text ?? "\0", Path.GetRelativePath(Environment.CurrentDirectory, file), isPackage)
             : null;
 }

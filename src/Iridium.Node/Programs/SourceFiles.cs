@@ -16,44 +16,27 @@ public sealed class SourceFiles(HostFunctions? host = null) : ISourceFiles
 
     internal const int MaxProgramBytes = 16 << 20;
 
-    public Task<SourceFile> Read(string path, int maxBytes) =>
-        Task.Run(() =>
-        {
-            SourceFile file = ReadNow(path, maxBytes);
-            return file is SourceFile.Found found ? Translate(found, path, maxBytes, host) : file;
-        });
+    public SourceFile Read(string path, int maxBytes) =>
+        Translate(ReadBytes(path, maxBytes), path, maxBytes, PythonDependencies.None);
 
     /// <summary>Reads a program that is named on the command line. Errors show its path as it was given.</summary>
     public static SourceFile ReadProgram(string path, PythonDependencies? dependencies = null)
     {
-        SourceFile file = path == StandardInput ? ReadInput() : ReadNow(path, MaxProgramBytes);
-        if (file is not SourceFile.Found found)
-            return file;
-        return Translate(
-            path == StandardInput ? found : found with { Name = path },
-            path,
-            MaxProgramBytes,
-            dependencies: dependencies
-        );
+        SourceFile file = path == StandardInput ? ReadInput() : ReadBytes(path) with { Name = path };
+        return new SourceFiles().Translate(file, path, MaxProgramBytes, dependencies ?? PythonDependencies.None);
     }
 
-    private static SourceFile Translate(
-        SourceFile.Found file,
-        string path,
-        int maxBytes,
-        HostFunctions? host = null,
-        PythonDependencies? dependencies = null
-    )
+    private SourceFile Translate(SourceFile file, string path, int maxBytes, PythonDependencies dependencies)
     {
         var included = new IncludedFiles(path, file.Name, maxBytes);
-        var modules = new PythonFiles(path, maxBytes) { Dependencies = dependencies ?? PythonDependencies.None };
+        var modules = new PythonFiles(path, maxBytes) { Dependencies = dependencies };
         try
         {
             return file.Translate(included.Read, (text, name) => modules.Compile(text, name, host));
         }
         catch (UserErrorException unreadable)
         {
-            return new SourceFile.Unreadable(unreadable.Errors[0].ToText().TrimEnd());
+            throw new UnreadableFileException(unreadable.Errors[0].ToText().TrimEnd());
         }
     }
 
@@ -62,16 +45,16 @@ public sealed class SourceFiles(HostFunctions? host = null) : ISourceFiles
         try
         {
             using Stream input = StandardStreams.OpenInput();
-            return Found("<stdin>", input, MaxProgramBytes);
+            return ReadToEnd("<stdin>", input, MaxProgramBytes);
         }
         catch (IOException failed)
         {
-            return new SourceFile.Unreadable($"Standard input cannot be read: {failed.Message}");
+            throw new UnreadableFileException($"Standard input cannot be read: {failed.Message}");
         }
     }
 
     // A device can report a length of zero and never end, so the limit applies to the bytes actually read.
-    private static SourceFile Found(string name, Stream content, int maxBytes)
+    private static SourceFile ReadToEnd(string name, Stream content, int maxBytes)
     {
         var bytes = new MemoryStream();
         byte[] chunk = new byte[1 << 16];
@@ -79,11 +62,11 @@ public sealed class SourceFiles(HostFunctions? host = null) : ISourceFiles
         {
             bytes.Write(chunk, 0, length);
             if (bytes.Length > maxBytes)
-                return new SourceFile.Unreadable(
+                throw new UnreadableFileException(
                     $"{name} is longer than {maxBytes} bytes (iridium.shell.max-file-bytes)."
                 );
         }
-        return new SourceFile.Found(name, bytes.GetBuffer().AsMemory(0, (int)bytes.Length));
+        return new SourceFile(name, bytes.GetBuffer().AsMemory(0, (int)bytes.Length));
     }
 
     /// <summary>Expands <c>~/</c>, because no system shell has processed a path that is typed at the prompt.</summary>
@@ -92,32 +75,45 @@ public sealed class SourceFiles(HostFunctions? host = null) : ISourceFiles
             ? Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), path[2..])
             : path;
 
-    /// <summary>Reads a file synchronously, without compiling it.</summary>
-    public static SourceFile ReadNow(string path, int maxBytes)
+    /// <summary>Reads a file without compiling it.</summary>
+    public static SourceFile ReadBytes(string path, int maxBytes = MaxProgramBytes)
     {
         if (path.Length == 0 || path.Contains('\0'))
-            return new SourceFile.Unreadable("No file is specified.");
+            throw new UnreadableFileException("No file is specified.");
         path = Expand(path);
         try
         {
             if (Directory.Exists(path))
-                return new SourceFile.Unreadable($"{path} is a folder; specify a file in it.");
+                throw new UnreadableFileException($"{path} is a folder; specify a file in it.");
             using var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite, 1);
-            return Found(Path.GetFileName(path), file, maxBytes);
+            return ReadToEnd(Path.GetFileName(path), file, maxBytes);
         }
         catch (Exception missing) when (missing is FileNotFoundException or DirectoryNotFoundException)
         {
-            return new SourceFile.Unreadable(
+            throw new UnreadableFileException(
                 $"There is no file {path}; relative paths start at {Environment.CurrentDirectory}."
             );
         }
         catch (UnauthorizedAccessException)
         {
-            return new SourceFile.Unreadable($"{path} cannot be read by this user.");
+            throw new UnreadableFileException($"{path} cannot be read by this user.");
         }
         catch (Exception failed) when (failed is IOException or ArgumentException or NotSupportedException)
         {
-            return new SourceFile.Unreadable($"{path} cannot be read: {failed.Message}");
+            throw new UnreadableFileException($"{path} cannot be read: {failed.Message}");
+        }
+    }
+
+    /// <returns>Null if the file cannot be read.</returns>
+    public static SourceFile? TryReadBytes(string path, int maxBytes)
+    {
+        try
+        {
+            return ReadBytes(path, maxBytes);
+        }
+        catch (UnreadableFileException)
+        {
+            return null;
         }
     }
 }

@@ -102,22 +102,23 @@ internal sealed class TestCommand(TextWriter output, TextWriter errors, bool jso
     /// <returns>Why the file could not be run; otherwise <see langword="null"/>.</returns>
     private string? TryRun(string path, string named, string? test, CancellationToken interrupted)
     {
-        SourceFile read = SourceFiles.ReadNow(path, SourceFiles.MaxProgramBytes);
-        if (read is SourceFile.Unreadable { Reason: var reason })
-            return reason;
-        var file = (SourceFile.Found)read;
-        if (!SourceEncoding.TryDecode(file.Bytes.Span, path, out string? text, out Diagnostic? error))
-            return error.ToText();
-        PythonTests tests = new ProjectFile(path, named, [], Dependencies).CompileTests(text);
-        if (!tests.Errors.IsEmpty)
-            return string.Join('\n', tests.Errors);
         int before = Found();
         try
         {
-            foreach (
-                TestOutcome outcome in tests.Run(limits, PythonHost.Default.WithVirtualTime(), IsChosen, interrupted)
+            if (
+                !SourceEncoding.TryDecode(SourceFiles.ReadBytes(path).Bytes.Span, path, out string? text, out var error)
             )
+                return error.ToText();
+            PythonTests tests = new ProjectFile(path, named, [], Dependencies).CompileTests(text);
+            if (!tests.Errors.IsEmpty)
+                return string.Join('\n', tests.Errors);
+            PythonHost host = PythonHost.Default.WithVirtualTime();
+            foreach (TestOutcome outcome in tests.Run(limits, host, IsChosen, interrupted))
                 Report(path, outcome);
+        }
+        catch (UnreadableFileException unreadable)
+        {
+            return unreadable.Message;
         }
         catch (PythonException failed)
         {
@@ -136,7 +137,7 @@ internal sealed class TestCommand(TextWriter output, TextWriter errors, bool jso
         {
             if (test is not null && !IsWithin(name, test))
                 return false;
-            if (TestFilter.Matches(Filter, $"{file.Name}::{name}") == true)
+            if (TestFilter.Matches(Filter, $"{Path.GetFileName(path)}::{name}") == true)
                 return true;
             _deselected++;
             return false;
@@ -176,14 +177,10 @@ internal sealed class TestCommand(TextWriter output, TextWriter errors, bool jso
             return;
         output.WriteSanitized($"FAILED {path}::{outcome.Name}");
         // Name the limits as the tool's options and keys do.
-        output.WriteSanitized(
-            (
-                outcome.Traceback
-                ?? outcome
-                    .Message!.Replace("Limits.Fuel", "--fuel")
-                    .Replace("Limits.Memory", "iridium.vm.max-heap-bytes")
-            ).TrimEnd('\n')
-        );
+        string? message = outcome
+            .Message?.Replace("Limits.Fuel", "--fuel")
+            .Replace("Limits.Memory", "iridium.vm.max-heap-bytes");
+        output.WriteSanitized((outcome.Traceback ?? message!).TrimEnd('\n'));
         if (outcome.Output.Length > 0)
             output.WriteSanitized($"Output:\n{outcome.Output.TrimEnd('\n')}");
         output.WriteLine();

@@ -228,7 +228,7 @@ internal sealed class ReplActor : ReceiveActor, IWithTimers
         catch (Exception error)
         {
             bool isExpected = error is IridiumException or PythonException or ArgumentException or FormatException;
-            if (!isExpected && error is not OperationCanceledException)
+            if (!isExpected && error is not (OperationCanceledException or UnreadableFileException))
                 _log.Error(error, "The shell request {0} failed.", request.GetType().Name);
             return new ShellReply.Failed(error);
         }

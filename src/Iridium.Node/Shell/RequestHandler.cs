@@ -19,7 +19,7 @@ internal sealed class RequestHandler(
     public async Task<ShellReply> ExecuteAsync(ShellRequest request, CancellationToken token) =>
         request switch
         {
-            ShellRequest.ReadFile read => new ShellReply.FileRead(await files.Read(read.Path, options.MaxFileBytes)),
+            ShellRequest.ReadFile read => new ShellReply.FileRead(files.Read(read.Path, options.MaxFileBytes)),
             ShellRequest.ViewVm view => new ShellReply.VmViewed(await prompt.ViewAsync(view.Part, token)),
             ShellRequest.ClearVm clear => await prompt.ClearAsync(clear.Part, token)
                 ? new ShellReply.Done()

@@ -26,12 +26,14 @@ internal sealed partial class Session
         Write(ReplyTexts.Of(request, reply));
         switch (reply)
         {
-            case ShellReply.FileRead { File: SourceFile.Found file }:
+            case ShellReply.FileRead { File: var file }:
                 CommandLine.Command command = ((ShellRequest.ReadFile)request).Command;
                 if (command.Entry.Command == ShellCommand.LoadFile)
                     Load(file, command.Rest);
-                else if (ImageOf(file) is { } image)
+                else if (file.Image is { } image)
                     Spawn(new ProgramImage(file.Name, image), command);
+                else
+                    PrintErrors(file);
                 break;
             case ShellReply.Spawned spawned:
                 AttachReason reason = spawned.IsNew ? AttachReason.Spawned : AttachReason.SpawnedAgain;
@@ -95,7 +97,7 @@ internal sealed partial class Session
         Do(new SessionEffect.StopTimer(SessionTimer.Request));
     }
 
-    private void Load(SourceFile.Found file, ImmutableArray<string> arguments)
+    private void Load(SourceFile file, ImmutableArray<string> arguments)
     {
         if (file.Bytes.Span.StartsWith(ImageFormat.Magic))
             Print($"{file.Name} is an image. Run it with !spawn; !load_file needs source code.", TextStyle.Bad);
@@ -121,23 +123,11 @@ internal sealed partial class Session
         Send(new ShellRequest.Spawn(image, options));
     }
 
-    /// <summary>
-    /// Returns the file's image, or prints its compilation errors and returns <see langword="null"/>.
-    /// </summary>
-    private byte[]? ImageOf(SourceFile.Found file)
+    private void PrintErrors(SourceFile file)
     {
-        if (file.Python is { } script)
-        {
-            foreach (SourceError error in script.Errors)
-                Print(error.ToText(), TextStyle.Bad);
-            return script.Image;
-        }
-        if (file.Assembled is not { } result)
-            return file.Bytes.ToArray();
-        if (result.Succeeded)
-            return result.Image;
-        foreach (Diagnostic diagnostic in result.Diagnostics)
+        foreach (SourceError error in file.Python?.Errors ?? [])
+            Print(error.ToText(), TextStyle.Bad);
+        foreach (Diagnostic diagnostic in file.Assembled?.Diagnostics ?? [])
             Print(diagnostic.ToText(), TextStyle.Bad);
-        return null;
     }
 }

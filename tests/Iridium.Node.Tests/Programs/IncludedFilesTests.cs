@@ -24,9 +24,9 @@ public sealed class IncludedFilesTests : IDisposable
         return path;
     }
 
-    private static async Task<AssemblyResult> AssembleAsync(string path, Action? between = null)
+    private static AssemblyResult Assemble(string path, Action? between = null)
     {
-        var found = Assert.IsType<SourceFile.Found>(await new SourceFiles().Read(path, MaxBytes));
+        SourceFile found = new SourceFiles().Read(path, MaxBytes);
         between?.Invoke();
         return Assembler.Assemble(
             found.Bytes.Span,
@@ -40,37 +40,37 @@ public sealed class IncludedFilesTests : IDisposable
     }
 
     [Fact]
-    public async Task A_path_starts_at_the_file_that_includes_and_everything_is_read_at_once()
+    public void A_path_starts_at_the_file_that_includes_and_everything_is_read_at_once()
     {
         Write("lib/deep/one.iasm", ".equ ONE #1\n");
         Write("lib/both.iasm", ".include 'deep/one.iasm'\n.include '../two.iasm'\n");
         Write("two.iasm", ".equ TWO #2\n");
         string main = Write("main.iasm", ".include 'lib/both.iasm'\n.data\n.code\nload $0 #(ONE+TWO)\nhlt");
-        AssemblyResult result = await AssembleAsync(main, () => Directory.Delete(_folder, recursive: true));
+        AssemblyResult result = Assemble(main, () => Directory.Delete(_folder, recursive: true));
         Assert.True(result.Succeeded, result.ErrorText());
         Assert.Equal(3, result.Image[^5]);
     }
 
     [Fact]
-    public async Task An_error_names_the_included_file_and_a_missing_one_is_an_error()
+    public void An_error_names_the_included_file_and_a_missing_one_is_an_error()
     {
         Write("lib/bad.iasm", ".data\n.code\nincc $0\n");
         string bad = Write("bad-main.iasm", ".include 'lib/bad.iasm'\n");
-        Assert.Contains(Path.Combine("lib", "bad.iasm") + ":3:1", (await AssembleAsync(bad)).ErrorText());
+        Assert.Contains(Path.Combine("lib", "bad.iasm") + ":3:1", Assemble(bad).ErrorText());
         string missing = Write("missing.iasm", ".include 'nowhere.iasm'\n.data\n.code\nhlt");
-        Assert.Contains("there is no source 'nowhere.iasm'", (await AssembleAsync(missing)).ErrorText());
+        Assert.Contains("there is no source 'nowhere.iasm'", Assemble(missing).ErrorText());
         string itself = Write("itself.iasm", ".include 'itself.iasm'\n.data\n.code\nhlt");
-        Assert.Contains("does it include itself?", (await AssembleAsync(itself)).ErrorText());
+        Assert.Contains("does it include itself?", Assemble(itself).ErrorText());
     }
 
     [Fact]
-    public async Task A_binary_or_oversized_file_is_not_included()
+    public void A_binary_or_oversized_file_is_not_included()
     {
         string image = Write("image.bin", "");
         File.WriteAllBytes(image, [45, 50, 49, 45, 0, 1]);
         Write("long.iasm", new string(' ', MaxBytes + 1));
         string main = Write("main.iasm", ".include 'image.bin'\n.include 'long.iasm'\n.data\n.code\nhlt");
-        AssemblyResult result = await AssembleAsync(main);
+        AssemblyResult result = Assemble(main);
         Assert.Equal(
             ["this line is not UTF-8 text", "there is no source 'long.iasm'"],
             result.Diagnostics.Select(error => error.Message)

@@ -129,10 +129,8 @@ internal sealed class SampleFiles : ISourceFiles
 
     public string TextOf(string name) => _files[name];
 
-    public Task<SourceFile> Read(string path, int maxBytes) =>
-        Task.FromResult<SourceFile>(
-            _files.TryGetValue(path, out string? text)
-                ? new SourceFile.Found(path, Encoding.UTF8.GetBytes(text)).Translate()
-                : new SourceFile.Unreadable($"There is no file {path}.")
-        );
+    public SourceFile Read(string path, int maxBytes) =>
+        _files.TryGetValue(path, out string? text)
+            ? new SourceFile(path, Encoding.UTF8.GetBytes(text)).Translate()
+            : throw new UnreadableFileException($"There is no file {path}.");
 }

@@ -143,11 +143,11 @@ internal sealed class Transcript
         switch (request)
         {
             case ShellRequest.ReadFile read:
-                return new ShellReply.FileRead(
-                    Files.TryGetValue(read.Path, out string? text)
-                        ? new SourceFile.Found(Path.GetFileName(read.Path), Encoding.Latin1.GetBytes(text)).Translate()
-                        : new SourceFile.Unreadable($"There is no file {read.Path}.")
-                );
+                return Files.TryGetValue(read.Path, out string? text)
+                    ? new ShellReply.FileRead(
+                        new SourceFile(Path.GetFileName(read.Path), Encoding.Latin1.GetBytes(text)).Translate()
+                    )
+                    : new ShellReply.Failed(new UnreadableFileException($"There is no file {read.Path}."));
             case ShellRequest.RunTool tool:
                 Session.OnOutput(tool, ScreenLine.Of($"[iridium {string.Join(' ', tool.Words)}]"));
                 return new ShellReply.Done();

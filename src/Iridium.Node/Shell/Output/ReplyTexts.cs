@@ -13,7 +13,6 @@ internal static class ReplyTexts
         {
             ShellReply.Done => Done(request),
             ShellReply.Failed failed => Bad(MessageOf(failed.Error)),
-            ShellReply.FileRead { File: SourceFile.Unreadable unreadable } => Bad(unreadable.Reason),
             ShellReply.VmViewed viewed => View(viewed.View),
             ShellReply.VmBusy => Warning(Texts.Busy),
             // A durable script is announced when its node is known.
