@@ -175,23 +175,13 @@ internal sealed class StandaloneCommands(Func<string, string?> variable)
     private async Task<ExitCode> DebugAsync(Invocation run)
     {
         string file = run.Words.GetRequiredValue(File);
-        bool isTerminal = !Console.IsOutputRedirected;
-        bool prompts = !Console.IsInputRedirected;
-        if (RecordedDebugCommand.CanOpen(file))
-        {
-            var recorded = new RecordedDebugCommand(StandardStreams.Input, run.Output, run.Errors, isTerminal, prompts)
-            {
-                Dependencies = _dependencies.Read(run.Words),
-            };
-            Console.CancelKeyPress += (_, pressed) => pressed.Cancel = recorded.Interrupt();
-            return await recorded.RunAsync(file, run.Arguments);
-        }
-        var live = new DebugCommand(StandardStreams.Input, run.Output, run.Errors, isTerminal, prompts)
-        {
-            Dependencies = _dependencies.Read(run.Words),
-        };
-        Console.CancelKeyPress += (_, pressed) => pressed.Cancel = live.Interrupt();
-        return live.Run(file, run.Arguments);
+        var input = new LineReader(StandardStreams.Input);
+        var host = new ConsoleHost(input, run.Output, run.Errors, isTerminal: !Console.IsOutputRedirected);
+        var console = new DebugConsole(host, prompts: !Console.IsInputRedirected);
+        Console.CancelKeyPress += (_, pressed) => pressed.Cancel = console.Interrupt();
+        return RecordedDebugCommand.CanOpen(file)
+            ? await new RecordedDebugCommand(console, _dependencies.Read(run.Words)).RunAsync(file, run.Arguments)
+            : new DebugCommand(console, _dependencies.Read(run.Words)).Run(file, run.Arguments);
     }
 
     private string? WithValue(string name) =>

@@ -2,7 +2,9 @@ using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using Iridium.Node.Terminal;
 using Iridium.Node.Text;
+using Iridium.Palladium.Exchange;
 using Iridium.Vm.Execution;
+using Iridium.Vm.Values;
 
 namespace Iridium.Node.Programs;
 
@@ -19,6 +21,9 @@ internal sealed class ConsoleHost(LineReader input, TextWriter output, TextWrite
     private static readonly TimeSpan FlushInterval = TimeSpan.FromMilliseconds(50);
 
     private long _firstUnseen;
+    private (Machine Machine, PythonCalls Calls)? _python;
+
+    public LineReader Input => input;
 
     public TextWriter Output => output;
 
@@ -60,26 +65,16 @@ internal sealed class ConsoleHost(LineReader input, TextWriter output, TextWrite
         EndsLine = true;
     }
 
-    /// <exception cref="OperationCanceledException">The wait for input was interrupted.</exception>
-    public HostReply ReplyTo(HostRequest request, CancellationToken interrupted)
+    /// <summary>
+    /// Completes a machine's pending request, if it has one. A script can sleep; any other host call raises an error.
+    /// </summary>
+    /// <exception cref="OperationCanceledException">The wait was interrupted.</exception>
+    public void Serve(Machine machine, CancellationToken interrupted)
     {
-        switch (request.Kind)
-        {
-            case HostRequestKind.Line:
-                return ReadLine(interrupted) is { } line
-                    ? new HostReply.Text(line) { IsUnterminated = input.HasMetEnd }
-                    : new HostReply.End();
-            case HostRequestKind.Argument when (uint)request.Index < (uint)Arguments.Count:
-                return new HostReply.Text(Arguments[request.Index]);
-            case HostRequestKind.Argument when Environment.ElementAtOrDefault(~request.Index) is { } variable:
-                return new HostReply.Text(variable);
-            case HostRequestKind.Clock:
-                return new HostReply.Milliseconds((DateTimeOffset.UtcNow - DateTimeOffset.UnixEpoch).TotalMilliseconds);
-            case HostRequestKind.Random:
-                return new HostReply.Number((int)Random.Shared.NextInt64(int.MinValue, 1L + int.MaxValue));
-            default:
-                return new HostReply.End();
-        }
+        if (machine.PendingRequest is { Kind: HostRequestKind.Function })
+            CallHost((PythonMachine)machine, interrupted);
+        else if (machine.PendingRequest is { } request)
+            machine.Reply(ReplyTo(request, interrupted));
     }
 
     /// <returns><see langword="null"/> at the end of input.</returns>
@@ -93,6 +88,37 @@ internal sealed class ConsoleHost(LineReader input, TextWriter output, TextWrite
         EndsLine = true;
         return line.IsEnd ? null : line.Text;
     }
+
+    private void CallHost(PythonMachine machine, CancellationToken interrupted)
+    {
+        Flush();
+        // The debugger restarts a program in a new machine.
+        if (_python?.Machine != machine)
+            _python = (machine, new PythonCalls(machine, Palladium.Limits.Default, Naming.Default, host: null));
+        PythonCalls calls = _python!.Value.Calls;
+        Task<object?> call = calls.Host.Begin(machine.PendingRequest!.Value, TimeProvider.System, CancellationToken.None);
+        Task.WaitAny([call], interrupted);
+        calls.CompleteHostCall(call);
+    }
+
+    private HostReply ReplyTo(HostRequest request, CancellationToken interrupted) =>
+        request.Kind switch
+        {
+            HostRequestKind.Line when ReadLine(interrupted) is { } line => new HostReply.Text(line)
+            {
+                IsUnterminated = input.HasMetEnd,
+            },
+            HostRequestKind.Argument when ArgumentAt(request.Index) is { } text => new HostReply.Text(text),
+            HostRequestKind.Clock => new HostReply.Milliseconds(
+                (DateTimeOffset.UtcNow - DateTimeOffset.UnixEpoch).TotalMilliseconds
+            ),
+            HostRequestKind.Random => new HostReply.Number((int)Random.Shared.NextInt64(int.MinValue, 1L << 31)),
+            _ => new HostReply.End(),
+        };
+
+    /// <summary>A negative index asks for an environment variable.</summary>
+    private string? ArgumentAt(int index) =>
+        index >= 0 ? Arguments.ElementAtOrDefault(index) : Environment.ElementAtOrDefault(~index);
 
     private void Print(string text, bool isError)
     {

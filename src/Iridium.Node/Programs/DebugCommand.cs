@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using Iridium.Node.Options;
-using Iridium.Node.Terminal;
 using Iridium.Palladium;
 using Iridium.Palladium.Tracebacks;
 using Iridium.Vm.Assembly;
@@ -14,13 +13,10 @@ namespace Iridium.Node.Programs;
 /// The instruction-level debugger: <c>iridium debug fib.iasm</c>. It reads one command per line from standard input,
 /// until its end.
 /// </summary>
-/// <param name="prompts">Whether to show a prompt for each command.</param>
-public sealed class DebugCommand(TextReader input, TextWriter output, TextWriter errors, bool isTerminal, bool prompts)
+internal sealed class DebugCommand(DebugConsole console, PythonDependencies? dependencies = null)
 {
     /// <summary>Enough to show a few iterations of a loop.</summary>
     private const int TraceLength = 64;
-
-    private const int MaxCommandCharacters = 1_000;
 
     private static readonly ImmutableArray<(string Name, string Use, string Meaning)> _commands =
     [
@@ -37,33 +33,24 @@ public sealed class DebugCommand(TextReader input, TextWriter output, TextWriter
         ("quit", "quit", "leave the debugger"),
     ];
 
-    private readonly LineReader _input = new(input);
     private readonly Debugger _debugger = new(TraceLength);
     private readonly List<VmEffect> _effects = [];
-    private ConsoleHost _host = null!;
+    private readonly ConsoleHost _host = console.Host;
+    private readonly TextWriter _output = console.Host.Output;
     private LoadedProgram _file = null!;
     private Machine _machine = null!;
-    private StandaloneCalls? _calls;
-    private CancellationTokenSource? _running;
-
-    /// <summary>The packages and data files that the options name.</summary>
-    public PythonDependencies Dependencies { get; init; } = PythonDependencies.None;
 
     public ExitCode Run(string path, ImmutableArray<string> arguments)
     {
-        if (LoadedProgram.Load(path, errors, dependencies: Dependencies) is not { } file)
+        if (LoadedProgram.Load(path, console.Host.Errors, dependencies: dependencies) is not { } file)
             return ExitCode.NotAProgram;
         _file = file with { Lines = [.. file.Lines, .. PythonListing.Lines(file.Image)] };
-        if (IsPython)
-            arguments = [path, .. arguments];
-        _host = new ConsoleHost(_input, output, errors, isTerminal) { Arguments = arguments };
+        _host.Arguments = IsPython ? [path, .. arguments] : arguments;
         Restart();
-        while (ReadCommand() is { } line)
+        while (console.ReadCommand() is { } line)
         {
             string[] words = line.Split(' ', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
-            if (words.Length == 0)
-                continue;
-            if (Named(words[0]) is not { } name)
+            if (words.Length == 0 || Named(words[0]) is not { } name)
                 continue;
             if (name == "quit")
                 break;
@@ -72,31 +59,12 @@ public sealed class DebugCommand(TextReader input, TextWriter output, TextWriter
         return ExitCode.Ok;
     }
 
-    /// <summary>Stops the running program.</summary>
-    /// <returns>Whether a program was running.</returns>
-    public bool Interrupt()
-    {
-        CancellationTokenSource? running = _running;
-        running?.Cancel();
-        return running is not null;
-    }
-
     private bool IsPython => _file.Image.Version == Vm.Isa.InstructionSet.ValueVersion;
 
     private void Restart()
     {
         _machine = Machine.Create(_file.Image);
-        _calls = new StandaloneCalls(_machine, _host);
         Print(Next());
-    }
-
-    private string? ReadCommand()
-    {
-        if (prompts)
-            output.Write("(debug) ");
-        output.Flush();
-        LineRead line = _input.Read(MaxCommandCharacters);
-        return line.IsEnd ? null : line.Text;
     }
 
     /// <summary>Returns the command that a word uniquely abbreviates, or reports an error.</summary>
@@ -135,7 +103,7 @@ public sealed class DebugCommand(TextReader input, TextWriter output, TextWriter
                 Delete(words);
                 break;
             case "list":
-                output.Write(
+                _output.Write(
                     PythonListing.Of(_file.Image, _machine.ProgramCounter, _debugger.Breakpoints)
                         ?? _debugger.Listing(_machine, _file.Symbols)
                 );
@@ -148,14 +116,14 @@ public sealed class DebugCommand(TextReader input, TextWriter output, TextWriter
                 PrintVariables();
                 break;
             case "registers" when _machine is AssemblyMachine assembly:
-                output.Write(CrashReport.RegisterText(assembly.Registers, assembly.FloatRegisters));
+                _output.Write(CrashReport.RegisterText(assembly.Registers, assembly.FloatRegisters));
                 break;
             case "trace":
                 foreach (TraceEntry entry in _debugger.Trace)
                     Print(entry.ToText());
                 break;
             case "report":
-                output.Write(CrashReport.Of(_machine, [], _file.Lines).ToText());
+                _output.Write(CrashReport.Of(_machine, [], _file.Lines).ToText());
                 break;
             case "restart":
                 Restart();
@@ -177,48 +145,32 @@ public sealed class DebugCommand(TextReader input, TextWriter output, TextWriter
         }
         Drive(interrupted =>
         {
-            RunResult result = _machine.State;
-            for (; count > 0 && !interrupted.IsCancellationRequested && !result.Ended; count--)
+            for (; count > 0 && !_machine.State.Ended; count--)
             {
-                if (!Reply(interrupted))
-                    return;
-                result = _debugger.Step(_machine, _effects);
+                Serve(interrupted);
+                _debugger.Step(_machine, _effects);
             }
-            Reply(interrupted);
+            Serve(interrupted);
         });
     }
 
     private void Continue() =>
         Drive(interrupted =>
         {
-            while (!interrupted.IsCancellationRequested && Reply(interrupted))
+            RunResult result;
+            do
             {
-                RunResult result = _debugger.Run(_machine, _machine.Limits.SliceFuel, _effects);
-                _host.Perform(_effects);
-                if (result.Ended || result.Stop == Stop.Breakpoint)
-                    return;
-            }
+                Serve(interrupted);
+                result = _debugger.Run(_machine, _machine.Limits.SliceFuel, _effects);
+            } while (!result.Ended && result.Stop != Stop.Breakpoint);
         });
 
-    /// <summary>Completes the program's pending host request, if it has one.</summary>
-    /// <returns>Whether the request completed without being interrupted.</returns>
-    private bool Reply(CancellationToken interrupted)
+    /// <summary>Shows the program's output, and completes its pending request, if it has one.</summary>
+    private void Serve(CancellationToken interrupted)
     {
-        if (_machine.PendingRequest is not { } request)
-            return true;
+        interrupted.ThrowIfCancellationRequested();
         _host.Perform(_effects);
-        try
-        {
-            if (request.Kind == HostRequestKind.Function)
-                _calls!.Complete(interrupted);
-            else
-                _machine.Reply(_host.ReplyTo(request, interrupted));
-            return true;
-        }
-        catch (OperationCanceledException)
-        {
-            return false;
-        }
+        _host.Serve(_machine, interrupted);
     }
 
     private void Drive(Action<CancellationToken> run)
@@ -228,18 +180,20 @@ public sealed class DebugCommand(TextReader input, TextWriter output, TextWriter
             PrintError($"the program {_machine.State.ToText()}; `restart` runs it again");
             return;
         }
-        using (var interrupted = new CancellationTokenSource())
+        try
         {
-            _running = interrupted;
-            run(interrupted.Token);
-            _running = null;
+            run(console.BeginWork());
+        }
+        catch (OperationCanceledException)
+        {
+            // The program stays where Ctrl+C has stopped it.
         }
         _host.Perform(_effects);
         _host.FreshLine();
         if (PythonTraceback.Of(_machine) is { } traceback)
-            output.Write(traceback);
+            _output.Write(traceback);
         else if (_machine.State.Stop == Stop.Crashed)
-            output.Write(CrashReport.Of(_machine, [], _file.Lines).ToText());
+            _output.Write(CrashReport.Of(_machine, [], _file.Lines).ToText());
         else
             Print(_machine.State.Ended ? $"The program {_machine.State.ToText()}." : Next());
     }
@@ -300,11 +254,11 @@ public sealed class DebugCommand(TextReader input, TextWriter output, TextWriter
             Print($"  {name} = {value}");
     }
 
-    private void Print(string text) => output.WriteLine(text);
+    private void Print(string text) => _output.WriteLine(text);
 
     private void PrintError(string text)
     {
-        output.Flush();
-        errors.WriteLine(text);
+        _output.Flush();
+        _host.Errors.WriteLine(text);
     }
 }

@@ -3,7 +3,6 @@ using Akka.Configuration;
 using Iridium.Actors;
 using Iridium.Node.Options;
 using Iridium.Node.Shell;
-using Iridium.Node.Terminal;
 using Iridium.Node.Text;
 using Iridium.Palladium;
 
@@ -14,22 +13,9 @@ namespace Iridium.Node.Programs;
 /// while recording it, and then reads the commands of <c>!debug</c> from standard input, one per line. On an archive,
 /// it opens the history of a program that has already run.
 /// </summary>
-/// <param name="prompts">Whether to show a prompt for each command.</param>
-public sealed class RecordedDebugCommand(
-    TextReader input,
-    TextWriter output,
-    TextWriter errors,
-    bool isTerminal,
-    bool prompts
-)
+internal sealed class RecordedDebugCommand(DebugConsole console, PythonDependencies? dependencies = null)
 {
-    private const int MaxCommandCharacters = 1_000;
-
-    private readonly LineReader _input = new(input);
-    private CancellationTokenSource? _running;
-
-    /// <summary>The packages and data files that the options name.</summary>
-    public PythonDependencies Dependencies { get; init; } = PythonDependencies.None;
+    private readonly TextWriter _output = console.Host.Output;
 
     public static bool CanOpen(string path) =>
         path.EndsWith(".py", StringComparison.Ordinal) || IridiumArchive.IsArchive(path);
@@ -38,44 +24,29 @@ public sealed class RecordedDebugCommand(
     {
         if (IridiumArchive.IsArchive(path))
             return await RunArchiveAsync(path, arguments);
-        if (LoadedProgram.Load(path, errors, dependencies: Dependencies) is not { } file)
+        if (LoadedProgram.Load(path, console.Host.Errors, dependencies: dependencies) is not { } file)
             return ExitCode.NotAProgram;
-        var console = new ConsoleHost(_input, output, errors, isTerminal);
-        _running = new CancellationTokenSource();
-        return await new HostedScript(console, Config.Empty, long.MaxValue).RecordAsync(
+        return await new HostedScript(console.Host, Config.Empty, long.MaxValue).RecordAsync(
             new ProgramImage(path, file.Image.ToBytes()),
             arguments,
-            (history, exit) => Debug(path, console, history, exit),
-            _running.Token
+            (history, exit) => Debug(path, history, exit),
+            console.BeginWork()
         );
     }
 
-    private ExitCode Debug(string path, ConsoleHost console, IProgramHistory history, ProgramExit? exit)
+    private ExitCode Debug(string path, IProgramHistory history, ProgramExit? exit)
     {
-        _running = null;
-        console.FreshLine();
+        console.Host.FreshLine();
 
         var debugger = new HistoryDebugger(path, history);
         if (exit?.Status == ProgramStatus.Completed)
             history.GoTo(history.Start);
-        output.WriteSanitized(
+        _output.WriteSanitized(
             $"Recorded {path} {(exit is null ? "until it was interrupted" : "to its end")}. `help` lists the commands."
         );
-        output.WriteSanitized(
-            exit?.Status == ProgramStatus.Failed
-                ? debugger.Execute("failure", CancellationToken.None)!
-                : debugger.Location()
-        );
+        bool hasFailed = exit?.Status == ProgramStatus.Failed;
+        _output.WriteSanitized(hasFailed ? debugger.Execute("failure", CancellationToken.None)! : debugger.Location());
         return ReadCommands(debugger);
-    }
-
-    /// <summary>Ends the recording, or the search that a command is doing.</summary>
-    /// <returns>Whether there was one.</returns>
-    public bool Interrupt()
-    {
-        CancellationTokenSource? running = _running;
-        running?.Cancel();
-        return running is not null;
     }
 
     private async Task<ExitCode> RunArchiveAsync(string path, ImmutableArray<string> arguments)
@@ -89,10 +60,10 @@ public sealed class RecordedDebugCommand(
             await using FileStream archive = File.OpenRead(path);
             IProgramHistory history = await IridiumArchive.OpenHistoryAsync(archive, program);
             var debugger = new HistoryDebugger(program ?? path, history);
-            output.WriteSanitized(
+            _output.WriteSanitized(
                 $"The archived history covers positions {history.Start} to {history.End}. `help` lists the commands."
             );
-            output.WriteSanitized(debugger.Location());
+            _output.WriteSanitized(debugger.Location());
             return ReadCommands(debugger);
         }
         catch (ProgramNotFoundException missing)
@@ -107,8 +78,8 @@ public sealed class RecordedDebugCommand(
 
     private ExitCode ReadCommands(HistoryDebugger debugger)
     {
-        while (ReadCommand() is { } line && Execute(debugger, line) is { } reply)
-            output.WriteSanitized(reply);
+        while (console.ReadCommand() is { } line && Execute(debugger, line) is { } reply)
+            _output.WriteSanitized(reply);
         return ExitCode.Ok;
     }
 
@@ -116,23 +87,11 @@ public sealed class RecordedDebugCommand(
     {
         try
         {
-            return debugger.Execute(line, (_running = new CancellationTokenSource()).Token);
+            return debugger.Execute(line, console.BeginWork());
         }
         catch (OperationCanceledException)
         {
             return $"Interrupted.\n{debugger.Location()}";
         }
-        finally
-        {
-            _running = null;
-        }
-    }
-
-    private string? ReadCommand()
-    {
-        if (prompts)
-            output.Write("(debug) ");
-        output.Flush();
-        return _input.Read(MaxCommandCharacters) is { IsEnd: false } line ? line.Text : null;
     }
 }

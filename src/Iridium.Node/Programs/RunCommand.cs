@@ -103,18 +103,11 @@ public sealed class RunCommand(TextReader input, TextWriter output, TextWriter e
             events = events.Add(VmEvent.Ended(machine, result, DateTimeOffset.UtcNow));
         if (json)
         {
-            if (ReasonOf(path, machine, result) is { } reason)
-                messages.Write(reason);
+            messages.Write(ReasonOf(path, machine, result));
             ProgramOutcome outcome = OutcomeOf(path, result, machine.FuelUsed, host);
-            WriteJson(
-                machine is AssemblyMachine assembly
-                    ? outcome with
-                    {
-                        Registers = [.. assembly.Registers],
-                        Floats = [.. assembly.FloatRegisters],
-                    }
-                    : outcome
-            );
+            if (machine is AssemblyMachine assembly)
+                outcome = outcome with { Registers = [.. assembly.Registers], Floats = [.. assembly.FloatRegisters] };
+            WriteJson(outcome);
         }
         else
         {
@@ -140,10 +133,8 @@ public sealed class RunCommand(TextReader input, TextWriter output, TextWriter e
             console.FreshLine();
         console.Flush();
         foreach (ProgramTimer timer in outcome.DroppedTimers)
-            console.Errors.WriteLine(
-                TextSanitizer.Of(
-                    $"The timer for {timer.Function}() of {timer.Program} was dropped: only a node waits for timers."
-                )
+            console.Errors.WriteSanitized(
+                $"The timer for {timer.Function}() of {timer.Program} was dropped: only a node waits for timers."
             );
         console.Errors.Write(
             outcome.Exit switch
@@ -186,7 +177,6 @@ public sealed class RunCommand(TextReader input, TextWriter output, TextWriter e
     private RunResult Finish(Machine machine, IEngine engine, ConsoleHost host, CancellationToken interrupted)
     {
         List<VmEffect> effects = [];
-        var calls = new StandaloneCalls(machine, host);
         while (true)
         {
             RunResult result = engine.Run(machine, Math.Min(machine.Limits.SliceFuel, FuelLeft(machine)), effects);
@@ -196,12 +186,7 @@ public sealed class RunCommand(TextReader input, TextWriter output, TextWriter e
                 if (result.Ended || FuelLeft(machine) <= 0)
                     return result;
                 interrupted.ThrowIfCancellationRequested();
-                if (machine.PendingRequest is not { } request)
-                    continue;
-                if (request.Kind == HostRequestKind.Function)
-                    calls.Complete(interrupted);
-                else
-                    machine.Reply(host.ReplyTo(request, interrupted));
+                host.Serve(machine, interrupted);
             }
             catch (OperationCanceledException)
             {

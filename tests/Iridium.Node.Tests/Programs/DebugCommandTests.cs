@@ -24,13 +24,10 @@ public sealed class DebugCommandTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     private ExitCode Debug(string program, params string[] commands) =>
-        new DebugCommand(
-            new StringReader(string.Join('\n', commands)),
-            _output,
-            _errors,
-            isTerminal: false,
-            prompts: false
-        ).Run(_folder.File("p.iasm", program), []);
+        new DebugCommand(ConsoleOf(new StringReader(string.Join('\n', commands)))).Run(
+            _folder.File("p.iasm", program),
+            []
+        );
 
     private string[] Lines => _output.ToString().Replace(_folder.Path + "/", "").Split('\n');
 
@@ -117,10 +114,7 @@ public sealed class DebugCommandTests : IDisposable
             "14\nvariables\nlast m\nwhere\nbreak p.py:2\nreverse\nnext\nlist\ntimeline\nlsat"
         );
 
-        Assert.Equal(
-            ExitCode.Ok,
-            await new RecordedDebugCommand(commands, _output, _errors, false, false).RunAsync(path, [])
-        );
+        Assert.Equal(ExitCode.Ok, await new RecordedDebugCommand(ConsoleOf(commands)).RunAsync(path, []));
 
         Assert.Matches(
             @"(?s)ZeroDivisionError.*\d+: p.py:4  return n / m\nn = 14\nm = 0\nm is changed by this line: 7 -> 0\n\d+: p.py:3  m -= 7\n"
@@ -134,7 +128,7 @@ public sealed class DebugCommandTests : IDisposable
     {
         string path = _folder.File("p.py", "def half(n):\n    m = n // 2\n    return m / 0\nhalf(14)");
         var commands = new StringReader("break half\nbreak p.py:3\nc\nr\nc\nr\ntrace\nlist\nc");
-        new DebugCommand(commands, _output, _errors, false, false).Run(path, []);
+        new DebugCommand(ConsoleOf(commands)).Run(path, []);
         Assert.Equal("", _errors.ToString());
         Assert.Matches(
             @"(?s)\(p.py:2\)\n  n = 14\n.*\(p.py:3\)\n  n = 14\n  m = 7\n.*floordiv .* \$1=7\n"
@@ -142,4 +136,7 @@ public sealed class DebugCommandTests : IDisposable
             string.Join('\n', Lines)
         );
     }
+
+    private DebugConsole ConsoleOf(TextReader input) =>
+        new(new ConsoleHost(new(input), _output, _errors, isTerminal: false), prompts: false);
 }
