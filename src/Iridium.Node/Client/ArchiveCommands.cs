@@ -31,17 +31,17 @@ internal static class ArchiveCommands
             "export",
             "Write a tenant, a deployment or a program to an archive",
             [file, deployment, program, move, store],
-            (words, session) =>
+            session =>
                 ExportAsync(
                     session,
-                    words.GetRequiredValue(file),
+                    session.Get(file),
                     new ExportOptions
                     {
-                        Deployment = words.GetValue(deployment),
-                        Program = words.GetValue(program),
-                        Move = words.GetValue(move),
+                        Deployment = session.Get(deployment),
+                        Program = session.Get(program),
+                        Move = session.Get(move),
                     },
-                    words.GetValue(store)
+                    session.Get(store)
                 )
         );
     }
@@ -53,7 +53,7 @@ internal static class ArchiveCommands
             "import",
             "Add an archive's programs, suspended, to the tenant that they came from or to --tenant",
             [file],
-            (words, session) => ImportAsync(session, words.GetRequiredValue(file))
+            session => ImportAsync(session, session.Get(file))
         );
     }
 
@@ -70,19 +70,15 @@ internal static class ArchiveCommands
             "resume",
             "Let a faulted program run again, or programs that an import or a move has suspended",
             [program, skip, import, deployment, .. batch.Options],
-            (words, session) =>
+            session =>
             {
-                string? name = words.GetValue(program);
-                var options = new ResumeOptions
-                {
-                    Import = words.GetValue(import),
-                    Deployment = words.GetValue(deployment),
-                };
+                string? name = session.Get(program);
+                var options = new ResumeOptions { Import = session.Get(import), Deployment = session.Get(deployment) };
                 bool isForSuspended = options != new ResumeOptions();
-                if (name is not null && !isForSuspended && batch.AreGiven(words))
-                    return batch.RunAsync(words, session, name, body => body with { Skip = words.GetValue(skip) });
-                bool isMany = words.GetValue(batch.All) || isForSuspended;
-                bool hasOthers = name is not null || words.GetValue(skip) || batch.AreGivenBesideAll(words);
+                if (name is not null && !isForSuspended && batch.AreGiven(session))
+                    return batch.RunAsync(session, name, body => body with { Skip = session.Get(skip) });
+                bool isMany = session.Get(batch.All) || isForSuspended;
+                bool hasOthers = name is not null || session.Get(skip) || batch.AreGivenBesideAll(session);
                 if (isMany ? hasOthers : name is null)
                 {
                     const string Next =
@@ -90,7 +86,7 @@ internal static class ArchiveCommands
                         + "or only --import, --deployment or --all";
                     throw new UserErrorException("it is unclear what to resume", "iridium resume", Next);
                 }
-                return isMany ? ResumeAsync(session, options) : ResumeAsync(session, name!, words.GetValue(skip));
+                return isMany ? ResumeAsync(session, options) : ResumeAsync(session, name!, session.Get(skip));
             }
         );
     }

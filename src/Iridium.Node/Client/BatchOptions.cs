@@ -33,26 +33,25 @@ internal sealed class BatchOptions(string action, string done)
 
     public Option<bool> All { get; } = new("--all") { Description = "Act on all programs of the deployment" };
 
-    public bool IsDryRun(ParseResult words) => words.GetValue(_dryRun);
+    public bool IsDryRun(ClientSession session) => session.Get(_dryRun);
 
-    public bool IsConfirmed(ParseResult words) => words.GetValue(_yes);
+    public bool IsConfirmed(ClientSession session) => session.Get(_yes);
 
     public Option[] Options => [.. _filters.All, All, _yes, _dryRun, _rate, _noWait];
 
     /// <summary>Returns whether the command line asks for a batch, which can also be of one program.</summary>
-    public bool AreGiven(ParseResult words) => words.GetValue(All) || AreGivenBesideAll(words);
+    public bool AreGiven(ClientSession session) => session.Get(All) || AreGivenBesideAll(session);
 
-    public bool AreGivenBesideAll(ParseResult words) => IsDryRun(words) || HasFilterOrPace(words);
+    public bool AreGivenBesideAll(ClientSession session) => IsDryRun(session) || HasFilterOrPace(session);
 
     /// <summary>Returns whether it asks for a batch, for a command that has a dry run of its own.</summary>
-    public bool AreGivenBesideDryRun(ParseResult words) => words.GetValue(All) || HasFilterOrPace(words);
+    public bool AreGivenBesideDryRun(ClientSession session) => session.Get(All) || HasFilterOrPace(session);
 
     /// <summary>Shows what a batch would act on, asks, and runs it.</summary>
     /// <param name="target">A deployment, or one program.</param>
     /// <param name="withDetails">Adds the properties that belong to the batch's action.</param>
     /// <param name="impliesAll">Whether another option has made a name without a key mean the whole deployment.</param>
     public async Task RunAsync(
-        ParseResult words,
         ClientSession session,
         string target,
         Func<BatchBody, BatchBody>? withDetails = null,
@@ -60,22 +59,22 @@ internal sealed class BatchOptions(string action, string done)
         bool impliesAll = false
     )
     {
-        bool isOne = target.Contains('/') || !(impliesAll || words.GetValue(All) || _filters.AreGiven(words));
-        if (isOne && words.GetValue(All))
+        bool isOne = target.Contains('/') || !(impliesAll || session.Get(All) || _filters.AreGiven(session));
+        if (isOne && session.Get(All))
             throw new UserErrorException(
                 $"--all needs a deployment, and `{target}` is a program",
                 $"iridium {action}",
                 "leave out the key"
             );
-        BatchBody body = _filters.ToBatch(words, action, target.Split('/')[0]) with
+        BatchBody body = _filters.ToBatch(session, action, target.Split('/')[0]) with
         {
-            Rate = words.GetValue(_rate),
+            Rate = session.Get(_rate),
             Programs = isOne ? [target] : null,
         };
         body = withDetails?.Invoke(body) ?? body;
         if (isOne)
             await RequireProgramAsync(session, target);
-        if (words.GetValue(_dryRun))
+        if (session.Get(_dryRun))
         {
             Received<BatchPreview> tried = await PreviewAsync(session, body, dryRun: true);
             session.Print(tried, preview => DescribeDryRun(preview, target));
@@ -83,8 +82,8 @@ internal sealed class BatchOptions(string action, string done)
                 throw new CommandFailedException();
             return;
         }
-        bool isConfirmed = isOne || words.GetValue(_yes);
-        bool isForScript = session.Json || words.GetValue(_noWait);
+        bool isConfirmed = isOne || session.Get(_yes);
+        bool isForScript = session.Json || session.Get(_noWait);
         if (!isOne && !(isConfirmed && isForScript))
         {
             BatchPreview preview = (await PreviewAsync(session, body, dryRun: false)).Value;
@@ -108,7 +107,7 @@ internal sealed class BatchOptions(string action, string done)
             idempotencyKey
         );
         bool resumesFailures = action == "retry" && !body.Waiting;
-        await JobCommands.FollowAsync(session, job, words.GetValue(_noWait), ended =>
+        await JobCommands.FollowAsync(session, job, session.Get(_noWait), ended =>
             ReportAsync(session, ended, resumesFailures ? body.Deployment : null)
         );
     }
@@ -147,8 +146,8 @@ internal sealed class BatchOptions(string action, string done)
             );
     }
 
-    private bool HasFilterOrPace(ParseResult words) =>
-        _filters.AreGiven(words) || words.GetValue(_noWait) || words.GetValue(_rate) is not null;
+    private bool HasFilterOrPace(ClientSession session) =>
+        _filters.AreGiven(session) || session.Get(_noWait) || session.Get(_rate) is not null;
 
     private string Describe(BatchPreview preview, string target)
     {

@@ -32,37 +32,26 @@ internal static class CallCommands
         var timeout = new TextOption("--timeout", "duration", "How long to wait, such as 10s; the default is no limit");
         var delay = new TextOption("--delay", "duration", "How much later the call runs, such as 90s or 7d");
 
-        string PathOf(ParseResult words) =>
-            $"{ApiPath.Of(words.GetRequiredValue(program))}/" + ApiPath.Segment(words.GetRequiredValue(function));
-        string BodyOf(ParseResult words) => CallArguments.ToJson(words.GetValue(arguments) ?? []);
+        string PathOf(ClientSession session) =>
+            $"{ApiPath.Of(session.Get(program))}/" + ApiPath.Segment(session.Get(function));
+        string BodyOf(ClientSession session) => CallArguments.ToJson(session.Get(arguments) ?? []);
         var calls = new BatchOptions("call", "Called");
         var cancellations = new BatchOptions("cancel", "Cancelled the calls of");
         var cancelled = new TextArgument(
             "id",
             "The call id that `send` printed; a program for all its calls in flight; or a deployment"
         );
-        Task CallBatchAsync(ParseResult words, ClientSession session)
+        Task CallBatchAsync(ClientSession session)
         {
-            if (words.GetValue(timeout) is not null)
+            if (session.Get(timeout) is not null)
                 throw new UserErrorException(
                     "a batch has no --timeout",
                     "iridium call",
                     "leave it out, or use --no-wait"
                 );
-            JsonElement given = ParseArguments(BodyOf(words));
-            BatchBody WithCall(BatchBody body) =>
-                body with
-                {
-                    Function = words.GetRequiredValue(function),
-                    Arguments = given,
-                };
-            return calls.RunAsync(
-                words,
-                session,
-                words.GetRequiredValue(program),
-                WithCall,
-                ApiPath.IdempotencyKey(words.GetValue(key))
-            );
+            JsonElement given = ParseArguments(BodyOf(session));
+            BatchBody WithCall(BatchBody body) => body with { Function = session.Get(function), Arguments = given };
+            return calls.RunAsync(session, session.Get(program), WithCall, ApiPath.IdempotencyKey(session.Get(key)));
         }
 
         return
@@ -71,18 +60,18 @@ internal static class CallCommands
                 "call",
                 "Call a function and print its result: iridium call cart/ada add tea 2",
                 [program, function, arguments, key, timeout, .. calls.Options],
-                async (words, session) =>
+                async session =>
                 {
-                    if (calls.AreGiven(words))
-                        await CallBatchAsync(words, session);
+                    if (calls.AreGiven(session))
+                        await CallBatchAsync(session);
                     else
                         session.PrintJson(
                             await CallAsync(
                                 session,
-                                PathOf(words),
-                                BodyOf(words),
-                                ApiPath.IdempotencyKey(words.GetValue(key)),
-                                words.GetValue(timeout)
+                                PathOf(session),
+                                BodyOf(session),
+                                ApiPath.IdempotencyKey(session.Get(key)),
+                                session.Get(timeout)
                             )
                         );
                 }
@@ -91,11 +80,11 @@ internal static class CallCommands
                 "send",
                 "Queue a call and print its id",
                 [program, function, arguments, key, delay],
-                async (words, session) =>
+                async session =>
                 {
-                    string path = ApiPath.WithQuery($"/send/{PathOf(words)}", ("delay", words.GetValue(delay)));
-                    string? once = ApiPath.IdempotencyKey(words.GetValue(key));
-                    session.Print(await session.Api.PostAsync<AcceptedCall>(path, BodyOf(words), once), sent =>
+                    string path = ApiPath.WithQuery($"/send/{PathOf(session)}", ("delay", session.Get(delay)));
+                    string? once = ApiPath.IdempotencyKey(session.Get(key));
+                    session.Print(await session.Api.PostAsync<AcceptedCall>(path, BodyOf(session), once), sent =>
                         sent.CallId
                     );
                 }
@@ -104,29 +93,28 @@ internal static class CallCommands
                 "result",
                 "Wait for the result of a call that was sent, and print it",
                 [id, timeout],
-                async (words, session) =>
-                    session.PrintJson(await WaitAsync(session, words.GetRequiredValue(id), words.GetValue(timeout)))
+                async session => session.PrintJson(await WaitAsync(session, session.Get(id), session.Get(timeout)))
             ),
             new ClientCommand(
                 "cancel",
                 "Remove a queued call, or raise CancelledError in one that has started",
                 [cancelled, .. cancellations.Options],
-                (words, session) =>
+                session =>
                 {
-                    string target = words.GetRequiredValue(cancelled);
-                    bool isCall = !cancellations.AreGiven(words) && IsCallId(target);
-                    return isCall ? CancelAsync(session, target) : cancellations.RunAsync(words, session, target);
+                    string target = session.Get(cancelled);
+                    bool isCall = !cancellations.AreGiven(session) && IsCallId(target);
+                    return isCall ? CancelAsync(session, target) : cancellations.RunAsync(session, target);
                 }
             ),
             new ClientCommand(
                 "query",
                 "Print the value of an expression, and change nothing: iridium query order/7 status",
                 [program, expression, follow],
-                async (words, session) =>
+                async session =>
                 {
-                    string path = ApiPath.Of(words.GetRequiredValue(program));
-                    var body = new QueryBody { Expression = words.GetRequiredValue(expression) };
-                    if (words.GetValue(follow))
+                    string path = ApiPath.Of(session.Get(program));
+                    var body = new QueryBody { Expression = session.Get(expression) };
+                    if (session.Get(follow))
                         await FollowAsync(session, path, body.Expression);
                     else
                         session.PrintJson((await session.Api.PostAsync<JsonElement>($"/query/{path}", body)).Json);

@@ -4,12 +4,8 @@ using Iridium.Node.Options;
 namespace Iridium.Node.Client;
 
 /// <summary>A command that is a client of the HTTP API. It runs from the command line, or in a node's shell.</summary>
-internal sealed class ClientCommand(
-    string name,
-    string description,
-    Symbol[] symbols,
-    Func<ParseResult, ClientSession, Task> run
-) : RunnableCommand(name, description, symbols)
+internal sealed class ClientCommand(string name, string description, Symbol[] symbols, Func<ClientSession, Task> run)
+    : RunnableCommand(name, description, symbols)
 {
     /// <summary>A negative number is an argument of a call.</summary>
     public override bool AcceptsDashedArguments => true;
@@ -48,6 +44,5 @@ internal sealed class ClientCommand(
     }
 
     /// <inheritdoc cref="ClientSession.RunAsync"/>
-    public Task<ExitCode> RunAsync(ParseResult words, ClientSession session) =>
-        session.RunAsync(() => run(words, session));
+    public Task<ExitCode> RunAsync(ClientSession session) => session.RunAsync(() => run(session));
 }

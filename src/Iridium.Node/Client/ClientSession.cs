@@ -1,3 +1,4 @@
+using System.CommandLine;
 using System.Security.Authentication;
 using System.Text.Json;
 using Iridium.AspNetCore.Http;
@@ -15,7 +16,8 @@ internal sealed class CommandFailedException : Exception;
 /// One run of a client command: the server, and where the results go. What the server sends is untrusted text.
 /// </summary>
 /// <param name="Json">Whether to print the API's JSON, one value per line, instead of text for people.</param>
-internal sealed record ClientSession(ApiClient Api, bool Json, TextWriter Output, TextWriter Errors)
+internal sealed record ClientSession(ParseResult Words, ApiClient Api, bool Json, TextWriter Output, TextWriter Errors)
+    : CommandContext(Words, Output, Errors)
 {
     /// <summary>A command that follows something waits this many seconds for a node that restarts.</summary>
     private const int MaxReconnects = 30;

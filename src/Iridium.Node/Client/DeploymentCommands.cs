@@ -20,29 +20,21 @@ internal static partial class DeploymentCommands
             DefaultValueFactory = _ => ".",
         };
 
-        string PathOf(ParseResult words) => RolloutCommands.PathOf(words.GetRequiredValue(deployment));
-        Command show = new ClientCommand(
-            "show",
-            "Show a deployment's functions",
-            [deployment],
-            async (words, session) =>
-                session.Print(await session.Api.GetAsync<DeploymentDetails>(PathOf(words)), Describe)
+        string PathOf(ClientSession session) => RolloutCommands.PathOf(session.Get(deployment));
+        Command show = new ClientCommand("show", "Show a deployment's functions", [deployment], async session =>
+            session.Print(await session.Api.GetAsync<DeploymentDetails>(PathOf(session)), Describe)
         );
-        Command versions = new ClientCommand(
-            "versions",
-            "List a deployment's versions",
-            [deployment],
-            async (words, session) =>
-                await session.PrintTableAsync(
-                    (await session.Api.GetAsync<Deployment[]>($"{PathOf(words)}/versions")).Items<Deployment>(),
-                    "",
-                    ("VERSION", VersionOf),
-                    ("FILE", row => row.File),
-                    ("DEPLOYED", row => row.DeployedAt),
-                    ("ROLLBACK TO", row => row.RolledBackTo),
-                    ("AUTHOR", row => row.Author),
-                    ("NOTE", row => row.Note)
-                )
+        Command versions = new ClientCommand("versions", "List a deployment's versions", [deployment], async session =>
+            await session.PrintTableAsync(
+                (await session.Api.GetAsync<Deployment[]>($"{PathOf(session)}/versions")).Items<Deployment>(),
+                "",
+                ("VERSION", VersionOf),
+                ("FILE", row => row.File),
+                ("DEPLOYED", row => row.DeployedAt),
+                ("ROLLBACK TO", row => row.RolledBackTo),
+                ("AUTHOR", row => row.Author),
+                ("NOTE", row => row.Note)
+            )
         );
         Command delete = JobCommands.DefineStart(
             "delete",
@@ -60,13 +52,13 @@ internal static partial class DeploymentCommands
                 "deployments",
                 "List deployments, and the versions that their instances are on",
                 [show, versions, delete],
-                (_, session) => ListAsync(session)
+                ListAsync
             ),
             new ClientCommand(
                 "stubs",
                 "Write .pyi files of what the server offers its programs, for editors and `iridium check`",
                 [folder],
-                (words, session) => WriteStubsAsync(session, words.GetRequiredValue(folder))
+                session => WriteStubsAsync(session, session.Get(folder))
             ),
         ];
     }

@@ -21,35 +21,35 @@ internal static class EventCommands
         var program = new TextOption("--program", "name", "Only the events for this instance, such as rules/ticket-7");
         Option<bool> yes = ClientCommand.NewYesOption();
 
-        string PathOf(ParseResult words) =>
+        string PathOf(ClientSession session) =>
             ApiPath.WithQuery(
                 "/events",
-                ("id", words.GetValue(id)),
-                ("deployment", words.GetValue(deployment)),
-                ("program", words.GetValue(program))
+                ("id", session.Get(id)),
+                ("deployment", session.Get(deployment)),
+                ("program", session.Get(program))
             );
 
-        async Task PublishAsync(ParseResult words, ClientSession session)
+        async Task PublishAsync(ClientSession session)
         {
             var body = new EventBody
             {
-                Type = words.GetRequiredValue(type),
-                Subject = words.GetValue(subject),
-                Id = words.GetValue(newId),
-                Source = words.GetValue(source),
+                Type = session.Get(type),
+                Subject = session.Get(subject),
+                Id = session.Get(newId),
+                Source = session.Get(source),
             };
             // The data goes as it was written, so that the node judges it.
             string attributes = JsonSerializer.Serialize(body, ClientJson.Options)[..^1];
-            string json = words.GetValue(data) is { } word ? CallArguments.ValueOf(word) : "null";
+            string json = session.Get(data) is { } word ? CallArguments.ValueOf(word) : "null";
             var published = await session.Api.PostAsync<Published>("/events", $"{attributes},\"data\":{json}}}");
             session.Print(published, one => one.Id);
         }
 
-        async Task DiscardAsync(ParseResult words, ClientSession session)
+        async Task DiscardAsync(ClientSession session)
         {
-            if (session.CanAsk && !words.GetValue(yes))
+            if (session.CanAsk && !session.Get(yes))
                 await session.ConfirmAsync("Drop these events for good, so that their handlers never get them");
-            var discarded = await session.Api.SendAsync<Discarded>(HttpMethod.Delete, PathOf(words));
+            var discarded = await session.Api.SendAsync<Discarded>(HttpMethod.Delete, PathOf(session));
             session.Print(discarded, all => $"Discarded {ClientSession.Count(all.Count, "event")}.");
         }
 
@@ -71,9 +71,9 @@ internal static class EventCommands
                 "events",
                 "List the events that wait for their handlers, with the reasons",
                 [id, deployment, program, discard],
-                (words, session) =>
+                session =>
                     session.PrintTableAsync(
-                        session.ListAsync<WaitingEvent>(PathOf(words)),
+                        session.ListAsync<WaitingEvent>(PathOf(session)),
                         "No event waits.",
                         ("ID", row => row.Id),
                         ("TYPE", row => row.Type),

@@ -27,10 +27,10 @@ internal static class FailureCommand
             "failures",
             "List failures in groups by deployment, exception and line, the most frequent first",
             [group, since, deployment, follow],
-            (words, session) =>
-                words.GetValue(group) is { } id
-                    ? ShowAsync(session, id, words.GetValue(since))
-                    : ListAsync(session, words.GetValue(since), words.GetValue(deployment), words.GetValue(follow))
+            session =>
+                session.Get(group) is { } id
+                    ? ShowAsync(session, id, session.Get(since))
+                    : ListAsync(session, session.Get(since), session.Get(deployment), session.Get(follow))
         );
     }
 

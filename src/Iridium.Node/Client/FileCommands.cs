@@ -18,7 +18,7 @@ internal static class FileCommands
             "Read and change the files in a program's own file system",
             "files",
             "report/may",
-            words => $"/programs/{ApiPath.Of(words.GetRequiredValue(program))}/-/files"
+            session => $"/programs/{ApiPath.Of(session.Get(program))}/-/files"
         );
     }
 
@@ -31,7 +31,7 @@ internal static class FileCommands
         string description,
         string command,
         string example,
-        Func<ParseResult, string> filesOf
+        Func<ClientSession, string> filesOf
     )
     {
         var path = new TextArgument("path", "The program's file; a relative path starts at /app");
@@ -42,32 +42,32 @@ internal static class FileCommands
             DefaultValueFactory = _ => StandardStream,
         };
 
-        string FileOf(ParseResult words) => $"{filesOf(words)}/{ApiPath.Segment(words.GetRequiredValue(path))}";
+        string FileOf(ClientSession session) => $"{filesOf(session)}/{ApiPath.Segment(session.Get(path))}";
         return new Command("files", description)
         {
-            new ClientCommand("list", "List the files that have been written", [program], (words, session) =>
-                ListAsync(session, filesOf(words))
+            new ClientCommand("list", "List the files that have been written", [program], session =>
+                ListAsync(session, filesOf(session))
             ),
             new ClientCommand(
                 "get",
                 $"Print or save a file: iridium {command} get {example} orders.csv",
                 [program, path, target],
-                (words, session) => GetAsync(session, FileOf(words), words.GetRequiredValue(target))
+                session => GetAsync(session, FileOf(session), session.Get(target))
             ),
             new ClientCommand(
                 "put",
                 $"Create or replace a file: iridium {command} put {example} rates.csv ~/rates.csv",
                 [program, path, source],
-                async (words, session) =>
+                async session =>
                 {
-                    await PutAsync(session, FileOf(words), words.GetRequiredValue(source));
-                    session.Report($"Wrote {words.GetValue(path)}.");
+                    await PutAsync(session, FileOf(session), session.Get(source));
+                    session.Report($"Wrote {session.Get(path)}.");
                 }
             ),
-            new ClientCommand("delete", "Remove a file", [program, path], async (words, session) =>
+            new ClientCommand("delete", "Remove a file", [program, path], async session =>
             {
-                await session.Api.SendAsync(HttpMethod.Delete, FileOf(words));
-                session.Report($"Deleted {words.GetValue(path)}.");
+                await session.Api.SendAsync(HttpMethod.Delete, FileOf(session));
+                session.Report($"Deleted {session.Get(path)}.");
             }),
         };
     }

@@ -60,34 +60,34 @@ internal sealed class FilterOptions
     public Option[] All =>
         [_where, _status, _waitingAt, _labels, _failure, _parent, _createdSince, _createdBefore, _withFailures];
 
-    public string? WhereOf(ParseResult words) => words.GetValue(_where);
+    public string? WhereOf(ClientSession session) => session.Get(_where);
 
-    public bool AreGiven(ParseResult words) =>
-        All.Any(option => words.GetResult(option) is { Implicit: false } && option != _withFailures)
-        || words.GetValue(_withFailures);
+    public bool AreGiven(ClientSession session) =>
+        All.Any(option => session.Words.GetResult(option) is { Implicit: false } && option != _withFailures)
+        || session.Get(_withFailures);
 
     /// <summary>Returns the indexed filters as a query string; empty if there are none.</summary>
-    public string ToQuery(ParseResult words, string? deployment) =>
+    public string ToQuery(ClientSession session, string? deployment) =>
         ApiPath.WithQuery(
             "",
             [
                 ("deployment", deployment),
-                ("status", words.GetValue(_status)),
-                ("waitingAt", words.GetValue(_waitingAt)),
-                ("failure", words.GetValue(_failure)),
-                ("parent", words.GetValue(_parent)),
-                ("createdSince", words.GetValue(_createdSince)),
-                ("createdBefore", words.GetValue(_createdBefore)),
-                ("hasFailure", words.GetValue(_withFailures)),
-                .. (words.GetValue(_labels) ?? []).Select(label => ("label", (object?)label)),
+                ("status", session.Get(_status)),
+                ("waitingAt", session.Get(_waitingAt)),
+                ("failure", session.Get(_failure)),
+                ("parent", session.Get(_parent)),
+                ("createdSince", session.Get(_createdSince)),
+                ("createdBefore", session.Get(_createdBefore)),
+                ("hasFailure", session.Get(_withFailures)),
+                .. (session.Get(_labels) ?? []).Select(label => ("label", (object?)label)),
             ]
         );
 
     /// <summary>Returns a batch with the filters that are given.</summary>
-    public BatchBody ToBatch(ParseResult words, string action, string deployment)
+    public BatchBody ToBatch(ClientSession session, string action, string deployment)
     {
         Dictionary<string, string> labels = [];
-        foreach (string label in words.GetValue(_labels) ?? [])
+        foreach (string label in session.Get(_labels) ?? [])
         {
             if (label.Split('=', 2) is not [var key, var value] || !labels.TryAdd(key, value))
                 throw new UserErrorException(
@@ -100,14 +100,14 @@ internal sealed class FilterOptions
         {
             Action = action,
             Deployment = deployment,
-            Where = WhereOf(words),
-            Status = words.GetValue(_status),
-            WaitingAt = words.GetValue(_waitingAt),
-            Failure = words.GetValue(_failure),
-            Parent = words.GetValue(_parent),
-            CreatedSince = words.GetValue(_createdSince),
-            CreatedBefore = words.GetValue(_createdBefore),
-            HasFailure = words.GetValue(_withFailures),
+            Where = WhereOf(session),
+            Status = session.Get(_status),
+            WaitingAt = session.Get(_waitingAt),
+            Failure = session.Get(_failure),
+            Parent = session.Get(_parent),
+            CreatedSince = session.Get(_createdSince),
+            CreatedBefore = session.Get(_createdBefore),
+            HasFailure = session.Get(_withFailures),
             Labels = labels.Count > 0 ? labels : null,
         };
     }

@@ -18,7 +18,7 @@ internal static class HostCommands
                 "check",
                 "Compare a release's contract with every version in use, in all tenants; exit with 1 if it breaks any",
                 [file],
-                (words, session) => CheckAsync(session, words.GetRequiredValue(file))
+                session => CheckAsync(session, session.Get(file))
             ),
         };
     }

@@ -15,19 +15,16 @@ internal static class JobCommands
     public static Command Create()
     {
         var id = new TextArgument("job", "The job's id");
-        Command show = new ClientCommand("show", "Show a job's status and progress", [id], async (words, session) =>
-            session.Print(await GetAsync(session, words.GetRequiredValue(id)), Describe)
+        Command show = new ClientCommand("show", "Show a job's status and progress", [id], async session =>
+            session.Print(await GetAsync(session, session.Get(id)), Describe)
         );
         Command wait = new ClientCommand(
             "wait",
             "Show a job's progress until it ends; the exit code is 1 unless it completes without failures",
             [id],
-            async (words, session) =>
+            async session =>
             {
-                Received<JobDescription> job = await WaitAsync(
-                    session,
-                    await GetAsync(session, words.GetRequiredValue(id))
-                );
+                Received<JobDescription> job = await WaitAsync(session, await GetAsync(session, session.Get(id)));
                 session.Print(job, Describe);
                 ThrowUnlessCompleted(session, job.Value);
                 ThrowIfAnyFailed(session, job.Value);
@@ -38,29 +35,21 @@ internal static class JobCommands
             Description = "The most programs to act on in a second; without it, there is no limit",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        Command rate = new ClientCommand(
-            "rate",
-            "Change the rate of a running job",
-            [id, count],
-            async (words, session) =>
-            {
-                string path = ApiPath.WithQuery(
-                    $"{PathOf(words.GetRequiredValue(id))}/rate",
-                    ("rate", words.GetValue(count))
-                );
-                session.Print(await session.Api.SendAsync<JobDescription>(HttpMethod.Put, path), job =>
-                    $"The rate of job {job.Id} is now: {RateOf(job)}."
-                );
-            }
-        );
+        Command rate = new ClientCommand("rate", "Change the rate of a running job", [id, count], async session =>
+        {
+            string path = ApiPath.WithQuery($"{PathOf(session.Get(id))}/rate", ("rate", session.Get(count)));
+            session.Print(await session.Api.SendAsync<JobDescription>(HttpMethod.Put, path), job =>
+                $"The rate of job {job.Id} is now: {RateOf(job)}."
+            );
+        });
         Command cancel = new ClientCommand(
             "cancel",
             "Cancel a batch or an upgrade; what it has done stays done",
             [id],
-            async (words, session) =>
+            async session =>
             {
-                await session.Api.SendAsync(HttpMethod.Delete, PathOf(words.GetRequiredValue(id)));
-                session.Report($"Cancelled job {words.GetValue(id)}.");
+                await session.Api.SendAsync(HttpMethod.Delete, PathOf(session.Get(id)));
+                session.Report($"Cancelled job {session.Get(id)}.");
             }
         );
         var status = new TextOption("--status", "outcome", "Only the programs with this outcome");
@@ -69,13 +58,13 @@ internal static class JobCommands
             "outcomes",
             "List what a batch has done to each program",
             [id, status],
-            (words, session) => ListOutcomesAsync(session, words.GetRequiredValue(id), words.GetValue(status))
+            session => ListOutcomesAsync(session, session.Get(id), session.Get(status))
         );
         return new ClientCommand(
             "jobs",
             "List batches, upgrades and deletions that are running or have ended recently",
             [show, outcomes, wait, rate, cancel],
-            (_, session) => ListAsync(session)
+            ListAsync
         );
     }
 
@@ -103,24 +92,24 @@ internal static class JobCommands
         var noWait = new FlagOption("--no-wait", "Print the job's id instead of waiting for the job");
         Option<bool> yes = ClientCommand.NewYesOption();
         Symbol[] symbols = describeLoss is null ? [target, rate, noWait] : [target, rate, noWait, yes];
-        return new ClientCommand(name, description, symbols, async (words, session) =>
+        return new ClientCommand(name, description, symbols, async session =>
         {
-            if (describeLoss is not null && session.CanAsk && !words.GetValue(yes))
-                await session.ConfirmAsync(await describeLoss(session, words.GetRequiredValue(target)));
+            if (describeLoss is not null && session.CanAsk && !session.Get(yes))
+                await session.ConfirmAsync(await describeLoss(session, session.Get(target)));
             string path = ApiPath.WithQuery(
-                pathOf(words.GetRequiredValue(target)),
+                pathOf(session.Get(target)),
                 ("wait", "false"),
-                ("rate", words.GetValue(rate))
+                ("rate", session.Get(rate))
             );
             Received<JobDescription> started = await StartAsync(session, method, path);
             JobDescription job = started.Value;
-            if (words.GetValue(rate) is { } wanted && wanted != job.Rate)
+            if (session.Get(rate) is { } wanted && wanted != job.Rate)
                 Note(
                     session,
                     $"Job {job.Id} was already running, and keeps its rate: {RateOf(job)}. "
                         + $"`iridium jobs rate` changes it."
                 );
-            await FollowAsync(session, started, words.GetValue(noWait), completed =>
+            await FollowAsync(session, started, session.Get(noWait), completed =>
             {
                 report(session, completed.Value);
                 return Task.CompletedTask;

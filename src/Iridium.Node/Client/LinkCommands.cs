@@ -9,9 +9,9 @@ internal static class LinkCommands
     {
         Option<bool> yes = ClientCommand.NewYesOption();
 
-        async Task RevokeAsync(ParseResult words, ClientSession session)
+        async Task RevokeAsync(ClientSession session)
         {
-            if (session.CanAsk && !words.GetValue(yes))
+            if (session.CanAsk && !session.Get(yes))
                 await session.ConfirmAsync("Revoke all of the tenant's links for good, including those in sent mail");
             await session.Api.SendAsync(HttpMethod.Delete, "/links");
             session.Report("Revoked all links. New ones can be made at once.");

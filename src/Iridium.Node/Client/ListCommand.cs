@@ -93,16 +93,16 @@ internal sealed class ListCommand
         return string.Join('\n', rows.Select(row => $"{row.Count, 9:N0}  {row.Name}"));
     }
 
-    private async Task RunAsync(ParseResult words, ClientSession session)
+    private async Task RunAsync(ClientSession session)
     {
         string filters = ApiPath.WithQuery(
-            _filters.ToQuery(words, words.GetValue(_deployment)),
-            ("order", words.GetValue(_sort))
+            _filters.ToQuery(session, session.Get(_deployment)),
+            ("order", session.Get(_sort))
         );
-        string? after = words.GetValue(_after);
-        string[] variables = words.GetValue(_show)?.Split(',', StringSplitOptions.TrimEntries) ?? [];
-        string? where = _filters.WhereOf(words) ?? (variables.Length > 0 ? "True" : null);
-        if (words.GetValue(_summary))
+        string? after = session.Get(_after);
+        string[] variables = session.Get(_show)?.Split(',', StringSplitOptions.TrimEntries) ?? [];
+        string? where = _filters.WhereOf(session) ?? (variables.Length > 0 ? "True" : null);
+        if (session.Get(_summary))
         {
             await SummarizeAsync(session, filters, isSearch: where is not null);
             return;
@@ -113,15 +113,15 @@ internal sealed class ListCommand
                 $"/search{filters}",
                 ("where", where),
                 ("after", after),
-                ("show", words.GetValue(_show))
+                ("show", session.Get(_show))
             );
             await new SearchPrinter(session, variables.Length == 0 ? Columns : Columns[..2], variables).RunAsync(
                 search,
-                words.GetValue(_count)
+                session.Get(_count)
             );
             return;
         }
-        if (words.GetValue(_count))
+        if (session.Get(_count))
         {
             string first = ApiPath.WithQuery($"/programs{filters}", ("limit", 1));
             session.Output.WriteLine((await session.Api.GetAsync<ProgramPage>(first)).Value.Total);

@@ -22,78 +22,60 @@ internal static class NotebookCommands
         var timeout = new TextOption("--timeout", "duration", "How long to wait, such as 10s; the default is no limit");
         var noWait = new FlagOption("--no-wait", "Stop waiting when the cell needs an approval");
 
-        string PathOf(ParseResult words) => $"/notebooks/{ApiPath.Segment(words.GetRequiredValue(name))}";
-        Waiting WaitingOf(ParseResult words) => new(words.GetValue(timeout), !words.GetValue(noWait));
+        string PathOf(ClientSession session) => $"/notebooks/{ApiPath.Segment(session.Get(name))}";
+        Waiting WaitingOf(ClientSession session) => new(session.Get(timeout), !session.Get(noWait));
         Symbol[] subcommands =
         [
             new ClientCommand(
                 "run",
                 "Run a cell, and print its output and value: iridium notebooks run scratch '1 + 1'",
                 [name, code, key, timeout, noWait],
-                (words, session) =>
+                session =>
                     RunAsync(
                         session,
-                        PathOf(words),
-                        words.GetRequiredValue(code),
-                        ApiPath.IdempotencyKey(words.GetValue(key)),
-                        WaitingOf(words)
+                        PathOf(session),
+                        session.Get(code),
+                        ApiPath.IdempotencyKey(session.Get(key)),
+                        WaitingOf(session)
                     )
             ),
             new ClientCommand(
                 "result",
                 "Wait for a cell, and print its output and value; `iridium cancel` cancels it",
                 [id, timeout, noWait],
-                async (words, session) =>
+                async session =>
                 {
-                    Waiting waiting = WaitingOf(words);
-                    Received<CellResponse> cell = await GetAsync(
-                        session,
-                        words.GetRequiredValue(id),
-                        waiting.Timeout,
-                        false
-                    );
+                    Waiting waiting = WaitingOf(session);
+                    Received<CellResponse> cell = await GetAsync(session, session.Get(id), waiting.Timeout, false);
                     await FinishAsync(session, cell, waiting, printed: "");
                 }
             ),
-            new ClientCommand("cells", "Print a notebook's latest cells with their results", [name], (words, session) =>
-                PrintCellsAsync(session, PathOf(words))
+            new ClientCommand("cells", "Print a notebook's latest cells with their results", [name], session =>
+                PrintCellsAsync(session, PathOf(session))
             ),
-            new ClientCommand(
-                "tools",
-                "Print what a model is told about a notebook's tools",
-                [name],
-                async (words, session) =>
-                    session.Print(await session.Api.GetAsync<NotebookTools>($"{PathOf(words)}/tools"), tools =>
-                        tools.Description
-                    )
-            ),
-            FileCommands.Create(name, "Read and change a notebook's files", "notebooks files", "chat-7", words =>
-                $"{PathOf(words)}/files"
-            ),
-            new ClientCommand(
-                "delete",
-                "Remove a notebook with its variables and files",
-                [name],
-                async (words, session) =>
-                {
-                    await session.Api.SendAsync(HttpMethod.Delete, PathOf(words));
-                    session.Report($"Deleted the notebook {words.GetValue(name)}.");
-                }
-            ),
-        ];
-        return new ClientCommand(
-            "notebooks",
-            "List notebooks, or run and read their cells",
-            subcommands,
-            (_, session) =>
-                session.PrintTableAsync(
-                    session.ListAsync<NotebookSummary>("/notebooks"),
-                    "There are no notebooks. `iridium notebooks run NAME CODE` creates one.",
-                    ("NAME", notebook => notebook.Name),
-                    ("STATUS", notebook => notebook.Status),
-                    ("CALLS", notebook => notebook.Calls),
-                    ("CREATED", notebook => notebook.CreatedAt)
+            new ClientCommand("tools", "Print what a model is told about a notebook's tools", [name], async session =>
+                session.Print(await session.Api.GetAsync<NotebookTools>($"{PathOf(session)}/tools"), tools =>
+                    tools.Description
                 )
+            ),
+            FileCommands.Create(name, "Read and change a notebook's files", "notebooks files", "chat-7", session =>
+                $"{PathOf(session)}/files"
+            ),
+            new ClientCommand("delete", "Remove a notebook with its variables and files", [name], async session =>
+            {
+                await session.Api.SendAsync(HttpMethod.Delete, PathOf(session));
+                session.Report($"Deleted the notebook {session.Get(name)}.");
+            }),
+        ];
+        return new ClientCommand("notebooks", "List notebooks, or run and read their cells", subcommands, session =>
+            session.PrintTableAsync(
+                session.ListAsync<NotebookSummary>("/notebooks"),
+                "There are no notebooks. `iridium notebooks run NAME CODE` creates one.",
+                ("NAME", notebook => notebook.Name),
+                ("STATUS", notebook => notebook.Status),
+                ("CALLS", notebook => notebook.Calls),
+                ("CREATED", notebook => notebook.CreatedAt)
+            )
         );
     }
 

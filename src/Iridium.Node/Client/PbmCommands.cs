@@ -78,12 +78,12 @@ internal sealed class PbmCommands
             },
         ];
         var help = new Command("help", "List all commands");
-        help.SetAction(words => words.InvocationConfiguration.Output.Write(Help(groups)));
+        help.SetAction(parsed => parsed.InvocationConfiguration.Output.Write(Help(groups)));
         Root = new ClientCommand(
             "pbm",
             "Send a command to a running node, in the manner of Petabridge.Cmd",
             [_server, .. groups, help],
-            (_, _) => throw Invalid("no command is given", "`iridium pbm help` lists them")
+            _ => throw Invalid("no command is given", "`iridium pbm help` lists them")
         );
         ClientCommand.AddToAll(Root, output);
         foreach (Command area in groups)
@@ -104,7 +104,7 @@ internal sealed class PbmCommands
         : throw Invalid($"`{server}` is not a node's HTTP address", "give host:port, such as 127.0.0.1:9110, or a URL");
 
     private static ClientCommand Define(string name, string meaning, Func<ClientSession, Task> run) =>
-        new(name, meaning, [], (_, session) => run(session));
+        new(name, meaning, [], run);
 
     /// <summary>
     /// Defines a command whose parameters are given by their letters, their names or their positions.
@@ -117,14 +117,14 @@ internal sealed class PbmCommands
     )
     {
         var positional = new Argument<string[]>("values") { Hidden = true };
-        return new(name, meaning, [positional, .. parameters], (words, session) =>
+        return new(name, meaning, [positional, .. parameters], session =>
         {
-            Queue<string> rest = new(words.GetValue(positional) ?? []);
+            Queue<string> rest = new(session.Get(positional) ?? []);
             string?[] given =
             [
-                .. parameters.Select(one => words.GetValue(one) ?? (rest.TryDequeue(out string? next) ? next : null)),
+                .. parameters.Select(one => session.Get(one) ?? (rest.TryDequeue(out string? next) ? next : null)),
             ];
-            string command = $"{words.CommandResult.Command.Parents.First().Name} {name}";
+            string command = $"{session.Words.CommandResult.Command.Parents.First().Name} {name}";
             if (given.Concat(rest).Skip(parameters.Length).FirstOrDefault() is { } extra)
                 throw Invalid($"`{extra}` is not an argument of {command}", "`iridium pbm help` lists them");
             return

@@ -20,45 +20,40 @@ internal static class PendingCommands
             "The result of a callback, as JSON or else as text. An approval takes none"
         );
         var message = new OptionalArgument("message", "The message of the exception that the program gets");
-        string PathOf(ParseResult words) => $"/pending/{ApiPath.Segment(words.GetRequiredValue(id))}";
+        string PathOf(ClientSession session) => $"/pending/{ApiPath.Segment(session.Get(id))}";
 
         Command show = new ClientCommand(
             "show",
             "Show a pending call with all its arguments, and who has decided it",
             [id],
-            async (words, session) => session.Print(await session.Api.GetAsync<PendingCall>(PathOf(words)), Describe)
+            async session => session.Print(await session.Api.GetAsync<PendingCall>(PathOf(session)), Describe)
         );
         Command complete = new ClientCommand(
             "complete",
             "Approve a call, or supply the result of a callback",
             [id, result],
-            async (words, session) =>
+            async session =>
             {
-                string json = words.GetValue(result) is { } word ? CallArguments.ValueOf(word) : "null";
+                string json = session.Get(result) is { } word ? CallArguments.ValueOf(word) : "null";
                 await DecideAsync(
                     session,
-                    $"{PathOf(words)}/complete",
+                    $"{PathOf(session)}/complete",
                     $"{{\"result\":{json}}}",
                     "Approved",
                     "Completed"
                 );
             }
         );
-        Command fail = new ClientCommand(
-            "fail",
-            "Reject a call, or fail a callback",
-            [id, message],
-            async (words, session) =>
-            {
-                var body = new PendingFailure { Message = words.GetValue(message) ?? "" };
-                await DecideAsync(session, $"{PathOf(words)}/fail", body, "Rejected", "Failed");
-            }
-        );
+        Command fail = new ClientCommand("fail", "Reject a call, or fail a callback", [id, message], async session =>
+        {
+            var body = new PendingFailure { Message = session.Get(message) ?? "" };
+            await DecideAsync(session, $"{PathOf(session)}/fail", body, "Rejected", "Failed");
+        });
         return new ClientCommand(
             "pending",
             "List the host calls that wait for an approval or a callback",
             [program, show, complete, fail],
-            (words, session) => ListAsync(words.GetValue(program), session)
+            session => ListAsync(session.Get(program), session)
         );
     }
 

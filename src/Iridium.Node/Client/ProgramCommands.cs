@@ -27,21 +27,19 @@ internal static class ProgramCommands
             DefaultValueFactory = _ => 20,
         };
 
-        string PathOf(ParseResult words) => $"/programs/{ApiPath.Of(words.GetRequiredValue(program))}";
-        string TargetOf(ParseResult words) => $"/programs/{ApiPath.Of(words.GetRequiredValue(target))}";
-        async Task ChangeAsync(ParseResult words, ClientSession session, HttpMethod method, string action, string done)
+        string PathOf(ClientSession session) => $"/programs/{ApiPath.Of(session.Get(program))}";
+        string TargetOf(ClientSession session) => $"/programs/{ApiPath.Of(session.Get(target))}";
+        async Task ChangeAsync(ClientSession session, HttpMethod method, string action, string done)
         {
-            await session.Api.SendAsync(method, TargetOf(words) + action);
-            session.Report($"{done} {words.GetValue(target)}.");
+            await session.Api.SendAsync(method, TargetOf(session) + action);
+            session.Report($"{done} {session.Get(target)}.");
         }
 
-        Command WithBatch(string name, string done, string description, Func<ParseResult, ClientSession, Task> one)
+        Command WithBatch(string name, string done, string description, Func<ClientSession, Task> one)
         {
             var batch = new BatchOptions(name, done);
-            return new ClientCommand(name, description, [target, .. batch.Options], (words, session) =>
-                batch.AreGiven(words)
-                    ? batch.RunAsync(words, session, words.GetRequiredValue(target))
-                    : one(words, session)
+            return new ClientCommand(name, description, [target, .. batch.Options], session =>
+                batch.AreGiven(session) ? batch.RunAsync(session, session.Get(target)) : one(session)
             );
         }
 
@@ -52,41 +50,35 @@ internal static class ProgramCommands
                 "describe",
                 "Show a program's status, its waiting tasks and its last failure",
                 [program, variables],
-                (words, session) =>
-                    words.GetValue(variables)
-                        ? ShowVariablesAsync(session, PathOf(words))
-                        : DescribeAsync(session, PathOf(words))
+                session =>
+                    session.Get(variables)
+                        ? ShowVariablesAsync(session, PathOf(session))
+                        : DescribeAsync(session, PathOf(session))
             ),
-            new ClientCommand("logs", "Print what a program has printed", [program, follow], (words, session) =>
-                PrintOutputAsync(session, PathOf(words), words.GetValue(follow))
+            new ClientCommand("logs", "Print what a program has printed", [program, follow], session =>
+                PrintOutputAsync(session, PathOf(session), session.Get(follow))
             ),
             new ClientCommand(
                 "history",
                 "List a durable program's calls, timers, host calls and upgrades, the latest first",
                 [program, limit],
-                (words, session) =>
-                    ShowHistoryAsync(session, $"{PathOf(words)}/-/history?limit={words.GetValue(limit)}")
+                session => ShowHistoryAsync(session, $"{PathOf(session)}/-/history?limit={session.Get(limit)}")
             ),
             RetryCommand.Create(),
             WithBatch(
                 "dismiss",
                 "Dismissed the failures of",
                 "Mark the failures of a failed service as dealt with",
-                (words, session) => DismissAsync(session, TargetOf(words), words.GetRequiredValue(target))
+                session => DismissAsync(session, TargetOf(session), session.Get(target))
             ),
-            WithBatch("terminate", "Terminated", "Stop a program for good, and keep its data", (words, session) =>
-                ChangeAsync(words, session, HttpMethod.Post, "/-/terminate", "Terminated")
+            WithBatch("terminate", "Terminated", "Stop a program for good, and keep its data", session =>
+                ChangeAsync(session, HttpMethod.Post, "/-/terminate", "Terminated")
             ),
-            WithBatch(
-                "delete",
-                "Deleted",
-                "Delete a program with its data and its unnamed children",
-                async (words, session) =>
-                {
-                    await ChangeAsync(words, session, HttpMethod.Delete, "", "Deleted");
-                    await ShowChildrenAsync(session, words.GetRequiredValue(target));
-                }
-            ),
+            WithBatch("delete", "Deleted", "Delete a program with its data and its unnamed children", async session =>
+            {
+                await ChangeAsync(session, HttpMethod.Delete, "", "Deleted");
+                await ShowChildrenAsync(session, session.Get(target));
+            }),
         ];
     }
 

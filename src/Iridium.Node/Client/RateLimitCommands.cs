@@ -42,9 +42,9 @@ internal sealed class RateLimitCommands
     private static Option<string> Number(string name, string description) =>
         new(name) { Description = $"{description}, or {None}", HelpName = "number" };
 
-    private static T? Read<T>(ParseResult words, Option<string> option, T? current)
+    private static T? Read<T>(ClientSession session, Option<string> option, T? current)
         where T : struct, INumber<T> =>
-        words.GetValue(option) switch
+        session.Get(option) switch
         {
             null => current,
             None => null,
@@ -72,7 +72,7 @@ internal sealed class RateLimitCommands
     private static TenantRateLimitDescription? Find(RateLimitDescription? limit, string? tenant) =>
         limit?.Tenants.FirstOrDefault(one => one.Tenant == tenant);
 
-    private static Task ListAsync(ParseResult words, ClientSession session) =>
+    private static Task ListAsync(ClientSession session) =>
         session.PrintTableAsync(
             session.ListAsync<RateLimitDescription>("/rate-limits"),
             "There are no rate limits. `iridium rate-limits set NAME --per-second 10 --host HOST` creates one.",
@@ -85,13 +85,13 @@ internal sealed class RateLimitCommands
             ("PAUSED UNTIL", row => row.PausedUntil)
         );
 
-    private string PathOf(ParseResult words, ClientSession session) =>
-        $"/rate-limits/{ApiPath.Segment(words.GetRequiredValue(_name))}"
+    private string PathOf(ClientSession session) =>
+        $"/rate-limits/{ApiPath.Segment(session.Get(_name))}"
         + (session.Tenant is { } tenant ? $"/tenants/{ApiPath.Segment(tenant)}" : "");
 
-    private async Task SetAsync(ParseResult words, ClientSession session)
+    private async Task SetAsync(ClientSession session)
     {
-        string name = words.GetRequiredValue(_name);
+        string name = session.Get(_name);
         RateLimitDescription? current = await session
             .ListAsync<RateLimitDescription>("/rate-limits")
             .Select(limit => limit.Value)
@@ -100,7 +100,7 @@ internal sealed class RateLimitCommands
         {
             if (
                 new Option[] { _tenantPerSecond, _tenantConcurrency, _hosts }.Any(one =>
-                    words.GetResult(one) is { Implicit: false }
+                    session.Words.GetResult(one) is { Implicit: false }
                 )
             )
                 throw new UserErrorException(
@@ -109,7 +109,7 @@ internal sealed class RateLimitCommands
                     "omit --tenant to change the whole limit"
                 );
             TenantRateLimit own = Change(Find(current, tenant)?.Own ?? current?.PerTenant, _perSecond, _concurrency);
-            await session.Api.SendAsync(HttpMethod.Put, PathOf(words, session), own);
+            await session.Api.SendAsync(HttpMethod.Put, PathOf(session), own);
             session.Report($"The rate limit {name} is now {Format(own)} for tenant {tenant}.");
             if (own.PerSecond > current?.PerSecond || own.Concurrency > current?.Concurrency)
                 session.Report(
@@ -120,27 +120,27 @@ internal sealed class RateLimitCommands
         }
         var limit = new RateLimit
         {
-            PerSecond = Read(words, _perSecond, current?.PerSecond),
-            Concurrency = Read(words, _concurrency, current?.Concurrency),
+            PerSecond = Read(session, _perSecond, current?.PerSecond),
+            Concurrency = Read(session, _concurrency, current?.Concurrency),
             PerTenant = Change(current?.PerTenant, _tenantPerSecond, _tenantConcurrency),
-            Hosts = words.GetValue(_hosts) is [_, ..] hosts ? [.. hosts.Except([None])] : current?.Hosts ?? [],
+            Hosts = session.Get(_hosts) is [_, ..] hosts ? [.. hosts.Except([None])] : current?.Hosts ?? [],
         };
-        await session.Api.SendAsync(HttpMethod.Put, PathOf(words, session), limit);
+        await session.Api.SendAsync(HttpMethod.Put, PathOf(session), limit);
         string whole = Format(limit.PerSecond, limit.Concurrency);
         session.Report($"The rate limit {name} is now {whole}; for each tenant, {Format(limit.PerTenant)}.");
 
         TenantRateLimit Change(TenantRateLimit? share, Option<string> perSecond, Option<string> concurrency) =>
             new()
             {
-                PerSecond = Read(words, perSecond, share?.PerSecond),
-                Concurrency = Read(words, concurrency, share?.Concurrency),
+                PerSecond = Read(session, perSecond, share?.PerSecond),
+                Concurrency = Read(session, concurrency, share?.Concurrency),
             };
     }
 
-    private async Task DeleteAsync(ParseResult words, ClientSession session)
+    private async Task DeleteAsync(ClientSession session)
     {
-        await session.Api.SendAsync(HttpMethod.Delete, PathOf(words, session));
+        await session.Api.SendAsync(HttpMethod.Delete, PathOf(session));
         string scope = session.Tenant is { } tenant ? $" of tenant {tenant}" : "";
-        session.Report($"Deleted the rate limit {words.GetValue(_name)}{scope}.");
+        session.Report($"Deleted the rate limit {session.Get(_name)}{scope}.");
     }
 }

@@ -38,20 +38,20 @@ internal static class RetryCommand
             RunAsync
         );
 
-        Task RunAsync(ParseResult words, ClientSession session)
+        Task RunAsync(ClientSession session)
         {
-            string name = words.GetRequiredValue(target);
-            bool isWaiting = words.GetValue(waiting);
+            string name = session.Get(target);
+            bool isWaiting = session.Get(waiting);
             var how = new RetryRequest(
                 Waiting: isWaiting,
-                RepeatStep: words.GetValue(repeatStep),
-                DryRun: batch.IsDryRun(words)
+                RepeatStep: session.Get(repeatStep),
+                DryRun: batch.IsDryRun(session)
             );
             BatchBody WithHow(BatchBody body) => body with { Waiting = how.Waiting, RepeatStep = how.RepeatStep };
             bool movesAll = isWaiting && !name.Contains('/') && !CallId.TryParse(name, out _);
-            return (movesAll || batch.AreGivenBesideDryRun(words), words.GetValue(again)) switch
+            return (movesAll || batch.AreGivenBesideDryRun(session), session.Get(again)) switch
             {
-                (_, true) when isWaiting || words.GetValue(repeatStep) => throw new UserErrorException(
+                (_, true) when isWaiting || session.Get(repeatStep) => throw new UserErrorException(
                     "--again repeats the whole call",
                     "iridium retry",
                     "leave out --waiting and --repeat-step, or --again"
@@ -61,8 +61,8 @@ internal static class RetryCommand
                     "iridium retry",
                     "to call many programs anew, use `iridium call`"
                 ),
-                (true, false) => batch.RunAsync(words, session, name, WithHow, impliesAll: movesAll),
-                (false, true) => SendAgainAsync(session, name, how.DryRun, batch.IsConfirmed(words)),
+                (true, false) => batch.RunAsync(session, name, WithHow, impliesAll: movesAll),
+                (false, true) => SendAgainAsync(session, name, how.DryRun, batch.IsConfirmed(session)),
                 (false, false) => ResumeAsync(session, name, how),
             };
         }

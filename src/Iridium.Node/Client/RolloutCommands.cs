@@ -83,17 +83,17 @@ internal sealed class RolloutCommands
 
         var arguments = new ListArgument("arguments", "What its instances find in sys.argv");
 
-        string NameOf(ParseResult words) =>
-            words.GetValue(name) ?? Path.GetFileNameWithoutExtension(words.GetRequiredValue(file));
+        string NameOf(ClientSession session) =>
+            session.Get(name) ?? Path.GetFileNameWithoutExtension(session.Get(file));
 
-        Task DeployFileAsync(ParseResult words, ClientSession session)
+        Task DeployFileAsync(ClientSession session)
         {
             var sources = new SourceBundle(
-                words.GetRequiredValue(file),
-                _dependencies.Read(words),
+                session.Get(file),
+                _dependencies.Read(session.Words),
                 session.MaxSourceBytes
             );
-            return words.GetValue(watch)
+            return session.Get(watch)
                 ? new DeployWatcher(sources, session).RunAsync(DeployOnceAsync)
                 : DeployOnceAsync(confirm: null);
 
@@ -101,20 +101,20 @@ internal sealed class RolloutCommands
             {
                 DeployRequest body = sources.Read() with
                 {
-                    Arguments = words.GetValue(arguments) is [_, ..] given ? given : null,
-                    ExpireAfter = words.GetValue(expireAfter),
-                    Grants = words.GetValue(grants) is [_, ..] changes
+                    Arguments = session.Get(arguments) is [_, ..] given ? given : null,
+                    ExpireAfter = session.Get(expireAfter),
+                    Grants = session.Get(grants) is [_, ..] changes
                         ? GrantArguments.Apply([], changes, "--grant").Deserialize<Grants>(ClientJson.Options)
                         : null,
                 };
-                return DeployAsync(words, session, PathOf(NameOf(words)), body, sources.File, confirm);
+                return DeployAsync(session, PathOf(NameOf(session)), body, sources.File, confirm);
             }
         }
 
-        async Task StartAsync(ParseResult words, ClientSession session)
+        async Task StartAsync(ClientSession session)
         {
-            await DeployFileAsync(words, session);
-            string singleton = NameOf(words);
+            await DeployFileAsync(session);
+            string singleton = NameOf(session);
             await session.Api.SendAsync(HttpMethod.Post, $"/programs/{ApiPath.Segment(singleton)}/-/start");
             session.Report($"Started {singleton}. `iridium call {singleton} FUNCTION` calls it.");
         }
@@ -137,17 +137,11 @@ internal sealed class RolloutCommands
                 "rollback",
                 "Deploy a deployment's previous source as a new version",
                 [deployment, .. Shared],
-                (words, session) =>
-                    DeployAsync(
-                        words,
-                        session,
-                        $"{PathOf(words.GetRequiredValue(deployment))}/rollback",
-                        new RolloutRequest()
-                    )
+                session => DeployAsync(session, $"{PathOf(session.Get(deployment))}/rollback", new RolloutRequest())
             ),
-            new ClientCommand("promote", "Give a canary version to all keys", [deployment], async (words, session) =>
+            new ClientCommand("promote", "Give a canary version to all keys", [deployment], async session =>
                 session.Print(
-                    await session.Api.PostAsync<Deployment>($"{PathOf(words.GetRequiredValue(deployment))}/promote"),
+                    await session.Api.PostAsync<Deployment>($"{PathOf(session.Get(deployment))}/promote"),
                     promoted => $"All keys of {promoted.Name} get version {promoted.Version}."
                 )
             ),
@@ -164,14 +158,11 @@ internal sealed class RolloutCommands
                 "restore",
                 "Return an instance's code and state to a point in its history",
                 [program, point],
-                async (words, session) =>
+                async session =>
                 {
-                    string path = $"/programs/{ApiPath.Of(words.GetRequiredValue(program))}/-/restore";
+                    string path = $"/programs/{ApiPath.Of(session.Get(program))}/-/restore";
                     session.Print(
-                        await session.Api.PostAsync<ProgramDescription>(
-                            path,
-                            new RestoreRequest(words.GetRequiredValue(point))
-                        ),
+                        await session.Api.PostAsync<ProgramDescription>(path, new RestoreRequest(session.Get(point)!)),
                         restored =>
                             $"Restored {restored.Id}. It stays on version {restored.Version} until the next deploy."
                     );
@@ -211,17 +202,12 @@ internal sealed class RolloutCommands
         return deployment.IsNew ? $"Deployed {title}{source}{share}" : $"{title} is up to date{share}";
     }
 
-    private void PrintWarnings(
-        ParseResult words,
-        ClientSession session,
-        IEnumerable<SourceProblem> warnings,
-        string file
-    )
+    private void PrintWarnings(ClientSession session, IEnumerable<SourceProblem> warnings, string file)
     {
         var packages = new PackageWarnings();
         string folder = Path.GetDirectoryName(file) ?? "";
         string[] own = [.. warnings.Where(one => !packages.TryCount(one.File, file, folder)).Select(one => one.Text)];
-        IEnumerable<string> options = _dependencies.Read(words).Packages.Select(path => $"--packages {path}");
+        IEnumerable<string> options = _dependencies.Read(session.Words).Packages.Select(path => $"--packages {path}");
         foreach (string text in own.Concat(packages.Summarize([.. options, file])))
             session.Warn(text);
     }
@@ -229,9 +215,9 @@ internal sealed class RolloutCommands
     /// <summary>
     /// Returns what the plan has found that the options do not allow; null if the version may be deployed.
     /// </summary>
-    private (string Problem, string Advice)? FindObstacle(ParseResult words, DeploymentPlan plan)
+    private (string Problem, string Advice)? FindObstacle(ClientSession session, DeploymentPlan plan)
     {
-        if (plan.HasRejections && !words.GetValue(_force))
+        if (plan.HasRejections && !session.Get(_force))
         {
             return plan.Rejected == 0
                 ? ("a new instance could not start", "correct the top-level code; --force deploys anyway")
@@ -241,7 +227,7 @@ internal sealed class RolloutCommands
                         + "on their version"
                 );
         }
-        if (!plan.HasFailures || words.GetValue(_allowFailures))
+        if (!plan.HasFailures || session.Get(_allowFailures))
             return null;
         long failing = plan.NewlyFailingCalls;
         string problem =
@@ -254,7 +240,6 @@ internal sealed class RolloutCommands
     /// <param name="file">The main module; null for a rollback.</param>
     /// <param name="confirm">Is asked before a version with new migrations is deployed.</param>
     private async Task DeployAsync(
-        ParseResult words,
         ClientSession session,
         string path,
         RolloutRequest body,
@@ -262,9 +247,9 @@ internal sealed class RolloutCommands
         Func<string[], Task<bool>>? confirm = null
     )
     {
-        bool isDryRun = words.GetValue(_dryRun);
-        bool skipsPlan = words.GetValue(_noPlan);
-        bool needsPlan = isDryRun || words.GetValue(_all) || confirm is not null;
+        bool isDryRun = session.Get(_dryRun);
+        bool skipsPlan = session.Get(_noPlan);
+        bool needsPlan = isDryRun || session.Get(_all) || confirm is not null;
         if (skipsPlan && needsPlan)
             throw new UserErrorException(
                 "--dry-run, --all and --watch need a plan",
@@ -273,11 +258,11 @@ internal sealed class RolloutCommands
             );
         body = body with
         {
-            CanaryPercent = words.GetValue(_canary),
-            Prune = words.GetValue(_prune),
-            PlanInstances = words.GetValue(_all) ? int.MaxValue : null,
-            Note = words.GetValue(_note),
-            AllowFailures = words.GetValue(_allowFailures),
+            CanaryPercent = session.Get(_canary),
+            Prune = session.Get(_prune),
+            PlanInstances = session.Get(_all) ? int.MaxValue : null,
+            Note = session.Get(_note),
+            AllowFailures = session.Get(_allowFailures),
         };
         if (!skipsPlan)
         {
@@ -288,7 +273,7 @@ internal sealed class RolloutCommands
             bool hasProblems = plan.HasRejections || plan.HasFailures;
             if (isDryRun || isUpgrade || hasProblems)
                 session.Print(result, planned => planned.Text);
-            if (FindObstacle(words, plan) is var (problem, advice))
+            if (FindObstacle(session, plan) is var (problem, advice))
                 throw new UserErrorException(
                     $"{problem}, so nothing was deployed",
                     "the plan",
@@ -310,7 +295,7 @@ internal sealed class RolloutCommands
         }
         Received<DeployResult> deployed = await session.Api.SendAsync<DeployResult>(HttpMethod.Put, path, body);
         if (!session.Json)
-            PrintWarnings(words, session, deployed.Value.Warnings, file);
+            PrintWarnings(session, deployed.Value.Warnings, file);
         session.Print(deployed, result => Describe(result.Deployment));
     }
 }

@@ -34,28 +34,28 @@ internal static class SecretCommands
         var audience = new TextOption("--oauth-audience", "audience", "The OAuth audience, if the server needs one");
         var file = new TextOption("--from-file", "file", "Read the value from this file instead of standard input");
 
-        string PathOf(ParseResult words) => $"/secrets/{ApiPath.Segment(words.GetRequiredValue(name))}";
+        string PathOf(ClientSession session) => $"/secrets/{ApiPath.Segment(session.Get(name))}";
         return new Command("secrets", "Manage credentials that programs can send but not read")
         {
             new ClientCommand(
                 "set",
                 "Store a secret, whose value is read from standard input",
                 [name, host, paths, header, template, basic, query, tokenUrl, clientId, scope, audience, file],
-                async (words, session) =>
+                async session =>
                 {
                     bool hasOAuth = new[] { tokenUrl, clientId, scope, audience }.Any(one =>
-                        words.GetValue(one) is not null
+                        session.Get(one) is not null
                     );
-                    OAuthClient? oauth = (words.GetValue(tokenUrl), words.GetValue(clientId)) is ({ } url, { } client)
+                    OAuthClient? oauth = (session.Get(tokenUrl), session.Get(clientId)) is ({ } url, { } client)
                         ? new()
                         {
                             TokenUrl = url,
                             ClientId = client,
-                            Scope = words.GetValue(scope),
-                            Audience = words.GetValue(audience),
+                            Scope = session.Get(scope),
+                            Audience = session.Get(audience),
                         }
                         : null;
-                    int places = new[] { header, basic, query }.Count(one => words.GetValue(one) is not null);
+                    int places = new[] { header, basic, query }.Count(one => session.Get(one) is not null);
                     // The node checks this too, but only after the user has typed the value.
                     if (hasOAuth ? places > 0 || oauth is null : places != 1)
                         throw new UserErrorException(
@@ -65,28 +65,26 @@ internal static class SecretCommands
                         );
                     var body = new SecretRequest
                     {
-                        Host = words.GetRequiredValue(host),
-                        Paths = words.GetValue(paths) is [_, ..] given ? given : null,
-                        Header = words.GetValue(header),
-                        Template = words.GetValue(template),
-                        Basic = words.GetValue(basic),
-                        Query = words.GetValue(query),
+                        Host = session.Get(host)!,
+                        Paths = session.Get(paths) is [_, ..] given ? given : null,
+                        Header = session.Get(header),
+                        Template = session.Get(template),
+                        Basic = session.Get(basic),
+                        Query = session.Get(query),
                         OAuth = oauth,
-                        Value = await ReadValueAsync(words.GetValue(file), session),
+                        Value = await ReadValueAsync(session.Get(file), session),
                     };
-                    await session.Api.SendAsync(HttpMethod.Put, PathOf(words), body);
-                    session.Report($"Stored the secret {words.GetValue(name)} for https://{words.GetValue(host)}.");
+                    await session.Api.SendAsync(HttpMethod.Put, PathOf(session), body);
+                    session.Report($"Stored the secret {session.Get(name)} for https://{session.Get(host)}.");
                 }
             ),
-            new ClientCommand("list", "List secrets, without their values", [], (_, session) => ListAsync(session)),
-            new ClientCommand("delete", "Delete a secret", [name], async (words, session) =>
+            new ClientCommand("list", "List secrets, without their values", [], ListAsync),
+            new ClientCommand("delete", "Delete a secret", [name], async session =>
             {
-                await session.Api.SendAsync(HttpMethod.Delete, PathOf(words));
-                session.Report($"Deleted the secret {words.GetValue(name)}.");
+                await session.Api.SendAsync(HttpMethod.Delete, PathOf(session));
+                session.Report($"Deleted the secret {session.Get(name)}.");
             }),
-            new ClientCommand("rotate", "Encrypt all tenants' secrets with the node's first key", [], (_, session) =>
-                RotateAsync(session)
-            ),
+            new ClientCommand("rotate", "Encrypt all tenants' secrets with the node's first key", [], RotateAsync),
         };
     }
 

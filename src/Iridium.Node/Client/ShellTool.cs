@@ -58,12 +58,12 @@ internal sealed class ShellTool(IServiceProvider services, ShellOptions options)
                 Timeout = Timeout.InfiniteTimeSpan,
             };
             var api = new ApiClient(http, "node://local", cancellationToken);
-            var session = new ClientSession(api, parsed.GetValue<string>("--output") == "json", output, errors)
+            var session = new ClientSession(parsed, api, parsed.GetValue<string>("--output") == "json", output, errors)
             {
                 OwnsConsole = false,
                 MaxSourceBytes = options.MaxFileBytes,
             };
-            return await ((ClientCommand)parsed.CommandResult.Command).RunAsync(parsed, session) == ExitCode.Ok;
+            return await ((ClientCommand)parsed.CommandResult.Command).RunAsync(session) == ExitCode.Ok;
         }
         catch (UserErrorException failure)
         {

@@ -44,32 +44,32 @@ internal static partial class TenantCommands
             "The length of an interval, such as 5m or 1h; the default is 1d"
         );
 
-        string PathOf(ParseResult words) => $"/tenants/{ApiPath.Segment(words.GetRequiredValue(name))}";
+        string PathOf(ClientSession session) => $"/tenants/{ApiPath.Segment(session.Get(name))}";
         Command Change(string verb, string description, string action, string done) =>
-            new ClientCommand(verb, description, [name], async (words, session) =>
+            new ClientCommand(verb, description, [name], async session =>
             {
-                await session.Api.SendAsync(HttpMethod.Post, PathOf(words) + action);
-                session.Report($"{done} the tenant {words.GetValue(name)}.");
+                await session.Api.SendAsync(HttpMethod.Post, PathOf(session) + action);
+                session.Report($"{done} the tenant {session.Get(name)}.");
             });
 
         return new ClientCommand(
             "tenants",
             "List tenants with their usage, or only the one of --tenant or IRIDIUM_TENANT",
             [
-                new ClientCommand("usage", "Show a tenant's usage by day", [name, since, interval], (words, session) =>
-                    ShowUsageAsync(session, PathOf(words), words.GetValue(since), words.GetValue(interval))
+                new ClientCommand("usage", "Show a tenant's usage by day", [name, since, interval], session =>
+                    ShowUsageAsync(session, PathOf(session), session.Get(since), session.Get(interval))
                 ),
-                new ClientCommand("limits", "Show or change a tenant's limits", [name, changes], (words, session) =>
-                    ChangeLimitsAsync(session, PathOf(words), words.GetValue(changes) ?? [])
+                new ClientCommand("limits", "Show or change a tenant's limits", [name, changes], session =>
+                    ChangeLimitsAsync(session, PathOf(session), session.Get(changes) ?? [])
                 ),
                 new ClientCommand(
                     "grants",
                     "Show or change what a tenant's programs may use",
                     [name, grants],
-                    (words, session) => ChangeGrantsAsync(session, PathOf(words), words.GetValue(grants) ?? [])
+                    session => ChangeGrantsAsync(session, PathOf(session), session.Get(grants) ?? [])
                 ),
-                new ClientCommand("set", "Set a tenant's isolation", [name, isolation], (words, session) =>
-                    SetIsolationAsync(session, words.GetRequiredValue(name), words.GetRequiredValue(isolation))
+                new ClientCommand("set", "Set a tenant's isolation", [name, isolation], session =>
+                    SetIsolationAsync(session, session.Get(name), session.Get(isolation)!)
                 ),
                 Change("suspend", "Stop a tenant's programs, and reject calls to them", "/suspend", "Suspended"),
                 Change("resume", "End a suspension", "/resume", "Resumed"),
@@ -84,7 +84,7 @@ internal static partial class TenantCommands
                     DescribeLossAsync
                 ),
             ],
-            (_, session) => ListAsync(session)
+            ListAsync
         );
     }
 

@@ -29,26 +29,18 @@ internal static class TokenCommands
                 "create",
                 "Create a token and print its secret, once; --tenant binds it to a tenant",
                 [name, roles, lifetime],
-                async (words, session) =>
+                async session =>
                 {
-                    string[] all = [.. words.GetRequiredValue(roles).SelectMany(list => list.Split(','))];
-                    var body = new TokenRequest(
-                        words.GetRequiredValue(name),
-                        all,
-                        session.Tenant,
-                        words.GetValue(lifetime)
-                    );
+                    string[] all = [.. session.Get(roles)!.SelectMany(list => list.Split(','))];
+                    var body = new TokenRequest(session.Get(name), all, session.Tenant, session.Get(lifetime));
                     session.Print(await session.Api.PostAsync<NewToken>("/tokens", body), created => created.Secret);
                 }
             ),
-            new ClientCommand("list", "List tokens, without their secrets", [], (_, session) => ListAsync(session)),
-            new ClientCommand("revoke", "Make a token invalid for good", [id], async (words, session) =>
+            new ClientCommand("list", "List tokens, without their secrets", [], ListAsync),
+            new ClientCommand("revoke", "Make a token invalid for good", [id], async session =>
             {
-                await session.Api.SendAsync(
-                    HttpMethod.Delete,
-                    $"/tokens/{ApiPath.Segment(words.GetRequiredValue(id))}"
-                );
-                session.Report($"Revoked the token {words.GetValue(id)}.");
+                await session.Api.SendAsync(HttpMethod.Delete, $"/tokens/{ApiPath.Segment(session.Get(id))}");
+                session.Report($"Revoked the token {session.Get(id)}.");
             }),
         };
     }

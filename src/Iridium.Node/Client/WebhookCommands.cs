@@ -22,36 +22,36 @@ internal static class WebhookCommands
         var time = new TextOption("--timestamp-prefix", "text", "For hmac: what precedes a signed time");
         var file = new TextOption("--from-file", "file", "Read the keys from this file");
 
-        string PathOf(ParseResult words) => $"/webhooks/{ApiPath.Segment(words.GetRequiredValue(name))}";
+        string PathOf(ClientSession session) => $"/webhooks/{ApiPath.Segment(session.Get(name))}";
         return new Command("webhooks", "Manage the URLs at which other services deliver events")
         {
             new ClientCommand(
                 "create",
                 "Create or change a webhook, and print its URL; standard input has its keys, one on each line",
                 [name, verify, header, prefix, encoding, algorithm, time, file],
-                async (words, session) =>
+                async session =>
                 {
-                    bool hasKeys = words.GetValue(verify) != "none" || words.GetValue(file) is not null;
-                    string keys = hasKeys ? await SecretCommands.ReadValueAsync(words.GetValue(file), session) : "";
+                    bool hasKeys = session.Get(verify) != "none" || session.Get(file) is not null;
+                    string keys = hasKeys ? await SecretCommands.ReadValueAsync(session.Get(file), session) : "";
                     const StringSplitOptions Lines =
                         StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries;
-                    var body = new WebhookRequest(words.GetRequiredValue(verify), keys.Split('\n', Lines))
+                    var body = new WebhookRequest(session.Get(verify)!, keys.Split('\n', Lines))
                     {
-                        Header = words.GetValue(header),
-                        Prefix = words.GetValue(prefix),
-                        Encoding = words.GetValue(encoding),
-                        Algorithm = words.GetValue(algorithm),
-                        TimestampPrefix = words.GetValue(time),
+                        Header = session.Get(header),
+                        Prefix = session.Get(prefix),
+                        Encoding = session.Get(encoding),
+                        Algorithm = session.Get(algorithm),
+                        TimestampPrefix = session.Get(time),
                     };
-                    var created = await session.Api.SendAsync<WebhookSummary>(HttpMethod.Put, PathOf(words), body);
+                    var created = await session.Api.SendAsync<WebhookSummary>(HttpMethod.Put, PathOf(session), body);
                     session.Print(created, webhook => webhook.Url!);
                 }
             ),
-            new ClientCommand("list", "List webhooks, with what has arrived", [], (_, session) => ListAsync(session)),
-            new ClientCommand("delete", "Delete a webhook, and so its URL", [name], async (words, session) =>
+            new ClientCommand("list", "List webhooks, with what has arrived", [], ListAsync),
+            new ClientCommand("delete", "Delete a webhook, and so its URL", [name], async session =>
             {
-                await session.Api.SendAsync(HttpMethod.Delete, PathOf(words));
-                session.Report($"Deleted the webhook {words.GetValue(name)}.");
+                await session.Api.SendAsync(HttpMethod.Delete, PathOf(session));
+                session.Report($"Deleted the webhook {session.Get(name)}.");
             }),
         };
     }

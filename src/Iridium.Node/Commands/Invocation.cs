@@ -12,6 +12,9 @@ internal sealed class LocalCommand(
     Func<Invocation, Task<ExitCode>> run
 ) : RunnableCommand(name, description, symbols)
 {
+    public LocalCommand(string name, string description, Symbol[] symbols, Func<Invocation, ExitCode> run)
+        : this(name, description, symbols, invocation => Task.FromResult(run(invocation))) { }
+
     public Task<ExitCode> RunAsync(Invocation invocation) => run(invocation);
 }
 
@@ -23,7 +26,7 @@ internal sealed record Invocation(
     SettingOptions Options,
     TextWriter Output,
     TextWriter Errors
-)
+) : CommandContext(Words, Output, Errors)
 {
     /// <summary>They are read on first use, so that a wrong one does not affect a command that has none.</summary>
     public NodeSettings Settings => field ??= Options.Read(Words);

@@ -103,11 +103,8 @@ internal sealed class IridiumCommand
         string? pbm = _pbm.ServerOf(run.Words);
         ApiClient api = pbm is null ? _server.Connect(run.Words, interrupted) : _server.Connect(pbm, interrupted);
         using HttpClient http = api.Http;
-        var session = new ClientSession(api, run.Settings.Json, run.Output, run.Errors);
-        return await command.RunAsync(
-            run.Words,
-            pbm is null ? session : session with { HowToAddress = "as the first argument" }
-        );
+        var session = new ClientSession(run.Words, api, run.Settings.Json, run.Output, run.Errors);
+        return await command.RunAsync(pbm is null ? session : session with { HowToAddress = "as the first argument" });
     }
 
     /// <summary>Everything after a program's file belongs to the program: <c>iridium order.py --verbose</c>.</summary>

@@ -43,15 +43,7 @@ internal sealed class NodeCommands(SettingOptions settings)
             "Create a certificate authority and node certificates, for --tls",
             [nodes, folder, hosts, force],
             run =>
-            {
-                var command = new CertsCommand(
-                    run.Words.GetRequiredValue(folder),
-                    run.Words.GetRequiredValue(nodes),
-                    run.Words.GetValue(hosts) ?? [],
-                    run.Words.GetValue(force)
-                );
-                return Task.FromResult(command.Run(run.Output));
-            }
+                new CertsCommand(run.Get(folder)!, run.Get(nodes), run.Get(hosts) ?? [], run.Get(force)).Run(run.Output)
         );
     }
 
@@ -67,7 +59,7 @@ internal sealed class NodeCommands(SettingOptions settings)
             "dev",
             "Start a cluster of several nodes on this machine, and open the first one's shell",
             [nodes, demo, .. _store, .. _node, .. settings.Of(nameof(NodeSettings.ServerPort)), .. _output],
-            run => RunDevAsync(run, run.Words.GetRequiredValue(nodes), run.Words.GetValue(demo))
+            run => RunDevAsync(run, run.Get(nodes)!, run.Get(demo))
         );
     }
 
@@ -105,20 +97,14 @@ internal sealed class NodeCommands(SettingOptions settings)
                 "migrate",
                 "Create the store's tables, or migrate them to this version",
                 [script],
-                (run, interrupted) =>
-                    StoreCommand.MigrateAsync(run.Settings, run.Words.GetValue(script), run.Output, interrupted)
+                (run, interrupted) => StoreCommand.MigrateAsync(run.Settings, run.Get(script), run.Output, interrupted)
             ),
             Define(
                 "token",
                 "Create an admin token directly in the store: for a new cluster, or to regain access",
                 [name],
                 (run, interrupted) =>
-                    StoreCommand.CreateTokenAsync(
-                        run.Settings,
-                        run.Words.GetRequiredValue(name),
-                        run.Output,
-                        interrupted
-                    )
+                    StoreCommand.CreateTokenAsync(run.Settings, run.Get(name), run.Output, interrupted)
             ),
             Define(
                 "verify",
@@ -126,8 +112,8 @@ internal sealed class NodeCommands(SettingOptions settings)
                 [tenant, repair, .. _output],
                 (run, interrupted) =>
                     new VerifyCommand(run.Settings, run.Output, run.Errors).RunAsync(
-                        run.Words.GetValue(tenant),
-                        run.Words.GetValue(repair),
+                        run.Get(tenant),
+                        run.Get(repair),
                         interrupted
                     )
             ),

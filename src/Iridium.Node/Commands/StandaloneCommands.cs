@@ -39,7 +39,7 @@ internal sealed class StandaloneCommands(Func<string, string?> variable)
                 "run",
                 "Run a program without a node, with limits and environment variables",
                 [File, _fuel, _environment, .. common, .. _dependencies.All],
-                run => RunAsync(run, run.Words.GetRequiredValue(File))
+                run => RunAsync(run, run.Get(File))
             ),
             Check(settings.Of(nameof(NodeSettings.Output))),
             Test(common),
@@ -68,7 +68,7 @@ internal sealed class StandaloneCommands(Func<string, string?> variable)
                 Config = run.Settings.ConfigFile is null ? null : run.Settings.File.Config,
                 Fuel = FuelOf(run.Words),
                 Dependencies = _dependencies.Read(run.Words),
-                Environment = [.. (run.Words.GetValue(_environment) ?? []).Select(WithValue).OfType<string>()],
+                Environment = [.. (run.Get(_environment) ?? []).Select(WithValue).OfType<string>()],
                 Rearm = signal.Rearm,
             };
             return Task.FromResult(command.Run(file, run.Arguments, signal.Token));
@@ -89,18 +89,10 @@ internal sealed class StandaloneCommands(Func<string, string?> variable)
             "Report the errors in programs without running them",
             [files, allWarnings, .. common, .. _dependencies.All],
             run =>
-            {
-                var command = new CheckCommand(
-                    run.Output,
-                    run.Errors,
-                    run.Settings.Json,
-                    run.Words.GetValue(allWarnings)
-                )
+                new CheckCommand(run.Output, run.Errors, run.Settings.Json, run.Get(allWarnings))
                 {
                     Dependencies = _dependencies.Read(run.Words),
-                };
-                return Task.FromResult(command.Run([.. run.Words.GetRequiredValue(files)]));
-            }
+                }.Run([.. run.Get(files)])
         );
     }
 
@@ -117,7 +109,7 @@ internal sealed class StandaloneCommands(Func<string, string?> variable)
 
         Task<ExitCode> TestAsync(Invocation run)
         {
-            string filter = run.Words.GetValue(names) ?? "";
+            string filter = run.Get(names) ?? "";
             if (TestFilter.Matches(filter, "") is null)
                 throw new UserErrorException(
                     $"`{filter}` is not a valid test filter",
@@ -136,9 +128,7 @@ internal sealed class StandaloneCommands(Func<string, string?> variable)
                 Filter = filter,
                 Dependencies = _dependencies.Read(run.Words),
             };
-            return Interruption.RunAsync(signal =>
-                Task.FromResult(command.Run([.. run.Words.GetRequiredValue(files)], signal.Token))
-            );
+            return Interruption.RunAsync(signal => Task.FromResult(command.Run([.. run.Get(files)], signal.Token)));
         }
     }
 
@@ -158,15 +148,13 @@ internal sealed class StandaloneCommands(Func<string, string?> variable)
             "Compile a program to an image that any node can run",
             [source, image, show, .. _dependencies.All],
             run =>
-                Task.FromResult(
-                    BuildCommand.Run(
-                        run.Words.GetRequiredValue(source),
-                        run.Words.GetValue(image),
-                        run.Words.GetValue(show),
-                        run.Output,
-                        run.Errors,
-                        _dependencies.Read(run.Words)
-                    )
+                BuildCommand.Run(
+                    run.Get(source),
+                    run.Get(image),
+                    run.Get(show),
+                    run.Output,
+                    run.Errors,
+                    _dependencies.Read(run.Words)
                 )
         );
     }
@@ -174,7 +162,7 @@ internal sealed class StandaloneCommands(Func<string, string?> variable)
     /// <remarks>Ctrl+C stops the running program. At the debugger's prompt it ends the process.</remarks>
     private async Task<ExitCode> DebugAsync(Invocation run)
     {
-        string file = run.Words.GetRequiredValue(File);
+        string file = run.Get(File);
         var input = new LineReader(StandardStreams.Input);
         var host = new ConsoleHost(input, run.Output, run.Errors, isTerminal: !Console.IsOutputRedirected);
         var console = new DebugConsole(host, prompts: !Console.IsInputRedirected);
