@@ -93,29 +93,20 @@ internal sealed class NodeCommands(SettingOptions settings)
         );
         return new Command("store", "Manage the database of named programs")
         {
-            Define(
-                "migrate",
-                "Create the store's tables, or migrate them to this version",
-                [script],
-                (run, interrupted) => StoreCommand.MigrateAsync(run.Settings, run.Get(script), run.Output, interrupted)
+            Define("migrate", "Create the store's tables, or migrate them to this version", [script], (run, store) =>
+                store.MigrateAsync(run.Get(script))
             ),
             Define(
                 "token",
                 "Create an admin token directly in the store: for a new cluster, or to regain access",
                 [name],
-                (run, interrupted) =>
-                    StoreCommand.CreateTokenAsync(run.Settings, run.Get(name), run.Output, interrupted)
+                (run, store) => store.CreateTokenAsync(run.Get(name))
             ),
             Define(
                 "verify",
                 "Check the store's checksums, gaps, references and usage; nodes can keep running",
                 [tenant, repair, .. _output],
-                (run, interrupted) =>
-                    new VerifyCommand(run.Settings, run.Output, run.Errors).RunAsync(
-                        run.Get(tenant),
-                        run.Get(repair),
-                        interrupted
-                    )
+                (run, store) => store.VerifyAsync(run.Get(tenant), run.Get(repair))
             ),
         };
 
@@ -123,10 +114,10 @@ internal sealed class NodeCommands(SettingOptions settings)
             string verb,
             string description,
             Symbol[] symbols,
-            Func<Invocation, CancellationToken, Task<ExitCode>> use
+            Func<Invocation, StoreCommand, Task<ExitCode>> use
         ) =>
             new(verb, description, [.. symbols, .. _store], run =>
-                Interruption.RunAsync(signal => use(run, signal.Token))
+                Interruption.RunAsync(signal => use(run, new(run.Settings, run.Output, run.Errors, signal.Token)))
             );
     }
 

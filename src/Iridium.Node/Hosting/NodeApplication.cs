@@ -92,7 +92,7 @@ internal static class NodeApplication
             iridium.Node.DataFolder = resources.Folder;
             iridium.Store.Location = options.HasOwnStore
                 ? Path.Combine(resources.Folder, $"programs-{resources.Alias}.db")
-                : StoreCommand.LocationOf(options, () => resources.Folder);
+                : options.StoreIn(resources.Folder);
         });
         runtime.AddMcpServers(options.File.McpServers);
         builder.Services.AddAkka(NodeHocon.SystemName, akka =>

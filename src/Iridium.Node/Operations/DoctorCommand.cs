@@ -129,10 +129,7 @@ internal sealed class DoctorCommand(
     {
         try
         {
-            StoreReport report = await IridiumStore.InspectAsync(
-                StoreCommand.LocationOf(settings, () => settings.DataRoot),
-                interrupted
-            );
+            StoreReport report = await IridiumStore.InspectAsync(settings.StoreIn(settings.DataRoot), interrupted);
             RegisteredNode[] live = [.. report.Nodes.Where(node => node.Silence <= MaxSilence)];
             Write(
                 "ok",

@@ -224,6 +224,9 @@ public sealed record NodeSettings
             Sources = Sources.SetItem(nameof(DataRoot), "the command"),
         };
 
+    /// <summary>Returns the configured store, or the SQLite file in a data directory.</summary>
+    public string StoreIn(string folder) => Store ?? Path.Combine(folder, "programs.db");
+
     private ListenOptions Listen(Endpoint endpoint, string host, string port) =>
         new(
             endpoint,
