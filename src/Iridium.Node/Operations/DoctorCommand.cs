@@ -45,11 +45,7 @@ internal sealed class DoctorCommand(
         Config config = NodeHocon.Of(settings, settings.Alias ?? "doctor", settings.ServerPort, file, []);
         Check("TLS", CheckCertificate);
         Check("address", () => CheckAddress(config));
-        Check("HTTP", () =>
-            new HttpSecurity(settings).UsesHttps
-                ? $"https://{settings.Http.Endpoint}"
-                : $"http://{settings.Http.Endpoint}"
-        );
+        Check("HTTP", () => $"{(new HttpSecurity(settings).UsesHttps ? "https" : "http")}://{settings.Http.Endpoint}");
         await CheckWorkersAsync(new IridiumOptions().ReadHocon(config));
         RegisteredNode[] nodes = await CheckStoreAsync();
         await CheckPeersAsync(config, nodes);
@@ -77,7 +73,7 @@ internal sealed class DoctorCommand(
         _certificate = NodeCertificate.Load(settings.Tls);
         DateTime until = _certificate.Certificate.NotAfter;
         if (until - DateTime.Now < ExpiryWarning)
-            Write("warning", "TLS", "the certificate expires soon; renew it with `iridium certs NAME --force`");
+            Warn("TLS", "the certificate expires soon; renew it with `iridium certs NAME --force`");
         return $"issued by {_certificate.Certificate.Issuer}, valid until {until:yyyy-MM-dd}";
     }
 
@@ -85,21 +81,11 @@ internal sealed class DoctorCommand(
     {
         if (RemotingSecurity.Check(config, PortCheck.IsLoopback) is { } open)
             throw new UserErrorException(open);
+        Endpoint own = settings.Server.Endpoint;
         // The node may be running, so any free port stands in for its own.
-        PortCheck.FreePort(
-            settings.Server with
-            {
-                Endpoint = settings.Server.Endpoint with { Port = 0 },
-            },
-            "the cluster's endpoint"
-        );
-        string host = settings.PublicHost
-            ?? (
-                PublicAddress.IsNeeded(settings.Server.Endpoint.Host)
-                    ? PublicAddress.Find()
-                    : settings.Server.Endpoint.Host
-            );
-        return $"other nodes connect to {settings.Server.Endpoint with { Host = host }}";
+        PortCheck.FreePort(settings.Server with { Endpoint = new(own.Host, 0) }, "the cluster's endpoint");
+        string host = settings.PublicHost ?? (PublicAddress.IsNeeded(own.Host) ? PublicAddress.Find() : own.Host);
+        return $"other nodes connect to {own with { Host = host }}";
     }
 
     private async Task CheckWorkersAsync(IridiumOptions options)
@@ -108,13 +94,9 @@ internal sealed class DoctorCommand(
         try
         {
             if (options.Isolation.Default == $"{TenantIsolation.InProcess}")
-                Write(
-                    "warning",
-                    Subject,
-                    "programs run in the node's process, unless their tenant has another isolation"
-                );
+                Warn(Subject, "programs run in the node's process, unless their tenant has another isolation");
             else if (await IridiumWorkers.CheckAsync(options, interrupted) is { } reason)
-                Write("warning", Subject, $"they start, but are not confined: {reason}");
+                Warn(Subject, $"they start, but are not confined: {reason}");
             else
                 Write("ok", Subject, "they start, and are confined by seccomp");
         }
@@ -131,16 +113,10 @@ internal sealed class DoctorCommand(
         {
             StoreReport report = await IridiumStore.InspectAsync(settings.StoreIn(settings.DataRoot), interrupted);
             RegisteredNode[] live = [.. report.Nodes.Where(node => node.Silence <= MaxSilence)];
-            Write(
-                "ok",
-                "store",
-                $"{report.Description}, "
-                    + $"{(report.SchemaVersion == 0 ? "empty" : $"schema version {report.SchemaVersion}")}, live "
-                    + $"nodes: {live.Length}"
-            );
+            string schema = report.SchemaVersion == 0 ? "empty" : $"schema version {report.SchemaVersion}";
+            Write("ok", "store", $"{report.Description}, {schema}, live nodes: {live.Length}");
             foreach (RegisteredNode silent in report.Nodes.Except(live))
-                Write(
-                    "warning",
+                Warn(
                     silent.Alias,
                     $"has not reached the store for {silent.Silence.TotalSeconds:0} s; it was at {silent.Address}"
                 );
@@ -159,42 +135,24 @@ internal sealed class DoctorCommand(
             ? "akka.ssl.tcp"
             : "akka.tcp";
         IEnumerable<string> join = settings.Join is { } peer ? [$"{protocol}://{NodeHocon.SystemName}@{peer}"] : [];
-        foreach (
-            string text in nodes
-                .Where(node => !node.IsJoining)
-                .Select(node => node.Address)
-                .Union(config.GetStringList("akka.cluster.seed-nodes", []))
-                .Union(join)
-        )
+        IEnumerable<string> members = nodes.Where(node => !node.IsJoining).Select(node => node.Address);
+        foreach (string text in members.Union(config.GetStringList("akka.cluster.seed-nodes", [])).Union(join))
         {
-            // An application has its own system name and settings, which this command cannot see.
             bool isRegistered = nodes.Any(node => node.Address == text);
-            if (isRegistered && Address.TryParse(text, out Address? member) && member.System != NodeHocon.SystemName)
-            {
-                await CheckApplicationAsync(member);
-                continue;
-            }
-            string? problem =
-                !ActorPath.TryParseAddress(text, out Address? address) || address.Port is null
-                    ? "this is not the address of a cluster member"
-                : address.System != NodeHocon.SystemName
-                    ? $"its system name is {address.System}, and this node's is {NodeHocon.SystemName}; "
-                        + $"they must be the same"
-                : address.Protocol != protocol ? $"it uses {address.Protocol}, and this node {protocol}; {TlsOnAll}"
-                : !PortCheck.IsLoopback(address.Host!) && PortCheck.IsLoopback(settings.Server.Endpoint.Host)
-                    ? "it cannot connect back, because this node listens on the loopback address; set "
-                        + "--server-bind-host"
-                : await ConnectAsync(
-                    address,
-                    mayUseTls: protocol == "akka.tcp" && !nodes.Any(node => node.Address == text)
-                );
-            if (problem is not null)
+            if (!ActorPath.TryParseAddress(text, out Address? address) || address.Port is null)
+                Fail("peer", $"{text}: this is not the address of a cluster member");
+            else if (await FindProblemAsync(address, protocol, isRegistered) is { } problem)
                 Fail("peer", $"{text}: {problem}");
-            else if (nodes.Any(node => node.Address == text))
+            else if (address.System != NodeHocon.SystemName)
+                Warn(
+                    "peer",
+                    $"{address} replies. Only nodes with the system name {address.System} can join it, and the "
+                        + $"tool's is {NodeHocon.SystemName}"
+                );
+            else if (isRegistered)
                 Write("ok", "peer", text);
             else
-                Write(
-                    "warning",
+                Warn(
                     "peer",
                     $"{text} replies, but has not registered in this store under that address; check that both "
                         + $"nodes have the same --store"
@@ -202,33 +160,24 @@ internal sealed class DoctorCommand(
         }
     }
 
-    private async Task CheckApplicationAsync(Address member)
+    private async Task<string?> FindProblemAsync(Address peer, string protocol, bool isRegistered)
     {
-        using var socket = new TcpClient();
-        try
-        {
-            await socket
-                .ConnectAsync(member.Host!, member.Port!.Value, interrupted)
-                .AsTask()
-                .WaitAsync(ConnectTimeout, interrupted);
-            Write(
-                "warning",
-                "peer",
-                $"{member} replies. Only nodes with the system name {member.System} can join it, and the "
-                    + $"tool's is {NodeHocon.SystemName}"
-            );
-        }
-        catch (Exception failure) when (failure is SocketException or TimeoutException)
-        {
-            Fail("peer", $"{member}: {failure.Message}");
-        }
+        const string Own = NodeHocon.SystemName;
+        // An application has its own system name and settings, which this command cannot see.
+        if (peer.System != Own && isRegistered)
+            return await ConnectAsync(peer, checksTls: false);
+        if (peer.System != Own)
+            return $"its system name is {peer.System}, and this node's is {Own}; they must be the same";
+        if (peer.Protocol != protocol)
+            return $"it uses {peer.Protocol}, and this node {protocol}; {TlsOnAll}";
+        if (!PortCheck.IsLoopback(peer.Host!) && PortCheck.IsLoopback(settings.ServerHost))
+            return "it cannot connect back, because this node listens on the loopback address; set --server-bind-host";
+        bool mayExpectTls = protocol == "akka.tcp" && !isRegistered;
+        return await ConnectAsync(peer, checksTls: _certificate is not null || mayExpectTls);
     }
 
-    /// <param name="mayUseTls">
-    /// Whether to find out if the peer expects TLS that this node lacks. A peer without TLS logs the attempt as an
-    /// error.
-    /// </param>
-    private async Task<string?> ConnectAsync(Address peer, bool mayUseTls)
+    /// <param name="checksTls">Whether to try a handshake. A peer without TLS logs the attempt as an error.</param>
+    private async Task<string?> ConnectAsync(Address peer, bool checksTls)
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(interrupted);
         timeout.CancelAfter(ConnectTimeout);
@@ -245,7 +194,7 @@ internal sealed class DoctorCommand(
                 : $"{failure.Message.TrimEnd('.')}; check that it runs, and that its --server-bind-host and "
                     + $"--public-host can be reached from here";
         }
-        if (_certificate is null && !mayUseTls)
+        if (!checksTls)
             return null;
         using X509Certificate2? presented = await ReadCertificateAsync(socket, peer, timeout.Token);
         return (_certificate, presented) switch
@@ -269,25 +218,20 @@ internal sealed class DoctorCommand(
     {
         X509Certificate2? presented = null;
         await using var tls = new SslStream(socket.GetStream());
+        var options = new SslClientAuthenticationOptions
+        {
+            TargetHost = peer.Host,
+            ClientCertificates = _certificate is null ? null : [_certificate.Certificate],
+            RemoteCertificateValidationCallback = (_, certificate, _, _) =>
+            {
+                if (certificate is not null)
+                    presented = X509CertificateLoader.LoadCertificate(certificate.GetRawCertData());
+                return _certificate is not null && _certificate.WhyNotTrusted(presented) is null;
+            },
+        };
         try
         {
-            await tls.AuthenticateAsClientAsync(
-                new SslClientAuthenticationOptions
-                {
-                    TargetHost = peer.Host,
-                    ClientCertificates = _certificate is null ? null : [_certificate.Certificate],
-                    RemoteCertificateValidationCallback = (_, certificate, _, _) =>
-                    {
-                        presented = certificate is null
-                            ? null
-                            : X509CertificateLoader.LoadCertificate(certificate.GetRawCertData());
-                        return presented is not null
-                            && _certificate is not null
-                            && _certificate.WhyNotTrusted(presented) is null;
-                    },
-                },
-                cancellationToken
-            );
+            await tls.AuthenticateAsClientAsync(options, cancellationToken);
         }
         catch (Exception failure)
             when (failure is IOException or AuthenticationException or OperationCanceledException
@@ -307,10 +251,9 @@ internal sealed class DoctorCommand(
             if (node.IsJoining)
                 Fail(node.Alias, $"has not joined. {node.Problem}");
             if (node.Release != Release)
-                Write("warning", node.Alias, $"runs version {node.Release}, and this tool is version {Release}");
+                Warn(node.Alias, $"runs version {node.Release}, and this tool is version {Release}");
             if (functions.Except(node.HostFunctions).ToArray() is { Length: > 0 } missing)
-                Write(
-                    "warning",
+                Warn(
                     node.Alias,
                     $"hosts no program that needs these host functions, which other nodes have: "
                         + $"{string.Join(", ", missing)}"
@@ -323,6 +266,8 @@ internal sealed class DoctorCommand(
         _problems++;
         Write("PROBLEM", subject, text);
     }
+
+    private void Warn(string subject, string text) => Write("warning", subject, text);
 
     private void Write(string verdict, string subject, string text) =>
         output.WriteLine(TextSanitizer.Of($"{verdict, -8} {subject, -8} {text}"));
