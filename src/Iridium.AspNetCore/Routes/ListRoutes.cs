@@ -20,7 +20,7 @@ internal sealed record ProgramPage(
 /// <summary>Lists, counts and searches named programs.</summary>
 internal static class ListRoutes
 {
-    private static readonly ApiParameter Where = new(
+    public static readonly ApiParameter Where = new(
         "where",
         "string",
         "Only programs for whose variables this Python expression is true."

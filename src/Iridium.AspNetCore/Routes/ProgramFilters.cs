@@ -17,8 +17,8 @@ internal static class ProgramFilters
         "string",
         "Only programs whose names start with this string."
     );
-    private static readonly ApiParameter Status = new("status", "string", "Only programs in this status.");
-    private static readonly ApiParameter HasFailure = new(
+    public static readonly ApiParameter Status = new("status", "string", "Only programs in this status.");
+    public static readonly ApiParameter HasFailure = new(
         "hasFailure",
         "boolean",
         "Only programs that have a last failure."
@@ -28,35 +28,35 @@ internal static class ProgramFilters
         "boolean",
         "Only programs of that deployment that rejected a version."
     );
-    private static readonly ApiParameter WaitingAt = new(
+    public static readonly ApiParameter WaitingAt = new(
         "waitingAt",
         "string",
         "Only programs that wait at this line, such as order.py:12."
     );
-    private static readonly ApiParameter Label = new(
+    public static readonly ApiParameter Label = new(
         "label",
         "string",
         "Only programs that have this label, such as customer=ada. It can be repeated."
     );
-    private static readonly ApiParameter Failure = new(
+    public static readonly ApiParameter Failure = new(
         "failure",
         "string",
         "Only programs that have failed in the group with this id."
     );
-    private static readonly ApiParameter Parent = new(
+    public static readonly ApiParameter Parent = new(
         "parent",
         "string",
         "Only programs that a program of this name has started, even if it has been deleted since."
     );
-    private static readonly ApiParameter CreatedSince = new(
+    public static readonly ApiParameter CreatedSince = new(
         "createdSince",
         "string",
-        "Only programs that were created since this ISO 8601 time, or within this duration, such as 2h."
+        "Only programs that were created since this ISO 8601 time (UTC), or within this duration, such as 2h."
     );
-    private static readonly ApiParameter CreatedBefore = new(
+    public static readonly ApiParameter CreatedBefore = new(
         "createdBefore",
         "string",
-        "Only programs that were created before this ISO 8601 time, or longer ago than this duration."
+        "Only programs that were created before this ISO 8601 time (UTC), or longer ago than this duration."
     );
     private static readonly ApiParameter Order = new(
         "order",

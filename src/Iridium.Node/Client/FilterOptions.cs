@@ -1,5 +1,8 @@
 using System.CommandLine;
+using System.Text.Json;
+using System.Text.Json.Nodes;
 using Iridium.Actors;
+using Iridium.AspNetCore.Http;
 using Iridium.AspNetCore.Routes;
 using Iridium.Node.Options;
 
@@ -8,57 +11,25 @@ namespace Iridium.Node.Client;
 /// <summary>The options that select programs, for <c>ps</c> and for batches.</summary>
 internal sealed class FilterOptions
 {
-    private readonly TextOption _where = new(
-        "--where",
-        "expression",
-        "Only named programs for whose variables this Python expression is true"
-    );
+    private readonly TextOption _where = new("--where", "expression", HelpOf(ListRoutes.Where));
+    private readonly ValueOption<string[]> _labels = new("--label", "name=value", HelpOf(ProgramFilters.Label));
+    private readonly FlagOption _withFailures = new("--with-failures", HelpOf(ProgramFilters.HasFailure));
 
-    private readonly TextOption _status = new("--status", "status", "Only named programs in this status");
+    /// <summary>The filters whose text is passed on as it is, by their names in the API.</summary>
+    private readonly OrderedDictionary<string, TextOption> _texts = [];
 
-    private readonly TextOption _waitingAt = new(
-        "--waiting-at",
-        "file:line",
-        "Only named programs that wait at this line, such as order.py:12"
-    );
+    public FilterOptions()
+    {
+        Add(ProgramFilters.Status, "status")
+            .CompletionSources.Add(_ => Enum.GetNames<ProgramStatus>().Select(name => name.ToLowerInvariant()));
+        Add(ProgramFilters.WaitingAt, "file:line");
+        Add(ProgramFilters.Failure, "group");
+        Add(ProgramFilters.Parent, "program");
+        Add(ProgramFilters.CreatedSince, "time");
+        Add(ProgramFilters.CreatedBefore, "time");
+    }
 
-    private readonly ValueOption<string[]> _labels = new(
-        "--label",
-        "name=value",
-        "Only programs that have this label; can be repeated"
-    );
-
-    private readonly TextOption _failure = new(
-        "--failure",
-        "group",
-        "Only programs that have failed in this group of `iridium failures`"
-    );
-
-    private readonly TextOption _parent = new(
-        "--parent",
-        "program",
-        "Only programs that this program has started, even if it has been deleted since"
-    );
-
-    private readonly TextOption _createdSince = new(
-        "--created-since",
-        "time",
-        "Only named programs that were created since this time (UTC), or within a duration such as 2h"
-    );
-
-    private readonly TextOption _createdBefore = new(
-        "--created-before",
-        "time",
-        "Only named programs that were created before this time (UTC), or longer ago than a duration"
-    );
-
-    private readonly FlagOption _withFailures = new("--with-failures", "Only named programs that have a last failure");
-
-    public FilterOptions() =>
-        _status.CompletionSources.Add(_ => Enum.GetNames<ProgramStatus>().Select(name => name.ToLowerInvariant()));
-
-    public Option[] All =>
-        [_where, _status, _waitingAt, _labels, _failure, _parent, _createdSince, _createdBefore, _withFailures];
+    public Option[] All => [_where, .. _texts.Values, _labels, _withFailures];
 
     public string? WhereOf(ClientSession session) => session.Get(_where);
 
@@ -72,12 +43,7 @@ internal sealed class FilterOptions
             "",
             [
                 ("deployment", deployment),
-                ("status", session.Get(_status)),
-                ("waitingAt", session.Get(_waitingAt)),
-                ("failure", session.Get(_failure)),
-                ("parent", session.Get(_parent)),
-                ("createdSince", session.Get(_createdSince)),
-                ("createdBefore", session.Get(_createdBefore)),
+                .. _texts.Select(filter => (filter.Key, (object?)session.Get(filter.Value))),
                 ("hasFailure", session.Get(_withFailures)),
                 .. (session.Get(_labels) ?? []).Select(label => ("label", (object?)label)),
             ]
@@ -96,19 +62,23 @@ internal sealed class FilterOptions
                     "give each name once, as in customer=ada"
                 );
         }
-        return new BatchBody
+        var body = new JsonObject { ["action"] = action, ["deployment"] = deployment };
+        foreach ((string name, TextOption option) in _texts)
+            body[name] = session.Get(option);
+        return body.Deserialize<BatchBody>(ClientJson.Options)! with
         {
-            Action = action,
-            Deployment = deployment,
             Where = WhereOf(session),
-            Status = session.Get(_status),
-            WaitingAt = session.Get(_waitingAt),
-            Failure = session.Get(_failure),
-            Parent = session.Get(_parent),
-            CreatedSince = session.Get(_createdSince),
-            CreatedBefore = session.Get(_createdBefore),
             HasFailure = session.Get(_withFailures),
             Labels = labels.Count > 0 ? labels : null,
         };
     }
+
+    private static string HelpOf(ApiParameter filter) => filter.Description.TrimEnd('.');
+
+    private TextOption Add(ApiParameter filter, string placeholder) =>
+        _texts[filter.Name] = new(
+            $"--{JsonNamingPolicy.KebabCaseLower.ConvertName(filter.Name)}",
+            placeholder,
+            HelpOf(filter)
+        );
 }
