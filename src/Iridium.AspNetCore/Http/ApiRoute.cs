@@ -104,24 +104,27 @@ internal sealed record ApiRoute(string Name, string Method, string Pattern, Irid
     public ApiRoute Returns<TBody, TResult>(Func<ApiRequest, TBody, Task<TResult>> handle) =>
         Accepts<TBody>().Returns(async request => await handle(request, await request.ReadAsync<TBody>()));
 
+    /// <summary>Sets a handler whose list is sent in pages, and adds the parameters that choose one.</summary>
+    /// <param name="list">Returns the items that come after <see cref="Page.After"/>.</param>
+    public ApiRoute ReturnsPage<T>(Func<ApiRequest, IAsyncEnumerable<T>> list, Func<T, string> keyOf) =>
+        WithParameters([.. Parameters, Page.After, Page.Limit])
+            .Returns(request => Page.TakeAsync(request, list(request), keyOf));
+
+    /// <summary>As <see cref="ReturnsPage"/>, for a handler that returns the whole list, ordered by key.</summary>
+    public ApiRoute ReturnsPageOfAll<T>(Func<ApiRequest, IAsyncEnumerable<T>> list, Func<T, string> keyOf) =>
+        ReturnsPage(request => list(request).SkipWhile(item => !Page.Follows(request, keyOf(item))), keyOf);
+
     /// <summary>Sets a handler whose response has no content.</summary>
     public ApiRoute Runs(Func<ApiRequest, Task> handle) => Writes(handle).WithStatus(StatusCodes.Status204NoContent);
 
     public ApiRoute Runs<TBody>(Func<ApiRequest, TBody, Task> handle) =>
         Accepts<TBody>().Runs(async request => await handle(request, await request.ReadAsync<TBody>()));
 
-    public IEnumerable<ApiRoute> Expand()
+    public ApiRoute[] Expand()
     {
-        yield return this with
-        {
-            Pattern = Pattern.Replace(OptionalKey, "/{key}"),
-        };
-        if (Pattern.Contains(OptionalKey, StringComparison.Ordinal))
-            yield return this with
-            {
-                Name = $"{Name}Singleton",
-                Pattern = Pattern.Replace(OptionalKey, ""),
-            };
+        ApiRoute keyed = this with { Pattern = Pattern.Replace(OptionalKey, "/{key}") };
+        ApiRoute singleton = this with { Name = $"{Name}Singleton", Pattern = Pattern.Replace(OptionalKey, "") };
+        return Pattern.Contains(OptionalKey, StringComparison.Ordinal) ? [keyed, singleton] : [this];
     }
 }
 

@@ -27,17 +27,6 @@ internal static class Page
         return page.Count > limit ? new Page<T>(page[..limit], keyOf(page[limit - 1])) : new Page<T>(page, null);
     }
 
-    /// <param name="items">The whole list, ordered by key.</param>
-    public static Task<Page<T>> SkipAndTakeAsync<T>(
-        ApiRequest request,
-        IAsyncEnumerable<T> items,
-        Func<T, string> keyOf
-    ) =>
-        TakeAsync(
-            request,
-            request.Text(After) is { } after
-                ? items.SkipWhile(item => string.CompareOrdinal(keyOf(item), after) <= 0)
-                : items,
-            keyOf
-        );
+    /// <summary>Returns whether a key comes after the previous page.</summary>
+    public static bool Follows(ApiRequest request, string key) => string.CompareOrdinal(key, request.Text(After)) > 0;
 }

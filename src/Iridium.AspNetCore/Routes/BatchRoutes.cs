@@ -94,22 +94,17 @@ internal static class BatchRoutes
                 .Returns<BatchBody, BatchPreview>(PreviewAsync),
             Get("listJobOutcomes", "/jobs/{id}/outcomes", IridiumRoles.Read | IridiumRoles.Operate)
                 .WithSummary("Lists what a batch has done to each program, ordered by name.")
-                .WithParameters(Status, Page.After, Page.Limit)
-                .Returns(ListOutcomesAsync),
+                .WithParameters(Status)
+                .ReturnsPage(ListOutcomesAsync, outcome => outcome.Program),
         ];
 
-    private static Task<Page<JobOutcome>> ListOutcomesAsync(ApiRequest request)
+    private static IAsyncEnumerable<JobOutcome> ListOutcomesAsync(ApiRequest request)
     {
         JobOutcomeStatus? status = request.Text(Status) is { } text
             ? ApiRequest.Choose(text, Status.Name, Enum.GetValues<JobOutcomeStatus>())
             : null;
-        IAsyncEnumerable<JobOutcome> outcomes = request.Client.Jobs.ListOutcomesAsync(
-            ApiRequest.Shorten(request.Segment("id")),
-            status,
-            request.Text(Page.After),
-            request.Cancellation
-        );
-        return Page.TakeAsync(request, outcomes, outcome => outcome.Program);
+        string job = ApiRequest.Shorten(request.Segment("id"));
+        return request.Client.Jobs.ListOutcomesAsync(job, status, request.Text(Page.After), request.Cancellation);
     }
 
     private static async Task<T> WithFilterErrorsAsync<T>(Task<T> operation)

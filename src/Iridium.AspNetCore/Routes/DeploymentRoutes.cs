@@ -32,11 +32,9 @@ internal static class DeploymentRoutes
         [
             Get("listDeployments", "/deployments", IridiumRoles.Read | IridiumRoles.Deploy)
                 .WithSummary("Lists the current version of each deployment.")
-                .WithParameters(Page.After, Page.Limit)
-                .Returns(request =>
-                    Page.SkipAndTakeAsync(request, request.Client.ListDeploymentsAsync(request.Cancellation), one =>
-                        one.Name
-                    )
+                .ReturnsPageOfAll(
+                    request => request.Client.ListDeploymentsAsync(request.Cancellation),
+                    one => one.Name
                 ),
             Get("describeDeployment", Deployment, AnyRole)
                 .WithSummary("Describes a deployment and its functions.")

@@ -24,8 +24,8 @@ internal static class EventRoutes
                 .Returns<EventBody, Published>(PublishAsync),
             Get("listEvents", "/events", IridiumRoles.Read)
                 .WithSummary("Lists the events that handlers have yet to accept, the oldest first, with the reasons.")
-                .WithParameters(Id, Deployment, Program, Page.After, Page.Limit)
-                .Returns(ListAsync),
+                .WithParameters(Id, Deployment, Program)
+                .ReturnsPage(ListAsync, waiting => $"{waiting.Number}"),
             Delete("discardEvents", "/events", IridiumRoles.Operate)
                 .WithSummary("Drops waiting events for good. It needs an id, a deployment or a program.")
                 .WithParameters(Id, Deployment, Program)
@@ -35,12 +35,10 @@ internal static class EventRoutes
     private static async Task<Published> PublishAsync(ApiRequest request, EventBody body) =>
         new(await request.Client.PublishAsync(body.ToEvent(), request.Cancellation));
 
-    private static Task<Page<WaitingEvent>> ListAsync(ApiRequest request)
+    private static IAsyncEnumerable<WaitingEvent> ListAsync(ApiRequest request)
     {
         EventQuery query = QueryOf(request) with { After = request.Number(Page.After, 0, long.MaxValue) ?? 0 };
-        return Page.TakeAsync(request, request.Client.ListEventsAsync(query, request.Cancellation), one =>
-            $"{one.Number}"
-        );
+        return request.Client.ListEventsAsync(query, request.Cancellation);
     }
 
     private static async Task<Discarded> DiscardAsync(ApiRequest request)

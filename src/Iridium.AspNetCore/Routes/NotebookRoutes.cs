@@ -83,8 +83,7 @@ internal static class NotebookRoutes
         [
             Get("listNotebooks", "/notebooks", IridiumRoles.Read)
                 .WithSummary("Lists notebooks, ordered by name.")
-                .WithParameters(Page.After, Page.Limit)
-                .Returns(ListAsync),
+                .ReturnsPage(ListAsync, notebook => notebook.Name),
             Get("listCells", $"{Notebook}/cells", IridiumRoles.Read)
                 .WithSummary("Returns a notebook's latest 100 cells with their results, the oldest first.")
                 .Returns(ListCellsAsync),
@@ -192,14 +191,9 @@ internal static class NotebookRoutes
         }
     }
 
-    private static Task<Page<NotebookSummary>> ListAsync(ApiRequest request) =>
-        Page.TakeAsync(
-            request,
-            request
-                .Client.Notebooks.ListAsync(request.Text(Page.After))
-                .Select(one => new NotebookSummary(one.Id.Key, one.Id.Name, one.Status, one.Calls, one.CreatedAt)),
-            notebook => notebook.Name
-        );
+    private static IAsyncEnumerable<NotebookSummary> ListAsync(ApiRequest request) =>
+        from one in request.Client.Notebooks.ListAsync(request.Text(Page.After))
+        select new NotebookSummary(one.Id.Key, one.Id.Name, one.Status, one.Calls, one.CreatedAt);
 
     private static async Task<PastCell[]> ListCellsAsync(ApiRequest request) =>
         [

@@ -31,8 +31,8 @@ internal static class PendingRoutes
         [
             Get("listPendingCalls", "/pending", IridiumRoles.Read | IridiumRoles.Approve)
                 .WithSummary("Lists the host calls that wait for an approval or a callback, the oldest first.")
-                .WithParameters(Program, Page.After, Page.Limit)
-                .Returns(ListAsync),
+                .WithParameters(Program)
+                .ReturnsPage(ListAsync, call => call.Id),
             Get("describePendingCall", Pending, IridiumRoles.Read | IridiumRoles.Approve)
                 .WithSummary("Returns a pending call, with its decision if it has one.")
                 .Returns(DescribeAsync),
@@ -46,12 +46,10 @@ internal static class PendingRoutes
                 .Returns(FailAsync),
         ];
 
-    private static Task<Page<PendingCall>> ListAsync(ApiRequest request)
+    private static IAsyncEnumerable<PendingCall> ListAsync(ApiRequest request)
     {
         var query = new PendingCallQuery { Program = request.Text(Program), After = request.Text(Page.After) };
-        return Page.TakeAsync(request, request.Client.PendingCalls.ListAsync(query, request.Cancellation), call =>
-            call.Id
-        );
+        return request.Client.PendingCalls.ListAsync(query, request.Cancellation);
     }
 
     private static async Task<PendingCall> DescribeAsync(ApiRequest request)

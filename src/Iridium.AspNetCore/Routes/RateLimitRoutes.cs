@@ -17,8 +17,7 @@ internal static class RateLimitRoutes
         [
             Get("listRateLimits", "/rate-limits", IridiumRoles.Read)
                 .WithSummary("Lists the rate limits, with the calls that run and wait.")
-                .WithParameters(Page.After, Page.Limit)
-                .Returns(ListAsync),
+                .ReturnsPageOfAll(ListAsync, limit => limit.Name),
             Get("describeRateLimit", Limit, IridiumRoles.Read).WithSummary("Returns a rate limit.").Returns(GetAsync),
             Put("setRateLimit", Limit, IridiumRoles.Admin)
                 .WithSummary("Creates or replaces a rate limit, on all nodes. What is left out is not limited.")
@@ -34,16 +33,15 @@ internal static class RateLimitRoutes
                 .Runs(request => SetAsync(request, request.Client.Tenant, limit: null)),
         ];
 
-    private static async Task<Page<RateLimitDescription>> ListAsync(ApiRequest request)
+    private static async IAsyncEnumerable<RateLimitDescription> ListAsync(ApiRequest request)
     {
-        RateLimitDescription[] limits = await request.Client.RateLimits.ListAsync(request.Cancellation);
-        return await Page.SkipAndTakeAsync(request, limits.ToAsyncEnumerable(), limit => limit.Name);
+        foreach (RateLimitDescription limit in await request.Client.RateLimits.ListAsync(request.Cancellation))
+            yield return limit;
     }
 
     private static async Task<RateLimitDescription> GetAsync(ApiRequest request) =>
-        Array.Find(await request.Client.RateLimits.ListAsync(request.Cancellation), limit =>
-            limit.Name == request.Segment("name")
-        ) ?? throw ApiProblem.NotFound($"There is no rate limit '{ApiRequest.Shorten(request.Segment("name"))}'.");
+        await ListAsync(request).FirstOrDefaultAsync(limit => limit.Name == request.Segment("name"))
+        ?? throw ApiProblem.NotFound($"There is no rate limit '{ApiRequest.Shorten(request.Segment("name"))}'.");
 
     private static async Task SetOfTenantAsync(ApiRequest request, TenantRateLimit own)
     {

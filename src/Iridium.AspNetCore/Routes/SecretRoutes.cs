@@ -94,8 +94,7 @@ internal sealed class SecretRoutes(IServiceProvider services)
         [
             Get("listSecrets", "/secrets", IridiumRoles.Read | IridiumRoles.Deploy)
                 .WithSummary("Lists the tenant's secrets, without their values.")
-                .WithParameters(Page.After, Page.Limit)
-                .Returns(ListAsync),
+                .ReturnsPageOfAll(ListAsync, secret => secret.Name),
             Put("setSecret", Secret, IridiumRoles.Deploy)
                 .WithSummary(
                     "Stores or replaces a secret, which is sent to one host, in one of header, basic, query and oauth."
@@ -111,12 +110,10 @@ internal sealed class SecretRoutes(IServiceProvider services)
                 ),
         ];
 
-    private static async Task<Page<SecretSummary>> ListAsync(ApiRequest request)
+    private static async IAsyncEnumerable<SecretSummary> ListAsync(ApiRequest request)
     {
-        IReadOnlyList<SecretDescription> secrets = await request.Client.Secrets.ListAsync(request.Cancellation);
-        return await Page.SkipAndTakeAsync(request, secrets.Select(SecretSummary.Of).ToAsyncEnumerable(), secret =>
-            secret.Name
-        );
+        foreach (SecretDescription secret in await request.Client.Secrets.ListAsync(request.Cancellation))
+            yield return SecretSummary.Of(secret);
     }
 
     private static async Task SetAsync(ApiRequest request)

@@ -35,8 +35,7 @@ internal sealed class TenantRoutes(IServiceProvider services)
         [
             Get("listTenants", "/tenants", IridiumRoles.Read)
                 .WithSummary("Lists the tenants that the caller can access.")
-                .WithParameters(Page.After, Page.Limit)
-                .Returns(ListAsync),
+                .ReturnsPageOfAll(ListAsync, tenant => tenant.Name),
             Get("describeTenant", Tenant, IridiumRoles.Read)
                 .WithSummary("Returns a tenant's limits, grants, isolation and usage.")
                 .Returns(async request =>
@@ -85,19 +84,14 @@ internal sealed class TenantRoutes(IServiceProvider services)
                 .Runs(DeleteAsync),
         ];
 
-    private Task<Page<TenantDescription>> ListAsync(ApiRequest request)
+    private IAsyncEnumerable<TenantDescription> ListAsync(ApiRequest request) =>
+        request.Caller.IsBound ? ListOwnAsync(request) : Tenants.ListAsync(request.Cancellation);
+
+    private async IAsyncEnumerable<TenantDescription> ListOwnAsync(ApiRequest request)
     {
-        IAsyncEnumerable<TenantDescription> tenants = request.Caller.IsBound
-            ? request
-                .Caller.BoundTenants.Distinct()
-                .Order(StringComparer.Ordinal)
-                .ToAsyncEnumerable()
-                .Select(
-                    async (string name, CancellationToken cancellation) => await Tenants.GetAsync(name, cancellation)
-                )
-                .OfType<TenantDescription>()
-            : Tenants.ListAsync(request.Cancellation);
-        return Page.SkipAndTakeAsync(request, tenants, tenant => tenant.Name);
+        foreach (string name in request.Caller.BoundTenants.Distinct().Order(StringComparer.Ordinal))
+            if (await Tenants.GetAsync(name, request.Cancellation) is { } tenant)
+                yield return tenant;
     }
 
     private Task<UsageHistory> GetUsageAsync(ApiRequest request, string? tenant) =>

@@ -46,13 +46,9 @@ internal sealed class TokenRoutes(IServiceProvider services)
             Get("listTokens", "/tokens", IridiumRoles.Admin)
                 .WithSummary("Lists all tokens, without their secrets.")
                 .AsClusterWide()
-                .WithParameters(Page.After, Page.Limit)
-                .Returns(request =>
-                    Page.SkipAndTakeAsync(
-                        request,
-                        Cache.Tokens.ListAsync(request.Cancellation).Select(TokenDetails.From),
-                        one => one.Id
-                    )
+                .ReturnsPageOfAll(
+                    request => Cache.Tokens.ListAsync(request.Cancellation).Select(TokenDetails.From),
+                    token => token.Id
                 ),
             Post("createToken", "/tokens", IridiumRoles.Admin)
                 .WithSummary("Creates a token. Its secret cannot be retrieved again.")

@@ -41,8 +41,7 @@ internal sealed class WebhookRoutes(IServiceProvider services)
         [
             Get("listWebhooks", "/webhooks", Readers)
                 .WithSummary("Lists the tenant's webhooks.")
-                .WithParameters(Page.After, Page.Limit)
-                .Returns(ListAsync),
+                .ReturnsPageOfAll(ListAsync, webhook => webhook.Name),
             Get("describeWebhook", Named, Readers)
                 .WithSummary("Describes a webhook, with its recent deliveries and the number of rejected ones.")
                 .Returns(DescribeAsync),
@@ -78,18 +77,18 @@ internal sealed class WebhookRoutes(IServiceProvider services)
             .WithStatus(StatusCodes.Status202Accepted)
             .Returns(DeliverAsync);
 
-    private async Task<IEnumerable<WebhookSummary>> ReadAllAsync(ApiRequest request)
+    private async IAsyncEnumerable<WebhookSummary> ListAsync(ApiRequest request)
     {
         string api = await request.GetPublicUrlAsync();
-        var all = await Webhooks.ListAsync(request.Client.Tenant, request.Cancellation);
-        return all.Select(one => Summarize(request, api, one.Webhook) with { Activity = one.Activity });
+        foreach (var one in await Webhooks.ListAsync(request.Client.Tenant, request.Cancellation))
+            yield return Summarize(request, api, one.Webhook) with
+            {
+                Activity = one.Activity,
+            };
     }
 
-    private async Task<Page<WebhookSummary>> ListAsync(ApiRequest request) =>
-        await Page.SkipAndTakeAsync(request, (await ReadAllAsync(request)).ToAsyncEnumerable(), one => one.Name);
-
     private async Task<WebhookSummary> DescribeAsync(ApiRequest request) =>
-        (await ReadAllAsync(request)).FirstOrDefault(one => one.Name == request.Segment("name"))
+        await ListAsync(request).FirstOrDefaultAsync(one => one.Name == request.Segment("name"))
         ?? throw Missing(request);
 
     private async Task<WebhookSummary> SetAsync(ApiRequest request)
