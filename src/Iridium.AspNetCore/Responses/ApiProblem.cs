@@ -74,9 +74,6 @@ internal sealed class ApiProblem(Problem body) : Exception(body.Detail)
 
     public static ApiProblem Unavailable(string detail) => new(503, "unavailable", detail);
 
-    public static ApiProblem InvalidFilter(InvalidScriptException invalid) =>
-        new(ProblemTable.ToProblem(invalid, false)! with { Detail = "The filter is not a valid Python expression." });
-
     /// <returns>Null for an exception that is a bug.</returns>
     public static ApiProblem? From(Exception failure, bool showsState = false) =>
         failure switch

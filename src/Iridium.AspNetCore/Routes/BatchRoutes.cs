@@ -107,23 +107,11 @@ internal static class BatchRoutes
         return request.Client.Jobs.ListOutcomesAsync(job, status, request.Text(Page.After), request.Cancellation);
     }
 
-    private static async Task<T> WithFilterErrorsAsync<T>(Task<T> operation)
-    {
-        try
-        {
-            return await operation;
-        }
-        catch (InvalidScriptException invalid)
-        {
-            throw ApiProblem.InvalidFilter(invalid);
-        }
-    }
-
     private static async Task<JobDescription> StartAsync(ApiRequest request, BatchBody body)
     {
         request.AuditDetail = $"{ApiRequest.Shorten(body.Action)} {ApiRequest.Shorten(body.Deployment)}";
         Batch batch = await ReadAsync(request, body) with { IdempotencyKey = request.Text(IdempotencyKey) };
-        JobDescription job = await WithFilterErrorsAsync(request.Client.Jobs.StartAsync(batch, request.Cancellation));
+        JobDescription job = await request.Client.Jobs.StartAsync(batch, request.Cancellation);
         string function = job.Function is null ? "" : $" {job.Function}()";
         request.AuditDetail = $"job {job.Id}: {request.AuditDetail}{function}, {job.Filter ?? "all programs"}";
         request.Context.Response.Headers.Location = $"{request.BasePath}/jobs/{job.Id}";
@@ -136,7 +124,7 @@ internal static class BatchRoutes
         Batch batch = await ReadAsync(request, body);
         // The search has a budget of its own, and ends when the client disconnects.
         request.RemoveDeadline();
-        return await WithFilterErrorsAsync(request.Client.Jobs.PreviewAsync(batch, dryRun, request.Cancellation));
+        return await request.Client.Jobs.PreviewAsync(batch, dryRun, request.Cancellation);
     }
 
     private static async Task<Batch> ReadAsync(ApiRequest request, BatchBody body)

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Runtime.CompilerServices;
 using Iridium.AspNetCore.Http;
 using Iridium.AspNetCore.Responses;
 using Iridium.Palladium;
@@ -87,7 +86,9 @@ internal static class ListRoutes
         long began = Stopwatch.GetTimestamp();
         List<ProgramDescription> matches = [];
         var progress = new SearchProgress();
-        await foreach (SearchUpdate update in Run(request, filter, query, null, request.Cancellation))
+        await foreach (
+            SearchUpdate update in request.Client.SearchProgramsAsync(filter, query, null, request.Cancellation)
+        )
         {
             matches.AddRange(update.Matches.Take(limit + 1 - matches.Count));
             progress = update.Progress;
@@ -118,34 +119,7 @@ internal static class ListRoutes
             Variables = request.Text(Show)?.Split(',', StringSplitOptions.TrimEntries) ?? [],
         };
         return EventStream.WriteAsync(request, "update", cancellation =>
-            Run(request, filter, query, options, cancellation)
+            request.Client.SearchProgramsAsync(filter, query, options, cancellation)
         );
-    }
-
-    private static async IAsyncEnumerable<SearchUpdate> Run(
-        ApiRequest request,
-        string filter,
-        ProgramQuery query,
-        SearchOptions? options,
-        [EnumeratorCancellation] CancellationToken cancellation
-    )
-    {
-        await using IAsyncEnumerator<SearchUpdate> updates = request
-            .Client.SearchProgramsAsync(filter, query, options, cancellation)
-            .GetAsyncEnumerator(cancellation);
-        while (await MoveAsync(updates))
-            yield return updates.Current;
-    }
-
-    private static async Task<bool> MoveAsync(IAsyncEnumerator<SearchUpdate> updates)
-    {
-        try
-        {
-            return await updates.MoveNextAsync();
-        }
-        catch (InvalidScriptException invalid)
-        {
-            throw ApiProblem.InvalidFilter(invalid);
-        }
     }
 }
