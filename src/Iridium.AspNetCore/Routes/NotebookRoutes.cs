@@ -10,40 +10,8 @@ internal sealed record CellBody
     public required string Code { get; init; }
 }
 
-/// <summary>A <see cref="CellResult"/> as the API sends it.</summary>
-/// <param name="Text">The result as a language model should read it.</param>
-internal sealed record CellResponse(
-    string Output,
-    string? Value,
-    CellError? Error,
-    CellStatus Status,
-    string CallId,
-    string? BlockedBy,
-    IReadOnlyList<PendingCall> Pending,
-    IReadOnlyList<ToolCall> ToolCalls,
-    int OmittedToolCalls,
-    string Text
-)
-{
-    public static CellResponse Of(CellResult cell) =>
-        new(
-            cell.Output,
-            cell.Value,
-            cell.Error,
-            cell.Status,
-            cell.CallId.ToString(),
-            cell.BlockedBy?.ToString(),
-            cell.Pending,
-            cell.ToolCalls,
-            cell.OmittedToolCalls,
-            cell.ToText()
-        );
-}
-
 /// <summary>One event of a streamed cell: more output, or at last the result.</summary>
-internal sealed record CellEvent(string? Output, CellResponse? Result);
-
-internal sealed record PastCell(int Number, string Code, DateTimeOffset StartedAt, CellResponse Result);
+internal sealed record CellEvent(string? Output, CellResult? Result);
 
 /// <param name="Program">The name of its program, for the routes below /programs.</param>
 /// <param name="Calls">The cells and changes of files that have ended.</param>
@@ -65,12 +33,6 @@ internal static class NotebookRoutes
     private const string Notebook = "/notebooks/{name}";
     private const string File = Notebook + "/files/{path}";
 
-    private static readonly ApiParameter Timeout = new(
-        "timeout",
-        "string",
-        "How long to wait, such as 10s, up to 60m. It never aborts the cell."
-    );
-
     private static readonly ApiParameter WaitForApprovals = new(
         "waitForApprovals",
         "boolean",
@@ -86,7 +48,7 @@ internal static class NotebookRoutes
                 .ReturnsPage(ListAsync, notebook => notebook.Name),
             Get("listCells", $"{Notebook}/cells", IridiumRoles.Read)
                 .WithSummary("Returns a notebook's latest 100 cells with their results, the oldest first.")
-                .Returns(ListCellsAsync),
+                .Returns(request => NotebookOf(request).GetCellsAsync(request.Cancellation)),
             Get("describeNotebookTools", $"{Notebook}/tools", IridiumRoles.Read | IridiumRoles.Call)
                 .WithSummary("Describes a notebook and its tools for a language model. The notebook need not exist.")
                 .Returns(async request => new NotebookTools(
@@ -121,12 +83,12 @@ internal static class NotebookRoutes
                     "Runs a cell, and creates the notebook if necessary. The status is 200 even if the cell fails, and "
                         + "202 while it runs or waits for approvals."
                 )
-                .WithParameters(CallRoutes.IdempotencyKey, Timeout, WaitForApprovals)
+                .WithParameters(CallRoutes.IdempotencyKey, CallRoutes.Timeout, WaitForApprovals)
                 .AsTraffic()
-                .Returns<CellBody, CellResponse>(RunAsync),
+                .Returns<CellBody, CellResult>(RunAsync),
             Post("streamCell", $"{Notebook}/cells/stream", IridiumRoles.Call)
                 .WithSummary("Runs a cell, and streams its output and then its result as 'cell' events.")
-                .WithParameters(CallRoutes.IdempotencyKey, Timeout, WaitForApprovals)
+                .WithParameters(CallRoutes.IdempotencyKey, CallRoutes.Timeout, WaitForApprovals)
                 .AsTraffic()
                 .Accepts<CellBody>()
                 .Streams<CellEvent>(StreamAsync),
@@ -141,17 +103,17 @@ internal static class NotebookRoutes
 
     private static INotebook NotebookOf(ApiRequest request) => request.Client.Notebooks.Get(request.Segment("name"));
 
-    private static CellResponse Respond(ApiRequest request, CellResult cell)
+    private static CellResult Respond(ApiRequest request, CellResult cell)
     {
         if (!cell.HasEnded)
         {
             request.Context.Response.StatusCode = StatusCodes.Status202Accepted;
             request.Context.Response.Headers.Location = $"{request.BasePath}/cells/{cell.CallId}";
         }
-        return CellResponse.Of(cell);
+        return cell;
     }
 
-    private static async Task<CellResponse> WaitAsync(ApiRequest request)
+    private static async Task<CellResult> WaitAsync(ApiRequest request)
     {
         var options = new CellOptions
         {
@@ -175,7 +137,7 @@ internal static class NotebookRoutes
         // The run ends by itself when it is cancelled, and must not outlive the request.
         await foreach (CellEvent output in events.Reader.ReadAllAsync(CancellationToken.None))
             yield return output;
-        yield return new CellEvent(null, CellResponse.Of(await running));
+        yield return new CellEvent(null, await running);
 
         async Task<CellResult> RunAsync()
         {
@@ -194,12 +156,6 @@ internal static class NotebookRoutes
     private static IAsyncEnumerable<NotebookSummary> ListAsync(ApiRequest request) =>
         from one in request.Client.Notebooks.ListAsync(request.Text(Page.After))
         select new NotebookSummary(one.Id.Key, one.Id.Name, one.Status, one.Calls, one.CreatedAt);
-
-    private static async Task<PastCell[]> ListCellsAsync(ApiRequest request) =>
-        [
-            .. from cell in await NotebookOf(request).GetCellsAsync(request.Cancellation)
-            select new PastCell(cell.Number, cell.Code, cell.StartedAt, CellResponse.Of(cell.Result)),
-        ];
 
     private static async Task DeleteAsync(ApiRequest request)
     {
@@ -232,11 +188,11 @@ internal static class NotebookRoutes
         new()
         {
             IdempotencyKey = request.Text(CallRoutes.IdempotencyKey),
-            Timeout = request.Time(Timeout, CallRoutes.MaxWait) ?? CallRoutes.DefaultWaitOf(request),
+            Timeout = request.Time(CallRoutes.Timeout, CallRoutes.MaxWait) ?? CallRoutes.DefaultWaitOf(request),
             WaitsForApprovals = request.Flag(WaitForApprovals),
         };
 
-    private static async Task<CellResponse> RunAsync(ApiRequest request, CellBody body)
+    private static async Task<CellResult> RunAsync(ApiRequest request, CellBody body)
     {
         CellOptions options = OptionsOf(request);
         request.RenewDeadline(options.Timeout!.Value);

@@ -46,7 +46,7 @@ internal static class NotebookCommands
                 async session =>
                 {
                     Waiting waiting = WaitingOf(session);
-                    Received<CellResponse> cell = await GetAsync(session, session.Get(id), waiting.Timeout, false);
+                    Received<CellResult> cell = await GetAsync(session, session.Get(id), waiting.Timeout, false);
                     await FinishAsync(session, cell, waiting, printed: "");
                 }
             ),
@@ -95,7 +95,7 @@ internal static class NotebookCommands
         await foreach (Received<CellEvent> next in session.Api.ReadEventsAsync<CellEvent>(route, body, key))
         {
             if (next.Value.Output is not { } output)
-                await FinishAsync(session, next.Part<CellResponse>(nameof(CellEvent.Result)), waiting, printed);
+                await FinishAsync(session, next.Part<CellResult>(nameof(CellEvent.Result)), waiting, printed);
             else if (!session.Json)
             {
                 printed += output;
@@ -105,13 +105,13 @@ internal static class NotebookCommands
         }
     }
 
-    private static Task<Received<CellResponse>> GetAsync(
+    private static Task<Received<CellResult>> GetAsync(
         ClientSession session,
         string id,
         string? wait,
         bool waitsForApprovals
     ) =>
-        session.Api.GetAsync<CellResponse>(
+        session.Api.GetAsync<CellResult>(
             ApiPath.WithQuery(
                 $"/cells/{ApiPath.Segment(id)}",
                 ("wait", wait ?? CallCommands.PollTime),
@@ -122,7 +122,7 @@ internal static class NotebookCommands
     /// <summary>Waits for a cell as far as the options say, and prints what has not been streamed.</summary>
     private static async Task FinishAsync(
         ClientSession session,
-        Received<CellResponse> cell,
+        Received<CellResult> cell,
         Waiting waiting,
         string printed
     )
@@ -138,7 +138,7 @@ internal static class NotebookCommands
             bool isPaused = running.Pending.Count > 0;
             if (waiting.Timeout is not null || (isPaused && !waiting.WaitsForApprovals))
                 break;
-            cell = await GetAsync(session, running.CallId, isPaused ? "2s" : null, isPaused);
+            cell = await GetAsync(session, $"{running.CallId}", isPaused ? "2s" : null, isPaused);
         }
 
         if (session.Json)
@@ -155,7 +155,7 @@ internal static class NotebookCommands
             );
     }
 
-    private static void PrintRest(ClientSession session, CellResponse cell, string printed)
+    private static void PrintRest(ClientSession session, CellResult cell, string printed)
     {
         // Output that was cut does not continue what was streamed, so it is printed from where the two differ.
         string output = cell.Output;
@@ -165,7 +165,7 @@ internal static class NotebookCommands
         session.Output.Flush();
         // The text for a model has the output and the value, and then the error and the notes on tool calls.
         string shown = string.Join('\n', new[] { output.TrimEnd('\n'), cell.Value ?? "" }.Where(part => part != ""));
-        string text = cell.Text;
+        string text = cell.ToText();
         bool hasNotes =
             cell.Status == CellStatus.Failed || cell.ToolCalls.Any(call => call.Status == ToolCallStatus.NotAwaited);
         if (hasNotes && text.StartsWith(shown, StringComparison.Ordinal))
@@ -174,14 +174,14 @@ internal static class NotebookCommands
 
     private static async Task PrintCellsAsync(ClientSession session, string path)
     {
-        foreach (Received<PastCell> cell in (await session.Api.GetAsync<PastCell[]>($"{path}/cells")).Items<PastCell>())
+        foreach (Received<Cell> cell in (await session.Api.GetAsync<Cell[]>($"{path}/cells")).Items<Cell>())
             session.Print(cell, Describe);
     }
 
-    private static string Describe(PastCell cell)
+    private static string Describe(Cell cell)
     {
         string heading = $"# Cell {cell.Number}, {ClientSession.Format(cell.StartedAt)}, {cell.Result.Status.ToName()}";
-        string reply = string.Concat(cell.Result.Text.Split('\n').Select(line => $"#> {line}\n"));
+        string reply = string.Concat(cell.Result.ToText().Split('\n').Select(line => $"#> {line}\n"));
         return $"{heading}\n{cell.Code.TrimEnd()}\n{reply}";
     }
 }
