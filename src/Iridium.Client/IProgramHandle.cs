@@ -19,7 +19,8 @@ public interface IProgramHandle
     /// The type to convert the result to. <see cref="System.Text.Json.JsonElement"/> accepts any result.
     /// </typeparam>
     /// <param name="function">
-    /// A function or class that the main module defines, and whose name does not start with an underscore.
+    /// A function that the main module defines, and whose name does not start with an underscore. A class cannot be
+    /// called.
     /// </param>
     /// <param name="arguments">Positional arguments, which are copied.</param>
     /// <param name="options">Named arguments, timeout and idempotency key.</param>
