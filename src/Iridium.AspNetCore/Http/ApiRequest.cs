@@ -39,6 +39,9 @@ internal sealed class ApiRequest(
 
     public RequestTicket Ticket => ticket;
 
+    public DateTimeOffset Now =>
+        (context.RequestServices.GetService<TimeProvider>() ?? TimeProvider.System).GetUtcNow();
+
     /// <summary>Cancelled when the client disconnects or the deadline passes.</summary>
     public CancellationToken Cancellation => _deadline.Token;
 
@@ -94,11 +97,8 @@ internal sealed class ApiRequest(
         if (!value.Contains('%'))
             return value;
         // The server decodes %25 but not %2F, so only the raw target tells the key "a/b" from the key "a%2Fb".
-        string[] raw = Context
-            .Features.GetRequiredFeature<IHttpRequestFeature>()
-            .RawTarget.Split('?')[0]
-            .TrimEnd('/')
-            .Split('/');
+        string target = Context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget;
+        string[] raw = target.Split('?')[0].TrimEnd('/').Split('/');
         string[] pattern = route.Pattern.Split('/');
         string decoded = Uri.UnescapeDataString(
             raw.ElementAtOrDefault(^(pattern.Length - Array.IndexOf(pattern, $"{{{name}}}"))) ?? ""
@@ -148,18 +148,11 @@ internal sealed class ApiRequest(
         if (text is null)
             return null;
         if (!text.Contains('-') && !text.Contains(':'))
-        {
-            TimeProvider time = Context.RequestServices.GetService<TimeProvider>() ?? TimeProvider.System;
-            return time.GetUtcNow() - Duration.Parse(text, parameter.Name, Duration.Max);
-        }
+            return Now - Duration.Parse(text, parameter.Name, Duration.Max);
         // A plus sign that was not escaped arrives as a space.
         string repaired = text.Contains('T') ? text.Replace(' ', '+') : text;
-        return DateTimeOffset.TryParse(
-            repaired,
-            CultureInfo.InvariantCulture,
-            DateTimeStyles.AssumeUniversal,
-            out var at
-        )
+        const DateTimeStyles Utc = DateTimeStyles.AssumeUniversal;
+        return DateTimeOffset.TryParse(repaired, CultureInfo.InvariantCulture, Utc, out var at)
             ? at
             : throw ApiProblem.BadRequest(
                 $"'{parameter.Name}' must be a duration such as 2h, or a time such as 2030-01-31T10:00Z, "

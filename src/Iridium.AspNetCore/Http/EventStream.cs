@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
+using System.Threading.Channels;
 using Iridium.AspNetCore.Access;
 using Iridium.AspNetCore.Responses;
 using Microsoft.AspNetCore.Http.Features;
@@ -27,6 +28,13 @@ internal static class EventStream
     /// gets rare ones.
     /// </summary>
     private const int ManyFollowers = 1000;
+
+    public static readonly ApiParameter LastEventId = new(
+        "Last-Event-ID",
+        "integer",
+        "The id of the last event received. It overrides the start that the query gives.",
+        IsHeader: true
+    );
 
     /// <param name="name">The type of the events.</param>
     /// <param name="idOf">Gives what a client sends as <c>Last-Event-ID</c> to continue after an item.</param>
@@ -81,14 +89,7 @@ internal static class EventStream
             await SendAsync(request, Encoding.UTF8.GetBytes($"{closing}event: end\ndata: {{}}\n\n"));
         }
         catch (Exception failure)
-            when (!request.Cancellation.IsCancellationRequested
-                && (
-                    stopping.IsCancellationRequested
-                        ? ApiProblem.Unavailable("The node is shutting down.")
-                        : ApiProblem.From(failure)
-                )
-                    is { } problem
-            )
+            when (!request.Cancellation.IsCancellationRequested && ProblemOf(failure) is { } problem)
         {
             await SendAsync(request, Message("problem", (request.Guest?.Conceal(problem) ?? problem).ToBody()));
         }
@@ -98,6 +99,22 @@ internal static class EventStream
             await reading.CancelAsync();
             await ((Task)next).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
+
+        ApiProblem? ProblemOf(Exception failure) =>
+            stopping.IsCancellationRequested
+                ? ApiProblem.Unavailable("The node is shutting down.")
+                : ApiProblem.From(failure);
+    }
+
+    /// <summary>Returns the events that an operation writes to a channel, and then the one that it returns.</summary>
+    public static async IAsyncEnumerable<T> RelayAsync<T>(Channel<T> events, Func<Task<T>> operation)
+    {
+        Task<T> running = operation();
+        _ = running.ContinueWith(_ => events.Writer.Complete(), TaskScheduler.Default);
+        // The operation ends by itself when it is cancelled, and must not outlive the request.
+        await foreach (T next in events.Reader.ReadAllAsync(CancellationToken.None))
+            yield return next;
+        yield return await running;
     }
 
     private static async Task<bool> WaitAsync(ApiRequest request, Task<bool> next)
@@ -112,7 +129,7 @@ internal static class EventStream
             request.RenewDeadline();
             if (request.Guest is { } guest)
                 await guest.RequireValidAsync();
-            if (await HasLostAccessAsync(request.Context))
+            if (await HasLostAccessAsync(request))
                 throw ApiProblem.InvalidToken();
             if (next.IsCompleted)
                 return await next;
@@ -136,16 +153,15 @@ internal static class EventStream
     }
 
     /// <summary>A stream must not outlive its token, whether that is one of Iridium's or a JWT.</summary>
-    private static async ValueTask<bool> HasLostAccessAsync(HttpContext context) =>
-        context.RequestServices.GetService<TokenCache>() is { } tokens
-        && TokenCache.SecretOf(context.Request) is { } secret
-            ? await tokens.ValidateAsync(secret) is null
-            : context.Request.Headers.Authorization.Count > 0
-                && long.TryParse(context.User.FindFirst("exp")?.Value, CultureInfo.InvariantCulture, out long expiry)
-                && expiry
-                    < (context.RequestServices.GetService<TimeProvider>() ?? TimeProvider.System)
-                        .GetUtcNow()
-                        .ToUnixTimeSeconds();
+    private static async ValueTask<bool> HasLostAccessAsync(ApiRequest request)
+    {
+        HttpContext http = request.Context;
+        if (http.RequestServices.GetService<TokenCache>() is { } tokens && TokenCache.SecretOf(http.Request) is { } key)
+            return await tokens.ValidateAsync(key) is null;
+        return http.Request.Headers.Authorization.Count > 0
+            && long.TryParse(http.User.FindFirst("exp")?.Value, CultureInfo.InvariantCulture, out long expiry)
+            && expiry < request.Now.ToUnixTimeSeconds();
+    }
 
     /// <summary>
     /// Writes a message at once, so that one for which there is no room leaves no part in the stream.

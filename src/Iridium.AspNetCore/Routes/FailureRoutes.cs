@@ -21,12 +21,6 @@ internal static class FailureRoutes
         "integer",
         "The 'number' of the group after which to begin. The default is that of the latest."
     );
-    private static readonly ApiParameter LastEventId = new(
-        "Last-Event-ID",
-        "integer",
-        "The id of the last event received. It overrides 'after'.",
-        IsHeader: true
-    );
 
     public static ApiRoute[] All =>
         [
@@ -36,7 +30,7 @@ internal static class FailureRoutes
                 .Returns(ListAsync),
             Get("followFailures", "/failures/events", IridiumRoles.Read)
                 .WithSummary("Streams each new group of failures, as 'group' events.")
-                .WithParameters(After, LastEventId)
+                .WithParameters(After, EventStream.LastEventId)
                 .Streams<FailureGroup>(FollowAsync),
             Get("describeFailure", "/failures/{id}", IridiumRoles.Read)
                 .WithSummary("Describes a group of failures, with its counts over time.")
@@ -63,7 +57,7 @@ internal static class FailureRoutes
         IIridiumFailures failures = request.Client.Failures;
         // The start is fixed before the response begins, so a client misses nothing that happens after it has
         // connected.
-        long after = request.Number(LastEventId, 0, long.MaxValue)
+        long after = request.Number(EventStream.LastEventId, 0, long.MaxValue)
             ?? request.Number(After, 0, long.MaxValue)
             ?? (await failures.ListAsync(null, request.Cancellation)).Max(group => (long?)group.Number)
             ?? 0;

@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 using Iridium.AspNetCore.Http;
 using static Iridium.AspNetCore.Http.ApiRoute;
@@ -125,34 +124,6 @@ internal static class NotebookRoutes
         return Respond(request, await request.Client.Notebooks.WaitAsync(id, options, request.Cancellation));
     }
 
-    private static async IAsyncEnumerable<CellEvent> FollowAsync(
-        INotebook notebook,
-        string code,
-        CellOptions options,
-        [EnumeratorCancellation] CancellationToken cancellationToken
-    )
-    {
-        var events = Channel.CreateBounded<CellEvent>(1);
-        Task<CellResult> running = RunAsync();
-        // The run ends by itself when it is cancelled, and must not outlive the request.
-        await foreach (CellEvent output in events.Reader.ReadAllAsync(CancellationToken.None))
-            yield return output;
-        yield return new CellEvent(null, await running);
-
-        async Task<CellResult> RunAsync()
-        {
-            try
-            {
-                ValueTask Pass(string text) => events.Writer.WriteAsync(new CellEvent(text, null), cancellationToken);
-                return await notebook.RunAsync(code, options with { OnOutput = Pass }, cancellationToken);
-            }
-            finally
-            {
-                events.Writer.Complete();
-            }
-        }
-    }
-
     private static IAsyncEnumerable<NotebookSummary> ListAsync(ApiRequest request) =>
         from one in request.Client.Notebooks.ListAsync(request.Text(Page.After))
         select new NotebookSummary(one.Id.Key, one.Id.Name, one.Status, one.Calls, one.CreatedAt);
@@ -204,6 +175,13 @@ internal static class NotebookRoutes
         CellBody body = await request.ReadAsync<CellBody>();
         CellOptions options = OptionsOf(request);
         INotebook notebook = NotebookOf(request);
-        await EventStream.WriteAsync(request, "cell", stop => FollowAsync(notebook, body.Code, options, stop));
+        var events = Channel.CreateBounded<CellEvent>(1);
+        await EventStream.WriteAsync(request, "cell", stop => EventStream.RelayAsync(events, () => RunCellAsync(stop)));
+
+        async Task<CellEvent> RunCellAsync(CancellationToken stop)
+        {
+            ValueTask Pass(string text) => events.Writer.WriteAsync(new CellEvent(text, null), stop);
+            return new CellEvent(null, await notebook.RunAsync(body.Code, options with { OnOutput = Pass }, stop));
+        }
     }
 }

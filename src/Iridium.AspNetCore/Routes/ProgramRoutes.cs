@@ -45,12 +45,6 @@ internal static class ProgramRoutes
         "boolean",
         "Whether to wait for more output until the program ends."
     );
-    private static readonly ApiParameter LastEventId = new(
-        "Last-Event-ID",
-        "integer",
-        "The id of the last event received. It overrides 'offset'.",
-        IsHeader: true
-    );
     private static readonly ApiParameter Skip = new(
         "skip",
         "boolean",
@@ -82,7 +76,7 @@ internal static class ProgramRoutes
                 .Returns(async request => await TimelinePages.ReadAsync(request, await FindAsync(request))),
             Get("readOutput", $"{Program}/-/output", IridiumRoles.Read)
                 .WithSummary("Streams what a program printed, as 'output' events.")
-                .WithParameters(Offset, Follow, LastEventId)
+                .WithParameters(Offset, Follow, EventStream.LastEventId)
                 .Streams<OutputChunk>(ReadOutputAsync),
             Post("writeInput", $"{Program}/-/input", IridiumRoles.Call)
                 .WithSummary("Gives a script a line of input, or ends its input.")
@@ -159,7 +153,9 @@ internal static class ProgramRoutes
 
     private static async Task ReadOutputAsync(ApiRequest request)
     {
-        long offset = request.Number(LastEventId, 0, long.MaxValue) ?? request.Number(Offset, 0, long.MaxValue) ?? 0;
+        long offset = request.Number(EventStream.LastEventId, 0, long.MaxValue)
+            ?? request.Number(Offset, 0, long.MaxValue)
+            ?? 0;
         bool follow = request.Flag(Follow);
         ProgramHandle program = await FindAsync(request);
         // Once the stream has begun, a missing program can no longer be a 404.

@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 using Iridium.AspNetCore.Http;
 using Iridium.Client.Http;
@@ -41,15 +40,10 @@ internal static class RolloutRoutes
             Post("rollback", $"{Deployment}/rollback", IridiumRoles.Deploy)
                 .WithSummary("Deploys the previous source as a new version.")
                 .AsCostly()
-                .Returns<RolloutRequest, Deployment>(
-                    (request, body) =>
-                        ChangeAsync(request, handle =>
-                            handle.RollbackAsync(body.ToOptions(request.Caller.Name), request.Cancellation)
-                        )
-                ),
+                .Returns<RolloutRequest, Deployment>(RollbackAsync),
             Post("promote", $"{Deployment}/promote", IridiumRoles.Deploy)
                 .WithSummary("Gives the canary version to all keys.")
-                .Returns(request => ChangeAsync(request, handle => handle.PromoteAsync(request.Cancellation))),
+                .Returns(async request => Audit(request, await HandleOf(request).PromoteAsync(request.Cancellation))),
             Post("upgrade", $"{Deployment}/upgrade", IridiumRoles.Deploy)
                 .WithSummary(
                     $"Runs a job that upgrades the instances that are behind, including passivated ones.{ProgressNote}"
@@ -81,35 +75,26 @@ internal static class RolloutRoutes
             );
     }
 
-    private static async IAsyncEnumerable<ProgressEvent<T>> ReportAsync<T>(
+    private static IAsyncEnumerable<ProgressEvent<T>> ReportAsync<T>(
         Func<IProgress<OperationProgress>, CancellationToken, Task<T>> operation,
-        [EnumeratorCancellation] CancellationToken cancellationToken
+        CancellationToken cancellationToken
     )
     {
         // A slow client gets only the latest progress.
-        var latest = Channel.CreateBounded<OperationProgress>(
+        var latest = Channel.CreateBounded<ProgressEvent<T>>(
             new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropOldest }
         );
-        Task<T> running = RunAsync();
-        OperationProgress last = default;
-        await foreach (OperationProgress progress in latest.Reader.ReadAllAsync(CancellationToken.None))
-            yield return new ProgressEvent<T>((last = progress).Completed, progress.Total, default);
-        yield return new ProgressEvent<T>(last.Completed, last.Total, await running);
-
-        async Task<T> RunAsync()
+        var last = new ProgressEvent<T>(0, 0, default);
+        var progress = new Reporter<OperationProgress>(step =>
         {
-            try
-            {
-                return await operation(
-                    new Reporter<OperationProgress>(progress => latest.Writer.TryWrite(progress)),
-                    cancellationToken
-                );
-            }
-            finally
-            {
-                latest.Writer.Complete();
-            }
-        }
+            last = new(step.Completed, step.Total, default);
+            latest.Writer.TryWrite(last);
+        });
+        return EventStream.RelayAsync(latest, async () =>
+        {
+            T result = await operation(progress, cancellationToken);
+            return last with { Result = result };
+        });
     }
 
     private static async Task PlanRollbackAsync(ApiRequest request)
@@ -134,12 +119,14 @@ internal static class RolloutRoutes
         });
     }
 
-    private static async Task<Deployment> ChangeAsync(
-        ApiRequest request,
-        Func<DeploymentHandle, Task<Deployment>> change
-    )
+    private static async Task<Deployment> RollbackAsync(ApiRequest request, RolloutRequest body) =>
+        Audit(
+            request,
+            await HandleOf(request).RollbackAsync(body.ToOptions(request.Caller.Name), request.Cancellation)
+        );
+
+    private static Deployment Audit(ApiRequest request, Deployment deployment)
     {
-        Deployment deployment = await change(HandleOf(request));
         request.AuditDetail = $"version {deployment.Version}";
         return deployment;
     }

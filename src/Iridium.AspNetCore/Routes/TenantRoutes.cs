@@ -97,8 +97,7 @@ internal sealed class TenantRoutes(IServiceProvider services)
     private Task<UsageHistory> GetUsageAsync(ApiRequest request, string? tenant) =>
         Tenants.GetUsageHistoryAsync(
             tenant,
-            request.PastTime(Since)
-                ?? (services.GetService<TimeProvider>() ?? TimeProvider.System).GetUtcNow().AddDays(-30),
+            request.PastTime(Since) ?? request.Now.AddDays(-30),
             Duration.Parse(request.Text(Interval) ?? "1d", Interval.Name, UsageHistory.Retention),
             request.Cancellation
         );
