@@ -29,12 +29,9 @@ internal class ProgramProxy : DispatchProxy
     {
         if (!typeof(T).IsInterface)
             throw new ArgumentException($"{typeof(T).Name} must be an interface.", nameof(T));
+        Type[] interfaces = [.. typeof(T).GetInterfaces(), typeof(T)];
         foreach (
-            MethodInfo method in typeof(T)
-                .GetInterfaces()
-                .Append(typeof(T))
-                .SelectMany(type => type.GetMethods())
-                .Where(method => !method.IsGenericMethod)
+            MethodInfo method in interfaces.SelectMany(type => type.GetMethods()).Where(one => !one.IsGenericMethod)
         )
             Functions.GetOrAdd(method, Bind);
         T proxy = Create<T, ProgramProxy>();

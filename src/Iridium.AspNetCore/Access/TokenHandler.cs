@@ -27,13 +27,10 @@ internal sealed class TokenHandler(TokenCache tokens, AuditLog audit, IAuthentic
         {
             if (await tokens.ValidateAsync(secret) is not { } token)
                 return AuthenticateResult.Fail(_failure = ApiProblem.InvalidToken());
-            var identity = new ClaimsIdentity(
-                [new Claim(ClaimTypes.Name, NameOf(token))],
-                IridiumAuthorization.TokenScheme
-            );
-            identity.AddClaims(
-                RoleNames.Of(token.Roles).Select(role => new Claim(IridiumAuthorization.RoleClaim, role))
-            );
+            var identity = new ClaimsIdentity(IridiumAuthorization.TokenScheme);
+            identity.AddClaim(new Claim(ClaimTypes.Name, NameOf(token)));
+            foreach (string role in RoleNames.Of(token.Roles))
+                identity.AddClaim(new Claim(IridiumAuthorization.RoleClaim, role));
             if (token.Tenant is { } tenant)
                 identity.AddClaim(new Claim(IridiumAuthorization.TenantClaim, tenant));
             return AuthenticateResult.Success(

@@ -59,10 +59,11 @@ internal sealed class ApiRequest(
         Context.Request.PathBase
         + string.Join('/', Context.Request.Path.ToUriComponent().TrimEnd('/').Split('/')[..^route.Pattern.Count('/')]);
 
+    public string BaseUrl => $"{Context.Request.Scheme}://{Context.Request.Host}{BasePath}";
+
     /// <summary>Returns the API's URL as the outside knows it, or else as this request's sender does.</summary>
     public async Task<string> GetPublicUrlAsync() =>
-        await Client.Context.Options.Node.Api.FindAsync(Cancellation)
-        ?? $"{Context.Request.Scheme}://{Context.Request.Host}{BasePath}";
+        await Client.Context.Options.Node.Api.FindAsync(Cancellation) ?? BaseUrl;
 
     public static string Shorten(string text, int length = 80) => Excerpt.Of(text, length, "...");
 

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Unicode;
+using Iridium.Actors;
 using Iridium.AspNetCore.Responses;
 
 namespace Iridium.AspNetCore.Http;
@@ -17,11 +18,7 @@ internal static class JsonBody
     private const int CostOfValue = 128;
 
     /// <returns>Null if the body is empty.</returns>
-    public static async Task<JsonDocument?> ReadAsync(
-        ApiRequest request,
-        int maxBytes,
-        string limit = nameof(IridiumApiOptions.MaxBodyBytes)
-    )
+    public static async Task<JsonDocument?> ReadAsync(ApiRequest request, int maxBytes, string limit)
     {
         ReadOnlyMemory<byte> bytes = await request.ReadBytesAsync(maxBytes, limit);
         if (bytes.Span.StartsWith("\uFEFF"u8))
@@ -56,6 +53,14 @@ internal static class JsonBody
                     + $"{ApiRequest.Shorten(invalid.Message.Split(" LineNumber:")[0], 300)}"
             );
         }
+    }
+
+    /// <summary>Reads the body as the arguments of a call.</summary>
+    public static async Task<JsonArguments> ReadArgumentsAsync(ApiRequest request)
+    {
+        const string Limit = nameof(IridiumApiOptions.MaxBodyBytes);
+        using JsonDocument? body = await ReadAsync(request, request.Options.MaxBodyBytes, Limit);
+        return new JsonArguments(body?.RootElement ?? default);
     }
 
     private static long CountValues(ReadOnlySpan<byte> json, int maxValues)

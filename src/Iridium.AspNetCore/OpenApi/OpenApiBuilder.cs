@@ -58,9 +58,10 @@ internal sealed class OpenApiBuilder
 
         JsonNode schema = ApiJson.Options.GetJsonSchemaAsNode(type, ExporterOptions);
         Normalize(schema, schema);
-        return Reference(
-            _names[type] = Register(type.IsGenericType ? $"{type.GenericTypeArguments[0].Name}Page" : type.Name, schema)
-        );
+        string name = type.IsGenericType ? $"{type.GenericTypeArguments[0].Name}Page" : type.Name;
+        _names[type] = _schemas.ContainsKey(name) ? $"{name}-{_schemas.Count}" : name;
+        _schemas[_names[type]] = schema;
+        return Reference(_names[type]);
     }
 
     public JsonObject AddOperation(ApiRoute route)
@@ -113,12 +114,7 @@ internal sealed class OpenApiBuilder
                 ["version"] = version,
                 ["description"] = description,
             },
-            ["servers"] = new JsonArray(
-                new JsonObject
-                {
-                    ["url"] = $"{request.Context.Request.Scheme}://{request.Context.Request.Host}{request.BasePath}",
-                }
-            ),
+            ["servers"] = new JsonArray(new JsonObject { ["url"] = request.BaseUrl }),
             ["security"] = new JsonArray(new JsonObject { ["bearer"] = new JsonArray() }, new JsonObject()),
             ["paths"] = _paths,
             ["components"] = new JsonObject
@@ -150,13 +146,6 @@ internal sealed class OpenApiBuilder
             schema.Remove("additionalProperties");
         foreach ((_, JsonNode? child) in schema)
             Normalize(child, root);
-    }
-
-    private string Register(string name, JsonNode schema)
-    {
-        string unique = _schemas.ContainsKey(name) ? $"{name}-{_schemas.Count}" : name;
-        _schemas[unique] = schema;
-        return unique;
     }
 
     private static JsonObject Reference(string name) => new() { ["$ref"] = $"#/components/schemas/{name}" };

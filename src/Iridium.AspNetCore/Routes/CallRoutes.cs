@@ -72,12 +72,8 @@ internal static class CallRoutes
     private static async Task<JsonElement> CallAsync(ApiRequest request)
     {
         (ProgramHandle program, JsonArguments arguments, CallOptions options) = await PrepareAsync(request);
-        return await program.CallAsync<JsonElement>(
-            request.Segment("function"),
-            [arguments],
-            options,
-            request.Cancellation
-        );
+        string function = request.Segment("function");
+        return await program.CallAsync<JsonElement>(function, [arguments], options, request.Cancellation);
     }
 
     private static async Task<AcceptedCall> SendAsync(ApiRequest request)
@@ -141,9 +137,7 @@ internal static class CallRoutes
         if (options.Timeout == TimeSpan.Zero)
             throw ApiProblem.BadRequest("'timeout' must be above zero. To make a call without waiting, use /send.");
         ProgramHandle program = request.Client.GetProgram(request.Segment("deployment"), request.Segment("key"));
-        JsonArguments arguments;
-        using (JsonDocument? body = await JsonBody.ReadAsync(request, request.Options.MaxBodyBytes))
-            arguments = new JsonArguments(body?.RootElement ?? default);
+        JsonArguments arguments = await JsonBody.ReadArgumentsAsync(request);
         request.ReleaseParsed();
         request.RenewDeadline(options.Timeout ?? DefaultWaitOf(request));
         return (program, arguments, options);

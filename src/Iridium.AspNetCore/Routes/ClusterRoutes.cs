@@ -126,16 +126,12 @@ internal sealed class ClusterRoutes(IServiceProvider services)
     private Task<ActorList> ListActors(ApiRequest request)
     {
         string path = request.Text(Path) ?? "/";
-        return Task.FromResult(
-            ActorTree.List(
-                System.Provider.RootGuardian,
-                path,
-                (int)(request.Number(Depth, 0, int.MaxValue) ?? int.MaxValue)
-            )
-                ?? throw ApiProblem.NotFound(
-                    $"There is no actor {ApiRequest.Shorten(path)}. Start at / to list all actors."
-                )
-        );
+        int depth = (int)(request.Number(Depth, 0, int.MaxValue) ?? int.MaxValue);
+        return ActorTree.List(System.Provider.RootGuardian, path, depth) is { } actors
+            ? Task.FromResult(actors)
+            : throw ApiProblem.NotFound(
+                $"There is no actor {ApiRequest.Shorten(path)}. Start at / to list all actors."
+            );
     }
 
     private Task<JoinResult> JoinAsync(ApiRequest request, JoinRequest target)

@@ -124,29 +124,18 @@ internal static class DeploymentRoutes
         CheckSourceSize(body, request.Options.MaxSourceBytes);
         ProgramFiles files = ProgramFilesOf(body.Files ?? []);
         request.ReleaseParsed();
-        return (
-            name,
-            new ProgramSource(body.Source, CheckFileName(body.File ?? $"{name}.py"))
-            {
-                Modules = ModulesOf(body.Modules ?? []),
-                Files = files,
-            },
-            body.ToOptions(request.Caller.Name) with
-            {
-                ExpireAfter = body.ExpireAfter is { } idle ? Duration.Parse(idle, "expireAfter", Duration.Max) : null,
-            }
-        );
+        string file = CheckFileName(body.File ?? $"{name}.py");
+        var source = new ProgramSource(body.Source, file) { Modules = ModulesOf(body.Modules ?? []), Files = files };
+        TimeSpan? expiry = body.ExpireAfter is { } idle ? Duration.Parse(idle, "expireAfter", Duration.Max) : null;
+        return (name, source, body.ToOptions(request.Caller.Name) with { ExpireAfter = expiry });
     }
 
     private static async Task PlanAsync(ApiRequest request)
     {
         (string name, ProgramSource source, DeployOptions options) = await ReadAsync(request);
+        DeploymentHandle deployment = request.Client.GetDeploymentHandle(name);
         await RolloutRoutes.RespondAsync(request, async (progress, cancellation) =>
-            PlanResult.Of(
-                await request
-                    .Client.GetDeploymentHandle(name)
-                    .PlanAsync(source, options with { Progress = progress }, cancellation)
-            )
+            PlanResult.Of(await deployment.PlanAsync(source, options with { Progress = progress }, cancellation))
         );
     }
 

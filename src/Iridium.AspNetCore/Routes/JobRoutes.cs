@@ -86,11 +86,8 @@ internal sealed class JobRoutes(IServiceProvider services)
             return;
         try
         {
-            await jobs.WaitAsync(
-                job.Id,
-                new Reporter<JobDescription>(_ => request.RenewDeadline()),
-                request.Cancellation
-            );
+            var progress = new Reporter<JobDescription>(_ => request.RenewDeadline());
+            await jobs.WaitAsync(job.Id, progress, request.Cancellation);
         }
         catch (JobNotFoundException)
         {

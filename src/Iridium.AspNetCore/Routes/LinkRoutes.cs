@@ -120,12 +120,6 @@ internal sealed class LinkRoutes(IServiceProvider services)
         }
     }
 
-    private static async Task<JsonArguments> ReadJsonAsync(ApiRequest request)
-    {
-        using JsonDocument? body = await JsonBody.ReadAsync(request, request.Options.MaxBodyBytes);
-        return new JsonArguments(body?.RootElement ?? default);
-    }
-
     private async Task<CreatedLink> CreateAsync(ApiRequest request, LinkRequest body)
     {
         if (!request.Caller.HasAny(body.Function is null ? IridiumRoles.Read : IridiumRoles.Call))
@@ -181,7 +175,7 @@ internal sealed class LinkRoutes(IServiceProvider services)
             throw new ApiProblem(405, "method-not-allowed", "This link only shows a value. Open it with GET.");
         }
         bool isForm = context.Request.HasFormContentType;
-        JsonArguments arguments = await (isForm ? ReadFormAsync(request) : ReadJsonAsync(request));
+        JsonArguments arguments = await (isForm ? ReadFormAsync(request) : JsonBody.ReadArgumentsAsync(request));
         string? retryKey = request.Text(CallRoutes.IdempotencyKey);
         CallId id = await new LinkCalls(Node).SendAsync(link, arguments, isForm, retryKey, request.Cancellation);
         if (LinkPage.IsWantedBy(context.Request))

@@ -86,9 +86,8 @@ internal static class ListRoutes
         long began = Stopwatch.GetTimestamp();
         List<ProgramDescription> matches = [];
         var progress = new SearchProgress();
-        await foreach (
-            SearchUpdate update in request.Client.SearchProgramsAsync(filter, query, null, request.Cancellation)
-        )
+        var updates = request.Client.SearchProgramsAsync(filter, query, options: null, request.Cancellation);
+        await foreach (SearchUpdate update in updates)
         {
             matches.AddRange(update.Matches.Take(limit + 1 - matches.Count));
             progress = update.Progress;
@@ -101,12 +100,8 @@ internal static class ListRoutes
             matches.Count > limit ? query.PositionOf(matches[limit - 1])
             : isComplete ? null
             : progress.Last;
-        return new ProgramPage(
-            [.. matches.Take(limit)],
-            next,
-            counts && isComplete ? progress.Matched : null,
-            progress
-        );
+        long? total = counts && isComplete ? progress.Matched : null;
+        return new ProgramPage([.. matches.Take(limit)], next, total, progress);
     }
 
     private static Task StreamAsync(ApiRequest request)

@@ -16,9 +16,7 @@ internal static class TimelinePages
         (long position, int seen) = ParseCursor(request.Text(Page.After));
 
         IProgramHistory history = await program.OpenHistoryAsync(request.Cancellation);
-        IEnumerable<(TimelineEntry Entry, long Position, int Count)> rest = WithCursors(
-                history.GetTimeline(request.Cancellation)
-            )
+        var rest = WithCursors(history.GetTimeline(request.Cancellation))
             .SkipWhile(one => one.Position > position || (one.Position == position && one.Count <= seen));
         var page = await Page.TakeAsync(request, rest.ToAsyncEnumerable(), one =>
             FormattableString.Invariant($"{one.Position}-{one.Count}")

@@ -239,11 +239,8 @@ internal sealed record ApiClient(HttpClient Http, string Address, CancellationTo
         if (response.Content.Headers.ContentType?.MediaType == "application/problem+json")
         {
             Received<Problem> problem = await ReadAsync<Problem>(response).ConfigureAwait(false);
-            if (
-                problem
-                    .Part<string?>(nameof(Problem.Type))
-                    .Value?.StartsWith(Problem.TypePrefix, StringComparison.Ordinal) == true
-            )
+            string type = problem.Part<string?>(nameof(Problem.Type)).Value ?? "";
+            if (type.StartsWith(Problem.TypePrefix, StringComparison.Ordinal))
                 return new ApiException(problem) { RetryAfter = response.Headers.RetryAfter?.Delta };
         }
 

@@ -83,11 +83,8 @@ internal sealed class ApiConnection(
         using HttpClient http = clients.CreateClient(ClientName);
         long began = _time.GetTimestamp();
         int node = 0;
-        await foreach (
-            ServerEvent next in LiveQueryStream
-                .ReadAsync(Connect, program, expression, RecoverAsync)
-                .ConfigureAwait(false)
-        )
+        IAsyncEnumerable<ServerEvent> events = LiveQueryStream.ReadAsync(Connect, program, expression, RecoverAsync);
+        await foreach (ServerEvent next in events.ConfigureAwait(false))
             yield return next;
 
         ApiClient Connect() => ClientOf(http, node = _node, tenant, cancellationToken);

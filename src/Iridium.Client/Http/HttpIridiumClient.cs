@@ -87,13 +87,11 @@ internal sealed class HttpIridiumClient : IIridiumClient
         }
     }
 
-    public async Task<bool> CancelAsync(CallId id, CancellationToken cancellationToken = default) =>
-        (
-            await _api.SendAsync<Cancellation>(OperationOn(id, HttpMethod.Delete), cancellationToken)
-                .ConfigureAwait(false)
-        )
-            .Value
-            .Cancelled;
+    public async Task<bool> CancelAsync(CallId id, CancellationToken cancellationToken = default)
+    {
+        ApiOperation cancel = OperationOn(id, HttpMethod.Delete);
+        return (await _api.SendAsync<Cancellation>(cancel, cancellationToken).ConfigureAwait(false)).Value.Cancelled;
+    }
 
     private static string Segment(string name) => Uri.EscapeDataString(name);
 
@@ -140,15 +138,11 @@ internal sealed class HttpIridiumClient : IIridiumClient
             IReadOnlyList<object?> arguments,
             CallOptions? options = null,
             CancellationToken cancellationToken = default
-        ) =>
-            CallId.Parse(
-                (
-                    await InvokeAsync<AcceptedCall>("send", function, arguments, options, cancellationToken)
-                        .ConfigureAwait(false)
-                )
-                    .Value
-                    .CallId
-            );
+        )
+        {
+            var sending = InvokeAsync<AcceptedCall>("send", function, arguments, options, cancellationToken);
+            return CallId.Parse((await sending.ConfigureAwait(false)).Value.CallId);
+        }
 
         public async Task<T> QueryAsync<T>(string expression, CancellationToken cancellationToken = default)
         {
