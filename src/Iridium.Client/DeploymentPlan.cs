@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
-using System.Globalization;
-using System.Text;
 using System.Text.Json.Serialization;
+using static System.FormattableString;
 
 namespace Iridium.Actors;
 
@@ -103,30 +102,61 @@ public sealed record DeploymentPlan
     /// <summary>
     /// Returns the plan as <c>iridium deploy</c> prints it. It contains values from programs, which are untrusted text.
     /// </summary>
-    public string ToText()
+    public string ToText() =>
+        FromVersion == ToVersion
+            ? $"{Deployment}: version {FromVersion} has this source already"
+            : string.Join('\n', [Headline(), .. FailureLines(), .. UpgradeLines(), .. ReplayLines()]);
+
+    private string Headline()
     {
-        if (FromVersion == ToVersion)
-            return $"{Deployment}: version {FromVersion} has this source already";
-        CultureInfo culture = CultureInfo.InvariantCulture;
-        var text = new StringBuilder(Headline());
-        AppendFailures(text);
+        if (FromVersion == 0)
+            return $"{Deployment}: new deployment";
+        string calls =
+            ReplayedCalls == 0
+                ? "no calls replayed"
+                : Invariant(
+                    $"calls: {FixedCalls:N0} fixed, {NewlyFailingCalls:N0} newly failing, {ChangedCalls:N0} changed"
+                );
+        string tried = Invariant($"tried on {Tried:N0} of {Instances:N0} instances");
+        return $"{Deployment}: version {FromVersion} -> {ToVersion}, {tried}; {calls}";
+    }
+
+    private IEnumerable<string> FailureLines()
+    {
+        foreach (NewFailure failure in NewFailures.Take(MaxShown))
+        {
+            string error = $"{failure.Location}  {failure.Error}".TrimStart();
+            string calls = failure.Calls == 1 ? "1 call:" : Invariant($"{failure.Calls:N0} calls, such as");
+            yield return Line("failing", $"{error}\n{calls} {failure.Program}  {failure.Call}");
+        }
+        if (NewlyFailingCalls - NewFailures.Take(MaxShown).Sum(failure => failure.Calls) is > 0 and var unlisted)
+            yield return Line("failing", $"{unlisted:N0} more");
+        foreach (string name in UndefinedNames.Take(MaxShown))
+            yield return Line("undefined", $"{name}");
+        if (UndefinedNames.Length > MaxShown)
+            yield return Line("undefined", $"{UndefinedNames.Length - MaxShown:N0} more");
+    }
+
+    private IEnumerable<string> UpgradeLines()
+    {
         foreach (PlanItem item in Items)
-            text.Append(culture, $"\n  {LabelOf(item.Kind), -9} {Indent(item.Text)}");
-        IGrouping<string, UpgradeRejection>[] reasons =
-        [
-            .. Rejections.GroupBy(rejection => rejection.Reason).Take(MaxShown),
-        ];
+            yield return Line(LabelOf(item.Kind), $"{item.Text}");
+        var reasons = Rejections.GroupBy(rejection => rejection.Reason).Take(MaxShown).ToArray();
         foreach (IGrouping<string, UpgradeRejection> same in reasons)
         {
             string others = same.Count() > 1 ? $" and {same.Count() - 1} more" : "";
-            text.Append(culture, $"\n  {"rejected", -9} {same.First().Program}{others}: {Indent(same.Key)}");
+            yield return Line("rejected", $"{same.First().Program}{others}: {same.Key}");
         }
         if (Rejected - reasons.Sum(same => same.Count()) is > 0 and var unlisted)
-            text.Append(culture, $"\n  {"rejected", -9} {unlisted:N0} more");
+            yield return Line("rejected", $"{unlisted:N0} more");
         if (StartFailure is not null)
-            text.Append(culture, $"\n  {"rejected", -9} a new instance: {Indent(StartFailure)}");
+            yield return Line("rejected", $"a new instance: {StartFailure}");
+    }
+
+    private IEnumerable<string> ReplayLines()
+    {
         if (ReplayedCalls == 0)
-            return text.ToString();
+            yield break;
         long different = FixedCalls + ChangedCalls;
         (long Count, string What)[] groups =
         [
@@ -134,64 +164,17 @@ public sealed record DeploymentPlan
             (NewlyFailingCalls, "newly failing"),
             (different, "different"),
         ];
-        string counts = string.Join(
-            ", ",
-            groups
-                .Where(group => group.Count > 0)
-                .Select(group => string.Create(culture, $"{group.Count:N0} {group.What}"))
-        );
-        text.Append(
-            culture,
-            $"\nReplayed {ReplayedCalls:N0} recent {(ReplayedCalls == 1 ? "call" : "calls")}: {counts}"
-        );
+        var counts = groups
+            .Where(group => group.Count > 0)
+            .Select(group => Invariant($"{group.Count:N0} {group.What}"));
+        string calls = ReplayedCalls == 1 ? "call" : "calls";
+        yield return Invariant($"Replayed {ReplayedCalls:N0} recent {calls}: {string.Join(", ", counts)}");
         foreach (ReplayDifference difference in Differences.Take(MaxShown))
-            text.Append(culture, $"\n  {difference.Program}  {difference.Call}  {difference.Description}");
-        return text.ToString();
+            yield return $"  {difference.Program}  {difference.Call}  {difference.Description}";
     }
 
-    private string Headline()
-    {
-        if (FromVersion == 0)
-            return $"{Deployment}: new deployment";
-        CultureInfo culture = CultureInfo.InvariantCulture;
-        string calls =
-            ReplayedCalls == 0
-                ? "no calls replayed"
-                : string.Create(
-                    culture,
-                    $"calls: {FixedCalls:N0} fixed, {NewlyFailingCalls:N0} newly failing, {ChangedCalls:N0} changed"
-                );
-        return string.Create(
-            culture,
-            $"{Deployment}: version {FromVersion} -> {ToVersion}, tried on {Tried:N0} of {Instances:N0} "
-                + $"instances; {calls}"
-        );
-    }
-
-    private void AppendFailures(StringBuilder text)
-    {
-        CultureInfo culture = CultureInfo.InvariantCulture;
-        foreach (NewFailure failure in NewFailures.Take(MaxShown))
-        {
-            string error = $"{failure.Location}  {failure.Error}".TrimStart();
-            string calls =
-                failure.Calls == 1 ? "1 call:" : string.Create(culture, $"{failure.Calls:N0} calls, such as");
-            text.Append(
-                culture,
-                $"\n  {"failing", -9} {Indent($"{error}\n{calls} {failure.Program}  {failure.Call}")}"
-            );
-        }
-        long unlisted = NewlyFailingCalls - NewFailures.Take(MaxShown).Sum(failure => failure.Calls);
-        if (unlisted > 0)
-            text.Append(culture, $"\n  {"failing", -9} {unlisted:N0} more");
-        foreach (string name in UndefinedNames.Take(MaxShown))
-            text.Append(culture, $"\n  {"undefined", -9} {name}");
-        if (UndefinedNames.Length > MaxShown)
-            text.Append(culture, $"\n  {"undefined", -9} {UndefinedNames.Length - MaxShown:N0} more");
-    }
-
-    private static string Indent(string text) =>
-        text.TrimEnd().Replace("\n", "\n            ", StringComparison.Ordinal);
+    private static string Line(string label, FormattableString text) =>
+        $"  {label, -9} {Invariant(text).TrimEnd().Replace("\n", "\n            ", StringComparison.Ordinal)}";
 
     private static string LabelOf(PlanItemKind kind) =>
         kind == PlanItemKind.OldCode ? "old code" : kind.ToString().ToLowerInvariant();
