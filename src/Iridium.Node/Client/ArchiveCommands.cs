@@ -84,7 +84,7 @@ internal static class ArchiveCommands
                     const string Next =
                         "give one program; a deployment with a filter or --all; "
                         + "or only --import, --deployment or --all";
-                    throw new UserErrorException("it is unclear what to resume", "iridium resume", Next);
+                    throw session.Misuse("it is unclear what to resume", Next);
                 }
                 return isMany ? ResumeAsync(session, options) : ResumeAsync(session, name!, session.Get(skip));
             }
@@ -94,11 +94,7 @@ internal static class ArchiveCommands
     private static async Task ExportAsync(ClientSession session, string path, ExportOptions options, string? store)
     {
         if (options is { Deployment: not null, Program: not null })
-            throw new UserErrorException(
-                "--deployment and --program exclude each other",
-                "iridium export",
-                "give one of them"
-            );
+            throw session.Misuse("--deployment and --program exclude each other", "give one of them");
         ArchiveSummary archive;
         try
         {

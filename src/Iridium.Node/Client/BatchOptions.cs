@@ -61,11 +61,7 @@ internal sealed class BatchOptions(string action, string done)
     {
         bool isOne = target.Contains('/') || !(impliesAll || session.Get(All) || _filters.AreGiven(session));
         if (isOne && session.Get(All))
-            throw new UserErrorException(
-                $"--all needs a deployment, and `{target}` is a program",
-                $"iridium {action}",
-                "leave out the key"
-            );
+            throw session.Misuse($"--all needs a deployment, and `{target}` is a program", "leave out the key");
         BatchBody body = _filters.ToBatch(session, action, target.Split('/')[0]) with
         {
             Rate = session.Get(_rate),

@@ -41,17 +41,18 @@ internal static class CallCommands
             "id",
             "The call id that `send` printed; a program for all its calls in flight; or a deployment"
         );
+        string? KeyOf(ClientSession session) => ApiPath.IdempotencyKey(session.Get(key));
+        async Task CallOneAsync(ClientSession session) =>
+            session.PrintJson(
+                await CallAsync(session, PathOf(session), BodyOf(session), KeyOf(session), session.Get(timeout))
+            );
         Task CallBatchAsync(ClientSession session)
         {
             if (session.Get(timeout) is not null)
-                throw new UserErrorException(
-                    "a batch has no --timeout",
-                    "iridium call",
-                    "leave it out, or use --no-wait"
-                );
-            JsonElement given = ParseArguments(BodyOf(session));
+                throw session.Misuse("a batch has no --timeout", "leave it out, or use --no-wait");
+            JsonElement given = ParseArguments(session, BodyOf(session));
             BatchBody WithCall(BatchBody body) => body with { Function = session.Get(function), Arguments = given };
-            return calls.RunAsync(session, session.Get(program), WithCall, ApiPath.IdempotencyKey(session.Get(key)));
+            return calls.RunAsync(session, session.Get(program), WithCall, KeyOf(session));
         }
 
         return
@@ -60,21 +61,7 @@ internal static class CallCommands
                 "call",
                 "Call a function and print its result: iridium call cart/ada add tea 2",
                 [program, function, arguments, key, timeout, .. calls.Options],
-                async session =>
-                {
-                    if (calls.AreGiven(session))
-                        await CallBatchAsync(session);
-                    else
-                        session.PrintJson(
-                            await CallAsync(
-                                session,
-                                PathOf(session),
-                                BodyOf(session),
-                                ApiPath.IdempotencyKey(session.Get(key)),
-                                session.Get(timeout)
-                            )
-                        );
-                }
+                session => calls.AreGiven(session) ? CallBatchAsync(session) : CallOneAsync(session)
             ),
             new ClientCommand(
                 "send",
@@ -83,7 +70,7 @@ internal static class CallCommands
                 async session =>
                 {
                     string path = ApiPath.WithQuery($"/send/{PathOf(session)}", ("delay", session.Get(delay)));
-                    string? once = ApiPath.IdempotencyKey(session.Get(key));
+                    string? once = KeyOf(session);
                     session.Print(await session.Api.PostAsync<AcceptedCall>(path, BodyOf(session), once), sent =>
                         sent.CallId
                     );
@@ -165,7 +152,7 @@ internal static class CallCommands
     private static bool IsCallId(string target) =>
         target.StartsWith("call_", StringComparison.Ordinal) && !target.Contains('/');
 
-    private static JsonElement ParseArguments(string json)
+    private static JsonElement ParseArguments(ClientSession session, string json)
     {
         try
         {
@@ -173,11 +160,7 @@ internal static class CallCommands
         }
         catch (JsonException invalid)
         {
-            throw new UserErrorException(
-                $"the arguments are invalid: {invalid.Message}",
-                "iridium call",
-                "correct them"
-            );
+            throw session.Misuse($"the arguments are invalid: {invalid.Message}", "correct them");
         }
     }
 

@@ -10,15 +10,14 @@ internal sealed class DeployWatcher(SourceBundle sources, ClientSession session)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(200);
 
-    /// <param name="deploy">Deploys once. Its argument decides whether new migrations may run.</param>
-    public async Task RunAsync(Func<Func<string[], Task<bool>>, Task> deploy)
+    public async Task RunAsync(Func<Task> deploy)
     {
         using var poll = new PeriodicTimer(Interval);
         while (true)
         {
             try
             {
-                await session.RunAsync(() => deploy(ConfirmAsync));
+                await session.RunAsync(deploy);
             }
             catch (UserErrorException failed) when (failed.Code != ExitCode.Usage)
             {
@@ -34,14 +33,12 @@ internal sealed class DeployWatcher(SourceBundle sources, ClientSession session)
         }
     }
 
-    private async Task<bool> ConfirmAsync(string[] migrations)
+    /// <summary>Returns whether a version's new migrations may run.</summary>
+    public static async Task<bool> ConfirmAsync(ClientSession session, IReadOnlyList<string> migrations)
     {
         string names = string.Join(", ", migrations.Select(name => $"{name}()"));
-        if (
-            await session.AskAsync(
-                $"Run {names} on every instance? A migration runs only once, even if you edit it later."
-            )
-        )
+        string question = $"Run {names} on every instance? A migration runs only once, even if you edit it later.";
+        if (migrations.Count == 0 || await session.AskAsync(question))
             return true;
         session.Errors.WriteLine("Nothing was deployed.");
         return false;

@@ -116,20 +116,11 @@ internal static partial class DeploymentCommands
         foreach (SourceFile stub in stubs.Where(stub => StubFile().IsMatch(stub.File)))
         {
             string file = Path.Combine(folder, stub.File);
-            try
+            await FileCommands.UseLocalAsync(file, () =>
             {
                 Directory.CreateDirectory(Path.GetDirectoryName(Path.GetFullPath(file))!);
-                File.WriteAllText(file, stub.Text);
-            }
-            catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
-            {
-                throw new UserErrorException(
-                    failure.Message,
-                    file,
-                    "give a folder that you can write to",
-                    ExitCode.Stopped
-                );
-            }
+                return File.WriteAllTextAsync(file, stub.Text);
+            });
             session.Print(new { file }, file);
         }
     }

@@ -112,7 +112,23 @@ internal static class FileCommands
         await session.Api.SendAsync(HttpMethod.Put, route, new UploadContent(bytes, bar));
     }
 
-    private static async Task UseLocalAsync(string file, Func<Task> use)
+    /// <param name="file">Null for standard input.</param>
+    /// <param name="what">What the text is, for the error.</param>
+    public static async Task<string> ReadTextAsync(ClientSession session, string? file, string what)
+    {
+        try
+        {
+            Task<string> reading = file is null ? Task.Run(Console.In.ReadToEnd) : File.ReadAllTextAsync(file);
+            return await reading.WaitAsync(session.Interrupted);
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or ArgumentException)
+        {
+            string where = file ?? "standard input";
+            throw new UserErrorException($"{what} cannot be read: {failure.Message}", where, "check the path");
+        }
+    }
+
+    public static async Task UseLocalAsync(string file, Func<Task> use)
     {
         try
         {

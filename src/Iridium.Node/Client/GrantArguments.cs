@@ -31,19 +31,13 @@ internal static class GrantArguments
     }
 
     /// <summary>Returns one line for each grant, in the form that <see cref="Apply"/> reads.</summary>
-    public static string Describe(Grants grants) =>
-        string.Join(
-            '\n',
-            Lists
-                .Zip([grants.HostModules, grants.HttpHosts, grants.PrivateHosts], (name, list) =>
-                    $"{name}={TextOf(list)}"
-                )
-                .Concat(
-                    Switches.Zip([grants.CallPrograms, grants.StartPrograms, grants.EndPrograms], (name, isOn) =>
-                        $"{name}={(isOn ? "yes" : "no")}"
-                    )
-                )
-        );
+    public static string Describe(Grants grants)
+    {
+        IReadOnlyList<string>?[] lists = [grants.HostModules, grants.HttpHosts, grants.PrivateHosts];
+        bool[] switches = [grants.CallPrograms, grants.StartPrograms, grants.EndPrograms];
+        IEnumerable<string> values = lists.Select(TextOf).Concat(switches.Select(isOn => isOn ? "yes" : "no"));
+        return string.Join('\n', Lists.Concat(Switches).Zip(values, (name, value) => $"{name}={value}"));
+    }
 
     private static string TextOf(IReadOnlyList<string>? list) =>
         list is null ? "default" : string.Join(',', list.DefaultIfEmpty("none"));

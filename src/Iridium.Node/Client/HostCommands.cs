@@ -25,16 +25,7 @@ internal static class HostCommands
 
     private static async Task CheckAsync(ClientSession session, string file)
     {
-        string contract;
-        try
-        {
-            contract = await File.ReadAllTextAsync(file, session.Interrupted);
-        }
-        catch (Exception unreadable)
-            when (unreadable is IOException or UnauthorizedAccessException or ArgumentException)
-        {
-            throw new UserErrorException($"the contract cannot be read: {unreadable.Message}", file, "check the path");
-        }
+        string contract = await FileCommands.ReadTextAsync(session, file, "the contract");
         Received<HostContractReport> received = await session.Api.PostAsync<HostContractReport>(
             "/host/check",
             contract

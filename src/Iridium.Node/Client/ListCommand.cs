@@ -76,8 +76,7 @@ internal sealed class ListCommand
             throw new UserErrorException(
                 "a summary does not read variables",
                 "--summary",
-                "leave out --where and --show, or use --count",
-                ExitCode.Usage
+                "leave out --where and --show, or use --count"
             );
         session.Print(await session.Api.GetAsync<ProgramSummary>($"/summary{filters}"), Describe);
     }

@@ -116,40 +116,26 @@ internal static class ProgramCommands
 
     private static string Describe(ProgramDescription program, bool isDurable, IDictionary<string, string>? labels)
     {
+        string version = program.Version > 0 ? $", version {program.Version} of {program.Deployment}" : "";
+        string[] pairs = [.. labels?.Select(label => $"{label.Key}={label.Value}") ?? []];
+        // Only an active program knows its pending calls.
+        string pending = program.Node is null ? "" : $", {program.Pending:N0} pending";
+        string unseen = $"{ClientSession.Count(program.OpenFailures, "failure")} that no caller has seen";
         string facts = ClientSession.Facts([
             ("Program", program.Id),
             ("Status", ListCommand.StatusOf(program) + (program.Detail is { } detail ? $" ({detail})" : "")),
             ("Kind", $"{program.Kind.ToName()}, {(isDurable ? "durable" : "in memory")}"),
-            (
-                "Code",
-                program.File + (program.Version > 0 ? $", version {program.Version} of {program.Deployment}" : "")
-            ),
-            (
-                "Rejected",
-                program.Rejection is { } rejection ? $"version {rejection.Version}: {rejection.Reason}" : null
-            ),
-            (
-                "Labels",
-                labels is { Count: > 0 } ? string.Join(", ", labels.Select(one => $"{one.Key}={one.Value}")) : null
-            ),
+            ("Code", program.File + version),
+            ("Rejected", program.Rejection is { } upgrade ? $"version {upgrade.Version}: {upgrade.Reason}" : null),
+            ("Labels", pairs.Length > 0 ? string.Join(", ", pairs) : null),
             ("Node", program.Node),
-            // Only an active program knows its pending calls.
-            (
-                "Calls",
-                $"{program.Calls:N0} completed" + (program.Node is null ? "" : $", {program.Pending:N0} pending")
-            ),
+            ("Calls", $"{program.Calls:N0} completed{pending}"),
             ("Fuel", $"{program.Fuel:N0}"),
             ("Restarts", program.Restarts > 0 ? program.Restarts : null),
             ("Created", program.CreatedAt),
             ("Next timer", program.NextWakeUp),
             ("Ended", program.EndedAt is { } end ? $"{ClientSession.Format(end)}, exit code {program.ExitCode}" : null),
-            (
-                "Open",
-                program.OpenFailures > 0
-                    ? $"{ClientSession.Count(program.OpenFailures, "failure")} that no caller has seen; "
-                        + "use `iridium retry` or `iridium dismiss`"
-                    : null
-            ),
+            ("Open", program.OpenFailures > 0 ? $"{unseen}; use `iridium retry` or `iridium dismiss`" : null),
             ("Failures", program.LastFailure is { } last ? DescribeFailures(program.Failures, last) : null),
             .. program.Tasks.Select(task => ("Waiting", (object?)DescribeTask(task))),
         ]);

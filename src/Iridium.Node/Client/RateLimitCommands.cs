@@ -98,14 +98,10 @@ internal sealed class RateLimitCommands
             .FirstOrDefaultAsync(limit => limit.Name == name);
         if (session.Tenant is { } tenant)
         {
-            if (
-                new Option[] { _tenantPerSecond, _tenantConcurrency, _hosts }.Any(one =>
-                    session.Words.GetResult(one) is { Implicit: false }
-                )
-            )
-                throw new UserErrorException(
+            Option[] ofWholeLimit = [_tenantPerSecond, _tenantConcurrency, _hosts];
+            if (ofWholeLimit.Any(option => session.Words.GetResult(option) is { Implicit: false }))
+                throw session.Misuse(
                     "one tenant has only --per-second and --concurrency",
-                    "iridium rate-limits set",
                     "omit --tenant to change the whole limit"
                 );
             TenantRateLimit own = Change(Find(current, tenant)?.Own ?? current?.PerTenant, _perSecond, _concurrency);

@@ -51,14 +51,12 @@ internal static class RetryCommand
             bool movesAll = isWaiting && !name.Contains('/') && !CallId.TryParse(name, out _);
             return (movesAll || batch.AreGivenBesideDryRun(session), session.Get(again)) switch
             {
-                (_, true) when isWaiting || session.Get(repeatStep) => throw new UserErrorException(
+                (_, true) when isWaiting || session.Get(repeatStep) => throw session.Misuse(
                     "--again repeats the whole call",
-                    "iridium retry",
                     "leave out --waiting and --repeat-step, or --again"
                 ),
-                (true, true) => throw new UserErrorException(
+                (true, true) => throw session.Misuse(
                     "--again takes one call",
-                    "iridium retry",
                     "to call many programs anew, use `iridium call`"
                 ),
                 (true, false) => batch.RunAsync(session, name, WithHow, impliesAll: movesAll),

@@ -41,6 +41,11 @@ internal sealed class RolloutCommands
         "One line that says why; `iridium deployments versions` and the dashboard show it"
     );
 
+    private readonly FlagOption _watch = new(
+        "--watch",
+        "Deploy again whenever the file, a module that it imports or a data file is saved"
+    );
+
     private Symbol[] Shared => [_note, _dryRun, _force, _allowFailures, _noPlan, _all, _prune, _canary];
 
     public static string PathOf(string deployment) => $"/deployments/{ApiPath.Segment(deployment)}";
@@ -55,10 +60,6 @@ internal sealed class RolloutCommands
             "--name",
             "name",
             "The deployment's name; the default is the file's name without .py"
-        );
-        var watch = new FlagOption(
-            "--watch",
-            "Deploy again whenever the file, a module that it imports or a data file is saved"
         );
         var grants = new ValueOption<string[]>(
             "--grant",
@@ -93,11 +94,11 @@ internal sealed class RolloutCommands
                 _dependencies.Read(session.Words),
                 session.MaxSourceBytes
             );
-            return session.Get(watch)
+            return session.Get(_watch)
                 ? new DeployWatcher(sources, session).RunAsync(DeployOnceAsync)
-                : DeployOnceAsync(confirm: null);
+                : DeployOnceAsync();
 
-            Task DeployOnceAsync(Func<string[], Task<bool>>? confirm)
+            Task DeployOnceAsync()
             {
                 DeployRequest body = sources.Read() with
                 {
@@ -107,7 +108,7 @@ internal sealed class RolloutCommands
                         ? GrantArguments.Apply([], changes, "--grant").Deserialize<Grants>(ClientJson.Options)
                         : null,
                 };
-                return DeployAsync(session, PathOf(NameOf(session)), body, sources.File, confirm);
+                return DeployAsync(session, PathOf(NameOf(session)), body, sources.File);
             }
         }
 
@@ -124,7 +125,7 @@ internal sealed class RolloutCommands
             new ClientCommand(
                 "deploy",
                 "Deploy a Python module, or upgrade its instances to changed source",
-                [file, name, .. _dependencies.All, grants, expireAfter, watch, .. Shared],
+                [file, name, .. _dependencies.All, grants, expireAfter, _watch, .. Shared],
                 DeployFileAsync
             ),
             new ClientCommand(
@@ -161,10 +162,9 @@ internal sealed class RolloutCommands
                 async session =>
                 {
                     string path = $"/programs/{ApiPath.Of(session.Get(program))}/-/restore";
-                    session.Print(
-                        await session.Api.PostAsync<ProgramDescription>(path, new RestoreRequest(session.Get(point)!)),
-                        restored =>
-                            $"Restored {restored.Id}. It stays on version {restored.Version} until the next deploy."
+                    var body = new RestoreRequest(session.Get(point)!);
+                    session.Print(await session.Api.PostAsync<ProgramDescription>(path, body), restored =>
+                        $"Restored {restored.Id}. It stays on version {restored.Version} until the next deploy."
                     );
                 }
             ),
@@ -238,18 +238,11 @@ internal sealed class RolloutCommands
     }
 
     /// <param name="file">The main module; null for a rollback.</param>
-    /// <param name="confirm">Is asked before a version with new migrations is deployed.</param>
-    private async Task DeployAsync(
-        ClientSession session,
-        string path,
-        RolloutRequest body,
-        string? file = null,
-        Func<string[], Task<bool>>? confirm = null
-    )
+    private async Task DeployAsync(ClientSession session, string path, RolloutRequest body, string? file = null)
     {
         bool isDryRun = session.Get(_dryRun);
         bool skipsPlan = session.Get(_noPlan);
-        bool needsPlan = isDryRun || session.Get(_all) || confirm is not null;
+        bool needsPlan = isDryRun || session.Get(_all) || session.Get(_watch);
         if (skipsPlan && needsPlan)
             throw new UserErrorException(
                 "--dry-run, --all and --watch need a plan",
@@ -282,7 +275,7 @@ internal sealed class RolloutCommands
                 );
             if (isDryRun)
                 return;
-            if (confirm is not null && !plan.NewMigrations.IsEmpty && !await confirm([.. plan.NewMigrations]))
+            if (session.Get(_watch) && !await DeployWatcher.ConfirmAsync(session, plan.NewMigrations))
                 return;
             // The plan of a new deployment tries no upgrade, so a concurrent first deploy must not pass for its base.
             body = body with { ExpectedVersion = from };

@@ -58,9 +58,8 @@ internal static class SecretCommands
                     int places = new[] { header, basic, query }.Count(one => session.Get(one) is not null);
                     // The node checks this too, but only after the user has typed the value.
                     if (hasOAuth ? places > 0 || oauth is null : places != 1)
-                        throw new UserErrorException(
+                        throw session.Misuse(
                             "a secret needs exactly one place in the request",
-                            "iridium secrets set",
                             "pass one of --header, --basic, --query, and --oauth-token-url with --oauth-client-id"
                         );
                     var body = new SecretRequest
@@ -93,22 +92,7 @@ internal static class SecretCommands
     {
         if (file is null && !Console.IsInputRedirected)
             return await Task.Run(() => Prompt(session.Errors)).WaitAsync(session.Interrupted);
-        try
-        {
-            Task<string> reading = file is null
-                ? Task.Run(Console.In.ReadToEnd)
-                : File.ReadAllTextAsync(file, session.Interrupted);
-            return (await reading.WaitAsync(session.Interrupted)).Trim();
-        }
-        catch (Exception unreadable)
-            when (unreadable is IOException or UnauthorizedAccessException or ArgumentException)
-        {
-            throw new UserErrorException(
-                $"the value cannot be read: {unreadable.Message}",
-                file ?? "standard input",
-                "check the path"
-            );
-        }
+        return (await FileCommands.ReadTextAsync(session, file, "the value")).Trim();
     }
 
     private static string Prompt(TextWriter errors)

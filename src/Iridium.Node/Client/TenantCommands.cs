@@ -224,14 +224,8 @@ internal static partial class TenantCommands
         int shift = match.Groups["unit"].Value is [var unit]
             ? 10 * ("KMGT".IndexOf(char.ToUpperInvariant(unit)) + 1)
             : 0;
-        return
-            long.TryParse(
-                match.Groups["number"].Value,
-                NumberStyles.AllowThousands,
-                CultureInfo.InvariantCulture,
-                out long number
-            )
-            && number <= max >> shift
+        string digits = match.Groups["number"].Value.Replace(",", "");
+        return long.TryParse(digits, CultureInfo.InvariantCulture, out long number) && number <= max >> shift
             ? number << shift
             : throw Invalid($"`{value}` is too large for {name}", $"write at most {max:N0}, or default");
     }

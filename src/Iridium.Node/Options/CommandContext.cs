@@ -9,4 +9,8 @@ internal abstract record CommandContext(ParseResult Words, TextWriter Output, Te
 
     /// <remarks>The parser has rejected a command line that lacks a required argument.</remarks>
     public T Get<T>(Argument<T> argument) => Words.GetValue(argument)!;
+
+    /// <summary>Returns an error in the use of this command.</summary>
+    public UserErrorException Misuse(string what, string next) =>
+        new(what, RunnableCommand.FullName(Words.CommandResult.Command), next);
 }

@@ -40,17 +40,15 @@ internal abstract class RunnableCommand : Command
         bool asksForHelp = words.Action is not ParseErrorAction && words.Action != command.Action;
         if (!asksForHelp && ErrorOf(words, command) is { } error)
             throw new UserErrorException(error);
-        return asksForHelp || command is not (RunnableCommand or RootCommand)
-            ? (ExitCode)
-                words.Invoke(
-                    new()
-                    {
-                        Output = output,
-                        Error = errors,
-                        EnableDefaultExceptionHandler = false,
-                    }
-                )
-            : null;
+        if (!asksForHelp && command is RunnableCommand or RootCommand)
+            return null;
+        var streams = new InvocationConfiguration
+        {
+            Output = output,
+            Error = errors,
+            EnableDefaultExceptionHandler = false,
+        };
+        return (ExitCode)words.Invoke(streams);
     }
 
     private static UserError? ErrorOf(ParseResult words, Command command)
@@ -125,6 +123,6 @@ internal abstract class RunnableCommand : Command
         );
     }
 
-    private static string FullName(Command command) =>
+    public static string FullName(Command command) =>
         command.Parents.FirstOrDefault() is Command parent ? $"{FullName(parent)} {command.Name}" : "iridium";
 }
