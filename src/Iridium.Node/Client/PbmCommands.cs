@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using Iridium.Actors;
 using Iridium.AspNetCore.Routes;
 using Iridium.Node.Options;
@@ -157,8 +158,15 @@ internal sealed class PbmCommands
 
     private static string Roles(string[] roles) => $"[{string.Join(", ", roles)}]";
 
-    private static void PrintDone(ClientSession session, string text) =>
-        session.Print(new { kind = "done", text }, text);
+    /// <param name="facts">What the JSON has beside the kind.</param>
+    private static void Print(ClientSession session, string kind, object facts, string text)
+    {
+        JsonObject line = JsonSerializer.SerializeToNode(facts, ClientJson.Options)!.AsObject();
+        line.Insert(0, "kind", kind);
+        session.Print(line, text);
+    }
+
+    private static void PrintDone(ClientSession session, string text) => Print(session, "done", new { text }, text);
 
     private static async Task<ClusterDetails> DescribeAsync(ClientSession session) =>
         (await session.Api.GetAsync<ClusterDetails>("/cluster")).Value;
@@ -167,10 +175,11 @@ internal sealed class PbmCommands
     {
         IReadOnlyList<MemberDetails> members = (await DescribeAsync(session)).Members;
         foreach ((_, string address, string[] roles, string state, bool reachable, _, string version) in members)
-            session.Print(
+            Print(
+                session,
+                "member",
                 new
                 {
-                    kind = "member",
                     address,
                     roles,
                     state,
@@ -179,7 +188,7 @@ internal sealed class PbmCommands
                 },
                 $"{address} | {Roles(roles)} | {state} | {(reachable ? "reachable" : "unreachable")} | {version}"
             );
-        session.Print(new { kind = "count", nodes = members.Count }, $"Count: {members.Count} nodes");
+        Print(session, "count", new { nodes = members.Count }, $"Count: {members.Count} nodes");
     }
 
     private static async Task ShowStatusAsync(ClientSession session)
@@ -188,7 +197,6 @@ internal sealed class PbmCommands
         MemberDetails? self = cluster.Members.FirstOrDefault(member => member.IsSelf);
         var status = new
         {
-            Kind = "status",
             cluster.Address,
             cluster.Roles,
             State = self?.Status ?? "none",
@@ -197,7 +205,9 @@ internal sealed class PbmCommands
             Members = cluster.Members.Count,
             Unreachable = cluster.Members.Count(member => !member.IsReachable),
         };
-        session.Print(
+        Print(
+            session,
+            "status",
             status,
             $"{status.Address} | {Roles(status.Roles)} | {status.State} | {status.Version} | "
                 + $"leader {status.Leader ?? "none"} | {status.Members} members, {status.Unreachable} unreachable"
@@ -207,7 +217,7 @@ internal sealed class PbmCommands
     private static async Task ShowLeaderAsync(ClientSession session)
     {
         string? address = (await DescribeAsync(session)).Leader;
-        session.Print(new { kind = "leader", address }, address ?? "no leader");
+        Print(session, "leader", new { address }, address ?? "no leader");
     }
 
     private static async Task JoinAsync(ClientSession session, string?[] given)
@@ -250,10 +260,11 @@ internal sealed class PbmCommands
             {
                 hasBegun = true;
                 (DateTimeOffset at, string what, string address, string[] roles) = change.Value;
-                session.Print(
+                Print(
+                    session,
+                    "change",
                     new
                     {
-                        kind = "change",
                         at,
                         what,
                         address,
@@ -292,7 +303,6 @@ internal sealed class PbmCommands
     {
         var line = new
         {
-            Kind = "program",
             Pid = program.Id.Name,
             Node = node,
             program.File,
@@ -303,7 +313,7 @@ internal sealed class PbmCommands
             Seconds = Math.Round((DateTimeOffset.UtcNow - program.CreatedAt).TotalSeconds, 3),
         };
         string state = $"{line.State} {line.Code}".TrimEnd();
-        session.Print(line, $"{line.Pid} | {node ?? "-"} | {line.File} | {state} | {line.Instructions:N0}");
+        Print(session, "program", line, $"{line.Pid} | {node ?? "-"} | {line.File} | {state} | {line.Instructions:N0}");
     }
 
     private static async Task CallAsync(ClientSession session, string?[] given)
@@ -311,12 +321,11 @@ internal sealed class PbmCommands
         string body;
         try
         {
+            var positional = JsonElement.Parse(given[2] ?? "[]").EnumerateArray();
+            var named = JsonElement.Parse(given[3] ?? "{}").EnumerateObject();
             body = CallArguments.ToJson(
-                JsonElement.Parse(given[2] ?? "[]").EnumerateArray().Select(item => item.GetRawText()),
-                JsonElement
-                    .Parse(given[3] ?? "{}")
-                    .EnumerateObject()
-                    .Select(item => (item.Name, item.Value.GetRawText()))
+                positional.Select(item => item.GetRawText()),
+                named.Select(item => (item.Name, item.Value.GetRawText()))
             );
         }
         catch (Exception invalid) when (invalid is JsonException or InvalidOperationException)
@@ -327,26 +336,15 @@ internal sealed class PbmCommands
             );
         }
         session = session with { Api = session.Api with { Tenant = ApiPath.Header(given[4], "the tenant") } };
-        JsonElement value = await CallCommands.CallAsync(
-            session,
-            $"{ApiPath.Of(given[0]!)}/{ApiPath.Segment(given[1]!)}",
-            body
-        );
-        session.Print(new { kind = "returned", value }, value.GetRawText());
+        string path = $"{ApiPath.Of(given[0]!)}/{ApiPath.Segment(given[1]!)}";
+        JsonElement value = await CallCommands.CallAsync(session, path, body);
+        Print(session, "returned", new { value }, value.GetRawText());
     }
 
     private static async Task ShowStubsAsync(ClientSession session)
     {
         foreach ((string file, string text) in (await session.Api.GetAsync<SourceFile[]>("/stubs")).Value)
-            session.Print(
-                new
-                {
-                    kind = "stub",
-                    file,
-                    text,
-                },
-                $"# {file}\n{text}"
-            );
+            Print(session, "stub", new { file, text }, $"# {file}\n{text}");
     }
 
     private static async Task ShowActorsAsync(ClientSession session, string?[] given)
@@ -356,15 +354,7 @@ internal sealed class PbmCommands
         foreach ((string path, int depth) in list.Actors)
         {
             string name = path.Length == 1 ? path : path[(path.LastIndexOf('/') + 1)..];
-            session.Print(
-                new
-                {
-                    kind = "actor",
-                    path,
-                    depth,
-                },
-                new string(' ', 2 * depth) + name
-            );
+            Print(session, "actor", new { path, depth }, new string(' ', 2 * depth) + name);
         }
         if (list.IsTruncated)
             PrintDone(session, $"… and more than {list.Actors.Count} actors; start further down with -s");
@@ -376,7 +366,6 @@ internal sealed class PbmCommands
         {
             var line = new
             {
-                Kind = "worker",
                 Process = worker.ProcessId,
                 worker.Owner,
                 Role = worker.Owner is null ? "spare"
@@ -388,7 +377,9 @@ internal sealed class PbmCommands
                 worker.Programs,
                 worker.MemoryBytes,
             };
-            session.Print(
+            Print(
+                session,
+                "worker",
                 line,
                 $"{line.Process} | {line.Owner ?? "-"} | {line.Role} | {line.State} | {line.Programs} | "
                     + $"{line.MemoryBytes >> 20} MiB"
