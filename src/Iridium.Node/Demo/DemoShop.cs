@@ -10,7 +10,8 @@ namespace Iridium.Node.Demo;
 /// The shop of <c>iridium dev --demo</c>: carts, orders and a bank under light load. Some orders wait for approval, and
 /// some have failed after their charge, because of a bug to find.
 /// </summary>
-internal sealed class DemoShop(IIridiumAdmin client, IridiumCluster cluster)
+/// <param name="stopping">Closes the shop.</param>
+internal sealed class DemoShop(IIridiumAdmin client, IridiumCluster cluster, CancellationToken stopping)
 {
     /// <summary>The orders that the shop has when it opens.</summary>
     private const int FirstOrders = 240;
@@ -64,48 +65,41 @@ internal sealed class DemoShop(IIridiumAdmin client, IridiumCluster cluster)
 
     /// <summary>Waits until the cluster has its nodes, so that the programs are spread over it, or gives up.</summary>
     /// <param name="report">Receives what the user should read.</param>
-    public async Task WaitForNodesAsync(int nodes, Action<string> report, CancellationToken cancellationToken)
+    public async Task WaitForNodesAsync(int nodes, Action<string> report)
     {
         report($"Waiting for {nodes} nodes, and then opening the shop...");
-        for (
-            TimeSpan waited = default;
-            waited < JoinTimeout && await CountNodesAsync(cancellationToken) < nodes;
-            waited += Pace
-        )
-            await Task.Delay(Pace, cancellationToken);
+        for (TimeSpan waited = default; waited < JoinTimeout && await CountNodesAsync() < nodes; waited += Pace)
+            await Task.Delay(Pace, stopping);
     }
 
     /// <summary>Opens the shop, and sends customers until it is cancelled.</summary>
     /// <param name="report">Receives what the user should read.</param>
-    public async Task RunAsync(Action<string> report, CancellationToken cancellationToken)
+    public async Task RunAsync(Action<string> report)
     {
         try
         {
-            await OpenAsync(cancellationToken);
+            await OpenAsync();
             report(
                 "The demo shop is open. Some orders have failed after their charge: find the bug from the dashboard's "
                     + "overview, fix it, and retry them."
             );
-            await SendCustomersAsync(cancellationToken);
+            await SendCustomersAsync();
         }
         catch (Exception failure) when (failure is IridiumException or Palladium.PythonException)
         {
-            if (!cancellationToken.IsCancellationRequested)
+            if (!stopping.IsCancellationRequested)
                 report($"The demo shop could not open: {failure.Message}");
         }
     }
 
-    private async Task<int> CountNodesAsync(CancellationToken cancellationToken) =>
-        (await cluster.GetMembersAsync(cancellationToken)).Count(member => member is { Status: "Up", Alias: not null });
+    private async Task<int> CountNodesAsync() =>
+        (await cluster.GetMembersAsync(stopping)).Count(member => member is { Status: "Up", Alias: not null });
 
     /// <summary>Deploys the shop, and places its first orders.</summary>
-    public async Task OpenAsync(CancellationToken cancellationToken)
+    public async Task OpenAsync()
     {
         // A data directory that the user chose may hold the shop already, with the user's fix.
-        Deployment? known = await PersistAsync(
-            () => client.GetDeploymentAsync("order", cancellationToken),
-            cancellationToken
-        );
+        Deployment? known = await PersistAsync(() => client.GetDeploymentAsync("order", stopping));
         if (known is not null)
             return;
         var tests = FileBundle.Create([new("test_order.py", Encoding.UTF8.GetBytes(Read("test_order.py")))]);
@@ -114,19 +108,15 @@ internal sealed class DemoShop(IIridiumAdmin client, IridiumCluster cluster)
         await DeployAsync("cart", SourceOf("cart.py"));
         ProgramSource order = SourceOf("order.py") with { Files = new ProgramFiles([tests]) };
         await DeployAsync("order", order);
-        var together = new ParallelOptions
-        {
-            MaxDegreeOfParallelism = ConcurrentOrders,
-            CancellationToken = cancellationToken,
-        };
-        await Parallel.ForAsync(1, FirstOrders + 1, together, PlaceAsync);
+        var together = new ParallelOptions { MaxDegreeOfParallelism = ConcurrentOrders, CancellationToken = stopping };
+        await Parallel.ForAsync(1, FirstOrders + 1, together, (number, _) => PlaceAsync(number));
 
         Task DeployAsync(string name, ProgramSource source) =>
-            PersistAsync(() => client.DeployAsync(name, source, options, cancellationToken), cancellationToken);
+            PersistAsync(() => client.DeployAsync(name, source, options, stopping));
     }
 
     /// <summary>Repeats an idempotent request that a busy machine has not answered in time.</summary>
-    private async Task<T> PersistAsync<T>(Func<Task<T>> request, CancellationToken cancellationToken)
+    private async Task<T> PersistAsync<T>(Func<Task<T>> request)
     {
         while (true)
         {
@@ -138,7 +128,7 @@ internal sealed class DemoShop(IIridiumAdmin client, IridiumCluster cluster)
             }
             catch (IridiumException failure) when (IsTransient(failure) && !HasStalled())
             {
-                await Task.Delay(Pace, cancellationToken);
+                await Task.Delay(Pace, stopping);
             }
         }
     }
@@ -157,7 +147,7 @@ internal sealed class DemoShop(IIridiumAdmin client, IridiumCluster cluster)
     }
 
     /// <summary>Places one of the first orders, and waits until it has shipped or failed, unless it is large.</summary>
-    private async ValueTask PlaceAsync(int number, CancellationToken cancellationToken)
+    private async ValueTask PlaceAsync(int number)
     {
         // Flats have even numbers and large orders odd ones, so no order meets the bug only after its approval.
         string flat = number % OrdersPerFlat == 0 ? $"Flat {1 + number % 7}, " : "";
@@ -166,15 +156,12 @@ internal sealed class DemoShop(IIridiumAdmin client, IridiumCluster cluster)
         object[] arguments = [Customers[number % 11], flat + Addresses[number % Addresses.Length], cents];
         IProgramAdmin order = client.GetProgram("order", $"{1000 + number}");
         var once = new CallOptions { IdempotencyKey = "place" };
-        CallId call = await PersistAsync(
-            () => order.SendAsync("place", arguments, once, cancellationToken),
-            cancellationToken
-        );
+        CallId call = await PersistAsync(() => order.SendAsync("place", arguments, once, stopping));
         if (isLarge)
             return;
         try
         {
-            await PersistAsync(() => client.GetResultAsync<string>(call, cancellationToken), cancellationToken);
+            await PersistAsync(() => client.GetResultAsync<string>(call, stopping));
         }
         catch (Palladium.UncaughtException)
         {
@@ -182,30 +169,24 @@ internal sealed class DemoShop(IIridiumAdmin client, IridiumCluster cluster)
         }
     }
 
-    private async Task SendCustomersAsync(CancellationToken cancellationToken)
+    private async Task SendCustomersAsync()
     {
-        for (int orders = 0; ; await Task.Delay(Pace * 2 * Random.Shared.NextDouble(), cancellationToken))
+        for (int orders = 0; ; await Task.Delay(Pace * 2 * Random.Shared.NextDouble(), stopping))
         {
             string customer = Customers[Random.Shared.Next(Customers.Length)];
             try
             {
                 if (orders == MaxOrders || Random.Shared.Next(3) > 0)
                 {
-                    await CallAsync("cart", customer, "total", [], cancellationToken);
+                    await CallCartAsync(customer, "total", []);
                     continue;
                 }
-                var added = await CallAsync(
-                    "cart",
-                    customer,
-                    "add",
-                    [Items[Random.Shared.Next(Items.Length)]],
-                    cancellationToken
-                );
+                var added = await CallCartAsync(customer, "add", [Items[Random.Shared.Next(Items.Length)]]);
                 bool isWorthOrdering = added is { } total && total.TryGetInt64(out long cents) && cents > 2000;
                 if (isWorthOrdering && Random.Shared.Next(3) == 0)
                 {
                     orders++;
-                    await CallAsync("cart", customer, "checkout", [], cancellationToken);
+                    await CallCartAsync(customer, "checkout", []);
                 }
             }
             catch (Exception failure)
@@ -216,11 +197,6 @@ internal sealed class DemoShop(IIridiumAdmin client, IridiumCluster cluster)
         }
     }
 
-    private Task<JsonElement> CallAsync(
-        string deployment,
-        string key,
-        string function,
-        object?[] arguments,
-        CancellationToken cancellationToken
-    ) => client.GetProgram(deployment, key).CallAsync<JsonElement>(function, arguments, null, cancellationToken);
+    private Task<JsonElement> CallCartAsync(string customer, string function, object?[] arguments) =>
+        client.GetProgram("cart", customer).CallAsync<JsonElement>(function, arguments, null, stopping);
 }

@@ -50,7 +50,7 @@ internal sealed class NodeService(
         }
     }
 
-    private ApiAddress Api => services.GetRequiredService<IOptions<IridiumOptions>>().Value.Node.Api;
+    private NodeOptions Node => services.GetRequiredService<IOptions<IridiumOptions>>().Value.Node;
 
     private bool StartsCluster => options.StartCluster && options.Join is null;
 
@@ -102,7 +102,7 @@ internal sealed class NodeService(
         NoteClusterEndpoint();
         await security.CheckAuthenticationAsync(services, stopping);
         Socket http = Open(options.Http, "the HTTP endpoint");
-        Api.Listen(PublicAddress.IsNeeded(options.Http.Endpoint.Host) ? null : LocalUrlOf(http));
+        Node.Api.Listen(PublicAddress.IsNeeded(options.Http.Endpoint.Host) ? null : LocalUrlOf(http));
         using IDisposable? registration = RunningNodes.Register(resources.Alias, LocalUrlOf(http));
         if (security.IsOpenToNetwork)
             resources.Notes.Add(
@@ -158,7 +158,7 @@ internal sealed class NodeService(
         ILocalScreen screen = OpenScreen();
         using IDisposable? terminal = screen as IDisposable;
         // The other nodes have new ports after each start, which would break the links that they have made.
-        NodeSettings shared = options with { PublicUrl = await Api.FindServerAsync(stopping) };
+        NodeSettings shared = options with { PublicUrl = await Node.Api.FindServerAsync(stopping) };
         await using DevCluster? others =
             options.DevNodes > 1
                 ? DevCluster.Start(ClusterEndpoint, shared, resources.Folder, text =>
@@ -181,7 +181,7 @@ internal sealed class NodeService(
         });
         if (options.Join is { } peer)
             await JoinAsync(peer, screen, stopping);
-        DemoShop? demo = options.IsDemo ? new(services.GetRequiredService<IridiumClient>(), cluster) : null;
+        DemoShop? demo = options.IsDemo ? new(services.GetRequiredService<IridiumClient>(), cluster, stopping) : null;
         void Report(string text) => screen.Write(ScreenLine.Lines(text));
         // docs/demo.md first places a program on node2, so the prompt waits for that node. The dashboard does not.
         if (demo is not null && options.DevNodes > 1)
@@ -189,14 +189,14 @@ internal sealed class NodeService(
             _ = startEndpoints();
             await StartClusterAsync(stopping);
             firstLine = null;
-            await demo.WaitForNodesAsync(options.DevNodes, Report, stopping);
+            await demo.WaitForNodesAsync(options.DevNodes, Report);
         }
 
         lock (opening)
             session = sessions.Open(screen, firstLine);
         await startEndpoints();
         resources.Startup?.Dispose();
-        _ = demo?.RunAsync(Report, stopping);
+        _ = demo?.RunAsync(Report);
 
         await Task.WhenAny(screen.Closed, Task.Delay(Timeout.Infinite, stopping));
         if (screen.Closed.IsCompleted)
@@ -281,7 +281,7 @@ internal sealed class NodeService(
     /// </summary>
     private async Task JoinWithRetriesAsync(Endpoint peer, ILocalScreen screen, CancellationToken stopping)
     {
-        TimeSpan timeout = ShellOptions.From(system.Settings.Config).Host.JoinTimeout;
+        TimeSpan timeout = Node.JoinTimeout;
         long started = Stopwatch.GetTimestamp();
         bool wasConflictShown = false;
         while (true)

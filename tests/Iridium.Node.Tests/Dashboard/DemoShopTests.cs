@@ -18,8 +18,9 @@ public sealed class DemoShopTests(DashboardHost host) : IClassFixture<DashboardH
         IIridiumAdmin busy = LateReplies.Of(shop);
         await new DemoShop(
             busy,
-            host.Services.GetRequiredService<Iridium.Actors.Operations.IridiumCluster>()
-        ).OpenAsync(patience.Token);
+            host.Services.GetRequiredService<Iridium.Actors.Operations.IridiumCluster>(),
+            patience.Token
+        ).OpenAsync();
         var orders = host.Acme.ForTenant("shop").GetDeploymentHandle("order");
         IProgramAdmin bank = shop.GetProgram("bank");
         var failed = new ProgramQuery { Deployment = "order", Status = ProgramStatus.Failing };
