@@ -36,10 +36,4 @@ public enum Key
 }
 
 /// <summary>A key press. The rune applies only to <see cref="Key.Character"/>.</summary>
-public readonly record struct Keystroke(Key Key, Rune Rune = default)
-{
-    public static Keystroke Of(char character) => new(Key.Character, new Rune(character));
-
-    public static IEnumerable<Keystroke> Typing(string text) =>
-        text.EnumerateRunes().Select(rune => new Keystroke(Key.Character, rune));
-}
+public readonly record struct Keystroke(Key Key, Rune Rune = default);

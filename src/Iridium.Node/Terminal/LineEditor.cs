@@ -116,15 +116,8 @@ public sealed class LineEditor(Func<string, CompletionWords> complete)
         if (from == to)
             return Ignore(line);
         string after = line.Text.Remove(from, to - from);
-        return (
-            line with
-            {
-                Text = after,
-                Cursor = AtElement(after, from),
-                Deleted = keep ? line.Text[from..to] : line.Deleted,
-            },
-            null
-        );
+        string deleted = keep ? line.Text[from..to] : line.Deleted;
+        return (line with { Text = after, Cursor = AtElement(after, from), Deleted = deleted }, null);
     }
 
     private static (LineState, LineEvent?) MoveTo(LineState line, int cursor) =>
@@ -179,12 +172,7 @@ public sealed class LineEditor(Func<string, CompletionWords> complete)
     {
         string common = words[0];
         foreach (string word in words)
-        {
-            int same = 0;
-            while (same < common.Length && same < word.Length && common[same] == word[same])
-                same++;
-            common = common[..same];
-        }
+            common = common[..common.AsSpan().CommonPrefixLength(word)];
         // Do not split a surrogate pair.
         return common.Length > 0 && char.IsHighSurrogate(common[^1]) ? common[..^1] : common;
     }

@@ -10,26 +10,17 @@ namespace Iridium.Node.Terminal;
 /// The screen of a process without a terminal: standard input and output, without colors. A prompt is written together
 /// with its line, so that the output reads like a session and events never split a line.
 /// </summary>
-public sealed class PlainScreen : ILocalScreen
+/// <param name="echo">
+/// Whether to write the input lines. If not, the terminal echoes them, and the prompt is written first.
+/// </param>
+public sealed class PlainScreen(TextReader input, TextWriter output, bool echo) : ILocalScreen
 {
     private readonly Channel<string> _prompts = Channel.CreateUnbounded<string>();
     private readonly TaskCompletionSource<int> _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly LineReader _in;
-    private readonly TextWriter _out;
-    private readonly bool _echo;
+    private readonly LineReader _in = new(input);
     private readonly Lock _writing = new();
 
-    /// <param name="echo">
-    /// Whether to write the input lines. If not, the terminal echoes them, and the prompt is written first.
-    /// </param>
-    public PlainScreen(TextReader input, TextWriter output, bool echo)
-    {
-        _in = new LineReader(input);
-        _out = output;
-        _echo = echo;
-    }
-
-    public bool IsInteractive => !_echo;
+    public bool IsInteractive => !echo;
 
     public Task<int> Closed => _closed.Task;
 
@@ -41,7 +32,7 @@ public sealed class PlainScreen : ILocalScreen
 
     public void Prompt(string text)
     {
-        if (!_echo)
+        if (!echo)
             Put(text);
         _prompts.Writer.TryWrite(text);
     }
@@ -65,7 +56,7 @@ public sealed class PlainScreen : ILocalScreen
                 perform(new ScreenEvent.LineTyped(line));
                 continue;
             }
-            if (!_echo)
+            if (!echo)
                 Put(Environment.NewLine);
             perform(new ScreenEvent.InputEnded());
             return;
@@ -82,16 +73,13 @@ public sealed class PlainScreen : ILocalScreen
             // Windows editors start a file with a byte order mark.
             read = read with { Text = read.Text.StartsWith('\uFEFF') ? read.Text[1..] : read.Text };
             // A truncated command is never executed.
-            if (_echo)
-                Put(
-                    prompt
-                        + TextSanitizer.Of(read.IsTooLong ? Excerpt.Of(read.Text, 40) : read.Text)
-                        + Environment.NewLine
-                );
+            string shown = read.IsTooLong ? Excerpt.Of(read.Text, 40) : read.Text;
+            if (echo)
+                Put(prompt + TextSanitizer.Of(shown) + Environment.NewLine);
             if (!read.IsTooLong)
                 return read.Text;
             Put($"Not run: a line has at most {LineEditor.LineCharacters} characters.{Environment.NewLine}");
-            if (!_echo)
+            if (!echo)
                 Put(prompt);
         }
     }
@@ -103,8 +91,8 @@ public sealed class PlainScreen : ILocalScreen
         {
             try
             {
-                _out.Write(text);
-                _out.Flush();
+                output.Write(text);
+                output.Flush();
             }
             catch (OutputLostException lost)
             {

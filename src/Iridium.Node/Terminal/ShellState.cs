@@ -42,14 +42,14 @@ public sealed record ShellState(TerminalView View, LineState Line, ImmutableQueu
         switch (input)
         {
             case ShellInput.Written written:
-                return Drawn(Current.Write(written.Lines), output);
+                return Drawn(Current.Write(written.Lines, output));
             case ShellInput.Resized size:
-                return Drawn(Current.Resize(size.Columns, size.Rows), output);
+                return Drawn(Current.Resize(size.Columns, size.Rows, output));
             case ShellInput.Closed closed:
                 effects.Add(new ScreenEvent.Closed(closed.ExitCode));
-                return Drawn(View.Show(null, "", 0), output);
+                return Drawn(View.Show(null, "", 0, output));
             case ShellInput.Prompted prompted:
-                return Drawn(View.Show(prompted.Text, Line.Text, Line.Cursor), output).Replay(editor, output, effects);
+                return Drawn(View.Show(prompted.Text, Line.Text, Line.Cursor, output)).Replay(editor, output, effects);
             case ShellInput.KeyPressed { Stroke.Key: Key.Interrupt } when View.Prompt is null:
                 effects.Add(new ScreenEvent.Interrupted());
                 return this with { Waiting = ImmutableQueue<Keystroke>.Empty };
@@ -71,16 +71,12 @@ public sealed record ShellState(TerminalView View, LineState Line, ImmutableQueu
     public ShellState Settled(StringBuilder output) =>
         View.Prompt is null || (View.Text == Line.Text && View.Cursor == Line.Cursor)
             ? this
-            : Drawn(View.Show(View.Prompt, Line.Text, Line.Cursor), output);
+            : Drawn(View.Show(View.Prompt, Line.Text, Line.Cursor, output));
 
     /// <summary>The view with the current line, which may not be drawn yet.</summary>
     private TerminalView Current => View.Prompt is null ? View : View with { Text = Line.Text, Cursor = Line.Cursor };
 
-    private ShellState Drawn((TerminalView View, string Output) drawn, StringBuilder output)
-    {
-        output.Append(drawn.Output);
-        return this with { View = drawn.View };
-    }
+    private ShellState Drawn(TerminalView view) => this with { View = view };
 
     private ShellState Replay(LineEditor editor, StringBuilder output, List<ScreenEvent> effects)
     {
@@ -105,22 +101,22 @@ public sealed record ShellState(TerminalView View, LineState Line, ImmutableQueu
             case null:
                 return next;
             case LineEvent.Submitted blank when isInBlock && stroke.Key == Key.PastedBlankLine:
-                next = next.Drawn(Current.Finish(""), output) with { BlankLines = $"{BlankLines}{blank.Line}\n" };
-                return next.Drawn(next.View.Show(View.Prompt, line.Text, line.Cursor), output);
+                next = next.Drawn(Current.Finish("", output)) with { BlankLines = $"{BlankLines}{blank.Line}\n" };
+                return next.Drawn(next.View.Show(View.Prompt, line.Text, line.Cursor, output));
             case LineEvent.Submitted submitted:
                 effects.Add(new ScreenEvent.LineTyped(BlankLines + submitted.Line));
-                return next.Drawn(Current.Finish(""), output) with { BlankLines = "" };
+                return next.Drawn(Current.Finish("", output)) with { BlankLines = "" };
             case LineEvent.Interrupted:
                 effects.Add(new ScreenEvent.Interrupted());
-                ShellState finished = next.Drawn(Current.Finish("^C"), output) with { BlankLines = "" };
-                return finished.Drawn(finished.View.Show(View.Prompt, line.Text, line.Cursor), output);
+                ShellState finished = next.Drawn(Current.Finish("^C", output)) with { BlankLines = "" };
+                return finished.Drawn(finished.View.Show(View.Prompt, line.Text, line.Cursor, output));
             case LineEvent.Ended:
                 effects.Add(new ScreenEvent.InputEnded());
-                return next.Drawn(Current.Finish(""), output);
+                return next.Drawn(Current.Finish("", output));
             case LineEvent.ScreenCleared:
-                return next.Drawn(Current.Clear(), output);
+                return next.Drawn(Current.Clear(output));
             case LineEvent.Choices choices:
-                return next.Drawn(Current.Write([ScreenLine.Of(string.Join("  ", choices.Words))]), output);
+                return next.Drawn(Current.Write([ScreenLine.Of(string.Join("  ", choices.Words))], output));
             default:
                 output.Append('\a');
                 return next;

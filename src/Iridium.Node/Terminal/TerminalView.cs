@@ -6,8 +6,8 @@ using Iridium.Node.Text;
 namespace Iridium.Node.Terminal;
 
 /// <summary>
-/// The prompt and the line being edited, at the bottom of the terminal. Each method returns the next view and the
-/// characters that update the screen.
+/// The prompt and the line being edited, at the bottom of the terminal. Each method returns the next view, and appends
+/// the characters that update the screen.
 /// </summary>
 /// <param name="Prompt">
 /// The prompt; <see langword="null"/> while no line is requested, in which case nothing is drawn.
@@ -29,9 +29,8 @@ public sealed record TerminalView(
     private const int MinRows = 2;
 
     /// <summary>Writes lines above the prompt.</summary>
-    public (TerminalView View, string Output) Write(ImmutableArray<ScreenLine> lines)
+    public TerminalView Write(ImmutableArray<ScreenLine> lines, StringBuilder output)
     {
-        var output = new StringBuilder();
         Erase(output);
         foreach (ScreenLine line in lines)
         {
@@ -39,48 +38,43 @@ public sealed record TerminalView(
                 output.Append(Styled(span));
             output.Append("\r\n");
         }
-        return (Draw(output), output.ToString());
+        return Draw(output);
     }
 
-    public (TerminalView View, string Output) Show(string? prompt, string text, int cursor)
+    public TerminalView Show(string? prompt, string text, int cursor, StringBuilder output)
     {
-        var output = new StringBuilder();
         Erase(output);
         TerminalView view = this with { Prompt = prompt, Text = text, Cursor = cursor };
-        return (view.Draw(output), output.ToString());
+        return view.Draw(output);
     }
 
     /// <summary>Leaves the prompt and the line on the screen, and moves below them.</summary>
-    public (TerminalView View, string Output) Finish(string mark)
+    public TerminalView Finish(string mark, StringBuilder output)
     {
         if (Prompt is null)
-            return (this, "");
-        (TerminalView atEnd, string output) = Show(Prompt, Text, Text.Length);
-        return (atEnd with { Prompt = null, Text = "", Cursor = 0, CursorRow = 0 }, output + mark + "\r\n");
+            return this;
+        Show(Prompt, Text, Text.Length, output);
+        output.Append(mark).Append("\r\n");
+        return new TerminalView(Columns, Rows, Color);
     }
 
-    public (TerminalView View, string Output) Clear()
-    {
-        var output = new StringBuilder("\e[H\e[2J");
-        return ((this with { CursorRow = 0 }).Draw(output), output.ToString());
-    }
+    public TerminalView Clear(StringBuilder output) => Draw(output.Append("\e[H\e[2J"));
 
     /// <summary>
     /// Redraws after a resize. Each row ends with an explicit line break, so a wider terminal keeps the rows and a
     /// narrower one wraps each separately.
     /// </summary>
-    public (TerminalView View, string Output) Resize(int columns, int rows)
+    public TerminalView Resize(int columns, int rows, StringBuilder output)
     {
         TerminalView resized = this with { Columns = Math.Max(columns, MinColumns), Rows = Math.Max(rows, MinRows) };
-        var output = new StringBuilder();
         if (Prompt is null)
-            return (resized, "");
+            return resized;
         Window window = Layout();
         int cursorRow =
             window.RowWidths.Take(window.CursorRow).Sum(width => Math.Max(1, RowsOf(width, resized.Columns)))
             + window.CursorColumn / resized.Columns;
         (resized with { CursorRow = Math.Min(cursorRow, resized.Rows - 1) }).Erase(output);
-        return (resized.Draw(output), output.ToString());
+        return resized.Draw(output);
     }
 
     private static int RowsOf(int width, int columns) => (width + columns - 1) / columns;
@@ -163,20 +157,11 @@ public sealed record TerminalView(
         int first = Math.Clamp(cursorRow - visible + 1, 0, Math.Max(0, lastRow - visible + 1));
         int end = first + visible < rowStarts.Count ? rowStarts[first + visible] : whole.Length;
         bool cut = end < whole.Length;
-        var shown = new StringBuilder();
-        for (int row = first; row < rowStarts.Count && rowStarts[row] < end; row++)
-        {
-            if (row > first)
-                shown.Append("\r\n");
-            shown.Append(
-                whole,
-                rowStarts[row],
-                (row + 1 < rowStarts.Count ? rowStarts[row + 1] : whole.Length) - rowStarts[row]
-            );
-        }
+        int[] starts = [.. rowStarts.Skip(first).TakeWhile(start => start < end)];
+        IEnumerable<string> shown = starts.Zip([.. starts.Skip(1), end], (start, stop) => whole[start..stop]);
         int shownLastRow = Math.Min(lastRow - first, visible - 1);
         return new(
-            shown.ToString(),
+            string.Join("\r\n", shown),
             [.. widths.Skip(first)],
             cursorRow - first,
             cursorColumn,

@@ -44,8 +44,6 @@ public sealed class ScreenLine
     /// <summary>The line without styles.</summary>
     public string Text => string.Concat(Spans.Select(span => span.Text));
 
-    public static ScreenLine Empty { get; } = new([]);
-
     public static ScreenLine Of(string text, TextStyle style = TextStyle.Plain) =>
         new([new TextSpan(style, TextSanitizer.Of(text))]);
 

@@ -44,7 +44,7 @@ public sealed class LineEditorTests
                 continue;
             }
             int length = StringInfo.GetNextTextElementLength(script, at);
-            foreach (Keystroke typed in Keystroke.Typing(script.Substring(at, length)))
+            foreach (Keystroke typed in Keyboard.Typing(script.Substring(at, length)))
                 yield return typed;
             at += length;
         }
@@ -145,14 +145,14 @@ public sealed class LineEditorTests
     [InlineData("\u202E")]
     [InlineData("\u0085")]
     public void Control_characters_are_ignored(string text) =>
-        Assert.Equal("", Press(LineState.Empty, Keystroke.Typing(text)).State.Text);
+        Assert.Equal("", Press(LineState.Empty, Keyboard.Typing(text)).State.Text);
 
     [Fact]
     public void A_line_has_a_limit()
     {
-        LineState full = Press(LineState.Empty, Keystroke.Typing(new string('x', LineEditor.LineCharacters))).State;
+        LineState full = Press(LineState.Empty, Keyboard.Typing(new string('x', LineEditor.LineCharacters))).State;
         Assert.Equal(LineEditor.LineCharacters, full.Text.Length);
-        (LineState after, List<LineEvent> events) = Press(full, Keystroke.Of('y'));
+        (LineState after, List<LineEvent> events) = Press(full, Keyboard.Typing("y"));
         Assert.Equal(full, after);
         Assert.Equal([new LineEvent.Ignored()], events);
     }
@@ -162,7 +162,7 @@ public sealed class LineEditorTests
     public void The_cursor_never_stands_inside_a_character()
     {
         string[] pieces = ["a", " ", "日", "e", "\u0301", "😀", "👍🏽", "!", "p"];
-        Gen<Keystroke> typed = Gen.Elements(pieces.SelectMany(Keystroke.Typing).ToArray());
+        Gen<Keystroke> typed = Gen.Elements(pieces.SelectMany(Keyboard.Typing).ToArray());
         Gen<Keystroke> pressed = Gen.Elements(
             Enum.GetValues<Key>().Where(k => k != Key.Character).Select(k => new Keystroke(k)).ToArray()
         );

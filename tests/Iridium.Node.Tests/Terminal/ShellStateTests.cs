@@ -34,7 +34,7 @@ public sealed class ShellStateTests
         }
 
         public Person Types(string text) =>
-            Sees(Keystroke.Typing(text).Select(stroke => new ShellInput.KeyPressed(stroke)));
+            Sees(Keyboard.Typing(text).Select(stroke => new ShellInput.KeyPressed(stroke)));
 
         public Person Presses(Key key) => Sees(new ShellInput.KeyPressed(new Keystroke(key)));
     }
@@ -156,7 +156,7 @@ public sealed class ShellStateTests
     public void Nothing_is_ever_torn_lost_or_doubled()
     {
         string[] pieces = ["a", "b ", "日", "e\u0301", "😀"];
-        Gen<ShellInput> typed = Gen.Elements(pieces.SelectMany(Keystroke.Typing).ToArray())
+        Gen<ShellInput> typed = Gen.Elements(pieces.SelectMany(Keyboard.Typing).ToArray())
             .Select(ShellInput (stroke) => new ShellInput.KeyPressed(stroke));
         Key[] keys =
         [
