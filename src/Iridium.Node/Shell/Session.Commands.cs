@@ -172,10 +172,7 @@ internal sealed partial class Session
 
     private void Trace(string program, string? count)
     {
-        if (
-            (count is null ? DefaultTraceInstructions : SettingFormat.ParseCount(count, MaxTraceInstructions)) is
-            { } instructions
-        )
+        if (SettingFormat.ParseCount(count ?? $"{DefaultTraceInstructions}", MaxTraceInstructions) is { } instructions)
             Send(new ShellRequest.Inspect(program, instructions));
         else
             Print($"`{count}` is not a number of instructions from 1 to {MaxTraceInstructions}.", TextStyle.Bad);

@@ -15,8 +15,6 @@ internal sealed partial class Session
 
     public void OnPromptEvent(PromptEvent promptEvent)
     {
-        if (IsClosed)
-            return;
         switch (promptEvent)
         {
             case PromptEvent.Printed printed:

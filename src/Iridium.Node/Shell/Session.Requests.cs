@@ -20,7 +20,7 @@ internal sealed partial class Session
     /// <summary>Handles a reply. Replies to requests that were canceled or timed out are ignored.</summary>
     public void OnReply(ShellRequest request, ShellReply reply)
     {
-        if (IsClosed || !ReferenceEquals(request, _request))
+        if (!ReferenceEquals(request, _request))
             return;
         EndRequest();
         Write(ReplyTexts.Of(request, reply));
@@ -59,7 +59,7 @@ internal sealed partial class Session
     /// <summary>Shows what a request prints while it runs, unless it has been canceled.</summary>
     public void OnOutput(ShellRequest request, ScreenLine line)
     {
-        if (!IsClosed && ReferenceEquals(request, _request))
+        if (ReferenceEquals(request, _request))
             Write([line]);
     }
 

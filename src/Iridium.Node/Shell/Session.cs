@@ -71,6 +71,7 @@ internal sealed partial class Session
 
     public List<SessionEffect> Effects { get; } = [];
 
+    /// <summary>A closed session gets no further input, because its actor has stopped.</summary>
     public bool IsClosed { get; private set; }
 
     public void Start()
@@ -83,7 +84,7 @@ internal sealed partial class Session
 
     public void OnLine(string text)
     {
-        if (IsClosed || _hasInputEnded)
+        if (_hasInputEnded)
             return;
         _isPrompted = false;
         if (_queue.Count < MaxQueuedLines)
@@ -96,8 +97,6 @@ internal sealed partial class Session
     /// <summary>Handles Ctrl+C: stops the evaluation or cancels the request, and discards the queued lines.</summary>
     public void OnInterrupt()
     {
-        if (IsClosed)
-            return;
         _queue.Clear();
         _isPrompted = false;
         bool wasWaiting =
@@ -120,8 +119,6 @@ internal sealed partial class Session
     /// <summary>Closes an interactive session at once. A non-interactive one executes its queued lines first.</summary>
     public void OnInputEnded()
     {
-        if (IsClosed)
-            return;
         _hasInputEnded = true;
         if (_isInteractive)
             Quit();
@@ -131,8 +128,6 @@ internal sealed partial class Session
 
     public void OnTimer(SessionTimer timer)
     {
-        if (IsClosed)
-            return;
         switch (timer)
         {
             case SessionTimer.Foreground when _wait == Wait.Evaluation:
@@ -160,16 +155,12 @@ internal sealed partial class Session
     /// <param name="now">A monotonic time, for the rate limit.</param>
     public void OnProgramUpdate(ProgramId program, IProgramUpdate update, TimeSpan now)
     {
-        if (IsClosed)
-            return;
         _background.OnUpdate(program, update, now);
         RunPending();
     }
 
     public void OnSubscriptionEnded(ProgramId program, string? error)
     {
-        if (IsClosed)
-            return;
         _background.OnSubscriptionEnded(program, error);
         RunPending();
     }
@@ -177,8 +168,6 @@ internal sealed partial class Session
     /// <param name="now">A monotonic time, for the rate limit.</param>
     public void OnNodeEvent(NodeEvent nodeEvent, TimeSpan now)
     {
-        if (IsClosed)
-            return;
         switch (nodeEvent)
         {
             // Joined follows a moment after Joining.
@@ -210,18 +199,15 @@ internal sealed partial class Session
     private void ShowPrompt()
     {
         _isPrompted = true;
-        Do(
-            new SessionEffect.Prompt(
-                _mode switch
-                {
-                    InputMode.Continuation => Texts.ContinuationPrompt,
-                    InputMode.Path => Texts.PathPrompt,
-                    InputMode.Input => _inputPrompt,
-                    InputMode.History => $"({_debuggedProgram}) ",
-                    _ => Texts.Prompt,
-                }
-            )
-        );
+        string prompt = _mode switch
+        {
+            InputMode.Continuation => Texts.ContinuationPrompt,
+            InputMode.Path => Texts.PathPrompt,
+            InputMode.Input => _inputPrompt,
+            InputMode.History => $"({_debuggedProgram}) ",
+            _ => Texts.Prompt,
+        };
+        Do(new SessionEffect.Prompt(prompt));
     }
 
     private void Execute(string line)
@@ -281,8 +267,6 @@ internal sealed partial class Session
 
     private void Quit()
     {
-        if (IsClosed)
-            return;
         _background.ReportSuppressed();
         if (_isInteractive || !_hasInputEnded)
             Print(Texts.Farewell);

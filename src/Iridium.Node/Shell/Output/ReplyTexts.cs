@@ -83,7 +83,7 @@ internal static class ReplyTexts
         view switch
         {
             VmView.Variables { All.IsEmpty: true } => Quiet("No variables. A line such as `total = 5` defines one."),
-            VmView.Variables variables => Tables.Variables(variables.All),
+            VmView.Variables variables => [.. variables.All.Select(one => ScreenLine.Of($"{one.Name} = {one.Value}"))],
             VmView.Registers registers => [.. Plain(Texts.Registers), .. Tables.Registers(registers)],
             VmView.Program { Listing: "" } => Quiet(
                 "The program is empty. Each line of assembly is appended to it and run."

@@ -73,9 +73,6 @@ internal static class Tables
         return [.. lines];
     }
 
-    public static ImmutableArray<ScreenLine> Variables(ImmutableArray<(string Name, string Value)> variables) =>
-        [.. variables.Select(variable => ScreenLine.Of($"{variable.Name} = {variable.Value}"))];
-
     public static ImmutableArray<ScreenLine> Symbols(ImmutableArray<Symbol> symbols)
     {
         var table = new TextTable(new("SYMBOL"), new("KIND"), new("VALUE", true));
