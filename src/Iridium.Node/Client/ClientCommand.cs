@@ -21,7 +21,7 @@ internal sealed class ClientCommand(string name, string description, Symbol[] sy
             .. EventCommands.Create(),
             LinkCommands.Create(),
             FileCommands.Create(),
-            NotebookCommands.Create(),
+            new NotebookCommands().Create(),
             .. ArchiveCommands.Create(),
             JobCommands.Create(),
             HostCommands.Create(),

@@ -7,9 +7,16 @@ using Iridium.Node.Terminal;
 namespace Iridium.Node.Client;
 
 /// <summary><c>notebooks</c>, and its commands for cells and files.</summary>
-internal static class NotebookCommands
+internal sealed class NotebookCommands
 {
-    public static Command Create()
+    private readonly TextOption _timeout = new(
+        "--timeout",
+        "duration",
+        "How long to wait, such as 10s; the default is no limit"
+    );
+    private readonly FlagOption _noWait = new("--no-wait", "Stop waiting when the cell needs an approval");
+
+    public Command Create()
     {
         var name = new TextArgument("notebook", "The notebook's name");
         var code = new TextArgument("code", "Python, or - to read it from standard input");
@@ -19,36 +26,22 @@ internal static class NotebookCommands
             "key",
             "Cells with the same key run once, and get the same result"
         );
-        var timeout = new TextOption("--timeout", "duration", "How long to wait, such as 10s; the default is no limit");
-        var noWait = new FlagOption("--no-wait", "Stop waiting when the cell needs an approval");
 
         string PathOf(ClientSession session) => $"/notebooks/{ApiPath.Segment(session.Get(name))}";
-        Waiting WaitingOf(ClientSession session) => new(session.Get(timeout), !session.Get(noWait));
         Symbol[] subcommands =
         [
             new ClientCommand(
                 "run",
                 "Run a cell, and print its output and value: iridium notebooks run scratch '1 + 1'",
-                [name, code, key, timeout, noWait],
-                session =>
-                    RunAsync(
-                        session,
-                        PathOf(session),
-                        session.Get(code),
-                        ApiPath.IdempotencyKey(session.Get(key)),
-                        WaitingOf(session)
-                    )
+                [name, code, key, _timeout, _noWait],
+                session => RunAsync(session, PathOf(session), session.Get(code), session.Get(key))
             ),
             new ClientCommand(
                 "result",
                 "Wait for a cell, and print its output and value; `iridium cancel` cancels it",
-                [id, timeout, noWait],
+                [id, _timeout, _noWait],
                 async session =>
-                {
-                    Waiting waiting = WaitingOf(session);
-                    Received<CellResult> cell = await GetAsync(session, session.Get(id), waiting.Timeout, false);
-                    await FinishAsync(session, cell, waiting, printed: "");
-                }
+                    await FinishAsync(session, await GetAsync(session, session.Get(id), session.Get(_timeout)))
             ),
             new ClientCommand("cells", "Print a notebook's latest cells with their results", [name], session =>
                 PrintCellsAsync(session, PathOf(session))
@@ -79,23 +72,21 @@ internal static class NotebookCommands
         );
     }
 
-    /// <param name="Timeout">Null for no limit.</param>
-    private sealed record Waiting(string? Timeout, bool WaitsForApprovals);
-
-    private static async Task RunAsync(ClientSession session, string path, string code, string? key, Waiting waiting)
+    private async Task RunAsync(ClientSession session, string path, string code, string? key)
     {
         if (code == "-")
         {
             using var input = new StreamReader(StandardStreams.OpenInput());
             code = await input.ReadToEndAsync(session.Interrupted);
         }
-        string route = ApiPath.WithQuery($"{path}/cells/stream", ("timeout", waiting.Timeout ?? "60m"));
+        string route = ApiPath.WithQuery($"{path}/cells/stream", ("timeout", session.Get(_timeout) ?? "60m"));
+        key = ApiPath.IdempotencyKey(key);
         var body = new CellBody { Code = code };
         string printed = "";
         await foreach (Received<CellEvent> next in session.Api.ReadEventsAsync<CellEvent>(route, body, key))
         {
             if (next.Value.Output is not { } output)
-                await FinishAsync(session, next.Part<CellResult>(nameof(CellEvent.Result)), waiting, printed);
+                await FinishAsync(session, next.Part<CellResult>(nameof(CellEvent.Result)), printed);
             else if (!session.Json)
             {
                 printed += output;
@@ -109,7 +100,7 @@ internal static class NotebookCommands
         ClientSession session,
         string id,
         string? wait,
-        bool waitsForApprovals
+        bool waitsForApprovals = false
     ) =>
         session.Api.GetAsync<CellResult>(
             ApiPath.WithQuery(
@@ -120,12 +111,7 @@ internal static class NotebookCommands
         );
 
     /// <summary>Waits for a cell as far as the options say, and prints what has not been streamed.</summary>
-    private static async Task FinishAsync(
-        ClientSession session,
-        Received<CellResult> cell,
-        Waiting waiting,
-        string printed
-    )
+    private async Task FinishAsync(ClientSession session, Received<CellResult> cell, string printed = "")
     {
         HashSet<string> announced = [];
         while (cell.Value is { Status: CellStatus.Running or CellStatus.WaitingForApproval } running)
@@ -136,7 +122,7 @@ internal static class NotebookCommands
                         + $"iridium pending complete|fail {call.Id}"
                 );
             bool isPaused = running.Pending.Count > 0;
-            if (waiting.Timeout is not null || (isPaused && !waiting.WaitsForApprovals))
+            if (session.Get(_timeout) is not null || (isPaused && session.Get(_noWait)))
                 break;
             cell = await GetAsync(session, $"{running.CallId}", isPaused ? "2s" : null, isPaused);
         }
