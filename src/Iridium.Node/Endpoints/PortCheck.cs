@@ -29,7 +29,7 @@ public static class PortCheck
         }
         catch (SocketException error)
         {
-            throw new UserErrorException(ErrorOf(at, what, error));
+            throw new UserErrorException(ErrorOf(at, what, error) with { Code = ExitCode.NotStarted });
         }
     }
 
@@ -54,20 +54,17 @@ public static class PortCheck
             SocketError.AddressAlreadyInUse => new(
                 $"port {at.Endpoint.Port} is in use by another process, so {what} cannot open",
                 at.PortWhere,
-                "choose another port, or 0 for any free one",
-                ExitCode.NotStarted
+                "choose another port, or 0 for any free one"
             ),
             SocketError.AccessDenied => new(
                 $"port {at.Endpoint.Port} cannot be opened by this user, so {what} cannot open",
                 at.PortWhere,
-                "choose a port from 1024 up",
-                ExitCode.NotStarted
+                "choose a port from 1024 up"
             ),
             _ => new(
                 $"{what} cannot listen at {at.Endpoint}: {error.Message}",
                 at.HostWhere,
-                "use an address of this machine, such as 127.0.0.1",
-                ExitCode.NotStarted
+                "use an address of this machine, such as 127.0.0.1"
             ),
         };
 

@@ -50,14 +50,7 @@ public sealed record DataDirectory(string Path, string? Note)
         {
             PrivateFiles.CreateFolder(directory);
             string probe = System.IO.Path.Combine(directory, $".probe-{Environment.ProcessId}");
-            using FileStream file = new(
-                probe,
-                FileMode.Create,
-                FileAccess.Write,
-                FileShare.None,
-                1,
-                FileOptions.DeleteOnClose
-            );
+            File.Create(probe, bufferSize: 1, FileOptions.DeleteOnClose).Dispose();
             return null;
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or ArgumentException)

@@ -13,18 +13,14 @@ internal sealed class DevCluster : IAsyncDisposable
 
     private readonly List<Child> _children = [];
 
-    private DevCluster() { }
-
     /// <param name="first">The address of the node that the others join.</param>
     /// <param name="options">The first node's settings.</param>
     /// <param name="folder">The shared data directory, in which files are named by alias.</param>
     /// <param name="report">Receives a message when a child exits unexpectedly.</param>
-    public static DevCluster Start(Endpoint first, NodeSettings options, string folder, Action<string> report)
+    public DevCluster(Endpoint first, NodeSettings options, string folder, Action<string> report)
     {
-        var cluster = new DevCluster();
         for (int n = 2; n <= options.DevNodes; n++)
-            cluster._children.Add(new Child(AliasOf(n), CommandOf(AliasOf(n), first, options, folder), report));
-        return cluster;
+            _children.Add(new Child(AliasOf(n), CommandOf(AliasOf(n), first, options, folder), report));
     }
 
     public static string AliasOf(int node) => $"node{node}";
@@ -79,7 +75,6 @@ internal sealed class DevCluster : IAsyncDisposable
 
     private static ProcessStartInfo CommandOf(string alias, Endpoint first, NodeSettings options, string folder)
     {
-        ProcessStartInfo start = Self();
         string[] words =
         [
             "--daemon-mode",
@@ -93,8 +88,10 @@ internal sealed class DevCluster : IAsyncDisposable
             $"--log-level={options.LogLevel}",
             $"--log-file={Path.Combine(folder, $"iridium-{alias}.log")}",
         ];
-        foreach (string word in words)
-            start.ArgumentList.Add(word);
+        var start = new ProcessStartInfo(Environment.ProcessPath!, words);
+        // A child is started as this process was.
+        if (Path.GetFileNameWithoutExtension(start.FileName) == "dotnet")
+            start.ArgumentList.Insert(0, Path.Combine(AppContext.BaseDirectory, "iridium.dll"));
         if (options.Insecure)
             start.ArgumentList.Add("--insecure");
         if (options.PublicUrl is { } url)
@@ -109,16 +106,6 @@ internal sealed class DevCluster : IAsyncDisposable
         start.RedirectStandardInput = true;
         start.RedirectStandardOutput = true;
         start.RedirectStandardError = true;
-        return start;
-    }
-
-    /// <summary>Returns the command that started this process.</summary>
-    private static ProcessStartInfo Self()
-    {
-        string program = Environment.ProcessPath!;
-        var start = new ProcessStartInfo(program);
-        if (Path.GetFileNameWithoutExtension(program) == "dotnet")
-            start.ArgumentList.Add(Path.Combine(AppContext.BaseDirectory, "iridium.dll"));
         return start;
     }
 }

@@ -91,16 +91,10 @@ internal sealed class MemberFileActor : ReceiveActor
         // A node that is shutting down sees all other members as removed.
         if (_cluster.IsTerminated)
             return;
+        IEnumerable<Member> up = _cluster.State.Members.Where(member => member.Status == MemberStatus.Up);
         try
         {
-            MemberFile.Write(
-                _resources,
-                _cluster
-                    .State.Members.Where(member =>
-                        member.Status == MemberStatus.Up && !member.Address.Equals(_cluster.SelfAddress)
-                    )
-                    .Select(member => member.Address)
-            );
+            MemberFile.Write(_resources, up.Select(member => member.Address).Except([_cluster.SelfAddress]));
         }
         catch (Exception unwritten) when (unwritten is IOException or UnauthorizedAccessException)
         {

@@ -33,7 +33,7 @@ internal static class NodeApplication
     {
         // SQLite calls block their threads, and heartbeats must not wait for the pool to grow.
         ThreadPool.SetMinThreads(Environment.ProcessorCount + 2, 1);
-        using NodeResources resources = NodeResources.Open(options, Environment.GetEnvironmentVariable);
+        using NodeResources resources = new NodeResources(options, Environment.GetEnvironmentVariable);
         resources.Notes.AddRange(options.File.Warnings);
         if (options.PublicHost is null && PublicAddress.IsNeeded(options.Server.Endpoint.Host))
         {

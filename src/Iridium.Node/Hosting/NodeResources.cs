@@ -9,12 +9,15 @@ internal sealed class NodeResources : IDisposable
 {
     private readonly NodeIdentity? _identity;
 
-    private NodeResources(NodeSettings options, DataDirectory folder, bool hasTerminal)
+    /// <exception cref="UserErrorException">The data directory cannot be used.</exception>
+    public NodeResources(NodeSettings options, Func<string, string?> variable)
     {
+        var folder = DataDirectory.Open(options, variable);
         Folder = folder.Path;
         // Daemons often start side by side, and then have no core to spare.
         Startup = options.DaemonMode ? null : StartupProfile.Start(Folder);
-        HasTerminal = hasTerminal;
+        bool isRedirected = Console.IsInputRedirected || Console.IsOutputRedirected;
+        HasTerminal = !options.DaemonMode && !isRedirected && variable("TERM") is not "dumb";
         if (folder.Note is not null)
             Notes.Add(folder.Note);
         _identity = options.Alias is null ? NodeIdentity.Claim(Folder, () => $"node-{Guid.NewGuid():N}"[..11]) : null;
@@ -49,17 +52,6 @@ internal sealed class NodeResources : IDisposable
 
     /// <summary>The messages to show at startup, in order.</summary>
     public List<string> Notes { get; } = [];
-
-    /// <exception cref="UserErrorException">The data directory cannot be used.</exception>
-    public static NodeResources Open(NodeSettings options, Func<string, string?> variable) =>
-        new(
-            options,
-            DataDirectory.Open(options, variable),
-            !options.DaemonMode
-                && !Console.IsInputRedirected
-                && !Console.IsOutputRedirected
-                && variable("TERM") is not "dumb"
-        );
 
     public void Dispose()
     {

@@ -41,14 +41,9 @@ internal sealed class NodeService(
 
     private static readonly TimeSpan JoinRetryDelay = TimeSpan.FromMilliseconds(250);
 
-    private Endpoint ClusterEndpoint
-    {
-        get
-        {
-            Address address = Cluster.Get(system).SelfAddress;
-            return new Endpoint(address.Host!, address.Port!.Value);
-        }
-    }
+    private Address Self => Cluster.Get(system).SelfAddress;
+
+    private Endpoint ClusterEndpoint => new(Self.Host!, Self.Port!.Value);
 
     private NodeOptions Node => services.GetRequiredService<IOptions<IridiumOptions>>().Value.Node;
 
@@ -83,14 +78,8 @@ internal sealed class NodeService(
             string reason = CoordinatedShutdown.Get(system).ShutdownReason is null
                 ? $"{failure}"
                 : "its actor system has terminated";
-            result.End(
-                new UserErrorException(
-                    $"the node cannot run: {reason}",
-                    options.ConfigFile ?? "options and variables",
-                    "see the node's log",
-                    ExitCode.NotStarted
-                )
-            );
+            string where = options.ConfigFile ?? "options and variables";
+            result.End(new($"the node cannot run: {reason}", where, "see the node's log", ExitCode.NotStarted));
         }
     }
 
@@ -110,8 +99,7 @@ internal sealed class NodeService(
                     + $"this node."
             );
         // A script that reads the node's output finds the address in the summary.
-        bool isInteractive = resources.HasTerminal && !options.DaemonMode;
-        if (options.DevNodes > 1 || options.IsDemo || isInteractive)
+        if (options.DevNodes > 1 || options.IsDemo || resources.HasTerminal)
             resources.Notes.Add($"The dashboard is at {LocalUrlOf(http)}/");
         Socket? remote = options.RemoteAccess ? Open(options.RemoteShell, "the remote shell") : null;
         var shell = new RemoteShell(ShellOptions.From(system.Settings.Config).Remote, screen => sessions.Open(screen));
@@ -161,7 +149,7 @@ internal sealed class NodeService(
         NodeSettings shared = options with { PublicUrl = await Node.Api.FindServerAsync(stopping) };
         await using DevCluster? others =
             options.DevNodes > 1
-                ? DevCluster.Start(ClusterEndpoint, shared, resources.Folder, text =>
+                ? new DevCluster(ClusterEndpoint, shared, resources.Folder, text =>
                     screen.Write(ScreenLine.Lines(text, TextStyle.Bad))
                 )
                 : null;

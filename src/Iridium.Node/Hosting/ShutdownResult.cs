@@ -11,7 +11,7 @@ internal sealed class ShutdownResult
 {
     private readonly IHostApplicationLifetime _lifetime;
     private readonly TaskCompletionSource _ending = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly Lock _lock = new();
+    private Reason? _reason;
 
     public ShutdownResult(IHostApplicationLifetime lifetime)
     {
@@ -23,13 +23,13 @@ internal sealed class ShutdownResult
     public Task Ending => _ending.Task;
 
     /// <summary>The exit code; <see langword="null"/> before the shutdown.</summary>
-    public ExitCode? Code { get; private set; }
+    public ExitCode? Code => _reason?.Code;
 
     /// <summary>The last message of the local session.</summary>
-    public string? Text { get; private set; }
+    public string? Text => _reason?.Text;
 
     /// <summary>The error to print on exit.</summary>
-    public UserErrorException? Error { get; private set; }
+    public UserErrorException? Error => _reason?.Error;
 
     public void End(ExitCode code, string? text = null) => End(code, text, null);
 
@@ -49,16 +49,10 @@ internal sealed class ShutdownResult
 
     private void End(ExitCode code, string? text, UserErrorException? error)
     {
-        lock (_lock)
-        {
-            // Only the first reason is kept.
-            if (Code is null)
-            {
-                Code = code;
-                Text = text;
-                Error = error;
-            }
-        }
+        // Only the first reason is kept.
+        Interlocked.CompareExchange(ref _reason, new Reason(code, text, error), null);
         _lifetime.StopApplication();
     }
+
+    private sealed record Reason(ExitCode Code, string? Text, UserErrorException? Error);
 }

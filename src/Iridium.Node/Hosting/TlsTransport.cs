@@ -13,6 +13,15 @@ namespace Iridium.Node.Hosting;
 /// </summary>
 internal sealed class TlsTransport : Transport
 {
+    private const string IdleSettings = """
+        akka { loggers = [], loglevel = OFF, stdout-loglevel = OFF, scheduler.tick-duration = 1s }
+        akka.coordinated-shutdown {
+          terminate-actor-system = off
+          run-by-actor-system-terminate = off
+          run-by-clr-shutdown-hook = off
+        }
+        """;
+
     private readonly ActorSystem _idle;
     private readonly Transport _inner;
 
@@ -20,20 +29,7 @@ internal sealed class TlsTransport : Transport
     {
         System = system;
         Config = config;
-        BootstrapSetup bootstrap = BootstrapSetup
-            .Create()
-            .WithConfig(
-                ConfigurationFactory.ParseString(
-                    """
-                    akka { loggers = [], loglevel = OFF, stdout-loglevel = OFF, scheduler.tick-duration = 1s }
-                    akka.coordinated-shutdown {
-                      terminate-actor-system = off
-                      run-by-actor-system-terminate = off
-                      run-by-clr-shutdown-hook = off
-                    }
-                    """
-                )
-            );
+        BootstrapSetup bootstrap = BootstrapSetup.Create().WithConfig(ConfigurationFactory.ParseString(IdleSettings));
         // Without --tls there is no setup, and the transport reads its certificate from the configuration.
         _idle = system.Settings.Setup.Get<DotNettySslSetup>() is { HasValue: true } tls
             ? ActorSystem.Create(system.Name, bootstrap.And(tls.Value))

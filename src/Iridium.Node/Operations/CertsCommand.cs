@@ -120,19 +120,14 @@ internal sealed record CertsCommand(string Folder, string[] Nodes, string[] Host
             else
                 names.AddDnsName(host);
         }
-        request.CertificateExtensions.Add(names.Build());
-        request.CertificateExtensions.Add(X509BasicConstraintsExtension.CreateForEndEntity());
-        request.CertificateExtensions.Add(
-            new X509KeyUsageExtension(X509KeyUsageFlags.DigitalSignature, critical: true)
-        );
+        var extensions = request.CertificateExtensions;
+        extensions.Add(names.Build());
+        extensions.Add(X509BasicConstraintsExtension.CreateForEndEntity());
+        extensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.DigitalSignature, critical: true));
         // Server and client authentication: each node is both.
-        request.CertificateExtensions.Add(
-            new X509EnhancedKeyUsageExtension(
-                [new Oid("1.3.6.1.5.5.7.3.1"), new Oid("1.3.6.1.5.5.7.3.2")],
-                critical: false
-            )
-        );
-        request.CertificateExtensions.Add(
+        OidCollection purposes = [new Oid("1.3.6.1.5.5.7.3.1"), new Oid("1.3.6.1.5.5.7.3.2")];
+        extensions.Add(new X509EnhancedKeyUsageExtension(purposes, critical: false));
+        extensions.Add(
             X509AuthorityKeyIdentifierExtension.CreateFromCertificate(
                 authority,
                 includeKeyIdentifier: true,
@@ -140,12 +135,8 @@ internal sealed record CertsCommand(string Folder, string[] Nodes, string[] Host
             )
         );
         DateTimeOffset until = new[] { DateTimeOffset.UtcNow + NodeLifetime, authority.NotAfter }.Min();
-        using X509Certificate2 issued = request.Create(
-            authority,
-            authority.NotBefore,
-            until,
-            RandomNumberGenerator.GetBytes(16)
-        );
+        byte[] serialNumber = RandomNumberGenerator.GetBytes(16);
+        using X509Certificate2 issued = request.Create(authority, authority.NotBefore, until, serialNumber);
         string folder = Directory.CreateDirectory(Path.Combine(Folder, node)).FullName;
         WriteKey(Path.Combine(folder, NodeCertificate.KeyFile), key);
         File.WriteAllText(Path.Combine(folder, NodeCertificate.CertificateFile), issued.ExportCertificatePem() + "\n");

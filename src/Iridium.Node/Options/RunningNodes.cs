@@ -75,14 +75,7 @@ internal static class RunningNodes
     {
         try
         {
-            new FileStream(
-                path,
-                FileMode.Open,
-                FileAccess.Read,
-                FileShare.None,
-                0,
-                FileOptions.DeleteOnClose
-            ).Dispose();
+            File.OpenHandle(path, share: FileShare.None, options: FileOptions.DeleteOnClose).Dispose();
             return true;
         }
         catch (IOException)

@@ -54,12 +54,8 @@ internal sealed class HostedScript(ConsoleHost console, Config config, long maxF
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(interrupted);
         try
         {
-            Task<HostedOutcome> run = RunAsync(
-                host.Services.GetRequiredService<IridiumClient>(),
-                image,
-                options,
-                stop.Token
-            );
+            var client = host.Services.GetRequiredService<IridiumClient>();
+            Task<HostedOutcome> run = RunAsync(client, image, options, stop.Token);
             await await Task.WhenAny(run, _outputLost.Task);
             return await run;
         }
@@ -164,10 +160,8 @@ internal sealed class HostedScript(ConsoleHost console, Config config, long maxF
                 await script.DescribeAsync(token),
                 .. await client.ListProgramsAsync(null, token).ToArrayAsync(token),
             ];
-            (long Fuel, long Calls) progress = (
-                _fuel = programs.Sum(program => program.Fuel),
-                programs.Sum(program => program.Calls)
-            );
+            _fuel = programs.Sum(program => program.Fuel);
+            (long Fuel, long Calls) progress = (_fuel, programs.Sum(program => program.Calls));
             if (_fuel >= maxFuel)
                 return new HostedOutcome(null, _fuel, []);
             // A listing is not atomic: a call can move from a program that is not yet listed to one that already is.
@@ -192,11 +186,7 @@ internal sealed class HostedScript(ConsoleHost console, Config config, long maxF
     )
     {
         var timers = new List<ProgramTimer>();
-        foreach (
-            ProgramDescription program in programs.Where(program =>
-                program is { NextWakeUp: not null, HasEnded: false }
-            )
-        )
+        foreach (ProgramDescription program in programs.Where(one => one is { NextWakeUp: not null, HasEnded: false }))
             timers.AddRange((await client.GetProgram(program.Id).InspectAsync(0, token)).Timers);
         return [.. timers.OrderBy(timer => timer.Due)];
     }

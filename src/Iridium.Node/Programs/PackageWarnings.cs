@@ -53,13 +53,6 @@ internal sealed class PackageWarnings
     private static string? PackageOf(string path)
     {
         string full = Path.TrimEndingDirectorySeparator(Path.GetFullPath(SourceFiles.Expand(path)));
-        string? package = null;
-        for (
-            string? folder = Directory.Exists(full) ? full : Path.GetDirectoryName(full);
-            folder is not null && File.Exists(Path.Combine(folder, PythonFiles.PackageFile));
-            folder = Path.GetDirectoryName(folder)
-        )
-            package = folder;
-        return package;
+        return ProjectFile.PackagesAround(Directory.Exists(full) ? full : Path.GetDirectoryName(full)).LastOrDefault();
     }
 }

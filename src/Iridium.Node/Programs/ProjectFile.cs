@@ -47,6 +47,13 @@ internal sealed class ProjectFile
 
     public static bool IsInPackage(string path) => IsPackage(FolderOf(path));
 
+    /// <summary>Lists a folder and its parents, for as long as they are packages.</summary>
+    public static IEnumerable<string> PackagesAround(string? folder)
+    {
+        for (; folder is not null && IsPackage(folder); folder = Path.GetDirectoryName(folder))
+            yield return folder;
+    }
+
     /// <summary>Lists a folder's files recursively, except hidden ones and installed packages.</summary>
     public static IEnumerable<string> AllIn(string folder) =>
         new FileSystemEnumerable<string>(
@@ -107,12 +114,8 @@ internal sealed class ProjectFile
     {
         List<string> parts =
             Path.GetFileName(path) == PythonFiles.PackageFile ? [] : [Path.GetFileNameWithoutExtension(path)];
-        for (
-            string? folder = FolderOf(path);
-            folder is not null && IsPackage(folder);
-            folder = Path.GetDirectoryName(folder)
-        )
-            parts.Insert(0, Path.GetFileName(folder));
+        foreach (string package in PackagesAround(FolderOf(path)))
+            parts.Insert(0, Path.GetFileName(package));
         return string.Join('.', parts.Select(PythonTests.NameOf));
     }
 

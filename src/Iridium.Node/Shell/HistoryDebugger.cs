@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using Iridium.Actors;
+using Iridium.Node.Options;
 using Iridium.Vm.Assembly;
 using Iridium.Vm.Execution;
 
@@ -111,15 +112,8 @@ internal sealed class HistoryDebugger(string name, IProgramHistory history)
             kind = unit[0] == 'i' ? StepKind.Instruction : kind;
             words = words[..^1];
         }
-        int count = 1;
-        bool isValid =
-            words is []
-            || (
-                words is [var number]
-                && int.TryParse(number, CultureInfo.InvariantCulture, out count)
-                && count is > 0 and <= MaxSteps
-            );
-        return isValid
+        int? steps = words is [] ? 1 : SettingFormat.ParseCount(string.Join(' ', words), MaxSteps);
+        return steps is { } count
             ? Moved(history.Step(kind, direction * count, cancellationToken))
             : $"`{string.Join(' ', words)}` is not a number from 1 to {MaxSteps}; use `goto` for longer distances";
     }
@@ -148,12 +142,8 @@ internal sealed class HistoryDebugger(string name, IProgramHistory history)
         if (argument.Length == 0)
             return Lines(_breakpoints.Select(one => $"{one.File}:{one.Line}"), "No breakpoints.");
         int colon = argument.LastIndexOf(':');
-        bool isNumber = int.TryParse(
-            argument.AsSpan(colon + 1),
-            NumberStyles.None,
-            CultureInfo.InvariantCulture,
-            out int line
-        );
+        ReadOnlySpan<char> digits = argument.AsSpan(colon + 1);
+        bool isNumber = int.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out int line);
         bool lacksFile = colon < 0 && _file.Length == 0;
         if (!isNumber || line == 0 || lacksFile)
             return "Specify a line, such as `break cart.py:12`, or `break 12` for the current file.";

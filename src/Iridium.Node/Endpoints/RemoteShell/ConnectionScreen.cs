@@ -104,15 +104,12 @@ internal sealed class ConnectionScreen(IDuplexPipe connection, RemoteShellLimits
     {
         try
         {
-            while (await _output.Reader.WaitToReadAsync())
+            await foreach (string text in _output.Reader.ReadAllAsync())
             {
-                while (_output.Reader.TryRead(out string? text))
-                {
-                    // A client that reads nothing for this long is treated as disconnected.
-                    using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-                    await connection.Output.WriteAsync(Encoding.UTF8.GetBytes(text), timeout.Token);
-                    Interlocked.Add(ref _waitingBytes, -text.Length);
-                }
+                // A client that reads nothing for this long is treated as disconnected.
+                using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+                await connection.Output.WriteAsync(Encoding.UTF8.GetBytes(text), timeout.Token);
+                Interlocked.Add(ref _waitingBytes, -text.Length);
             }
         }
         catch (Exception gone) when (gone is IOException or OperationCanceledException or InvalidOperationException)
@@ -123,12 +120,11 @@ internal sealed class ConnectionScreen(IDuplexPipe connection, RemoteShellLimits
 
     private async Task ReadLines(Action<ScreenEvent> perform)
     {
-        bool error = false;
+        string farewell = "";
         try
         {
-            string farewell = await ReadUntilEnd(perform);
-            error = farewell.Length > 0;
-            if (error)
+            farewell = await ReadUntilEnd(perform);
+            if (farewell.Length > 0)
                 Put(farewell + "\r\n");
         }
         catch (Exception gone) when (gone is IOException or OperationCanceledException)
@@ -136,7 +132,7 @@ internal sealed class ConnectionScreen(IDuplexPipe connection, RemoteShellLimits
             // One side has closed the connection.
         }
         perform(new ScreenEvent.InputEnded());
-        if (error)
+        if (farewell.Length > 0)
             Close(0);
     }
 
