@@ -8,6 +8,9 @@ namespace Iridium.Node.Client;
 /// <summary><c>ps</c>.</summary>
 internal sealed class ListCommand
 {
+    /// <summary>A shell has no pager, and a remote one is closed if it falls far behind its output.</summary>
+    private const int RowsInShell = 100;
+
     private static readonly (string, Func<ProgramDescription, object?>)[] Columns =
     [
         ("PROGRAM", row => row.Id),
@@ -133,19 +136,23 @@ internal sealed class ListCommand
         IEnumerable<Received<ProgramDescription>> scripts = list?.Items<ProgramDescription>(nameof(ScriptList.Scripts))
             ?? [];
         string path = ApiPath.WithQuery($"/programs{filters}", ("total", "false"));
-        try
+        IAsyncEnumerable<Received<ProgramDescription>> named = session.ListAsync<ProgramDescription>(path, after);
+        string none = isWhole
+            ? "There are no programs. The first call to a deployment creates one."
+            : "No program matches.";
+        if (session.OwnsConsole)
         {
-            await session.PrintTableAsync(
-                scripts.ToAsyncEnumerable().Concat(session.ListAsync<ProgramDescription>(path, after)),
-                isWhole ? "There are no programs. The first call to a deployment creates one." : "No program matches.",
-                Columns
-            );
+            await session.PrintTableAsync(scripts.ToAsyncEnumerable().Concat(named), none, Columns);
+            return;
         }
-        catch (ApiException) when (scripts.Any() && !session.Json)
-        {
-            // Unnamed scripts need no store, so they are shown while it is unavailable.
-            await session.PrintTableAsync(scripts, "", Columns);
-            throw;
-        }
+
+        // Unnamed scripts need no store, so a shell shows them before it waits for one.
+        if (scripts.Any())
+            await session.PrintTableAsync(scripts, none, Columns);
+        List<Received<ProgramDescription>> page = await named.Take(RowsInShell + 1).ToListAsync();
+        if (page.Count > 0 || !scripts.Any())
+            await session.PrintTableAsync(page.Take(RowsInShell), none, Columns);
+        if (page.Count > RowsInShell)
+            session.Warn($"Only the first {RowsInShell} named programs are shown. Add a filter, or use `iridium ps`.");
     }
 }

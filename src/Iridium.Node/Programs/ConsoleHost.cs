@@ -96,7 +96,11 @@ internal sealed class ConsoleHost(LineReader input, TextWriter output, TextWrite
         if (_python?.Machine != machine)
             _python = (machine, new PythonCalls(machine, Palladium.Limits.Default, Naming.Default, host: null));
         PythonCalls calls = _python!.Value.Calls;
-        Task<object?> call = calls.Host.Begin(machine.PendingRequest!.Value, TimeProvider.System, CancellationToken.None);
+        Task<object?> call = calls.Host.Begin(
+            machine.PendingRequest!.Value,
+            TimeProvider.System,
+            CancellationToken.None
+        );
         Task.WaitAny([call], interrupted);
         calls.CompleteHostCall(call);
     }

@@ -82,14 +82,20 @@ internal sealed class BackgroundOutput(ShellOptions options, bool isInteractive,
         return true;
     }
 
-    /// <summary>Discards an ended named program's queued output, which could take half a minute to show.</summary>
-    public void Discard(string name)
+    /// <summary>
+    /// Forgets named programs that have ended. Their queued output could take half a minute to show, and their offsets
+    /// would skip the output of successors.
+    /// </summary>
+    public void Discard(Func<ProgramId, bool> hasEnded)
     {
-        var program = new ProgramId(ProgramId.DefaultTenant, name);
-        Unsubscribe(program);
-        _shownOffsets.Remove(program);
-        if (DropQueued(program) is > 0 and int lines)
-            Write(ScreenLine.Of(Texts.Suppressed(lines), TextStyle.Quiet));
+        HashSet<ProgramId> known = [.. _attached.Keys, .. _shownOffsets.Keys, .. _queue.Select(line => line.Program)];
+        foreach (ProgramId program in known.Where(one => one.Node is null && hasEnded(one)))
+        {
+            Unsubscribe(program);
+            _shownOffsets.Remove(program);
+            if (DropQueued(program) is > 0 and int lines)
+                Write(ScreenLine.Of(Texts.Suppressed(lines), TextStyle.Quiet));
+        }
     }
 
     public void OnUpdate(ProgramId id, IProgramUpdate update, TimeSpan now)

@@ -34,6 +34,7 @@ internal sealed class RequestHandler(
             ShellRequest.Move move => await DoneAsync(
                 (await ResolveAsync(move.Program, token)).MoveAsync(move.Node, token)
             ),
+            ShellRequest.Kill kill => await DoneAsync((await ResolveAsync(kill.Program, token)).TerminateAsync(token)),
             ShellRequest.Inspect inspect => await InspectAsync(
                 await ResolveAsync(inspect.Program, token),
                 inspect.TraceInstructions,

@@ -62,7 +62,7 @@ internal sealed partial class Session
                 break;
             case ShellCommand.Kill when command["program"] is { } program:
                 string name = program.All(char.IsAsciiDigit) ? $"{_options.Node}/{program}" : program;
-                Send(new ShellRequest.RunTool(["terminate", name]));
+                Send(new ShellRequest.Kill(name));
                 break;
             case ShellCommand.Kill:
                 if (_isEvaluating)

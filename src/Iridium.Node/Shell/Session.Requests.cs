@@ -45,8 +45,8 @@ internal sealed partial class Session
                 else
                     _background.Attach(program.Id, program.File, AttachReason.Requested);
                 break;
-            case ShellReply.Done when request is ShellRequest.RunTool { Words: ["delete" or "terminate", var name] }:
-                _background.Discard(name);
+            case ShellReply.Done:
+                _background.Discard(program => Ends(request, program));
                 break;
             case ShellReply.History { Text: not null } history:
                 _debuggedProgram = history.Program;
@@ -62,6 +62,15 @@ internal sealed partial class Session
         if (ReferenceEquals(request, _request))
             Write([line]);
     }
+
+    private static bool Ends(ShellRequest request, ProgramId program) =>
+        request switch
+        {
+            ShellRequest.Kill kill => program.Name == kill.Program,
+            ShellRequest.RunTool { Words: ["delete" or "terminate", var name] } => program.Name == name,
+            ShellRequest.RunTool { Words: ["deployments", "delete", var name, ..] } => program.Deployment == name,
+            _ => false,
+        };
 
     private void Send(ShellRequest request)
     {

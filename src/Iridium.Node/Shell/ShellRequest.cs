@@ -29,6 +29,9 @@ internal abstract record ShellRequest
 
     public sealed record Move(string Program, string Node) : ShellRequest;
 
+    /// <summary>Unlike the tool's <c>terminate</c>, it stops a script without waiting for the store.</summary>
+    public sealed record Kill(string Program) : ShellRequest;
+
     public sealed record Inspect(string Program, int TraceInstructions) : ShellRequest;
 
     public sealed record OpenHistory(string Program) : ShellRequest;

@@ -194,6 +194,32 @@ public sealed class ReplActorTests
     }
 
     [Fact]
+    public async Task The_successor_of_a_deleted_instance_is_shown_from_its_first_line()
+    {
+        await using var node = new ShellNode();
+        int at = 0;
+        foreach (int amount in (int[])[1, 2])
+        {
+            at = await node.Type($"!start '{node.Save("counter.py")}' --name cart", "Started cart.", at);
+            await node.Client.GetProgram("cart", "ada").CallAsync<int>("add", [amount]);
+            at = await node.Type("!attach cart/ada", $"cart/ada | now {amount}", at);
+            at = await node.Type("!deployments delete cart", "Deleted the deployment cart.", at);
+        }
+    }
+
+    [Fact]
+    public async Task A_long_list_of_programs_is_cut_short()
+    {
+        await using var node = new ShellNode();
+        int at = await node.Type($"!start '{node.Save("counter.py")}' --name cart", "Started cart.");
+        await Task.WhenAll(
+            Enumerable.Range(0, 100).Select(key => node.Client.GetProgram("cart", $"{key}").CallAsync<int>("add", [1]))
+        );
+
+        await node.Type("!ps", "Only the first 100 named programs are shown.", at);
+    }
+
+    [Fact]
     public async Task Start_passes_arguments_to_the_singleton()
     {
         await using var node = new ShellNode();

@@ -284,7 +284,8 @@ public sealed class SessionTests
         ProgramDescription faulted = Describe(Named("cart/bob"), "cart.py", ProgramStatus.Faulted, 12, 5);
         var transcript = new Transcript(new ShellOptions { Node = "node1" })
         {
-            Node = _ => new ShellReply.Inspected(faulted, null),
+            Node = request =>
+                request is ShellRequest.Kill ? new ShellReply.Done() : new ShellReply.Inspected(faulted, null),
         };
         Expect(
             "programs",

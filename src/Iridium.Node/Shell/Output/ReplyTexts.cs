@@ -53,6 +53,7 @@ internal static class ReplyTexts
             ShellRequest.ClearVm { Part: VmPart.Registers } => Quiet("All registers are zero."),
             ShellRequest.ClearVm { Part: VmPart.Program } => Quiet("The program is empty."),
             ShellRequest.ClearVm => Quiet("The VM was reset."),
+            ShellRequest.Kill kill => Plain($"Terminated {kill.Program}."),
             ShellRequest.Move move => Plain($"Moved {move.Program} to {move.Node}."),
             ShellRequest.Drain drain => Plain($"Drained {drain.Node}. It hosts no durable programs until it restarts."),
             _ => [],
