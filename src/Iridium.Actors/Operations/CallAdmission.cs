@@ -145,6 +145,7 @@ internal sealed class CallAdmission(string name, ClientContext context)
         try
         {
             using var turn = await SemaphoreTurn.TakeAsync(backlog.Order, deadline.Token).ConfigureAwait(false);
+            // The deadline ends only the waits for the store and for permits, and not that for the node's start.
             NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
 
             // An unnamed script must not depend on the store.

@@ -109,6 +109,7 @@ internal sealed record Visit(
         Link(page, [("name", program.Name), ("node", program.Node), .. query]);
 
     /// <summary>Links to the start of this page's list, with some parameters changed. Null removes one.</summary>
+    /// <remarks>It repeats the request's whole query, so it must not be used in each row of a long list.</remarks>
     public string LinkWith(params (string Name, object? Value)[] changes)
     {
         string[] dropped = ["tenant", .. Position, .. changes.Select(change => change.Name)];

@@ -28,6 +28,7 @@ internal sealed class UpgradeHost(
     private readonly TopLevelSchedules _topLevel = new(schedule);
     private readonly HashSet<long> _cancelled = [];
     private long _bytes = schedule.Bytes;
+    private string[]? _argv;
 
     public required IReadOnlyList<Call> Watches { get; init; }
 
@@ -58,7 +59,7 @@ internal sealed class UpgradeHost(
         {
             HostRequestKind.Clock => clock.ReplyTo(request),
             HostRequestKind.Random => new HostReply.Number(_random.Next(executor.LatestInput)),
-            _ => Settings.ReplyTo(request, Settings.Argv),
+            _ => Settings.ReplyTo(request, _argv ??= Settings.Argv),
         };
 
     public HostResultData ResultOf(HostCallRequest request, UpgradeStep step)
