@@ -127,12 +127,38 @@ internal sealed class ProgramLister(string tenant, ClientContext context, bool r
         }
         if (node.Permits.Catalog.Current.Names.Length > 0)
             await NoteRateLimitsAsync(records, descriptions, node.Session, cancellationToken).ConfigureAwait(false);
+
+        ProgramRecord[] gone =
+        [
+            .. records.Where(one => answered.Contains(one.State.Owner) && !active.Contains(one.Id)),
+        ];
+        foreach (ProgramDescription later in await DescribeAgainAsync(gone, cancellationToken).ConfigureAwait(false))
+            descriptions[Array.FindIndex(descriptions, one => one.Id == later.Id)] = later;
         return descriptions;
     }
 
     /// <summary>Whether a query asks what programs are doing. The row of an active program does not say.</summary>
     public static bool NeedsNodes(ProgramQuery query) =>
         query.Status is { CanRun: true } or ProgramStatus.Failed || query is { Status: null, WaitingAt: not null };
+
+    /// <summary>
+    /// Describes the programs that have left their owners since their rows were read. By its old row, one that has just
+    /// been passivated would count as running, and a list or a batch of the idle programs would miss it.
+    /// </summary>
+    private async Task<ProgramDescription[]> DescribeAgainAsync(
+        ProgramRecord[] gone,
+        CancellationToken cancellationToken
+    )
+    {
+        if (gone.Length == 0)
+            return [];
+        ILookup<long, long?> owners = gone.ToLookup(one => one.Instance, one => one.State.Owner);
+        (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        var reading = store.Jobs.ReadProgramsAsync(tenant, [.. gone.Select(one => one.Instance)]);
+        IReadOnlyList<ProgramRecord> rows = await reading.WaitAsync(cancellationToken).ConfigureAwait(false);
+        ProgramRecord[] changed = [.. rows.Where(row => !owners[row.Instance].Contains(row.State.Owner))];
+        return changed.Length == 0 ? [] : await DescribeAsync(changed, cancellationToken).ConfigureAwait(false);
+    }
 
     /// <summary>Adds the rate limits for which programs wait to their details.</summary>
     private static async Task NoteRateLimitsAsync(

@@ -344,6 +344,20 @@ public sealed class BatchTests : IAsyncLifetime
         Assert.Throws<ArgumentException>(() => _node.Client.ListProgramsAsync(all with { After = "order/1" }));
     }
 
+    [Fact]
+    public async Task A_filter_by_status_finds_a_program_that_is_passivated_after_its_row_was_read()
+    {
+        await StartAsync(1, passivates: true);
+        _faults.Before = read => read.Subject is ProgramQuery ? Program(0).Call("pay") : Task.CompletedTask;
+        _faults.After = read => read.Subject is ProgramQuery ? UntilGoneAsync() : Task.CompletedTask;
+
+        var idle = _node.Client.ListProgramsAsync(Orders with { Status = ProgramStatus.Idle });
+
+        Assert.Single(await idle.ToListAsync());
+
+        Task UntilGoneAsync() => TestNode.Until(Program(0), program => program.Node is null);
+    }
+
     private ProgramHandle Program(int key) => _node.Client.GetProgram("order", $"{key}");
 
     private Task<string> StateAsync(int key) => Program(key).Call<string>("state");
