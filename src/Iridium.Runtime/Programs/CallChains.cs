@@ -1,4 +1,3 @@
-using Iridium.Palladium.Exchange;
 using Iridium.Runtime.Protocol;
 
 namespace Iridium.Runtime.Programs;

@@ -1,4 +1,3 @@
-using Google.Protobuf;
 using Iridium.Runtime.Protocol;
 using Iridium.Vm.Execution;
 

@@ -1,5 +1,4 @@
 using Google.Protobuf;
-using Iridium.Runtime.Protocol;
 
 namespace Iridium.Runtime.Programs;
 

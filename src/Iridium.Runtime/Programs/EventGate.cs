@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Iridium.Palladium;
 using Iridium.Palladium.Exchange;
 using Iridium.Runtime.Protocol;
 using Iridium.Vm.Values;

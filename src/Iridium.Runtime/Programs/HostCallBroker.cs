@@ -1,7 +1,6 @@
 using Google.Protobuf;
 using Google.Protobuf.Collections;
 using Iridium.Palladium.Exchange;
-using Iridium.Palladium.Library.Modules.Programs;
 using Iridium.Runtime.Protocol;
 
 namespace Iridium.Runtime.Programs;

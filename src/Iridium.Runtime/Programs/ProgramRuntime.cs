@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using Google.Protobuf;
-using Iridium.Palladium.Debugging;
 using Iridium.Palladium.Errors;
 using Iridium.Palladium.Exchange;
 using Iridium.Runtime.Protocol;

@@ -1,5 +1,3 @@
-using Iridium.Palladium.Debugging;
-
 namespace Iridium.Runtime.Programs;
 
 /// <summary>Runs a copy of a retried program until it waits, to tell what the real one will do first.</summary>

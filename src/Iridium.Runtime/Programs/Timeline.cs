@@ -1,6 +1,3 @@
-using Google.Protobuf;
-using Iridium.Palladium;
-using Iridium.Palladium.Debugging;
 using Iridium.Palladium.Exchange;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Values;

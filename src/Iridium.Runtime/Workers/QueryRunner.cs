@@ -1,6 +1,5 @@
 using Iridium.Palladium;
 using Iridium.Palladium.Errors;
-using Iridium.Palladium.Exchange;
 using Iridium.Palladium.Queries;
 using Iridium.Runtime.Programs;
 using Iridium.Runtime.Protocol;

@@ -1,6 +1,5 @@
 using System.IO.Hashing;
 using System.Runtime.InteropServices;
-using Iridium.Palladium;
 using Iridium.Palladium.Debugging;
 using Iridium.Palladium.Errors;
 using Iridium.Palladium.Tracebacks;

@@ -1,4 +1,3 @@
-using Google.Protobuf;
 using Iridium.Palladium.Upgrades;
 using Iridium.Runtime.Programs;
 using Iridium.Vm.Values;

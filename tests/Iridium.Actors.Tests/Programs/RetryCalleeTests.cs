@@ -1,7 +1,4 @@
-using Iridium.Actors.Store;
-using Iridium.Actors.Tenants;
 using Iridium.Palladium;
-using Microsoft.Extensions.Time.Testing;
 
 namespace Iridium.Actors.Tests.Programs;
 

@@ -1,8 +1,3 @@
-using Iridium.Actors.Store;
-using Iridium.Actors.Tenants;
-using Iridium.Palladium;
-using Microsoft.Extensions.Time.Testing;
-
 namespace Iridium.Actors.Tests.Programs;
 
 /// <summary>Which steps and waits a retry makes again.</summary>

@@ -1,5 +1,3 @@
-using Iridium.Actors.Store;
-using Iridium.Actors.Tenants;
 using Iridium.Palladium;
 using Microsoft.Extensions.Time.Testing;
 
