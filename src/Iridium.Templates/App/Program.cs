@@ -17,7 +17,7 @@ builder.Services.AddAkka("app", akka =>
 // Hosted services start in order, so this one must follow AddAkka, which starts Iridium.
 builder.Services.AddHostedService<ScriptDeployer>();
 
-var app = builder.Build();
+await using var app = builder.Build();
 
 // Both serve only requests from this machine. Before you put the application behind a proxy, add your login, and call
 // RequireAuthorization() on both.
@@ -32,4 +32,12 @@ app.MapPost("/orders/{buyer:alpha:maxlength(64)}/{item}", async (string buyer, s
     return Results.Accepted();
 });
 
-app.Run();
+try
+{
+    await app.StartAsync();
+}
+catch (OperationCanceledException) when (app.Lifetime.ApplicationStopping.IsCancellationRequested)
+{
+    // Ctrl+C or SIGTERM during a deploy would crash app.Run(). The next start deploys again.
+}
+await app.WaitForShutdownAsync();

@@ -19,6 +19,7 @@ public sealed class ScriptDeployer(IIridiumClient iridium, ILogger<ScriptDeploye
 
     private async Task DeployAsync(IIridiumClient tenant, string name, CancellationToken cancellationToken)
     {
+        logger.LogInformation("Deploying {Script} to {Tenant}. Requests are served afterward.", name, tenant.Tenant);
         string path = Path.Combine(Folder, $"{name}.py");
         // This finds the modules and packages that the script imports from its folder. Name other files in Data.
         var dependencies = new PythonDependencies { Data = [] };
