@@ -171,6 +171,14 @@ internal static partial class Log
     public static partial void Recovering(this ILogger logger, int count, string node);
 
     [LoggerMessage(
+        11,
+        LogLevel.Warning,
+        "An event {Type} of tenant {Tenant} does not match its declaration, so handlers get its data as plain JSON: "
+            + "{Reason}"
+    )]
+    public static partial void EventMismatch(this ILogger logger, string type, string tenant, string reason);
+
+    [LoggerMessage(
         80,
         LogLevel.Warning,
         "The worker {Process} of {Owner} has ended, because {Reason}. "

@@ -100,7 +100,7 @@ internal sealed class DraftRunner(
             return new ReceivedRequest("POST", "", headers, body).ToEvent(webhook, "example", now);
         }
         var example = new IridiumEvent(type, data) { Subject = subject is "" ? null : subject };
-        StoredEvent stored = new IridiumEvents(tenant, context).ToStored(example);
+        StoredEvent stored = new IridiumEvents(tenant, context).ToStored(example, out _);
         stored.At = now;
         return stored;
     }

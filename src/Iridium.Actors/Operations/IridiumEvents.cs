@@ -1,8 +1,6 @@
-using System.Text.Json;
-using System.Text.Json.Serialization;
+using Iridium.Actors.Diagnostics;
 using Iridium.Actors.Node;
 using Iridium.Actors.Store;
-using Iridium.Palladium;
 using Iridium.Palladium.Exchange;
 
 namespace Iridium.Actors.Operations;
@@ -10,25 +8,21 @@ namespace Iridium.Actors.Operations;
 /// <summary>Publishes, lists and discards the events of one tenant.</summary>
 internal sealed class IridiumEvents(string tenant, ClientContext context)
 {
-    /// <summary>Accepts only JSON from which a declared type loses nothing, and to which it adds nothing.</summary>
-    private static readonly JsonSerializerOptions Exact = new(PythonJson.Default)
-    {
-        UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
-        RespectRequiredConstructorParameters = true,
-    };
-
     public async Task<string> PublishAsync(IridiumEvent published, CancellationToken cancellationToken)
     {
-        StoredEvent stored = ToStored(published);
+        StoredEvent stored = ToStored(published, out string? mismatch);
         NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
         stored.At = published.Time ?? node.Clock.Now;
         CallAdmission.TakeCall(node.Tenants[tenant]);
         await node.Publisher.PublishAsync(tenant, stored, cancellationToken).ConfigureAwait(false);
+        if (mismatch is not null && node.Tenants[tenant].Log.Admits(node.Logger, tenant, mismatch))
+            node.Logger.EventMismatch(published.Type, tenant, Log.Escape(mismatch));
         return published.Id;
     }
 
     /// <summary>Validates an event, and converts all but its time.</summary>
-    public StoredEvent ToStored(IridiumEvent published)
+    /// <param name="mismatch">How its data differs from the declared type, if it does.</param>
+    public StoredEvent ToStored(IridiumEvent published, out string? mismatch)
     {
         byte[]? json = IridiumEvent.ValidateAndSerialize(published);
         context.CheckSize("The event's data is", json?.Length ?? ((byte[])published.Data!).Length);
@@ -40,7 +34,11 @@ internal sealed class IridiumEvents(string tenant, ClientContext context)
             Subject = published.Subject ?? "",
             Depth = published.Depth,
         };
-        if ((json is null ? published.Data : AsDeclared(published.Type, json)) is { } data)
+        object? data = published.Data as byte[];
+        mismatch = null;
+        if (json is not null && context.Host.DataTypeOf(published.Type) is { } declared)
+            data = DeclaredData.Read(json, declared, out mismatch);
+        if (data is not null)
             stored.Value = DataWriter.ToBytes(context.Host.Reader.Read(HostHeap.Create(), data)).ToByteString();
         else
             stored.Json = json!.ToByteString();
@@ -82,25 +80,5 @@ internal sealed class IridiumEvents(string tenant, ClientContext context)
         if (query.Deployment is not null)
             Names.ValidateDeployment(query.Deployment, nameof(query));
         return query with { Program = query.Program is null ? null : ProgramId.Parse(tenant, query.Program).Name };
-    }
-
-    /// <summary>
-    /// Reads JSON as the type that <c>AddEvent</c> has declared, so that a handler gets the dates and decimals which
-    /// the stubs promise, whichever way the event has come.
-    /// </summary>
-    /// <returns>Null if it has another shape, as an event of another release of the application can.</returns>
-    private object? AsDeclared(string type, byte[] json)
-    {
-        try
-        {
-            return context.Host.DataTypeOf(type) is { } declared
-                ? JsonSerializer.Deserialize(json, declared, Exact)
-                : null;
-        }
-        catch (Exception mismatch)
-            when (mismatch is JsonException or NotSupportedException or InvalidOperationException)
-        {
-            return null;
-        }
     }
 }
