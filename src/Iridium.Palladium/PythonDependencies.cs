@@ -30,7 +30,7 @@ public sealed record PythonDependencies
     /// folder. A package is read with its data files, but without native code and hidden files.
     /// </summary>
     /// <param name="mainFile">The path of the program's main module.</param>
-    /// <returns>The files to compile or deploy the program with. Each package is a bundle of its own.</returns>
+    /// <returns>The files to compile or deploy the program with.</returns>
     /// <exception cref="IOException">A file is missing or cannot be read.</exception>
     /// <exception cref="UnauthorizedAccessException">This user may not read a file.</exception>
     /// <exception cref="InvalidDataException">

@@ -47,6 +47,9 @@ internal sealed class TenantTools(WorkerPool pool, Tenant tenant)
         CancellationToken cancellationToken
     )
     {
+        // A version's hash depends on how its files are bundled, and over HTTP they always arrive as one bundle.
+        if (source.Files is Vm.Image.ProgramFiles { Bundles.Length: > 1 })
+            source = source with { Files = source.Files.ToDictionary() };
         Compiled compiled = await AskAsync<Compiled>(CompilationOf(source, host), cancellationToken)
             .ConfigureAwait(false);
         ProgramImage? image = compiled.Image is null ? null : new ProgramImage(source.File, compiled.Image);

@@ -76,11 +76,9 @@ internal static partial class Draft
         HashSet<string> removed
     )
     {
-        IEnumerable<FileBundle> bundles = ProgramFiles
-            .From(original.Files)
-            .Bundles.Select(Change)
-            .Append(FileBundle.Create(added.Select(Encode)))
-            .Where(bundle => !bundle.Files.IsEmpty);
+        var files = original.Files.Where(file => !removed.Contains(file.Key)).ToDictionary();
+        foreach (string path in texts.Keys.Where(files.ContainsKey).Concat(added))
+            files[path] = Encoding.UTF8.GetBytes(texts[path]);
         return original with
         {
             Text = texts.GetValueOrDefault(original.File, original.Text),
@@ -90,20 +88,7 @@ internal static partial class Draft
                     one => one.Key,
                     one => one.Value with { Text = texts.GetValueOrDefault(one.Value.File, one.Value.Text) }
                 ),
-            Files = new ProgramFiles(bundles),
+            Files = ProgramFiles.From(files),
         };
-
-        KeyValuePair<string, ReadOnlyMemory<byte>> Encode(string path) =>
-            new(path, Encoding.UTF8.GetBytes(texts[path]));
-
-        // An untouched bundle keeps its hash, so that the versions share its stored copy.
-        FileBundle Change(FileBundle bundle) =>
-            bundle.Files.Any(file => texts.ContainsKey(file.Key) || removed.Contains(file.Key))
-                ? FileBundle.Create(
-                    bundle
-                        .Files.Where(file => !removed.Contains(file.Key))
-                        .Select(file => texts.ContainsKey(file.Key) ? Encode(file.Key) : file)
-                )
-                : bundle;
     }
 }

@@ -7,7 +7,7 @@ namespace Iridium.Palladium.Packages;
 
 /// <summary>Reads the files of one program from the disk, for <see cref="PythonDependencies"/>.</summary>
 /// <remarks>
-/// A package is always read whole, into a bundle of its own. Its bundle is then the same for every program that uses
+/// A package is always read whole, into a bundle of its own. Its files are then the same for every program that uses
 /// it, so a store keeps it once. All of the named packages are read. The program's own folders can hold anything, so
 /// only what is imported from them is read.
 /// </remarks>

@@ -32,5 +32,7 @@ public sealed class Packages
         // end-snippet
 
         Assert.Equal("Dear Ada", await iridium.GetProgram("report", "may").CallAsync<string>("render", []));
+        // The tool and the HTTP client send the same files as a plain map.
+        Assert.False((await iridium.DeployAsync("report", source with { Files = source.Files.ToDictionary() })).IsNew);
     }
 }
