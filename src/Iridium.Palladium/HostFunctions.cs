@@ -61,10 +61,10 @@ public sealed class HostFunctions
     public JsonSerializerOptions Json { get; init; } = Naming.Default;
 
     /// <summary>
-    /// A callback that receives the function name and the exception when a function fails unexpectedly. Programs never
+    /// A callback that receives the call and the exception when a function fails unexpectedly. Programs never
     /// see the exception's details.
     /// </summary>
-    public Action<string, Exception>? Failed { get; init; }
+    public Action<HostCallContext, Exception>? Failed { get; init; }
 
     /// <summary>
     /// Registers a function. Its signature determines how arguments are validated and converted. The host supplies any
@@ -286,6 +286,7 @@ public sealed class HostFunctions
         CancellationToken cancellationToken
     )
     {
+        context = context with { Function = $"{function.Module}.{function.Name}" };
         SemaphoreSlim slots = CallSlots;
         using CancellationTokenSource? late =
             function.IsAsynchronous || !mayBlock
@@ -298,6 +299,7 @@ public sealed class HostFunctions
         )
             throw TimedOut(
                 function,
+                context,
                 $"{function.Name}() timed out in the queue after {Timeout.TotalSeconds} s: the host is busy"
             );
         CancellationToken token = late?.Token ?? cancellationToken;
@@ -326,29 +328,33 @@ public sealed class HostFunctions
         }
         catch (OperationCanceledException) when (late?.IsCancellationRequested == true)
         {
-            throw TimedOut(function, $"{function.Name}() timed out after {Timeout.TotalSeconds} s");
+            throw TimedOut(function, context, $"{function.Name}() timed out after {Timeout.TotalSeconds} s");
         }
         catch (HostException rejected)
         {
-            if (RetryOf(function, rejected) is not { } retry)
+            if (RetryOf(function, context, rejected) is not { } retry)
                 throw;
             throw new HostException(rejected.Message, rejected.InnerException ?? rejected) { Retry = retry };
         }
         catch (Exception failure)
         {
-            Failed?.Invoke(function.Name, failure);
+            Failed?.Invoke(context, failure);
             throw new HostException($"{function.Name}() failed", failure)
             {
                 Class = ProgramsModule.HostFailure,
-                Retry = RetryOf(function, failure),
+                Retry = RetryOf(function, context, failure),
             };
         }
     }
 
-    private HostException TimedOut(HostFunction function, string message) =>
-        new(message) { Class = ProgramsModule.HostTimeout, Retry = RetryOf(function, new TimeoutException(message)) };
+    private HostException TimedOut(HostFunction function, HostCallContext context, string message) =>
+        new(message)
+        {
+            Class = ProgramsModule.HostTimeout,
+            Retry = RetryOf(function, context, new TimeoutException(message)),
+        };
 
-    private RetryPolicy? RetryOf(HostFunction function, Exception failure)
+    private RetryPolicy? RetryOf(HostFunction function, HostCallContext context, Exception failure)
     {
         try
         {
@@ -357,7 +363,7 @@ public sealed class HostFunctions
         // A faulty predicate must not stop the program's activation.
         catch (Exception faulty) when (faulty is not OutOfMemoryException)
         {
-            Failed?.Invoke(function.Name, faulty);
+            Failed?.Invoke(context, faulty);
             return null;
         }
     }

@@ -67,8 +67,14 @@ internal static partial class Log
     )]
     public static partial void StoreMismatch(this ILogger logger, string node);
 
-    [LoggerMessage(7, LogLevel.Warning, "Host function {Function} failed")]
-    public static partial void HostFunctionFailed(this ILogger logger, Exception exception, string function);
+    [LoggerMessage(7, LogLevel.Warning, "Host function {Function} failed for {Program} of tenant {Tenant}")]
+    public static partial void HostFunctionFailed(
+        this ILogger logger,
+        Exception exception,
+        string function,
+        string program,
+        string tenant
+    );
 
     [LoggerMessage(8, LogLevel.Error, "{Operation} failed")]
     public static partial void OperationFailed(this ILogger logger, Exception exception, string operation);

@@ -327,12 +327,12 @@ internal sealed class ToolModule(
         catch (HostException shown)
         {
             if (shown.InnerException is { } cause)
-                logger.HostFunctionFailed(cause, tool.Name);
+                logger.HostFunctionFailed(cause, tool.Name, call.Program, call.Tenant);
             throw;
         }
         catch (Exception failure) when (!cancellationToken.IsCancellationRequested)
         {
-            logger.HostFunctionFailed(failure, tool.Name);
+            logger.HostFunctionFailed(failure, tool.Name, call.Program, call.Tenant);
             throw new HostException($"{name}() failed, and the reason is only in the application's log", failure)
             {
                 Class = ProgramsModule.HostFailure,

@@ -300,7 +300,7 @@ public static partial class IridiumHostingExtensions
         {
             Timeout = options.Limits.EffectiveHostCallTimeout,
             MaxConcurrentCalls = int.MaxValue,
-            Failed = (function, failure) => logger.HostFunctionFailed(failure, function),
+            Failed = (call, failure) => logger.HostFunctionFailed(failure, call.Function, call.Program, call.Tenant),
         };
         provider.GetRequiredService<ToolModule>().AddTo(host);
         if (options.Modules.Kv)

@@ -183,13 +183,10 @@ internal sealed class HostFunction(
     /// </param>
     /// <param name="context">Who calls.</param>
     /// <param name="cancellationToken">Canceled when the program stops waiting.</param>
-    public Task<object?> Call(object?[] arguments, HostCallContext context, CancellationToken cancellationToken)
-    {
-        context = context with { Function = $"{module}.{name}" };
-        return NeedsLedger
+    public Task<object?> Call(object?[] arguments, HostCallContext context, CancellationToken cancellationToken) =>
+        NeedsLedger
             ? CallWithLedger(arguments, context, cancellationToken)
             : call(arguments, context, cancellationToken);
-    }
 
     /// <summary>Returns the arguments that a program has passed, as an object that people can read.</summary>
     /// <exception cref="HostException">An argument has no form in JSON.</exception>

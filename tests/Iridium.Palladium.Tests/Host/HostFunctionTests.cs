@@ -11,7 +11,7 @@ public sealed class HostFunctionTests
     private readonly HostFunctions _shop;
 
     public HostFunctionTests() =>
-        _shop = new HostFunctions { Failed = (name, failure) => _done.Add($"{name}: {failure.Message}") }
+        _shop = new HostFunctions { Failed = (call, failure) => _done.Add($"{call.Function}: {failure.Message}") }
             .Add("reserve", (string item, int count = 1) => $"{count} {item}")
             .Add("charge", async (string customer, long cents, IdempotencyKey key) =>
             {
@@ -87,7 +87,7 @@ public sealed class HostFunctionTests
             """
         );
         Assert.Equal(seen, program.Call<string>("run"));
-        Assert.Equal(call == "broken()" ? ["broken: password=secret"] : [], _done);
+        Assert.Equal(call == "broken()" ? ["host.broken: password=secret"] : [], _done);
     }
 
     [Fact]
