@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Security.Authentication;
 using System.Text.Json;
+using Iridium.Actors;
 using Iridium.AspNetCore.Http;
 using Iridium.Node.Options;
 using Iridium.Node.Programs;
@@ -33,6 +34,12 @@ internal sealed record ClientSession(ParseResult Words, ApiClient Api, bool Json
 
     /// <summary>The tenant that was asked for, if any.</summary>
     public string? Tenant => Api.Tenant;
+
+    /// <summary>The command's tenant, as part of a sentence. Only the node knows to which a token is bound.</summary>
+    public string TenantText =>
+        Tenant is null && !string.IsNullOrEmpty(Api.Token)
+            ? "your token's default tenant"
+            : $"the tenant {Tenant ?? ProgramId.DefaultTenant}";
 
     public CancellationToken Interrupted => Api.Cancellation;
 

@@ -72,7 +72,7 @@ internal static partial class DeploymentCommands
         Dictionary<string, RolloutStatus> rollouts = [];
         await session.PrintTableAsync(
             WithRolloutsAsync(),
-            "There are no deployments. `iridium deploy FILE` creates one.",
+            $"There are no deployments in {session.TenantText}. `iridium deploy FILE` creates one.",
             ("NAME", row => row.Name),
             ("VERSION", VersionOf),
             ("KIND", row => row.Kind),

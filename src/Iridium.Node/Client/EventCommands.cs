@@ -74,7 +74,7 @@ internal static class EventCommands
                 session =>
                     session.PrintTableAsync(
                         session.ListAsync<WaitingEvent>(PathOf(session)),
-                        "No event waits.",
+                        $"No event waits in {session.TenantText}.",
                         ("ID", row => row.Id),
                         ("TYPE", row => row.Type),
                         ("TIME", row => row.Time),

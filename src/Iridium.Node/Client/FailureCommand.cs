@@ -43,7 +43,8 @@ internal static class FailureCommand
         string path = ApiPath.WithQuery("/failures", ("since", since), ("deployment", deployment));
         await session.PrintTableAsync(
             (await session.Api.GetAsync<FailureList>(path)).Items<FailureGroup>(nameof(FailureList.Items)),
-            $"No run has failed{(since is null ? "" : " in that period")}. `iridium events` lists waiting events.",
+            $"No run has failed in {session.TenantText}{(since is null ? "" : " in that period")}. "
+                + "`iridium events` lists waiting events.",
             ("GROUP", row => row.Id),
             ("DEPLOYMENT", row => row.Deployment),
             ("EXCEPTION", row => row.Exception),

@@ -196,7 +196,8 @@ internal static class JobCommands
     private static Task ListAsync(ClientSession session) =>
         session.PrintTableAsync(
             session.ListAsync<JobDescription>("/jobs"),
-            "There are no jobs. A batch, `iridium upgrade` and the deletion of a deployment or tenant start one.",
+            $"There are no jobs in {session.TenantText}. "
+                + "A batch, `iridium upgrade` and the deletion of a deployment or tenant start one.",
             ("JOB", row => row.Id),
             ("ACTION", TitleOf),
             ("STATUS", row => row.Status),

@@ -138,8 +138,8 @@ internal sealed class ListCommand
         string path = ApiPath.WithQuery($"/programs{filters}", ("total", "false"));
         IAsyncEnumerable<Received<ProgramDescription>> named = session.ListAsync<ProgramDescription>(path, after);
         string none = isWhole
-            ? "There are no programs. The first call to a deployment creates one."
-            : "No program matches.";
+            ? $"There are no programs in {session.TenantText}. The first call to a deployment creates one."
+            : $"No program matches in {session.TenantText}.";
         if (session.OwnsConsole)
         {
             await session.PrintTableAsync(scripts.ToAsyncEnumerable().Concat(named), none, Columns);

@@ -63,7 +63,7 @@ internal sealed class NotebookCommands
         return new ClientCommand("notebooks", "List notebooks, or run and read their cells", subcommands, session =>
             session.PrintTableAsync(
                 session.ListAsync<NotebookSummary>("/notebooks"),
-                "There are no notebooks. `iridium notebooks run NAME CODE` creates one.",
+                $"There are no notebooks in {session.TenantText}. `iridium notebooks run NAME CODE` creates one.",
                 ("NAME", notebook => notebook.Name),
                 ("STATUS", notebook => notebook.Status),
                 ("CALLS", notebook => notebook.Calls),

@@ -71,7 +71,7 @@ internal static class PendingCommands
     private static Task ListAsync(string? program, ClientSession session) =>
         session.PrintTableAsync(
             session.ListAsync<PendingCall>(ApiPath.WithQuery("/pending", ("program", program))),
-            "No call is pending.",
+            $"No call is pending in {session.TenantText}.",
             ("ID", row => row.Id),
             ("PROGRAM", row => row.Program),
             ("KIND", row => row.Kind),

@@ -114,7 +114,8 @@ internal static class SecretCommands
     private static Task ListAsync(ClientSession session) =>
         session.PrintTableAsync(
             session.ListAsync<SecretSummary>("/secrets"),
-            "There are no secrets. `iridium secrets set NAME --host HOST --header HEADER` stores one.",
+            $"There are no secrets in {session.TenantText}. "
+                + "`iridium secrets set NAME --host HOST --header HEADER` stores one.",
             ("NAME", row => row.Name),
             ("HOST", row => row.Host),
             ("PATHS", row => string.Join(',', row.Paths ?? ["all"])),

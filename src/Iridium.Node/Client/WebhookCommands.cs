@@ -59,7 +59,8 @@ internal static class WebhookCommands
     private static Task ListAsync(ClientSession session) =>
         session.PrintTableAsync(
             session.ListAsync<WebhookSummary>("/webhooks"),
-            "There are no webhooks. `iridium webhooks create NAME --verify SCHEME` creates one.",
+            $"There are no webhooks in {session.TenantText}. "
+                + "`iridium webhooks create NAME --verify SCHEME` creates one.",
             ("NAME", row => row.Name),
             ("VERIFY", row => row.Verify),
             ("URL", row => row.Url),

@@ -111,7 +111,7 @@ public sealed class FleetCommandTests(Daemon node) : IClassFixture<Daemon>
         try
         {
             Assert.Equal(
-                "No run has failed. `iridium events` lists waiting events.",
+                "No run has failed in the tenant default. `iridium events` lists waiting events.",
                 await following.StandardError.ReadLineAsync().WaitAsync(Daemon.Patience)
             );
 

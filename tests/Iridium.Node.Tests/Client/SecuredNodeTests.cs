@@ -149,7 +149,9 @@ public sealed class SecuredNodeTests : IAsyncLifetime
         _node.Variables["IRIDIUM_TOKEN"] = (
             await _node.RunAsync("token", "create", "shop", "--role", "read,call", "--tenant", "acme")
         ).Succeeded();
-        (await _node.RunAsync("deployments")).Succeeded();
+        Outcome listed = await _node.RunAsync("deployments");
+        listed.Succeeded();
+        Assert.Contains("in your token's default tenant", listed.Errors);
         Assert.Contains(
             "bound to the tenant acme",
             (await _node.RunAsync("deployments", "--tenant", "default")).Failed()
