@@ -34,11 +34,16 @@ internal sealed class NodeFactory(ClientContext clients, ILogger logger, IServic
 {
     private readonly IridiumOptions _options = clients.Options;
 
-    /// <summary>What the actor system must know by name.</summary>
+    /// <summary>What the actor system must know by name, and who stops it.</summary>
+    /// <remarks>
+    /// The host stops the actor system after the services that use it. Akka.NET's own handler of SIGTERM would close
+    /// the store under their requests, before the host has even seen the signal.
+    /// </remarks>
     public static string Hocon =>
         string.Create(
             CultureInfo.InvariantCulture,
             $$"""
+            akka.coordinated-shutdown.run-by-clr-shutdown-hook = off
             akka.actor {
               serializers.iridium = "{{NameOf<IridiumSerializer>()}}"
               serialization-bindings { "{{NameOf<IIridiumMessage>()}}" = iridium }
