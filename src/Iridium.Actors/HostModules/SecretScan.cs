@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Globalization;
-using System.Net;
 using System.Text;
 using Iridium.Palladium;
 
@@ -113,7 +112,19 @@ internal sealed class SecretScan(IReadOnlyCollection<string> blocks)
     private static (char Character, int Length)? EntityAt(ReadOnlySpan<char> text)
     {
         int length = text[..Math.Min(text.Length, MaxEntityLength)].IndexOf(';') + 1;
-        return WebUtility.HtmlDecode(text[..length].ToString()) is [var character] ? (character, length) : null;
+        char? character = text[..length] switch
+        {
+            "&amp;" => '&',
+            "&lt;" => '<',
+            "&gt;" => '>',
+            "&quot;" => '"',
+            "&apos;" => '\'',
+            ['&', '#', 'x' or 'X', .. var digits, ';'] => Hex(digits),
+            ['&', '#', .. var digits, ';'] when byte.TryParse(digits, CultureInfo.InvariantCulture, out byte code) =>
+                (char)code,
+            _ => null,
+        };
+        return character is { } found ? (found, length) : null;
     }
 
     private static char? Hex(ReadOnlySpan<char> digits) =>
