@@ -7,6 +7,7 @@ namespace Iridium.Actors;
 /// <summary>The rules for names of tenants, deployments, instances and functions, and for idempotency keys.</summary>
 internal static class Names
 {
+    /// <summary>Keeps names small enough to be database keys, and to be validated on the stack.</summary>
     public const int MaxBytes = 256;
 
     /// <summary>The program that holds a tenant's <c>kv</c> values.</summary>
@@ -17,8 +18,10 @@ internal static class Names
 
     private const string InternalPrefix = "iridium.";
 
+    /// <summary>Bounds a name that is part of the id of each of the tenant's programs.</summary>
     private const int MaxTenantLength = 128;
 
+    /// <summary>Keeps the names of secrets and webhooks short, because they appear in URLs.</summary>
     private const int MaxLabelLength = 64;
 
     private static readonly SearchValues<char> TenantCharacters = SearchValues.Create(

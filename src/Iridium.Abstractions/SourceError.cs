@@ -5,6 +5,7 @@ namespace Iridium.Palladium.Errors;
 /// <summary>A compile-time error or warning, with its location and a suggested fix.</summary>
 public sealed record SourceError
 {
+    /// <summary>Keeps a very long source line from burying the message.</summary>
     private const int MaxWidth = 200;
 
     /// <summary>The kind of error.</summary>

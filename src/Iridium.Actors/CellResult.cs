@@ -98,6 +98,7 @@ public sealed record CellResult
 
     private string List(string heading, ToolCallStatus status)
     {
+        // A loop over one tool must not fill the model's context, or hide the calls of other tools.
         const int MaxCallsOfTool = 50;
         var lines = new StringBuilder();
         Dictionary<string, int> counts = [];

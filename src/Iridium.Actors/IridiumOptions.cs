@@ -510,6 +510,7 @@ internal sealed class PrivateHostsAttribute : ValidationAttribute
 [AttributeUsage(AttributeTargets.Property)]
 internal sealed class SecretKeysAttribute : ValidationAttribute
 {
+    /// <summary>The key size of AES-256, with which secrets are encrypted.</summary>
     public const int KeyBytes = 32;
 
     public SecretKeysAttribute() =>

@@ -10,6 +10,7 @@ namespace Iridium.Actors;
 /// <param name="random">It need not be unpredictable.</param>
 internal class NodeEnvironment(TimeProvider time, Random random)
 {
+    /// <summary>Makes collisions between nodes unlikely, and leaves 43 bits for Unix time in milliseconds.</summary>
     private const int RandomIdBits = 20;
 
     private long _latestId;

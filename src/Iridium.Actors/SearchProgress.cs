@@ -22,6 +22,7 @@ internal sealed record SearchOptions
     /// </summary>
     public IReadOnlyList<string> Variables { get; init; } = [];
 
+    /// <summary>Bounds the values that a search reads and returns for each matching program.</summary>
     internal const int MaxVariables = 8;
 }
 

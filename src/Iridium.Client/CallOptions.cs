@@ -3,6 +3,7 @@ namespace Iridium.Actors;
 /// <summary>Options for one call.</summary>
 public sealed record CallOptions
 {
+    /// <summary>Keeps the due time far inside the range of <c>DateTimeOffset</c>.</summary>
     private static readonly TimeSpan MaxDelay = TimeSpan.FromDays(100 * 365);
 
     /// <summary>Keyword arguments, by their Python names.</summary>

@@ -7,6 +7,7 @@ namespace Iridium.Actors;
 /// <summary>What deploying a version would do, as tried on copies of real instances.</summary>
 public sealed record DeploymentPlan
 {
+    /// <summary>Keeps each list in the plan's text short enough to read before a deploy.</summary>
     private const int MaxShown = 10;
 
     /// <summary>The deployment's name.</summary>

@@ -9,8 +9,10 @@ namespace Iridium.Actors;
 /// </remarks>
 public sealed record Grants
 {
+    /// <summary>Bounds the lists against which each host call, request and message is checked.</summary>
     private const int MaxNames = 200;
 
+    /// <summary>Leaves room for the longest DNS name, which has 253 characters.</summary>
     private const int MaxNameLength = 260;
 
     /// <summary>

@@ -22,6 +22,7 @@ internal sealed partial class OutboxRelay(
     ILogger<OutboxRelay> logger
 ) : BackgroundService, IEventRelay, IHealthCheck
 {
+    /// <summary>Trades database round trips against the rows that are published again after a crash.</summary>
     private const int PageRows = 100;
 
     /// <summary>A tenant's turn ends after this time. One that is over its rate pauses as long.</summary>

@@ -5,6 +5,7 @@ namespace Iridium.Palladium;
 /// <summary>What people see of a pending call, and how long it waits for a decision.</summary>
 public sealed record PendingCallOptions
 {
+    /// <summary>Keeps a deadline from overflowing, as it would with <c>TimeSpan.MaxValue</c>.</summary>
     private static readonly TimeSpan MaxTimeout = TimeSpan.FromDays(3650);
 
     /// <summary>

@@ -29,13 +29,22 @@ internal sealed partial class PythonTraceback(
     bool hasFrames
 )
 {
+    /// <summary>Bounds both the callers shown and the chain of exceptions, which can be a cycle.</summary>
     private const int MaxCalls = 30;
+
+    /// <summary>Keeps a report readable, because one line can be the whole source.</summary>
     private const int MaxLineLength = 160;
+
+    /// <summary>Keeps a report short, however many variables the program has.</summary>
     private const int MaxVariables = 100;
 
+    /// <summary>A traceback can have any length, because raising an exception again adds to it.</summary>
     private const int MaxFrames = 4000;
+
+    /// <summary>A message can be as large as the program's memory, and a report copies it repeatedly.</summary>
     private const int MaxMessageLength = 100_000;
 
+    /// <summary>Makes the program pay for the host's work of formatting its exception.</summary>
     private const int ExceptionFuel = 1000,
         FrameFuel = 16;
 

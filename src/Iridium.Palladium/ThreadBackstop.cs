@@ -14,8 +14,13 @@ namespace Iridium.Palladium;
 /// </remarks>
 internal sealed class ThreadBackstop : IBackstop
 {
+    /// <summary>Far above the real cost of fuel, so that correctly charged work stays within it.</summary>
     private const long NanosecondsPerFuel = 2000;
+
+    /// <summary>Allows for temporary objects, which are not charged as the program's memory.</summary>
     private const long BytesPerFuel = 256;
+
+    /// <summary>Allows for .NET allocating more than is charged, as when a buffer grows by copying.</summary>
     private const long BytesPerChargedByte = 8;
 
     /// <summary>

@@ -31,6 +31,7 @@ internal sealed record WorkerSettings(int Parent, int Threads, bool UsesJit, lon
     /// <summary>Returns these settings with a heap that fits an inherited limit of the address space.</summary>
     public WorkerSettings Within(long? addressSpaceBytes)
     {
+        // A very low limit would otherwise give a heap size of zero or less.
         const long MinHeapBytes = 64 << 20;
         if (addressSpaceBytes is not { } limit || AddressSpaceBytes <= limit)
             return this;

@@ -17,6 +17,7 @@ namespace Iridium.Testing;
 /// </remarks>
 public sealed class IridiumTestClock
 {
+    /// <summary>Bounds the programs that are read and woken at once when many are due together.</summary>
     private const int MaxWaking = 256;
 
     private readonly FakeTimeProvider _time;

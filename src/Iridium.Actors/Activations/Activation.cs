@@ -13,6 +13,7 @@ internal sealed record Activation(ProgramRecord Record, bool IsNew, Template Tem
 {
     private const long NotCommitting = -1;
 
+    /// <summary>A commit that takes longer shows the program as stalled, so a slow store is visible.</summary>
     private static readonly TimeSpan SlowCommit = TimeSpan.FromSeconds(2);
 
     private volatile ProgramDescription _description = Describe(Record, Template) with

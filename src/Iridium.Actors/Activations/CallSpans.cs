@@ -15,8 +15,10 @@ internal sealed class CallSpans(ProgramId program, string node) : IDisposable
     /// </summary>
     private const int MaxEnded = 256;
 
+    /// <summary>Bounds the node's memory if a worker starts spans and never ends them.</summary>
     private const int MaxRunning = 20_000;
 
+    /// <summary>The node keeps each alias in memory, and an untrusted worker chooses it.</summary>
     private const int MaxAliasLength = 100;
 
     private readonly Dictionary<string, Activity> _running = [];

@@ -20,6 +20,7 @@ internal sealed class ChangeNotices(ClusterMembership membership, Transmitter tr
     /// <summary>How often a subscriber renews its subscriptions, and reads the store.</summary>
     public static readonly TimeSpan RenewalInterval = TimeSpan.FromSeconds(2);
 
+    /// <summary>A subscription expires unless it is renewed, so a lost node leaves none behind.</summary>
     private const long LifetimeMilliseconds = 10_000;
 
     /// <summary>A busy program commits thousands of times a second, and must not send as many messages.</summary>

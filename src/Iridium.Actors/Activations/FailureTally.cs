@@ -5,6 +5,7 @@ namespace Iridium.Actors.Activations;
 /// <summary>Adds up one activation's failures until its next commit, in a bounded number of rows.</summary>
 internal sealed class FailureTally
 {
+    /// <summary>Bounds the rows that failures add to a commit. Further kinds are counted together.</summary>
     private const int MaxKinds = 32;
 
     private readonly Dictionary<(string Type, SourceLocation Place, int Version), FailureOccurrence> _kinds = [];

@@ -34,6 +34,7 @@ internal sealed class HostCallLedger(
     CancellationToken cancelled
 ) : IHostCallLedger
 {
+    /// <summary>The key comes from an untrusted worker, so a longer one is left out of the stored row.</summary>
     private const int MaxCallKeyLength = 1000;
 
     private readonly Lock _lock = new();

@@ -13,8 +13,10 @@ namespace Iridium.Actors.Activations;
 /// </remarks>
 internal sealed class LinkIssuer(StoreSession session, TenantRegistry tenants, ClusterClock clock, ApiAddress api)
 {
+    /// <summary>All links use the same nonce, so the salt that derives a link's key must not repeat.</summary>
     private const int SaltBytes = 16;
 
+    /// <summary>The longest tag that AES-GCM supports, which is the hardest to forge.</summary>
     private const int TagBytes = 16;
 
     /// <summary>Each link has a key of its own, so the nonce can be the same for all.</summary>

@@ -29,6 +29,7 @@ internal sealed class ProgramEffects(
     Func<HostCallRunner> createHostCalls
 ) : IDisposable
 {
+    /// <summary>Unlike fuel, storage does not free up at a known time, so a stalled program polls for it.</summary>
     private static readonly TimeSpan StorageCheck = TimeSpan.FromSeconds(1);
 
     private CallSpans? _spans;

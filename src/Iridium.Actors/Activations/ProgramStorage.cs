@@ -17,6 +17,7 @@ internal sealed class ProgramStorage(
     ILogger logger
 )
 {
+    /// <summary>Bounds the list of ids in one query, however many callers a program has had.</summary>
     private const int CallersPerQuery = 1000;
 
     private readonly CancellationTokenSource _stopped = new();

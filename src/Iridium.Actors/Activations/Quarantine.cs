@@ -10,6 +10,7 @@ namespace Iridium.Actors.Activations;
 /// </summary>
 internal static class Quarantine
 {
+    /// <summary>One crash can be a coincidence, so a program is faulted only after several while alone.</summary>
     public const int MaxStrikes = 3;
 
     /// <summary>How long a program that has unfinished work stays on probation.</summary>
@@ -18,8 +19,10 @@ internal static class Quarantine
     /// <summary>The same for a script that only computes, which could otherwise hold up every other suspect.</summary>
     public static readonly TimeSpan ScriptProbation = TimeSpan.FromMilliseconds(50);
 
+    /// <summary>A crash also interrupts innocent programs, so a single one does not lead to probation.</summary>
     private const int InterruptionsOfSuspect = 2;
 
+    /// <summary>Crashes further apart count as unrelated, so a long-lived program does not accumulate them.</summary>
     private static readonly TimeSpan QuickSuccession = TimeSpan.FromMinutes(10);
 
     /// <summary>Returns the record of a program against which nothing speaks.</summary>

@@ -16,8 +16,10 @@ namespace Iridium.Actors.Activations;
 /// <param name="isNew">Whether the program is being created, and so has no stored results.</param>
 internal sealed class RequestQueue(bool isNew)
 {
+    /// <summary>Bounds the queue's memory when requests arrive faster than the program handles them.</summary>
     private const int MaxRequests = 2000;
 
+    /// <summary>Lookups share a round trip to the store; this bounds the results that one returns.</summary>
     private const int MaxBatchLookups = 256;
 
     /// <summary>With a second batch, a request does not have to wait for the round trip of another.</summary>

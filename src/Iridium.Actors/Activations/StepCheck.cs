@@ -20,8 +20,10 @@ internal sealed class StepCheck(bool isDurable, long sequenceNr, long outputEnd,
     /// <summary>The texts that are kept in a program's row and shown in lists.</summary>
     private const int MaxText = 64 << 10;
 
+    /// <summary>Bounds the task descriptions that an untrusted worker can make the node keep.</summary>
     private const int MaxTasks = 100;
 
+    /// <summary>Bounds the total text of task descriptions, which a limit on their number does not.</summary>
     private const int MaxTasksText = 1 << 20;
 
     /// <summary>Adding a retention or a delay to an earlier time cannot overflow.</summary>

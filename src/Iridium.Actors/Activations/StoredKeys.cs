@@ -20,9 +20,16 @@ internal sealed class StoredKeys(bool isComplete)
     /// <summary>Reading all keys pays off only for an activation that keeps getting calls with keys.</summary>
     private const int LookupsBeforeLoad = 16;
 
+    /// <summary>The filter starts small, so that a program with few results uses little memory.</summary>
     private const int FirstLevelKeys = 64;
+
+    /// <summary>Levels grow steeply, so that a few of them cover a busy program.</summary>
     private const int Growth = 8;
+
+    /// <summary>Each level adds memory and false positives, which cost a read of the store.</summary>
     private const int MaxLevels = 5;
+
+    /// <summary>Bounds the memory of one level, at the cost of more lookups for a very busy program.</summary>
     private const int MaxLevelKeys = 1 << 18;
 
     // With these, a full level mistakes about one new key in a thousand for a stored one.

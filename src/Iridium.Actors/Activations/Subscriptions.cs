@@ -20,8 +20,10 @@ internal sealed class Subscriptions(long start, Updates template)
     /// <summary>The overhead of each chunk, in characters, which counts against both limits.</summary>
     private const int ChunkOverhead = 32;
 
+    /// <summary>Lets a slow subscriber see recent exits, without growing with every restart.</summary>
     private const int MaxExits = 16;
 
+    /// <summary>Bounds the memory and the replies that subscribers can demand of one program.</summary>
     private const int MaxSubscribers = 1000;
 
     /// <summary>A subscriber that has not polled for this long no longer holds the program back.</summary>

@@ -8,8 +8,10 @@ namespace Iridium.Actors.Archives;
 /// </summary>
 internal static class ArchiveFormat
 {
+    /// <summary>Readers reject any other format, so changing this makes existing archives unreadable.</summary>
     public const int Version = 1;
 
+    /// <summary>Lets small records share one read or write of the stream.</summary>
     public const int BufferBytes = 64 << 10;
 
     /// <summary>The largest record that any archive can have.</summary>

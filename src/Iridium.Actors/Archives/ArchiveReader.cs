@@ -10,6 +10,7 @@ namespace Iridium.Actors.Archives;
 /// <param name="copy">Receives all bytes that are read; null for none.</param>
 internal sealed class ArchiveReader(Stream source, Stream? copy = null)
 {
+    /// <summary>Bounds what is allocated for an untrusted file before its header has been checked.</summary>
     private const int MaxHeaderBytes = 4096;
 
     private static readonly MessageParser<ArchiveRecord> Parser = ArchiveRecord.Parser.WithDiscardUnknownFields(true);

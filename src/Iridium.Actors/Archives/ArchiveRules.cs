@@ -13,6 +13,7 @@ internal sealed class ArchiveRules
     /// <summary>Images and templates are the only records that are remembered, so this bounds the memory.</summary>
     private const int MaxCodeRecords = 500_000;
 
+    /// <summary>Bounds what an untrusted archive can make the node parse as one template.</summary>
     private const int MaxTemplateBytes = 17 << 20;
 
     private static readonly MessageParser<Template> TemplateParser = Template.Parser.WithDiscardUnknownFields(true);

@@ -10,6 +10,7 @@ namespace Iridium.Actors.Archives;
 /// </remarks>
 internal sealed class ArchivedHistory(Stream archive, CancellationToken cancellationToken)
 {
+    /// <summary>Keeps an error message short when it suggests programs from a large archive.</summary>
     private const int SuggestedNames = 5;
 
     private readonly List<StoredEntry> _snapshots = [];

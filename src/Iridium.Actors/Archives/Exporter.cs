@@ -12,6 +12,7 @@ internal sealed class Exporter(
     CancellationToken cancellationToken
 )
 {
+    /// <summary>Bounds each query, so that an export does not load a tenant's whole catalog at once.</summary>
     private const int Page = 500;
 
     private readonly ArchiveWriter _writer = new(destination);

@@ -10,6 +10,7 @@ internal sealed class ProgramRules(ArchivedProgram program, ProgramOrigin origin
     /// <summary>Counters must stay far from overflowing when a program continues.</summary>
     private const long MaxCounter = 1L << 60;
 
+    /// <summary>Bounds the text that an untrusted archive can put into a program's catalog row.</summary>
     private const int MaxTextBytes = 4 << 20;
 
     private long _sequence;

@@ -28,8 +28,10 @@ internal sealed class EventDelivery(StoreSession session, Transmitter transmitte
     /// <summary>How many events of an instance one read returns.</summary>
     private const int LinePage = 4;
 
+    /// <summary>The reason is stored with a held event, so a long error must not inflate its row.</summary>
     private const int MaxReasonLength = 1000;
 
+    /// <summary>Bounds the wait for a silent instance. The event stays in the store and is sent again.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
     private readonly KeyedRuns<ProgramId> _lines = new(logger);

@@ -21,13 +21,16 @@ internal sealed class WatchDelivery(
     ILogger logger
 )
 {
+    /// <summary>Bounds the large arguments that a node holds in memory for all tenants together.</summary>
     public const int MaxLargeInFlight = 4;
 
     /// <summary>How long a pass waits for the deliveries of a page.</summary>
     public static readonly TimeSpan PageTimeout = TimeSpan.FromSeconds(1);
 
+    /// <summary>Bounds the deliveries that one read of the store starts at once.</summary>
     private const int Page = 200;
 
+    /// <summary>A pass stops reading at this number, so a tenant's backlog stays in the store.</summary>
     private const int MaxInFlightPerTenant = 1000;
 
     private readonly KeyedRuns<string> _passes = new(logger);

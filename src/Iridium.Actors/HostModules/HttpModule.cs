@@ -11,6 +11,7 @@ namespace Iridium.Actors.HostModules;
 /// <summary>The node's side of <c>iridium.http</c>. The grants and the secrets are checked for each redirect.</summary>
 internal sealed class HttpModule(HttpOptions options, NodeAccessor accessor, HttpNetwork network) : IDisposable
 {
+    /// <summary>Ends a redirect loop. CPython's <c>urllib.request</c> has the same limit.</summary>
     private const int MaxRedirects = 10;
 
     private readonly HttpTransport _transport = new(options, network);

@@ -112,6 +112,7 @@ internal sealed record NamedTool(string Id, string Name, NotebookTool Tool)
 
     private static string ToIdentifier(string name, Func<string, bool> isReserved)
     {
+        // A provider chooses the name, which is repeated in the stubs that a model reads.
         const int MaxLength = 100;
         string identifier = string.Concat(name.Take(MaxLength).Select(letter => IsKept(letter) ? letter : '_'));
         // A class would mangle a name that starts with two underscores.

@@ -10,10 +10,13 @@ namespace Iridium.Actors.HostModules;
 /// <param name="url">An absolute URL, whose path is normalized. It is sent exactly as it has been checked.</param>
 internal sealed class OutgoingRequest(HttpMethod method, Uri url, Headers headers, byte[] body)
 {
+    /// <summary>Bounds what a program can make the node parse and match against its grants.</summary>
     private const int MaxUrlLength = 16_384;
 
+    /// <summary>Bounds the headers that a program can make the node validate and send.</summary>
     private const int MaxHeaders = 100;
 
+    /// <summary>Bounds the total size of the headers, which a limit on their number does not.</summary>
     private const int MaxHeaderCharacters = 65_536;
 
     /// <summary>These headers control routing and framing, so programs cannot set them.</summary>

@@ -6,10 +6,13 @@ namespace Iridium.Actors.HostModules;
 /// <summary>Decides which secrets are valid, where one may go, and how a request carries it. It is pure.</summary>
 internal static class SecretRules
 {
+    /// <summary>Leaves room for long tokens, but bounds what a secret adds to a header or a URL.</summary>
     public const int MaxValueLength = 8192;
 
+    /// <summary>Bounds each setting that is stored and authenticated with a secret.</summary>
     private const int MaxTextLength = 500;
 
+    /// <summary>Bounds the paths that each request with the secret is compared with.</summary>
     private const int MaxPaths = 20;
 
     /// <summary>Some servers route by these headers, and not by the host and the path that were checked.</summary>

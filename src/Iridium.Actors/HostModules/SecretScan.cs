@@ -23,6 +23,7 @@ internal sealed class SecretScan(IReadOnlyCollection<string> blocks)
     /// <summary>Servers quote the start of a key to identify it, as in <c>sk_live_****</c>.</summary>
     private const int FirstBlockExtra = 4;
 
+    /// <summary>A long secret is sampled at about this many places, which bounds the patterns to find.</summary>
     private const int MaxBlocks = 32;
 
     /// <summary>The longest HTML entity for an ASCII character, with leading zeros to spare.</summary>

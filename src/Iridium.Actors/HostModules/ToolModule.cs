@@ -26,12 +26,16 @@ internal sealed class ToolModule(
     ILogger logger
 )
 {
+    /// <summary>Full stubs use up a model's context, so further matches appear only in an index.</summary>
     private const int MaxSearchResults = 8;
 
+    /// <summary>Bounds the cost of a search, which compares every word with every tool.</summary>
     private const int MaxSearchWords = 20;
 
+    /// <summary>Bounds the reply from which a notebook suggests alternatives to an unknown tool.</summary>
     private const int MaxListedNames = 300;
 
+    /// <summary>Keeps the index of tools small in a model's context, however long a description is.</summary>
     private const int MaxSummaryLength = 100;
 
     private const string Rules =

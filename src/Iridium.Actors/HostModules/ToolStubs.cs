@@ -8,6 +8,7 @@ internal sealed class ToolStubs
     /// <summary>References let a small schema describe a type of any size.</summary>
     private const int MaxNodesPerTool = 2000;
 
+    /// <summary>Keeps a deeply nested schema from overflowing the stack. Deeper types become <c>Any</c>.</summary>
     private const int MaxDepth = 24;
 
     private readonly List<string> _classes = [];

@@ -13,6 +13,7 @@ namespace Iridium.Actors.Jobs;
 /// </remarks>
 internal sealed class DueQueue
 {
+    /// <summary>At most two pages of a tenant's due programs are queued, so a backlog stays in the store.</summary>
     public const int Page = 500;
 
     /// <summary>The activations in flight, which is what limits the rate of recovery.</summary>
@@ -24,6 +25,7 @@ internal sealed class DueQueue
     /// <summary>The delay before a failed activation is retried.</summary>
     private const long DeferMilliseconds = 1000;
 
+    /// <summary>Bounds the concurrent queries on the store when many tenants have a backlog.</summary>
     private const int MaxReads = 4;
 
     private readonly Dictionary<string, Line> _lines = [];

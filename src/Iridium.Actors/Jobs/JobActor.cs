@@ -10,6 +10,7 @@ namespace Iridium.Actors.Jobs;
 /// </summary>
 internal sealed class JobActor : ReceiveActor, IWithTimers, IJobHost
 {
+    /// <summary>Trades how soon a job from another node is noticed against queries on an idle store.</summary>
     private static readonly TimeSpan ReadInterval = TimeSpan.FromMilliseconds(500);
 
     private readonly Func<JobQueue.Step, Task<int?>> _runStep;

@@ -16,8 +16,10 @@ internal sealed class JobQueue
     /// <summary>The most steps in flight, without those that have taken longer than <see cref="LongStep"/>.</summary>
     public const int MaxSteps = 16;
 
+    /// <summary>Keeps a tenant with many jobs from occupying all the steps that can run at once.</summary>
     public const int MaxStepsPerTenant = 2;
 
+    /// <summary>Keeps a step short, so that other jobs get their turns and a failure repeats little work.</summary>
     public const int MaxProgramsPerStep = 256;
 
     /// <summary>A job with a rate spreads each second's programs over this many steps.</summary>
@@ -29,7 +31,10 @@ internal sealed class JobQueue
     /// </summary>
     private static readonly TimeSpan LongStep = TimeSpan.FromSeconds(5);
 
+    /// <summary>Short, so that a transient failure barely delays a job. Each further failure doubles it.</summary>
     private static readonly TimeSpan FirstRetry = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>Caps the backoff, so that a job continues soon after a long outage ends.</summary>
     private static readonly TimeSpan MaxRetry = TimeSpan.FromSeconds(4);
 
     private readonly Dictionary<long, Entry> _jobs = [];

@@ -19,10 +19,13 @@ namespace Iridium.Actors.Jobs;
 /// </remarks>
 internal sealed class SchedulerActor : ReceiveActor, IWithTimers, ISchedulerHost
 {
+    /// <summary>Keeps each transaction short when a lost node owned many programs.</summary>
     private const int ReleasePage = 500;
 
+    /// <summary>Bounds the burst of activations, because a page of stalled programs is woken at once.</summary>
     private const int StalledPage = 100;
 
+    /// <summary>Trades how soon due work is noticed against queries on an idle store.</summary>
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(250);
 
     private readonly Parts _parts;

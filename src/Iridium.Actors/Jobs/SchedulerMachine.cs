@@ -61,6 +61,7 @@ internal sealed class SchedulerMachine(ISchedulerHost host)
     /// <summary>Programs are activated this long before their timers, which then fire on time.</summary>
     public static readonly TimeSpan ReadAhead = TimeSpan.FromSeconds(3);
 
+    /// <summary>Retention is less urgent than timers, so its queries do not run on every tick.</summary>
     private const long SweepMilliseconds = 2000;
 
     /// <summary>The longest that a watch waits if the node that has made it due does not deliver it.</summary>

@@ -8,6 +8,7 @@ namespace Iridium.Actors.Membership;
 /// </summary>
 internal sealed class NodeEvents
 {
+    /// <summary>A slow subscriber loses its oldest events instead of blocking the node or filling its memory.</summary>
     private const int MaxBufferedEvents = 1000;
 
     private readonly Lock _lock = new();

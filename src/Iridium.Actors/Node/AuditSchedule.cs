@@ -13,6 +13,7 @@ internal sealed class AuditSchedule
     /// <summary>An audit reads a row for each active program, so no rate of failures makes it more frequent.</summary>
     private const long MinInterval = 5000;
 
+    /// <summary>A commit in doubt is assumed not to reach the store later than this, so audits can stop.</summary>
     private const long Horizon = 10 * TimeSpan.MillisecondsPerMinute;
 
     private long? _dueAt;

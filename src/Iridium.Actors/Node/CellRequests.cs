@@ -9,6 +9,7 @@ namespace Iridium.Actors.Node;
 /// </remarks>
 internal sealed class CellRequests(TimeProvider time)
 {
+    /// <summary>A nominal size, which turns the cache's budget of bytes into a limit on entries.</summary>
     private const int EntryBytes = 1000;
 
     /// <summary>How far a cancellation may overtake its request. Later, the id is taken for that of another.</summary>

@@ -9,6 +9,7 @@ namespace Iridium.Actors.Node;
 /// </summary>
 internal sealed class HeldRequests
 {
+    /// <summary>Bounds memory while placement is slow. Senders repeat the requests that are dropped.</summary>
     private const int MaxRequests = 1000;
 
     /// <summary>

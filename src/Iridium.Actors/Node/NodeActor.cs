@@ -18,6 +18,7 @@ namespace Iridium.Actors.Node;
 /// </summary>
 internal sealed class NodeActor : ReceiveActor, IWithTimers, IPlacementHost
 {
+    /// <summary>Trades the precision of placement deadlines and resource upkeep against work while idle.</summary>
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(200);
 
     /// <summary>How long the subscribers of a script that is removed can still read its last output.</summary>

@@ -40,6 +40,7 @@ internal abstract record Placement
 /// </summary>
 internal static class PlacementPolicy
 {
+    /// <summary>Ends a redirect loop between nodes whose views of the cluster differ.</summary>
     private const int MaxHops = 4;
 
     /// <summary>

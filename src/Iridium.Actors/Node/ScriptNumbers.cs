@@ -14,6 +14,7 @@ namespace Iridium.Actors.Node;
 /// </remarks>
 internal sealed class ScriptNumbers(string? folder, string alias, TimeProvider clock)
 {
+    /// <summary>Many scripts share one flush to disk, at the cost of skipped numbers after a restart.</summary>
     private const int Block = 100;
 
     private static readonly DateTimeOffset Epoch = new(2025, 1, 1, 0, 0, 0, TimeSpan.Zero);

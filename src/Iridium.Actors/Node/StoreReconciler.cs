@@ -21,8 +21,10 @@ internal sealed class StoreReconciler(
     ILogger logger
 )
 {
+    /// <summary>Bounds the list of ids in one query, however many programs are active.</summary>
     private const int Page = 1000;
 
+    /// <summary>Bounds the burst of activations when an audit finds many orphans.</summary>
     private const int MaxWaking = 256;
 
     /// <summary>

@@ -9,6 +9,7 @@ namespace Iridium.Actors.Operations;
 /// <summary>Exports, imports and resumes the programs of one tenant, and tells the nodes what has changed.</summary>
 internal sealed class ArchiveClient(string tenant, ClientContext context)
 {
+    /// <summary>Keeps each transaction short when many programs are resumed.</summary>
     private const int Page = 500;
 
     public async Task<ArchiveSummary> ExportAsync(

@@ -9,6 +9,7 @@ namespace Iridium.Actors.Operations;
 /// <summary>A validated batch, as its job stores it. It decides which programs the batch takes.</summary>
 internal sealed record BatchDefinition(JobAction Action, ProgramQuery Query)
 {
+    /// <summary>The text only describes the filter to people, so a long one is cut to keep the job small.</summary>
     private const int MaxFilterText = 1000;
 
     /// <summary>The instances of the programs that were named; null for any.</summary>

@@ -11,12 +11,16 @@ namespace Iridium.Actors.Operations;
 /// <summary>Validates a batch, and previews it or starts its job.</summary>
 internal sealed class BatchStarter(string tenant, ClientContext context, CancellationToken cancellationToken)
 {
+    /// <summary>The arguments are stored with the batch and sent to every program that it selects.</summary>
     private const int MaxArgumentBytes = 64 << 10;
 
+    /// <summary>Lets a person check the filter, without a preview that lists every program.</summary>
     private const int SampleSize = 10;
 
+    /// <summary>Bounds the cost of a dry run, in which each trial runs a program's code.</summary>
     private const int MaxTrials = 1000;
 
+    /// <summary>Bounds the rows in memory while a preview counts all matching programs.</summary>
     private const int PageSize = 256;
 
     public async Task<JobDescription> StartAsync(Batch batch)

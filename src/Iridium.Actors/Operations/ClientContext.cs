@@ -25,8 +25,10 @@ internal sealed class ClientContext(NodeAccessor accessor, IridiumOptions option
     /// </summary>
     private const int AdmissionsPerSweep = 10_000;
 
+    /// <summary>Keeps templates small: they hold the arguments and environment, and lists read them.</summary>
     private const int MaxStrings = 1000;
 
+    /// <summary>Bounds the text of the arguments or environment in a template, which their number does not.</summary>
     private const int MaxStringCharacters = 128 << 10;
 
     private readonly ConcurrentDictionary<string, CallAdmission> _admissions = [];

@@ -11,6 +11,7 @@ namespace Iridium.Actors.Operations;
 /// <summary>Compares a contract with every version that is in use. It reads only their templates.</summary>
 internal sealed class ContractCheck(ClientContext context, NodeServices node, HostContract contract)
 {
+    /// <summary>Templates share a round trip to the store; this bounds how many one read loads.</summary>
     private const int TemplatesPerRead = 100;
 
     /// <summary>A supplier of one tenant's functions may wait for a server.</summary>

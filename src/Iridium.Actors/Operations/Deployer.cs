@@ -43,8 +43,10 @@ internal sealed class Deployer(
 {
     private const string Advice = "Choose another name, or delete it first.";
 
+    /// <summary>Bounds the work that a plan can request for each instance that it tries.</summary>
     private const int MaxReplayCalls = 10_000;
 
+    /// <summary>Keeps a version's template small, because lists and descriptions read it.</summary>
     private const int MaxAuthorLength = 200;
 
     /// <summary>

@@ -13,6 +13,7 @@ namespace Iridium.Actors.Operations;
 /// <inheritdoc cref="IDeploymentHandle"/>
 internal sealed class DeploymentHandle(string tenant, string name, ClientContext context) : IDeploymentHandle
 {
+    /// <summary>Keeps a deployment's description small even if every instance rejects the upgrade.</summary>
     private const int MaxRejections = 100;
 
     public string Name => name;

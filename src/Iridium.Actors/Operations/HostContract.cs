@@ -10,6 +10,7 @@ namespace Iridium.Actors.Operations;
 /// <remarks>A reader ignores the sections that it does not know, so adding one needs no new format.</remarks>
 internal sealed class HostContract
 {
+    /// <summary>Readers reject any other format, so change this only for an incompatible change.</summary>
     private const int CurrentFormat = 1;
 
     private static readonly JsonSerializerOptions Indented = new(FunctionContract.Json)

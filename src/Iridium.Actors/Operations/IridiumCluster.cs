@@ -11,6 +11,7 @@ namespace Iridium.Actors.Operations;
 /// <inheritdoc cref="IIridiumCluster"/>
 internal sealed class IridiumCluster(ClientContext context) : IIridiumCluster
 {
+    /// <summary>Short, because up to one interval is added to the startup of a caller that awaits readiness.</summary>
     private static readonly TimeSpan ReadinessInterval = TimeSpan.FromMilliseconds(10);
 
     private readonly Lazy<Task> _warmUp = new(() => Task.Run(() => WarmUp.RunAsync(context)));

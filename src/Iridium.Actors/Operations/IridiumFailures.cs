@@ -6,6 +6,7 @@ namespace Iridium.Actors.Operations;
 /// <inheritdoc cref="IIridiumFailures"/>
 internal sealed class IridiumFailures(string tenant, ClientContext context) : IIridiumFailures
 {
+    /// <summary>Trades how soon a watcher sees a failure against its queries on the store.</summary>
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
 
     public async Task<IReadOnlyList<FailureGroup>> ListAsync(

@@ -8,7 +8,10 @@ namespace Iridium.Actors.Operations;
 /// <param name="owner">The <see cref="JobRecord.Owner"/> of the jobs that it sees.</param>
 internal sealed class IridiumJobs(string? owner, ClientContext context) : IIridiumJobs
 {
+    /// <summary>Polling starts fast, so that the end of a short job is seen promptly.</summary>
     private static readonly TimeSpan MinPoll = TimeSpan.FromMilliseconds(5);
+
+    /// <summary>The interval stops growing once it passes this, so a long job's progress stays current.</summary>
     private static readonly TimeSpan MaxPoll = TimeSpan.FromMilliseconds(200);
 
     public static void ValidateRate(int? rate, string parameter)

@@ -11,9 +11,13 @@ namespace Iridium.Actors.Operations;
 /// <inheritdoc cref="IIridiumPendingCalls"/>
 internal sealed class IridiumPendingCalls(IridiumClient client, ClientContext context) : IIridiumPendingCalls
 {
+    /// <summary>Bounds the message and the name that a decision stores in a pending call's row.</summary>
     private const int MaxTextLength = 2000;
 
+    /// <summary>Keeps polling from spinning at first, when the interval is a fraction of a very short wait.</summary>
     private static readonly TimeSpan MinPollInterval = TimeSpan.FromMilliseconds(5);
+
+    /// <summary>Bounds how late a change is noticed, because the interval grows with the time waited.</summary>
     private static readonly TimeSpan MaxPollInterval = TimeSpan.FromMilliseconds(500);
 
     /// <summary>

@@ -15,8 +15,13 @@ namespace Iridium.Actors.Operations;
 /// <param name="node">Null in a process without a node.</param>
 internal sealed class IridiumTokens(ProgramStore? store, TimeProvider time, NodeAccessor? node = null) : IIridiumTokens
 {
+    /// <summary>64 random bits in hexadecimal. Changing the length invalidates all issued tokens.</summary>
     private const int IdLength = 16;
+
+    /// <summary>256 random bits in hexadecimal, which is what makes a fast, unsalted hash safe.</summary>
     private const int KeyLength = 64;
+
+    /// <summary>Bounds each query, however many tokens have been issued.</summary>
     private const int PageSize = 200;
     private static readonly IridiumRoles AllRoles = Enum.GetValues<IridiumRoles>().Aggregate((all, one) => all | one);
 

@@ -44,6 +44,7 @@ internal sealed record LiveValue(UInt128 Hash, Returned? Result, byte[] Json, Ex
 internal sealed class LiveFeed(FollowedProgram program, LiveTarget target, string? expression, ClientContext context)
     : IDisposable
 {
+    /// <summary>Lets a burst of changes share one evaluation, which bounds the cost of a busy program's feed.</summary>
     private static readonly TimeSpan MinPause = TimeSpan.FromMilliseconds(100);
 
     /// <summary>The pause doubles while the program cannot be queried, up to 6.4 s.</summary>

@@ -20,6 +20,7 @@ internal sealed class NotebookCode(NotebookOptions options)
 {
     private const string File = "notebook.py";
 
+    /// <summary>A nominal size, which turns the cache's budget of bytes into a limit on entries.</summary>
     private const int EntryBytes = 1000;
 
     private const string Owner = ProgramId.DefaultTenant;

@@ -12,6 +12,7 @@ namespace Iridium.Actors.Operations;
 /// </summary>
 internal sealed class OutputSubscriber(ProgramId id, ClientContext context)
 {
+    /// <summary>Bounds each read when a subscriber catches up on long output.</summary>
     private const int StorePage = 64 << 10;
 
     public async IAsyncEnumerable<OutputChunk> ReadAsync(

@@ -24,10 +24,13 @@ internal sealed class ProgramLister(string tenant, ClientContext context, bool r
     private const string NodeFailed =
         "its node has failed or is unreachable; its counts are out of date until it is recovered";
 
+    /// <summary>Smaller than later pages, so that a caller who wants only a few programs reads few rows.</summary>
     private const int FirstPage = 128;
 
+    /// <summary>Trades round trips in a long listing against the rows held in memory.</summary>
     private const int Page = 500;
 
+    /// <summary>Bounds the size of a summary. The lines at which the most programs wait are kept.</summary>
     private const int MaxLines = 1000;
 
     /// <summary>

@@ -10,6 +10,7 @@ namespace Iridium.Actors.Operations;
 /// </summary>
 internal sealed class UpgradeStep(JobRecord job, NodeServices node, ProgramStore store)
 {
+    /// <summary>Bounds the burst of activations that one step of an upgrade causes.</summary>
     private const int MaxConcurrentUpgrades = 32;
 
     private string Tenant => job.Description.Tenant;

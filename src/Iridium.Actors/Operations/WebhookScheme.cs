@@ -25,10 +25,13 @@ internal record WebhookScheme(
 
     public static readonly string[] Algorithms = ["sha256", "sha1", "sha512"];
 
+    /// <summary>Limits replay attacks but allows for clock skew. The error text says "five minutes".</summary>
     private const int ToleranceSeconds = 300;
 
+    /// <summary>Bounds the signing keys that are stored and cached with each webhook.</summary>
     private const int MaxKeyLength = 1024;
 
+    /// <summary>Bounds the header name and prefixes that are stored and cached with each webhook.</summary>
     private const int MaxTextLength = 100;
 
     /// <summary>Validates the settings, and returns them with those of their preset and the defaults.</summary>

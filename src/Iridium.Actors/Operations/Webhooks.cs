@@ -51,6 +51,7 @@ internal sealed record ReceivedRequest(
 /// <summary>Manages the webhooks of all tenants, and turns their deliveries into events. It is thread-safe.</summary>
 internal sealed class Webhooks(ClientContext context)
 {
+    /// <summary>Bounds the memory that a node spends to avoid reading the store for each delivery.</summary>
     private const int CacheBytes = 16 << 20;
 
     /// <summary>A webhook with the longest keys takes less.</summary>

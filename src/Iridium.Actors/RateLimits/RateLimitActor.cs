@@ -18,6 +18,7 @@ internal sealed class RateLimitActor : ReceiveActor, IWithTimers, IRateLimitHost
     /// <summary>How often the keeper looks for waiting calls of which it has not been told.</summary>
     private const int SurveyMilliseconds = 5000;
 
+    /// <summary>Trades how promptly the keeper does its periodic work against messages while idle.</summary>
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(250);
 
     private readonly NodePermits _permits;

@@ -43,6 +43,7 @@ internal interface IRateLimitHost
 /// </remarks>
 internal sealed class RateLimitMachine(long term, IRateLimitHost host)
 {
+    /// <summary>Trades how long a leaked permit stays taken against messages to every node.</summary>
     private const int ListMilliseconds = 1000;
 
     private readonly Dictionary<string, RateLimitLine> _lines = [];

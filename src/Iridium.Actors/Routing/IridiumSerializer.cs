@@ -18,6 +18,7 @@ namespace Iridium.Actors.Routing;
 /// </remarks>
 internal sealed class IridiumSerializer(ExtendedActorSystem system) : Akka.Serialization.Serializer(system)
 {
+    /// <summary>Must be the same on all nodes, and outside the range 0 to 40 that Akka.NET reserves.</summary>
     public const int Id = 4077;
 
     // Creating it takes a tenth of a second, which a node without peers need not spend.

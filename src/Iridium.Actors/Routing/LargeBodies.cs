@@ -17,14 +17,19 @@ internal sealed class LargeBodies(ExtendedActorSystem system)
     /// <summary>Leaves room for the envelope in the default frame of 128,000 bytes.</summary>
     public const int MaxInlineBytes = 100_000;
 
+    /// <summary>Limits the memory that offers hold. An evicted offer is made again on the next attempt.</summary>
     private const int MaxOfferedBytes = 64 << 20;
 
+    /// <summary>Bounds what a peer can make a node allocate. It must exceed the largest payload, 256 MiB.</summary>
     private const int MaxLength = 300 << 20;
 
+    /// <summary>Overlaps round trips, but bounds the data that a heartbeat can be queued behind.</summary>
     private const int PiecesInFlight = 8;
 
+    /// <summary>Frees the bytes of an offer that is no longer fetched, such as when its recipient is lost.</summary>
     private static readonly TimeSpan OfferLifetime = TimeSpan.FromSeconds(30);
 
+    /// <summary>Ends a transfer whose piece is lost, so that a repeated request can start over.</summary>
     private static readonly TimeSpan PieceTimeout = TimeSpan.FromSeconds(5);
 
     private static readonly ConditionalWeakTable<ActorSystem, LargeBodies> Instances = [];

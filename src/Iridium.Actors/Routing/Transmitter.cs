@@ -12,6 +12,7 @@ namespace Iridium.Actors.Routing;
 /// <param name="actors">The size of the pool.</param>
 internal sealed class Transmitter(long node, int actors, NodeEnvironment environment)
 {
+    /// <summary>Keeps one silent program from holding up the others that are woken in the same page.</summary>
     private static readonly TimeSpan WakeTimeout = TimeSpan.FromSeconds(5);
 
     private readonly Lane[] _lanes = new Lane[actors];

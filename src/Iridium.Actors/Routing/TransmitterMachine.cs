@@ -24,8 +24,10 @@ namespace Iridium.Actors.Routing;
 /// <param name="firstCorrelation">A random number, so that a reply to an earlier process matches no request.</param>
 internal sealed class TransmitterMachine(ITransmitterHost host, long firstCorrelation)
 {
+    /// <summary>Routes are pruned above this number, so the cache does not grow with every program called.</summary>
     private const int MaxCachedRoutes = 20_000;
 
+    /// <summary>Requests share one timer, so this is the precision of their retransmissions.</summary>
     private const int TickMilliseconds = 25;
 
     /// <summary>How long to wait for a response before a request is presumed lost.</summary>
@@ -45,6 +47,7 @@ internal sealed class TransmitterMachine(ITransmitterHost host, long firstCorrel
     /// </summary>
     private const int FailoverRetryMilliseconds = 150;
 
+    /// <summary>Limits the fast retries after a node is lost, so that a longer outage gets normal backoff.</summary>
     private const int FailoverMilliseconds = 3000;
 
     /// <summary>How often an accepted request is repeated, in case its activation has ended without notice.</summary>

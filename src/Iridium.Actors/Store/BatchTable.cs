@@ -37,6 +37,7 @@ internal sealed class BatchTable(SqlDatabase database)
     /// <summary>The step of a batch whose deployment was deleted. No step in flight can be recorded after it.</summary>
     private const long Erased = -1;
 
+    /// <summary>Keeps each transaction short when the outcomes of a large batch are deleted.</summary>
     private const int MaxPurgedRows = 4096;
 
     /// <summary>Adds a batch, unless its tenant has one with the same idempotency key.</summary>

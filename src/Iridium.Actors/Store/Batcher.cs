@@ -11,6 +11,7 @@ namespace Iridium.Actors.Store;
 /// <param name="run">Runs one transaction, and returns a result for each item.</param>
 internal sealed class Batcher<TItem, TResult>(SqlDatabase database, int lanes, Func<TItem[], Task<TResult[]>> run)
 {
+    /// <summary>Keeps a shared transaction short, because each of its operations waits for all the others.</summary>
     private const int MaxBatch = 256;
 
     private readonly Lock _gate = new();

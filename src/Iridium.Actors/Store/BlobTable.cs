@@ -23,10 +23,12 @@ internal sealed class BlobTable(SqlDatabase database)
     /// <summary>The owner of the holds of tenants that no longer exist.</summary>
     public const long NoTenant = 0;
 
+    /// <summary>Keeps each transaction of the sweep short when many holds end together.</summary>
     private const int PageSize = 256;
 
     private static readonly SqlText Release = $"UPDATE iridium_blob_hold SET held_at = 0, deployment = NULL";
 
+    /// <summary>Protects a new blob from the sweep until a version or a program refers to it.</summary>
     private static readonly TimeSpan Hold = TimeSpan.FromDays(1);
 
     /// <summary>Far longer than the two transactions of a deploy may take.</summary>

@@ -8,6 +8,7 @@ namespace Iridium.Actors.Store;
 /// </summary>
 internal sealed class CatalogQueries(SqlDatabase database)
 {
+    /// <summary>Trades round trips in a scan of the catalog against the rows held in memory.</summary>
     private const int PageSize = 500;
 
     private static readonly Comparer<byte[]> ByteOrder = Comparer<byte[]>.Create(

@@ -7,6 +7,7 @@ namespace Iridium.Actors.Store;
 /// <param name="provider">The host's clock; null for the environment's.</param>
 internal sealed class ClusterClock(TimeProvider? provider, NodeEnvironment environment)
 {
+    /// <summary>Smaller differences count as noise, so that jitter does not keep adjusting programs' time.</summary>
     private static readonly TimeSpan Tolerance = TimeSpan.FromSeconds(1);
 
     /// <summary>After this time without the database, the system clock is trusted again.</summary>

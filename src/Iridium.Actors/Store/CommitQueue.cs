@@ -11,6 +11,7 @@ namespace Iridium.Actors.Store;
 /// <param name="lanes">The number of batches that can be in flight, apart from those that wait for locks.</param>
 internal sealed class CommitQueue(int lanes, int lanesOfTenant = 2)
 {
+    /// <summary>Keeps a shared transaction short, because each of its commits waits for all the others.</summary>
     private const int MaxBatchCommits = 512;
 
     /// <summary>A larger commit has a transaction of its own, so that it fails alone.</summary>

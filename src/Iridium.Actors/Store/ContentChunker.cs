@@ -7,7 +7,10 @@ namespace Iridium.Actors.Store;
 /// <remarks>It is a gear hash, which takes fewer lines than the use of a package would.</remarks>
 internal static class ContentChunker
 {
+    /// <summary>Each piece costs a row and a hash, so very small ones are not worth sharing.</summary>
     public const int MinBytes = 8 << 10;
+
+    /// <summary>Forces a cut in data where the hash finds none, so that a piece has a bounded size.</summary>
     public const int MaxBytes = 128 << 10;
 
     /// <summary>After the minimum, a cut comes every 16 KiB on average.</summary>

@@ -11,6 +11,7 @@ namespace Iridium.Actors.Store;
 /// </remarks>
 internal sealed class DeletionJobs(SqlDatabase database)
 {
+    /// <summary>Keeps each transaction short, however large the deployment or tenant is.</summary>
     private const int PageSize = 256;
 
     /// <summary>No tenant's name contains a number sign.</summary>

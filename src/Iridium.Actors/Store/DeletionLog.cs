@@ -44,6 +44,7 @@ internal static class DeletionLog
     /// <summary>The deletions in one archive, and the rows up to which imports add them, unbilled.</summary>
     public const int MaxExported = 50_000;
 
+    /// <summary>Keeps the sweep's transactions short when many deletions expire together.</summary>
     private const int PageSize = 1024;
 
     private static readonly SqlText Latest = $"(SELECT COALESCE(MAX(number), 0) FROM iridium_deletion)";

@@ -26,7 +26,10 @@ internal sealed class Deletions(SqlDatabase database)
     private static readonly SqlText HasOrphans =
         $"(iridium_tombstone.sender IS NOT NULL AND EXISTS (SELECT 1 FROM iridium_program c WHERE {IsOrphan}))";
 
+    /// <summary>Bounds the programs that one transaction purges, so that it holds its locks briefly.</summary>
     private const int PageSize = 256;
+
+    /// <summary>Bounds the rows deleted per table, because even one program can have a very long history.</summary>
     private const int MaxPurgedRows = 4096;
 
     private static readonly string[] DataTables =

@@ -68,6 +68,7 @@ internal sealed class EventTable(SqlDatabase database)
     /// <summary>The rows that one transaction discards, deletes or wakes.</summary>
     private const int Page = 1000;
 
+    /// <summary>Trades how late a repeated event is still recognized against the storage that ids use.</summary>
     private static readonly TimeSpan IdRetention = TimeSpan.FromDays(7);
 
     /// <summary>The scheduler leaves a row to the node that has written it for a second.</summary>

@@ -10,10 +10,13 @@ namespace Iridium.Actors.Store;
 /// </remarks>
 internal sealed class FailureInbox(SqlDatabase database)
 {
+    /// <summary>Keeps one deployment with many kinds of failure from using all of its tenant's groups.</summary>
     public const int MaxGroupsPerDeployment = 100;
 
+    /// <summary>Bounds the groups that are loaded whenever a tenant's new failures are grouped.</summary>
     public const int MaxGroupsPerTenant = 1000;
 
+    /// <summary>Bounds how long the grouping of failures holds a tenant's lock.</summary>
     private const int PageSize = 500;
 
     /// <summary>A reader does not wait for more pages than this, because a flood may have no end.</summary>

@@ -12,8 +12,10 @@ internal sealed record FailureOccurrence(
     string Message
 )
 {
+    /// <summary>Programs name their own exception types, so the stored name needs a bound.</summary>
     private const int MaxTypeLength = 100;
 
+    /// <summary>Keeps the row that a failure adds to a commit small, whatever the program has raised.</summary>
     private const int MaxMessageLength = 300;
 
     public long Count { get; init; } = 1;

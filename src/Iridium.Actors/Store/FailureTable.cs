@@ -6,6 +6,7 @@ namespace Iridium.Actors.Store;
 /// <remarks>A group whose <c>last_at</c> is 0 is invisible, and waits for its rows to be purged.</remarks>
 internal sealed class FailureTable(SqlDatabase database)
 {
+    /// <summary>Bounds how long a purge of failures holds a tenant's lock.</summary>
     private const int PageSize = 256;
 
     private const int Hour = 60;
@@ -14,8 +15,10 @@ internal sealed class FailureTable(SqlDatabase database)
     private static readonly SqlText Hide =
         $"UPDATE iridium_failure SET last_at = 0, id = id || '/' || CAST(number AS TEXT)";
 
+    /// <summary>Bounds the stored counts, and lets a group that no longer occurs make room for a new one.</summary>
     private static readonly TimeSpan Retention = TimeSpan.FromDays(30);
 
+    /// <summary>Older counts are merged into hours, which trades detail for fewer rows.</summary>
     private static readonly TimeSpan MinuteRetention = TimeSpan.FromDays(1);
 
     public static DateTimeOffset EndOfInterval(DateTimeOffset time, int minutes)

@@ -8,8 +8,10 @@ internal sealed record StagedProgram(ProgramRecord Record, long LastSequence, lo
 /// <summary>The rows that one short transaction of an import writes. A large program spans several batches.</summary>
 internal sealed class ImportBatch
 {
+    /// <summary>Keeps a transaction of many small rows short, so that an import does not hold up commits.</summary>
     private const int MaxRows = 1000;
 
+    /// <summary>Bounds the memory and duration of a transaction whose rows are few but large.</summary>
     private const long MaxBytes = 2 << 20;
 
     private long _rows;

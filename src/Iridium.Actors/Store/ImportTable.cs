@@ -8,12 +8,16 @@ namespace Iridium.Actors.Store;
 /// </summary>
 internal sealed class ImportTable(SqlDatabase database)
 {
+    /// <summary>Keeps each transaction short when a large abandoned import is removed.</summary>
     private const int PageSize = 500;
 
+    /// <summary>A fraction of <c>Expiry</c>, so that an import survives a few missed renewals.</summary>
     private static readonly TimeSpan RenewInterval = TimeSpan.FromSeconds(3);
 
+    /// <summary>Spans several renewals, but bounds how long a crashed import blocks the tenant's next one.</summary>
     private static readonly TimeSpan Expiry = TimeSpan.FromSeconds(15);
 
+    /// <summary>Trades how soon a waiting import starts against its transactions on the store.</summary>
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
 
     /// <summary>Returns a condition that is false for the staged rows of a table that has suspensions.</summary>

@@ -13,6 +13,7 @@ internal sealed record PackedEntry(
     ReadOnlyMemory<byte> Data
 )
 {
+    /// <summary>Smaller data has few bytes to save, so it is spared the CPU time of compression.</summary>
     public const int MinCompressedBytes = 2048;
 
     /// <summary>Of a snapshot that pins history: the previous one. Only exports and imports use it.</summary>
@@ -51,6 +52,7 @@ internal sealed record PackedEntry(
         ReadOnlySpan<byte> data
     )
     {
+        // The 64-bit FNV prime. Stored checksums depend on it, so it cannot change.
         const long Prime = 1_099_511_628_211;
         long seed = unchecked((((((instance * Prime) + sequenceNr) * Prime) + timestamp.UtcTicks) * Prime) + size);
         return unchecked((int)XxHash3.HashToUInt64(data, seed));

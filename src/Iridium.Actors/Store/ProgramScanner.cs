@@ -54,8 +54,10 @@ internal sealed class ProgramScanner(SqlDatabase database)
                 WHERE d.instance = iridium_program.instance) AS BIGINT)
         """;
 
+    /// <summary>Bounds the memory of programs that are read together. A larger program is read alone.</summary>
     private const long MaxBatchBytes = 2 << 20;
 
+    /// <summary>Bounds the sizes that are read to decide how many results fit into the next batch.</summary>
     private const int ResultPage = 2000;
 
     /// <summary>Reads the programs that still exist, in the order given.</summary>

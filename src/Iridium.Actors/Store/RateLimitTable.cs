@@ -28,6 +28,7 @@ internal sealed class RateLimitTable(SqlDatabase database)
 {
     private const string Operation = "rate-limit";
 
+    /// <summary>Lets a call that misses its turn keep its place, but removes one that never returns.</summary>
     private static readonly TimeSpan SummonedRetention = TimeSpan.FromMinutes(10);
 
     // With one lane each, a burst of calls delays no commit and takes at most one of the store's readers.

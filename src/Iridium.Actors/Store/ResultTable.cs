@@ -7,6 +7,7 @@ namespace Iridium.Actors.Store;
 /// <summary>The retained results of calls.</summary>
 internal sealed class ResultTable(SqlDatabase database)
 {
+    /// <summary>Longer keys are stored as hashes, because PostgreSQL limits the size of an index entry.</summary>
     public const int MaxKeyBytes = 256;
 
     /// <summary>The results that one read returns have at most this size, unless there is only one.</summary>

@@ -34,8 +34,10 @@ internal sealed record StoredSecret(string Tenant, string Name, string Host, str
 /// </param>
 internal sealed class SecretKeys(SecretOptions options, byte[]? storeKey = null)
 {
+    /// <summary>The 96-bit nonce that NIST SP 800-38D recommends for AES-GCM.</summary>
     private const int NonceBytes = 12;
 
+    /// <summary>The longest tag that AES-GCM supports. The layout of stored secrets depends on it.</summary>
     private const int TagBytes = 16;
     private const int TextStart = NonceBytes + TagBytes;
 

@@ -9,11 +9,13 @@ namespace Iridium.Actors.Store;
 /// </remarks>
 internal sealed class SecretTable(SqlDatabase database)
 {
+    /// <summary>Bounds the rows that one tenant adds to a list of secrets and to a key rotation.</summary>
     private const int MaxSecrets = 1000;
 
     /// <summary>Each response of a host is searched for all of its secrets.</summary>
     private const int MaxSecretsOfHost = 100;
 
+    /// <summary>Bounds the secrets that a key rotation encrypts again and writes at once.</summary>
     private const int PageSize = 200;
 
     /// <summary>Matches a host, whose name is in lower case, on any port.</summary>

@@ -16,8 +16,10 @@ namespace Iridium.Actors.Store;
 /// </summary>
 internal sealed class StoreActor : ReceiveActor, IWithTimers, ILeaseHost
 {
+    /// <summary>Keeps each transaction short when a node gives up many programs with its lease.</summary>
     private const int ReleasePage = 500;
 
+    /// <summary>The lease's deadlines are checked on ticks, so this must be well below its duration.</summary>
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(500);
 
     private readonly Parts _parts;

@@ -10,8 +10,10 @@ namespace Iridium.Actors.Store;
 /// </remarks>
 internal sealed class StoreVerifier(SqlDatabase database, VerifyOptions options, CancellationToken cancellationToken)
 {
+    /// <summary>Keeps each query short, because running nodes share the store with a verification.</summary>
     private const int Page = 500;
 
+    /// <summary>Bounds the report's memory for a badly damaged store.</summary>
     private const int MaxListedFindings = 10_000;
 
     private readonly ProgramScanner _scanner = new(database);

@@ -9,6 +9,7 @@ namespace Iridium.Actors.Store;
 /// </summary>
 internal sealed class Suspensions(SqlDatabase database)
 {
+    /// <summary>Bounds the deployment rows that one transaction locks.</summary>
     private const int DeploymentPage = 500;
 
     public static long NewId() => Random.Shared.NextInt64(1L << 60, 1L << 62);

@@ -8,6 +8,7 @@ namespace Iridium.Actors.Store;
 /// </summary>
 internal sealed class Sweeper(ProgramStore store, StoreOptions options)
 {
+    /// <summary>Keeps each transaction short, so that housekeeping does not hold up commits.</summary>
     private const int PageSize = 256;
 
     /// <summary>A step that is behind repeats this often, and then lets the others have their turn.</summary>

@@ -10,8 +10,10 @@ namespace Iridium.Actors.Store;
 /// </remarks>
 internal sealed class UsageSamples(SqlDatabase database)
 {
+    /// <summary>Bounds the tenant rows that one sample locks, because commits update the same rows.</summary>
     private const int PageSize = 256;
 
+    /// <summary>Keeps a usage history small by listing only the highest-ranked tenants.</summary>
     private const int MaxTenants = 20;
 
     private const int Hour = 60;

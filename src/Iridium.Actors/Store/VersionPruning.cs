@@ -12,13 +12,16 @@ namespace Iridium.Actors.Store;
 /// </remarks>
 internal sealed class VersionPruning(SqlDatabase database, DateTimeOffset now, TimeSpan retention)
 {
+    /// <summary>Small, because each version is checked in a transaction of its own.</summary>
     private const int PageSize = 32;
 
     private static readonly SqlText Origins =
         $"FROM iridium_origin o WHERE o.tenant = d.tenant AND o.deployment = d.name AND o.version = d.version";
 
+    /// <summary>Keeps a very short retention from having a version checked in every sweep.</summary>
     private static readonly TimeSpan MinCheckInterval = TimeSpan.FromMinutes(1);
 
+    /// <summary>Bounds how late a version is found to be unused when the retention is long.</summary>
     private static readonly TimeSpan MaxCheckInterval = TimeSpan.FromHours(1);
 
     private sealed record Candidate(long Tenant, string Name, long Version);

@@ -8,6 +8,7 @@ internal sealed class WatchTable(SqlDatabase database)
     /// <summary>The largest arguments that are read together with a page of due watches.</summary>
     private const int MaxSmallBytes = 4 << 10;
 
+    /// <summary>Bounds the memory of a list of watches, each of which can have large arguments.</summary>
     private const int MaxListedBytes = 1 << 20;
 
     private static readonly SqlText IsDue = $"w.is_due = 1 AND w.suspension IS NULL";
@@ -58,6 +59,7 @@ internal sealed class WatchTable(SqlDatabase database)
     /// <returns>Whether there may be more.</returns>
     public async Task<bool> MakeDueForDeletionAsync(JobRecord job)
     {
+        // Bounds each transaction when a deletion ends many watched programs.
         const int PageSize = 10_000;
         SqlText update = $"""
             UPDATE iridium_watch SET is_due = 1 WHERE key IN (

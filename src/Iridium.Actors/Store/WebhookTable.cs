@@ -10,6 +10,7 @@ internal sealed record WebhookDelivery(string Id, DateTimeOffset Time, int Bytes
 /// <param name="Recent">The latest accepted deliveries, including repeated ones, the newest first.</param>
 internal sealed record WebhookActivity(long Accepted, long Rejected, string? LastRejection, WebhookDelivery[] Recent)
 {
+    /// <summary>Shows whether deliveries arrive, while the stored activity stays small.</summary>
     private const int MaxRecent = 10;
 
     public WebhookActivity Add(WebhookActivity later) =>
@@ -30,6 +31,7 @@ internal sealed class WebhookTable(SqlDatabase database)
 {
     public const string NamePrefix = "webhook/";
 
+    /// <summary>Bounds the rows that are read whenever a tenant sets a webhook.</summary>
     private const int MaxWebhooks = 100;
 
     public static readonly SqlText IsWebhook = $"host LIKE '/%'";

@@ -6,8 +6,10 @@ namespace Iridium.Actors.Tenants;
 /// <remarks>Intervals exist only where something happened, so an idle tenant costs almost nothing.</remarks>
 internal sealed class ActivityWindow
 {
+    /// <summary>Bounds a tenant's recent failures and rejections in memory. The oldest are dropped.</summary>
     private const int MaxFailures = 20;
 
+    /// <summary>Messages stay in the node's memory, and a program can make them very long.</summary>
     private const int MaxMessageLength = 300;
 
     /// <summary>The last bound is above a minute.</summary>

@@ -17,6 +17,7 @@ internal sealed class GrantCheck(string tenant, Grants ofTenant, Grants ofDeploy
 
     private const string OnlyTools = "a notebook can reach only its tools; search_tools() lists them";
 
+    /// <summary>Keeps a denial short when it quotes text that the program has chosen.</summary>
     private const int MaxShownLength = 300;
 
     public Grants OfTenant => ofTenant;

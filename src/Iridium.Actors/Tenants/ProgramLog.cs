@@ -12,6 +12,7 @@ internal sealed class ProgramLog(TimeProvider time)
 {
     public const string Category = $"{Telemetry.Name}.Programs";
 
+    /// <summary>Keeps one tenant from flooding the log that all tenants of a node share.</summary>
     public const int MaxRecordsPerSecond = 100;
 
     /// <summary>A record counts once more for each this many characters.</summary>

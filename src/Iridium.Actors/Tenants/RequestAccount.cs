@@ -11,6 +11,7 @@ internal sealed class RequestAccount(string tenant)
     /// <summary>The requests that compile, replay or render at once. Each can hold a history in memory.</summary>
     public const int MaxCostly = 8;
 
+    /// <summary>Absorbs a burst of costly requests, but rejects a backlog that would grow without bound.</summary>
     public const int MaxCostlyQueued = 200;
 
     /// <summary>One slow client with a result of the largest default size leaves room for others.</summary>

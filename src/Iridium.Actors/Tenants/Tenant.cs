@@ -15,6 +15,7 @@ internal sealed class Tenant
     /// <summary>A run's row costs more than the commit of a short call; see the benchmark <c>instances</c>.</summary>
     public const int RunsPerSecond = 20;
 
+    /// <summary>A new heap limit needs a new worker, so limits are rounded to absorb small changes.</summary>
     private const long HeapSteps = 256 << 20;
 
     private readonly IridiumOptions _options;

@@ -23,8 +23,10 @@ internal sealed class TenantHosts(
     ILogger logger
 )
 {
+    /// <summary>Trades how stale a tenant's host functions can be against calls to their supplier.</summary>
     private const long MaxAgeMilliseconds = 5 * TimeSpan.MillisecondsPerMinute;
 
+    /// <summary>Retries a failed supplier soon, but not for every request.</summary>
     private const long RetryMilliseconds = 3000;
 
     /// <summary>Returns the functions that a tenant's host calls can name. The caller checks the grants.</summary>

@@ -13,8 +13,13 @@ namespace Iridium.Actors.Workers;
 [SupportedOSPlatform("windows")]
 internal sealed class WindowsJob() : SafeHandleZeroOrMinusOneIsInvalid(ownsHandle: true)
 {
+    /// <summary><c>JobObjectExtendedLimitInformation</c> in <c>winnt.h</c>.</summary>
     private const int ExtendedLimitInformation = 9;
+
+    /// <summary><c>JOB_OBJECT_LIMIT_DIE_ON_UNHANDLED_EXCEPTION</c> in <c>winnt.h</c>.</summary>
     private const uint DieOnUnhandledException = 0x400;
+
+    /// <summary><c>JOB_OBJECT_LIMIT_KILL_ON_JOB_CLOSE</c> in <c>winnt.h</c>.</summary>
     private const uint KillOnJobClose = 0x2000;
 
     /// <exception cref="Win32Exception">Windows has refused.</exception>

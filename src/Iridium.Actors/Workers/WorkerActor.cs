@@ -17,6 +17,7 @@ internal sealed class WorkerActor : ReceiveActor, IWithTimers
     /// <summary>A worker without requests is measured at every this many inspections.</summary>
     private const int IdleInspections = 8;
 
+    /// <summary>An untrusted worker can write to standard error without end, so only the start is kept.</summary>
     private const int MaxErrorCharacters = 500;
 
     /// <summary>The exit code of a process that a signal has ended is this number plus the signal's.</summary>

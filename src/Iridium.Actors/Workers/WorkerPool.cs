@@ -31,6 +31,7 @@ internal sealed class WorkerPool(
     NodeEnvironment environment
 ) : IDisposable
 {
+    /// <summary>Trimming runs a blocking garbage collection, so a brief pause in work must not trigger it.</summary>
     private const long TrimAfterMilliseconds = 10_000;
 
     /// <summary>Tools hold no state worth keeping, and are used in bursts.</summary>
@@ -39,6 +40,7 @@ internal sealed class WorkerPool(
     /// <summary>A death counts toward the delay of its successors for this long.</summary>
     private const long DeathMemoryMilliseconds = 30_000;
 
+    /// <summary>Caps the backoff, so that workers return soon after the cause of their crashes is gone.</summary>
     private static readonly TimeSpan MaxRestartDelay = TimeSpan.FromSeconds(5);
 
     private readonly Lock _lock = new();

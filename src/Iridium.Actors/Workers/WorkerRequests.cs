@@ -9,6 +9,7 @@ namespace Iridium.Actors.Workers;
 /// </remarks>
 internal static class WorkerRequests
 {
+    /// <summary>Retries hide a lost worker; the limit stops a request that ends every worker it reaches.</summary>
     private const int MaxAttempts = 4;
 
     /// <summary>Sends a request, and repeats it if its worker ends.</summary>

@@ -10,6 +10,7 @@ namespace Iridium.Actors.Workers;
 /// </remarks>
 internal sealed class WorkerWatch(TimeSpan deadline)
 {
+    /// <summary>Trades how soon a runaway worker is noticed against the cost of measuring its process.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
 
     /// <summary>
@@ -21,8 +22,10 @@ internal sealed class WorkerWatch(TimeSpan deadline)
     /// <summary>A plan or a restore replays much more than a step does.</summary>
     private const int ToolsFactor = 10;
 
+    /// <summary>Gives a cancelled request some CPU time to stop before its whole worker is ended.</summary>
     private static readonly TimeSpan CancelledDeadline = TimeSpan.FromSeconds(2);
 
+    /// <summary>Generous, because it is not CPU time, and a busy machine can be slow to start a process.</summary>
     private static readonly TimeSpan StartDeadline = TimeSpan.FromMinutes(2);
 
     /// <summary>Beside its heap, a process holds .NET's own data and compiled code.</summary>

@@ -11,6 +11,7 @@ internal sealed partial class AuditLog(ILoggerFactory loggers, TimeProvider? tim
     /// </summary>
     private const int MaxRejectionsPerMinute = 1000;
 
+    /// <summary>Callers choose the logged values, and must not fill the log with long ones.</summary>
     private const int MaxTextLength = 600;
 
     private readonly ILogger _logger = loggers.CreateLogger(IridiumAuthorization.AuditCategory);

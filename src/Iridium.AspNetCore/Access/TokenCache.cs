@@ -9,13 +9,16 @@ namespace Iridium.AspNetCore.Access;
 /// </summary>
 internal sealed class TokenCache(IServiceProvider services, TimeProvider? time = null)
 {
+    /// <summary>Bounds the cache's memory. A full cache is cleared, and refills from the store.</summary>
     private const int MaxEntries = 100_000;
 
     /// <summary>The longest delay before a node notices a token that another node created first or revoked.</summary>
     private static readonly TimeSpan MaxAge = TimeSpan.FromSeconds(1);
 
+    /// <summary>Trades access during a store outage against how long a revoked token can still work.</summary>
     private static readonly TimeSpan MaxAgeDuringOutage = TimeSpan.FromHours(1);
 
+    /// <summary>Keeps a store that does not answer from blocking authentication indefinitely.</summary>
     private static readonly TimeSpan StoreTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>How long to wait for the store when there is an earlier result to fall back on.</summary>

@@ -18,6 +18,7 @@ internal sealed class ConnectionTable
     /// <summary>The default limits of requests and of followers, and the anonymous connections.</summary>
     private const int MaxConnections = 30_000;
 
+    /// <summary>Keeps connections from taking the file descriptors that the rest of the process needs.</summary>
     private const int MaxReservedFiles = 5000;
 
     /// <summary>A client that opens as many connections as a tenant may have requests loses none.</summary>

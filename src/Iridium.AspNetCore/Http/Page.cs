@@ -6,7 +6,10 @@ internal sealed record Page<T>(IReadOnlyList<T> Items, string? Next);
 
 internal static class Page
 {
+    /// <summary>Keeps the response small for a caller that specifies no limit.</summary>
     private const int DefaultSize = 100;
+
+    /// <summary>Bounds the items that one request makes the node read and hold in memory.</summary>
     private const int MaxSize = 1000;
 
     public static readonly ApiParameter After = new("after", "string", "The value of 'next' of the previous page.");

@@ -11,6 +11,7 @@ internal sealed record ActorList(IReadOnlyList<ActorEntry> Actors, bool IsTrunca
 /// <summary>Lists a node's actors, parents before their children and siblings by name.</summary>
 internal static class ActorTree
 {
+    /// <summary>Bounds the response, because the number of actors grows with the active programs.</summary>
     private const int MaxActors = 10_000;
 
     /// <param name="start">A path below the root, such as <c>/user/iridium</c>.</param>

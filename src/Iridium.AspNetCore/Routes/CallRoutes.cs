@@ -34,6 +34,7 @@ internal static class CallRoutes
         "How long to wait for the result, such as 30s, up to 60m. The default is not to wait."
     );
 
+    /// <summary>Bounds how long a request can occupy a connection while it waits for a result.</summary>
     public static readonly TimeSpan MaxWait = TimeSpan.FromHours(1);
 
     public static ApiRoute[] All =>

@@ -44,6 +44,7 @@ internal sealed class ClusterRoutes(IServiceProvider services)
     private static readonly ApiParameter Path = new("path", "string", "Where to start, such as /user/iridium.");
     private static readonly ApiParameter Depth = new("depth", "integer", "How many levels to list below the start.");
 
+    /// <summary>Replaces the usual request deadline, because a drain waits for a node's programs to move.</summary>
     private static readonly TimeSpan DrainTimeout = TimeSpan.FromMinutes(30);
 
     private IridiumCluster Node => services.GetRequiredService<IridiumCluster>();

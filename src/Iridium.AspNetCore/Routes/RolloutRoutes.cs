@@ -20,6 +20,7 @@ internal static class RolloutRoutes
     public const string ProgressNote =
         " With 'Accept: text/event-stream' it sends 'progress' events instead, the last of which has the result.";
 
+    /// <summary>Paces an upgrade that specifies no rate, so that it leaves capacity for calls.</summary>
     private const int DefaultRate = 100;
 
     private const string Deployment = "/deployments/{deployment}";

@@ -88,6 +88,7 @@ internal sealed class SecretRoutes(IServiceProvider services)
 {
     private const string Secret = "/secrets/{name}";
 
+    /// <summary>The body holds one secret, so it does not need the memory that a call's body may take.</summary>
     private const int MaxBodyBytes = 64 << 10;
 
     public ApiRoute[] All =>

@@ -31,6 +31,7 @@ internal sealed class WebhookRoutes(IServiceProvider services)
 
     private const string Inbox = "/hooks";
 
+    /// <summary>A webhook's definition holds only settings and keys. Deliveries have a separate limit.</summary>
     private const int MaxBodyBytes = 64 << 10;
 
     private const IridiumRoles Readers = IridiumRoles.Read | IridiumRoles.Deploy;

@@ -11,6 +11,7 @@ namespace Iridium.Dashboard.Pages;
 /// </summary>
 internal static class BatchPage
 {
+    /// <summary>A sample is enough for a preview, because trials that did not succeed come first.</summary>
     private const int ShownTrials = 10;
 
     /// <summary>The value of the button that stands for a retry of waiting calls.</summary>

@@ -16,10 +16,13 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription program, IPro
     /// <summary>Each line links to an address with all breakpoints, so a long address leaves room for fewer.</summary>
     private const int MaxLinkCharacters = 400_000;
 
+    /// <summary>Bounds the page's size, because each command's link repeats all breakpoints.</summary>
     private const int MaxBreakpoints = 100;
 
+    /// <summary>Keeps deep recursion from filling the page with its call stack.</summary>
     private const int MaxFrames = 50;
 
+    /// <summary>Gives context on each side of the position without listing the whole timeline.</summary>
     private const int NearbyCalls = 4;
 
     private static readonly (string Command, string Title, string Key, string Icon)[] Commands =

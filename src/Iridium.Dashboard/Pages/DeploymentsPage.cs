@@ -8,6 +8,7 @@ internal static class DeploymentsPage
 {
     private const int PageSize = 100;
 
+    /// <summary>Keeps the page from growing with every deploy. The newest versions are shown.</summary>
     private const int ShownVersions = 20;
 
     public static async Task<Html> RenderListAsync(Visit visit)

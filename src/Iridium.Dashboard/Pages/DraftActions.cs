@@ -8,6 +8,7 @@ namespace Iridium.Dashboard.Pages;
 /// <summary>What the editor's forms do with a <see cref="Draft"/>: check, run, test, plan and deploy it.</summary>
 internal static class DraftActions
 {
+    /// <summary>Bounds the report of a large test suite. Failed tests come first, so they are cut last.</summary>
     private const int MaxShownTests = 100;
 
     public static async Task<Html> CheckAsync(Visit visit)

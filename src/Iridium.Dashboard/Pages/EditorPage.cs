@@ -13,6 +13,7 @@ internal static class EditorPage
     /// <summary>Vendored packages can have hundreds of files, so the others are loaded when they are opened.</summary>
     private const int MaxTabs = 8;
 
+    /// <summary>Keeps the editor from listing every instance of a large deployment when it opens.</summary>
     private const int MaxSuggestedKeys = 20;
 
     private const string Template = """"

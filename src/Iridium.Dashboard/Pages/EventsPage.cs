@@ -11,6 +11,7 @@ internal static class EventsPage
     /// <summary>A notice counts only the oldest events. One that is held soon becomes one of them.</summary>
     private const int MaxCounted = 200;
 
+    /// <summary>Keeps a summary short when events wait or are rejected for many different reasons.</summary>
     private const int ShownReasons = 5;
 
     /// <remarks>It is not live, so that no event moves under the pointer of someone about to discard it.</remarks>

@@ -6,8 +6,10 @@ namespace Iridium.Dashboard.Pages;
 /// <summary>The calls and failures of a period, for one tenant or for all, and the nodes.</summary>
 internal static class OverviewPage
 {
+    /// <summary>Keeps the card brief. The failures page lists the other groups.</summary>
     private const int ShownFailures = 6;
 
+    /// <summary>Keeps the card brief. It links to the full list if there are more deployments.</summary>
     private const int ShownDeployments = 6;
 
     /// <summary>Failures are listed for this many tenants, of those that have the most.</summary>

@@ -7,6 +7,7 @@ namespace Iridium.Dashboard.Pages;
 /// </summary>
 internal static class PlanView
 {
+    /// <summary>Matches the length of the lists in the text of a <c>DeploymentPlan</c>.</summary>
     private const int MaxShown = 10;
 
     public static Html Render(Visit visit, DeploymentPlan plan)

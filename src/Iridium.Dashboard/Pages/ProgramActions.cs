@@ -11,10 +11,13 @@ namespace Iridium.Dashboard.Pages;
 /// <summary>The forms of a program's page, and what they do.</summary>
 internal static class ProgramActions
 {
+    /// <summary>Keeps a large or deeply nested result from inflating the page.</summary>
     private const int MaxShownResult = 20_000;
 
+    /// <summary>Bounds the page's size, because the tenant's code decides how many functions there are.</summary>
     private const int MaxForms = 50;
 
+    /// <summary>Bounds a form's size, because the tenant's code decides how many parameters there are.</summary>
     private const int MaxFields = 50;
 
     private static readonly JsonSerializerOptions Readable = new()

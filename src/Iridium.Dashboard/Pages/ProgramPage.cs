@@ -6,8 +6,10 @@ namespace Iridium.Dashboard.Pages;
 /// <summary>One program. A durable one is read from its history, so looking at it does not activate it.</summary>
 internal static class ProgramPage
 {
+    /// <summary>Kept small, because timeline entries come from a replay of the program's history.</summary>
     private const int TimelinePage = 25;
 
+    /// <summary>Keeps the card brief. The page of pending calls has the full list.</summary>
     private const int ShownPendingCalls = 10;
 
     /// <summary>The script refreshes a page sooner while it has this.</summary>

@@ -10,8 +10,10 @@ namespace Iridium.Dashboard.Pages;
 /// </summary>
 internal sealed class SearchView(Visit visit)
 {
+    /// <summary>Bounds the size of one response when most programs match.</summary>
     private const int MatchesPerSlice = 100;
 
+    /// <summary>Lets a search with few matches show progress, and end soon after its page closes.</summary>
     private static readonly TimeSpan TimePerSlice = TimeSpan.FromSeconds(1);
 
     private SearchProgress _progress = new();

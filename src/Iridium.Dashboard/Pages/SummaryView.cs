@@ -11,6 +11,7 @@ internal sealed record SummaryView(
     Func<ProgramStatus?, SourceLocation?, string> Link
 )
 {
+    /// <summary>Keeps the summary to the source lines at which most programs wait.</summary>
     private const int ShownLines = 4;
 
     public static async Task<SummaryView> ReadAsync(Visit visit, string? deployment)

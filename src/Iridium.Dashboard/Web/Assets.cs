@@ -11,6 +11,7 @@ internal static class Assets
 {
     private const string AccentFile = "accent.css";
 
+    /// <summary>Small writes limit what the server buffers for a client that does not read.</summary>
     private const int PieceBytes = 8 << 10;
 
     /// <summary>Changes with every build, so that browsers can cache an asset for good.</summary>

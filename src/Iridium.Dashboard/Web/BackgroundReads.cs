@@ -6,6 +6,7 @@ namespace Iridium.Dashboard.Web;
 /// </summary>
 internal sealed class BackgroundReads
 {
+    /// <summary>Bounds the finished results that stay in memory for pages that might never refresh.</summary>
     private const int MaxEntries = 64;
 
     /// <summary>A replay takes a core, and one tenant must not take them all.</summary>

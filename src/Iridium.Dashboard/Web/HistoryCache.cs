@@ -8,10 +8,13 @@ namespace Iridium.Dashboard.Web;
 /// </summary>
 internal sealed class HistoryCache
 {
+    /// <summary>Kept small, because each entry holds a program's history in memory.</summary>
     private const int MaxEntries = 8;
 
+    /// <summary>Frees the memory of all histories when nobody is using them.</summary>
     private static readonly TimeSpan IdleTimeout = TimeSpan.FromMinutes(5);
 
+    /// <summary>Bounds how stale a history can be when the program's description shows no change.</summary>
     private static readonly TimeSpan MaxAge = TimeSpan.FromSeconds(10);
 
     private readonly List<Entry> _entries = [];

@@ -7,6 +7,7 @@ namespace Iridium.Dashboard.Web;
 /// <param name="Name">The duration in words; null if the period was given by its start.</param>
 internal sealed record Period(string Text, string? Name, DateTimeOffset Since, DateTimeOffset Now)
 {
+    /// <summary>Matches how long the store keeps failures (<c>FailureTable.Retention</c>).</summary>
     private static readonly TimeSpan Longest = TimeSpan.FromDays(30);
 
     /// <summary>The length of a chart's bars. Beyond a day the store has only hours.</summary>

@@ -17,6 +17,7 @@ internal sealed class ServerConnection(
     CancellationToken stopping
 )
 {
+    /// <summary>Keeps the end of a server's output to explain a failure, without flooding the message.</summary>
     private const int MaxShownCharacters = 400;
 
     /// <summary>A shorter setting, such as <c>true</c>, is no credential, and occurs in ordinary text.</summary>

@@ -30,8 +30,13 @@ internal sealed class ServerTools : INotebookToolProvider, IToolServer, IHostedS
     /// <summary>What a tool without a schema for its result returns, so that its stub says so.</summary>
     private static readonly JsonElement Text = JsonElement.Parse("""{"type": "string"}""");
 
+    /// <summary>Keeps a server that does not answer from blocking the cells that await its first listing.</summary>
     private static readonly TimeSpan ListTimeout = TimeSpan.FromSeconds(30);
+
+    /// <summary>Picks up changed tools from a server that does not announce its changes.</summary>
     private static readonly TimeSpan MaxAge = TimeSpan.FromMinutes(1);
+
+    /// <summary>Keeps each cell from contacting a server that is down, yet notices its recovery soon.</summary>
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(5);
 
     private readonly McpServerDefinition _server;

@@ -22,7 +22,10 @@ internal sealed class CallerCalls(
     Action<string> audit
 )
 {
+    /// <summary>With the caller's prefix, any name of this length fits in <c>Names.MaxBytes</c>.</summary>
     private const int MaxNotebookName = 50;
+
+    /// <summary>The hash separates callers' notebooks, so it keeps 96 bits to make collisions negligible.</summary>
     private const int IdentityHashLength = 24;
 
     /// <summary>The most approvals that one reply asks for. The others follow when these are decided.</summary>

@@ -69,11 +69,13 @@ internal sealed class DeploymentTools(IReadOnlyList<string> published)
     /// <summary>The APIs of the common models accept no longer name.</summary>
     private const int MaxNameLength = 64;
 
+    /// <summary>Tells apart tool names that were altered or shortened, and leaves most of each readable.</summary>
     private const int HashLength = 8;
 
     /// <summary>A call cannot name a longer function.</summary>
     private const int MaxFunctionLength = 256;
 
+    /// <summary>Keeps one function's documentation from filling a model's context.</summary>
     private const int MaxDescriptionLength = 10_000;
 
     /// <summary>No model could read more bytes of schemas, so the further tools of a list get none.</summary>

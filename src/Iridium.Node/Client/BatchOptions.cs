@@ -12,6 +12,7 @@ namespace Iridium.Node.Client;
 /// <param name="done">The action's past participle, such as Deleted.</param>
 internal sealed class BatchOptions(string action, string done)
 {
+    /// <summary>Keeps the outcomes of a large batch from scrolling its summary off the screen.</summary>
     private const int MaxShownOutcomes = 10;
 
     private readonly FilterOptions _filters = new();

@@ -212,6 +212,7 @@ internal sealed record ClientSession(ParseResult Words, ApiClient Api, bool Json
         params (string Heading, Func<T, object?> Cell)[] columns
     )
     {
+        // A table needs all its rows to align its columns, so a long list is split to bound memory.
         const int RowsPerTable = 10_000;
         if (Json)
         {

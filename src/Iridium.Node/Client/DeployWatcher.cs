@@ -8,6 +8,7 @@ namespace Iridium.Node.Client;
 /// </remarks>
 internal sealed class DeployWatcher(SourceBundle sources, ClientSession session)
 {
+    /// <summary>Trades the delay between a save and its deploy against the cost of polling the files.</summary>
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(200);
 
     public async Task RunAsync(Func<Task> deploy)

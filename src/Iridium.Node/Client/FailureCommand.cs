@@ -9,8 +9,10 @@ namespace Iridium.Node.Client;
 /// <summary><c>failures</c>, which lists the groups of failures, shows one, or follows new ones.</summary>
 internal static class FailureCommand
 {
+    /// <summary>Leaves room on the line for the other columns of the table.</summary>
     private const int MaxMessageWidth = 60;
 
+    /// <summary>Each interval takes a line, so a long period would scroll the failure off the screen.</summary>
     private const int MaxIntervals = 20;
 
     public static Command Create()

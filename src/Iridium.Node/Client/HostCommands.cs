@@ -7,6 +7,7 @@ namespace Iridium.Node.Client;
 /// <summary><c>host check</c>.</summary>
 internal static class HostCommands
 {
+    /// <summary>Keeps a change that affects many deployments readable. The JSON output lists them all.</summary>
     private const int MaxListedDeployments = 10;
 
     public static Command Create()

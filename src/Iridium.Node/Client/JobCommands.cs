@@ -9,7 +9,10 @@ namespace Iridium.Node.Client;
 /// <summary><c>jobs</c> and its subcommands, and the commands that start a job.</summary>
 internal static class JobCommands
 {
+    /// <summary>Polling starts fast, so that the command returns promptly after a short job.</summary>
     private static readonly TimeSpan MinPoll = TimeSpan.FromMilliseconds(20);
+
+    /// <summary>Polling stops slowing once it passes this interval, so that the progress bar keeps moving.</summary>
     private static readonly TimeSpan MaxPoll = TimeSpan.FromMilliseconds(250);
 
     public static Command Create()

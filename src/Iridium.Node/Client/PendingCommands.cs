@@ -9,6 +9,7 @@ namespace Iridium.Node.Client;
 /// <summary><c>pending</c>, and <c>pending show</c>, <c>complete</c> and <c>fail</c>.</summary>
 internal static class PendingCommands
 {
+    /// <summary>Keeps one long description from widening the whole table.</summary>
     private const int MaxListedDescription = 100;
 
     public static Command Create()

@@ -9,6 +9,7 @@ namespace Iridium.Node.Commands;
 /// <summary>The commands that start nodes, or work on their store and certificates.</summary>
 internal sealed class NodeCommands(SettingOptions settings)
 {
+    /// <summary>Each node is a process on this computer, so a mistyped count could exhaust its memory.</summary>
     private const int MaxDevNodes = 16;
 
     private readonly Option[] _store = settings.Of(

@@ -27,8 +27,10 @@ internal sealed class DemoShop(IIridiumAdmin client, IridiumCluster cluster, Can
     /// </summary>
     private const int MaxOrders = 500;
 
+    /// <summary>The mean pause between customers, which keeps the load light. It also spaces retries.</summary>
     private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(200);
 
+    /// <summary>Keeps a node that never joins from preventing the shop from opening.</summary>
     private static readonly TimeSpan JoinTimeout = TimeSpan.FromMinutes(1);
 
     /// <summary>The shop gives up opening only when no request at all has succeeded for this long.</summary>

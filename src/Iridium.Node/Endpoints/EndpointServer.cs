@@ -33,6 +33,7 @@ internal sealed class EndpointServer(WebApplication application) : IAsyncDisposa
     /// </summary>
     private const int ReadBufferBytes = 32 << 10;
 
+    /// <summary>Frees a connection with slow headers sooner than Kestrel's default of 30 seconds.</summary>
     private static readonly TimeSpan HeadersTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>How long requests in flight may take to complete when the node stops.</summary>

@@ -10,6 +10,7 @@ namespace Iridium.Node.Endpoints;
 /// </summary>
 public static class PortCheck
 {
+    /// <summary>Lets clients queue between the opening of a port and the start of its server.</summary>
     private const int Backlog = 128;
 
     /// <summary>Returns a listening socket, with a message if another port had to be used.</summary>

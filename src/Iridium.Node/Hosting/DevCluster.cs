@@ -9,6 +9,7 @@ namespace Iridium.Node.Hosting;
 /// </summary>
 internal sealed class DevCluster : IAsyncDisposable
 {
+    /// <summary>The end of a node's standard error explains its exit, so only that part is kept.</summary>
     private const int LinesShown = 10;
 
     private readonly List<Child> _children = [];

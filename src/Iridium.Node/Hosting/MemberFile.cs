@@ -12,6 +12,7 @@ namespace Iridium.Node.Hosting;
 /// </summary>
 internal static class MemberFile
 {
+    /// <summary>Kept short, because startup waits this long if a recorded member does not answer.</summary>
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromMilliseconds(250);
 
     /// <returns>The recorded members whose ports accept connections.</returns>

@@ -14,6 +14,7 @@ public sealed class NodeIdentity : IDisposable
     /// <summary>The number of nodes without an alias that can share a data directory.</summary>
     public const int MaxNodes = 64;
 
+    /// <summary>The file holds only an id, so a damaged or unrelated file is not read in full.</summary>
     private const int MaxFileBytes = 1024;
 
     private readonly FileStream _file;

@@ -19,6 +19,7 @@ internal static class NodeLog
     /// <summary>A larger file rolls over to <c>name_001</c>. The last two files are kept.</summary>
     private const long MaxFileBytes = 10 << 20;
 
+    /// <summary>Keeps far more audit history than ordinary log, but bounds it to about 1 GB of disk.</summary>
     private const int MaxAuditFiles = 100;
 
     /// <summary>Creates the logger. It writes each line at once, so none is lost if the node is killed.</summary>

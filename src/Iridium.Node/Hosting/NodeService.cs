@@ -39,6 +39,7 @@ internal sealed class NodeService(
     /// <summary>A terminal that is paused with Ctrl+S must not delay the shutdown.</summary>
     private static readonly TimeSpan ScreenTimeout = TimeSpan.FromSeconds(1);
 
+    /// <summary>Lets the node join soon after its peer is ready, without retrying in a tight loop.</summary>
     private static readonly TimeSpan JoinRetryDelay = TimeSpan.FromMilliseconds(250);
 
     private Address Self => Cluster.Get(system).SelfAddress;

@@ -17,8 +17,10 @@ internal sealed record CertsCommand(string Folder, string[] Nodes, string[] Host
 {
     private const string AuthorityKeyFile = "ca.key";
 
+    /// <summary>The command never replaces the authority, and no node certificate can outlast it.</summary>
     private static readonly TimeSpan AuthorityLifetime = TimeSpan.FromDays(3650);
 
+    /// <summary>Trades how often operators renew certificates against how long a leaked key is valid.</summary>
     private static readonly TimeSpan NodeLifetime = TimeSpan.FromDays(730);
 
     /// <summary>A machine whose clock is behind must accept a new certificate too.</summary>

@@ -26,11 +26,13 @@ internal sealed class DoctorCommand(
 {
     private const string TlsOnAll = "use TLS (--tls) on all nodes or on none";
 
+    /// <summary>Keeps a firewall that silently drops packets from stalling the report.</summary>
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(3);
 
     /// <summary>A node writes to the store every second or two.</summary>
     private static readonly TimeSpan MaxSilence = TimeSpan.FromSeconds(10);
 
+    /// <summary>Leaves operators time to renew a certificate before other nodes reject it.</summary>
     private static readonly TimeSpan ExpiryWarning = TimeSpan.FromDays(30);
 
     private static readonly string Release = typeof(DoctorCommand)

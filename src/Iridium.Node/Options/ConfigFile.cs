@@ -12,6 +12,7 @@ public sealed class ConfigFile
     /// <summary>Stops a cycle of includes.</summary>
     private const int MaxIncludeDepth = 16;
 
+    /// <summary>Keeps a wrong path, such as a log or a device, from being read into memory in full.</summary>
     private const int MaxFileBytes = 1 << 20;
 
     private readonly string _name;

@@ -8,6 +8,7 @@ internal sealed class HoconResolver(HoconValue.Object root, Func<string, string?
     /// <summary>Nested substitutions can expand exponentially.</summary>
     private const int MaxValues = 100_000;
 
+    /// <summary>Resolution is recursive, so a long chain of substitutions could overflow the stack.</summary>
     private const int MaxDepth = 100;
 
     private readonly HashSet<string> _active = [];

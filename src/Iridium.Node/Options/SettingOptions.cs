@@ -9,6 +9,7 @@ namespace Iridium.Node.Options;
 /// <param name="variable">Reads an environment variable.</param>
 internal sealed class SettingOptions(Func<string, string?> variable)
 {
+    /// <summary>Keeps a long invalid value from burying the error message that quotes it.</summary>
     private const int MaxShownLength = 60;
 
     private readonly OrderedDictionary<string, Option> _options = new(

@@ -4,6 +4,7 @@ namespace Iridium.Node.Programs;
 /// <param name="prompts">Whether to show a prompt for each command.</param>
 internal sealed class DebugConsole(ConsoleHost host, bool prompts)
 {
+    /// <summary>Bounds the memory that input without line breaks can take.</summary>
     private const int MaxCommandCharacters = 1_000;
 
     private volatile CancellationTokenSource? _running;

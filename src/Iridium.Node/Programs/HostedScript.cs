@@ -31,8 +31,10 @@ internal sealed class HostedScript(ConsoleHost console, Config config, long maxF
         }
         """;
 
+    /// <summary>Bounds the recorded history, which stays in memory because there is no database file.</summary>
     private const int MaxRecordedBytes = 256 << 20;
 
+    /// <summary>Kept short, because polling delays the script's exit and the check of its fuel.</summary>
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
 
     private readonly TaskCompletionSource _outputLost = new(TaskCreationOptions.RunContinuationsAsynchronously);

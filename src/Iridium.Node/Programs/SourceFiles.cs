@@ -14,6 +14,7 @@ public sealed class SourceFiles(HostFunctions? host = null) : ISourceFiles
     /// <summary>The path that means standard input.</summary>
     private const string StandardInput = "-";
 
+    /// <summary>Keeps a wrong file or an endless standard input from exhausting memory.</summary>
     internal const int MaxProgramBytes = 16 << 20;
 
     public SourceFile Read(string path, int maxBytes) =>

@@ -24,6 +24,7 @@ internal enum AttachReason
 /// </summary>
 internal sealed class BackgroundOutput(ShellOptions options, bool isInteractive, List<SessionEffect> effects)
 {
+    /// <summary>Spreads each second's lines, so that output flows without a redraw for every line.</summary>
     private const int BatchesPerSecond = 10;
 
     private readonly Dictionary<ProgramId, Attachment> _attached = [];

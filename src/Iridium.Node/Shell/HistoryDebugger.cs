@@ -12,8 +12,12 @@ namespace Iridium.Node.Shell;
 /// </summary>
 internal sealed class HistoryDebugger(string name, IProgramHistory history)
 {
+    /// <summary>Bounds the work of one step command. <c>goto</c> covers longer distances.</summary>
     private const int MaxSteps = 100_000;
+
+    /// <summary>Lets a listing and the prompt fit on a terminal of 24 rows.</summary>
     private const int ShownLines = 20;
+
     private const int ContextLines = 5;
 
     /// <summary>Of the commands that a prefix matches, the first is meant.</summary>

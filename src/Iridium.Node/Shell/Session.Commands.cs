@@ -11,6 +11,7 @@ internal sealed partial class Session
     /// <summary>The limit of <see cref="IProgramAdmin.InspectAsync"/>.</summary>
     public const int MaxTraceInstructions = 100;
 
+    /// <summary>Keeps a trace without a count to about one screen.</summary>
     private const int DefaultTraceInstructions = 20;
 
     /// <summary>The command that waits for a path.</summary>

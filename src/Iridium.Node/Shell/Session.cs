@@ -22,6 +22,7 @@ namespace Iridium.Node.Shell;
 /// </remarks>
 internal sealed partial class Session
 {
+    /// <summary>Bounds the memory of a session whose input arrives faster than it executes.</summary>
     private const int MaxQueuedLines = 1000;
 
     private readonly ShellOptions _options;

@@ -190,6 +190,7 @@ public sealed class ConsoleScreen : ILocalScreen, IDisposable
             return;
         _out.Write(KeyReader.DisableBracketedPaste);
         _out.Flush();
+        // POSIX kill() sends the signal to the caller's whole process group when the process id is 0.
         const int ThisJob = 0;
         _ = Signal(ThisJob, OperatingSystem.IsMacOS() ? 18 : 20);
     }

@@ -55,6 +55,7 @@ public sealed class LineEditor(Func<string, CompletionWords> complete)
     /// <summary>A longer line is assumed to be an accidental paste.</summary>
     public const int LineCharacters = 4096;
 
+    /// <summary>Bounds the history, which is copied each time a line is added.</summary>
     public const int HistoryLines = 1000;
 
     /// <summary>The distance between tab stops.</summary>

@@ -15,11 +15,18 @@ internal sealed class ProgressBar(TextWriter writer, int? columns, TimeProvider 
     : IProgress<OperationProgress>,
         IDisposable
 {
+    /// <summary>A narrower bar is too coarse to be useful, so only the text is shown.</summary>
     private const int MinCells = 10;
+
+    /// <summary>Keeps the counts close to the label on a wide terminal.</summary>
     private const int MaxCells = 30;
+
     private const string EraseRest = "\e[K";
 
+    /// <summary>Keeps frequent reports from slowing the operation with writes to the terminal.</summary>
     private static readonly TimeSpan RedrawInterval = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>Keeps a short operation out of a log, and a long one from flooding it.</summary>
     private static readonly TimeSpan LineInterval = TimeSpan.FromSeconds(5);
 
     /// <summary>An estimate from a shorter time would jump about.</summary>

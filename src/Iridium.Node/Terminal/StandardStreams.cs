@@ -144,6 +144,7 @@ internal static class StandardStreams
         /// <summary>Whether write errors are ignored.</summary>
         public bool IgnoresErrors { get; init; }
 
+        // The values of EPIPE, EINTR, EAGAIN and POLLOUT on Linux.
         private const int BrokenPipe = 32;
         private const int Interrupted = 4;
         private const int TryAgain = 11;

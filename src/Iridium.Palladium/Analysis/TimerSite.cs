@@ -10,6 +10,7 @@ namespace Iridium.Palladium.Analysis;
 /// <param name="Reads">The slots that the enclosing function has read by then.</param>
 internal sealed record TimerSite(string Target, string Code, ArraySegment<int> Reads)
 {
+    /// <summary>Bounds the search for the end of a call, which is repeated for every timer.</summary>
     private const int MaxInstructions = 200;
 
     public static IEnumerable<TimerSite> FindAll(ProgramCode program)

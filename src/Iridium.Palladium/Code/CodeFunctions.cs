@@ -5,6 +5,7 @@ namespace Iridium.Palladium.Code;
 /// <summary><c>compile</c>, <c>exec</c> and <c>eval</c>. The prelude's <c>code.py</c> checks their arguments.</summary>
 internal static class CodeFunctions
 {
+    /// <summary>The program chooses the file name, and errors and tracebacks repeat it.</summary>
     private const int MaxFileLength = 1000;
 
     public static MemberTable Table { get; } =

@@ -68,6 +68,7 @@ internal static class Constants
     /// </summary>
     private static BigInteger? Fold(Expression expression, int depth)
     {
+        // These keep folding cheap. A larger expression is left to run time, where fuel pays for it.
         const int maxDepth = 4,
             maxBits = 128;
         if (expression is Expression.Constant { Value: long literal })

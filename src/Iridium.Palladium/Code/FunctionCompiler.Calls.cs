@@ -168,6 +168,7 @@ internal sealed partial class FunctionCompiler
     /// <summary>Creates a list or a dict from the first few plain arguments, and then adds the others.</summary>
     private void Collect(Argument[] arguments, Opcode display, int target)
     {
+        // Each leading argument occupies a register, and a frame has a limited number of them.
         const int MaxLeading = 4;
         Argument[] leading = [.. arguments.Take(MaxLeading).TakeWhile(one => !one.IsUnpacked)];
         int first = _top;

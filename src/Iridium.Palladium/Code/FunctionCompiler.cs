@@ -12,6 +12,7 @@ namespace Iridium.Palladium.Code;
 /// </summary>
 internal sealed partial class FunctionCompiler
 {
+    /// <summary>Marks an absent operand. It must equal <c>ValueForm.NoRegister</c>.</summary>
     private const int NoRegister = 255;
 
     /// <summary>The number of registers in a frame.</summary>

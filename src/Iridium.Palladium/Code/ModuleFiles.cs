@@ -11,6 +11,7 @@ namespace Iridium.Palladium.Code;
 /// <summary>Finds modules among a program's files.</summary>
 internal static partial class ModuleFiles
 {
+    /// <summary>Bounds the work of a lookup, because the program chooses the module name.</summary>
     private const int MaxNameLength = 200;
 
     /// <summary>
@@ -57,6 +58,7 @@ internal static partial class ModuleFiles
     /// <summary>A source that cannot be decoded becomes one that says so when it is imported.</summary>
     private static string Decode(ReadOnlySpan<byte> bytes)
     {
+        // An encoding declaration is in the first two lines (PEP 263), so only the start is searched.
         const int MaxHeaderLength = 500;
         if (Latin1Declaration.IsMatch(Encoding.Latin1.GetString(bytes[..Math.Min(bytes.Length, MaxHeaderLength)])))
             return Encoding.Latin1.GetString(bytes);

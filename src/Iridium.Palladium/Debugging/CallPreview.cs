@@ -9,6 +9,7 @@ namespace Iridium.Palladium.Debugging;
 /// <param name="machine">Any Python machine. The data does not become part of it.</param>
 internal sealed class CallPreview(Machine machine)
 {
+    /// <summary>Keeps a preview short. An ellipsis stands for the remaining arguments.</summary>
     private const int MaxArguments = 8;
 
     private ValueMachine Values => ((PythonMachine)machine).Values;

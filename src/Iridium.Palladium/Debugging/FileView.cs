@@ -9,6 +9,7 @@ namespace Iridium.Palladium.Debugging;
 /// <summary>How the variable view shows the files that a program has written, and their directories.</summary>
 internal static class FileView
 {
+    /// <summary>A file is shown in pieces, so that viewing a large one does not format all of it.</summary>
     private const int PieceBytes = 2000;
 
     /// <summary>Returns the root directory, or an unbound value if the program has written nothing.</summary>

@@ -25,13 +25,19 @@ internal sealed record VariableNode(string Name, string Path, string Type, strin
 /// <param name="depth">The depth of the frame whose variables are the roots; 0 for the main module's.</param>
 internal sealed partial class VariableTree(ValueMachine machine, int depth)
 {
+    /// <summary>A preview truncates a longer string, so its text is also offered as children.</summary>
     private const int MaxInlineString = 100;
+
+    /// <summary>A string is shown in pieces, so that viewing a long one does not copy all of it.</summary>
     private const int StringPiece = 2000;
+
+    /// <summary>Keeps paths short. An entry with a longer key is addressed by its position.</summary>
     private const int MaxKeyInPath = 100;
 
     /// <summary>About how many values are visited in search of the part that has changed: under a second.</summary>
     private const int MaxComparisonCost = 5_000_000;
 
+    /// <summary>Makes even an empty child count against <c>MaxComparisonCost</c>.</summary>
     private const int ChildCost = 20;
 
     /// <summary>More than fit into a preview.</summary>

@@ -8,7 +8,10 @@ namespace Iridium.Palladium.Errors;
 /// </summary>
 internal sealed class CompileBudget(CancellationToken cancellationToken)
 {
+    /// <summary>Bounds the memory that compiling untrusted sources takes, before they are parsed.</summary>
     public const int MaxCharacters = 1_000_000;
+
+    /// <summary>An empty module takes work too, which the limit on characters does not bound.</summary>
     public const int MaxModules = 1000;
 
     /// <summary>
@@ -17,7 +20,10 @@ internal sealed class CompileBudget(CancellationToken cancellationToken)
     /// </summary>
     private const long MaxSteps = 800_000;
 
+    /// <summary>Charges for text that takes time to read but has no tokens, such as comments.</summary>
     private const int CharactersPerStep = 16;
+
+    /// <summary>Keeps a step cheap: cancellation and limits are checked once in this many steps.</summary>
     private const int CheckInterval = 1024;
 
     /// <summary>

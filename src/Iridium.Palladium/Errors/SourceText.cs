@@ -6,6 +6,7 @@ namespace Iridium.Palladium.Errors;
 /// <summary>A source file's name, text and line offsets. All line endings are normalized to <c>\n</c>.</summary>
 internal sealed class SourceText
 {
+    /// <summary>A line of this length or more is cached, so that all its errors share one copy.</summary>
     private const int LongLine = 100;
 
     private readonly int[] _lineStarts;

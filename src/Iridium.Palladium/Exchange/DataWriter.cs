@@ -13,6 +13,7 @@ namespace Iridium.Palladium.Exchange;
 /// <param name="serialized">The objects whose bytes are a value that has been serialized before.</param>
 internal sealed class DataWriter(int maxBytes, IReadOnlySet<object>? serialized) : IFieldVisitor
 {
+    /// <summary>Protects the thread's stack from deep data, and is how a cycle is detected.</summary>
     private const int MaxDepth = 64;
 
     private readonly ByteWriter _to = new(capacity: 32);

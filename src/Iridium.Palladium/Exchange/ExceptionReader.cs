@@ -16,6 +16,7 @@ namespace Iridium.Palladium.Exchange;
 /// <param name="origin">The name of the program that has raised the exception.</param>
 internal sealed class ExceptionReader(ValueMachine values, Func<string, ClassObject?> findClass, string origin)
 {
+    /// <summary>Bounds the work of splitting and looking up a class name from untrusted data.</summary>
     private const int MaxNameLength = 1000;
 
     /// <summary>

@@ -20,10 +20,13 @@ internal sealed class ExceptionWriter
     /// </summary>
     public const string RemoteClasses = "<classes>";
 
+    /// <summary>Bounds the copy, because an exception can refer to all of a program's data.</summary>
     private const int MaxBytes = 2 << 20;
 
+    /// <summary>Tracebacks do not count against <c>MaxBytes</c>, so their number has its own limit.</summary>
     private const int MaxTracebacks = 32;
 
+    /// <summary>Tracebacks do not count against <c>MaxBytes</c>, so their length has its own limit.</summary>
     private const int MaxText = 8000;
 
     /// <summary>What an exception or a value counts against <see cref="MaxBytes"/>, beside its data.</summary>

@@ -16,6 +16,7 @@ namespace Iridium.Palladium.Exchange;
 /// <param name="findClass">Returns the program's class of a name, or null if it has none.</param>
 internal sealed class HostCalls(PythonMachine machine, HostFunctions? functions, Func<string, ClassObject?> findClass)
 {
+    /// <summary>Bounds the memory of a failure, which holds the name until the program claims it.</summary>
     private const int MaxNameLength = 2000;
 
     /// <summary>

@@ -8,6 +8,7 @@ namespace Iridium.Palladium.Exchange;
 /// </summary>
 internal sealed class OutsideEffects
 {
+    /// <summary>Keeps the list short, because each effect searches it. Further ones are only counted.</summary>
     private const int MaxListed = 10;
 
     /// <summary>The name under which the effects beyond <see cref="MaxListed"/> are counted.</summary>

@@ -56,6 +56,7 @@ internal sealed class ProgramLoop
     /// </summary>
     private const double Never = 1e11;
 
+    /// <summary>Bounds the depth and width of a search through futures that the program controls.</summary>
     private const int MaxWaiters = 100;
 
     private readonly PythonMachine _machine;

@@ -21,6 +21,7 @@ internal sealed class PythonCalls(
     HostFunctions? host
 )
 {
+    /// <summary>Bounds the work of a checksum. A call with larger arguments is hashed by name only.</summary>
     private const int MaxHashedBytes = 1 << 20;
 
     /// <summary>A host call that fails throws several .NET exceptions.</summary>
@@ -229,6 +230,7 @@ internal sealed class PythonCalls(
     {
         get
         {
+            // Only the innermost frames are searched, so that the cost does not grow with the stack.
             const int MaxFrames = 100;
             ValueMachine values = machine.Values!;
             for (int up = 0; up < MaxFrames && up <= values.Stack.Depth; up++)

@@ -14,6 +14,7 @@ namespace Iridium.Palladium.Exchange;
 /// </summary>
 internal static class StubWriter
 {
+    /// <summary>Keeps a long description from inflating the stub, which the compiler has to parse.</summary>
     private const int MaxDocstringLength = 4000;
 
     /// <param name="functions">The module's functions.</param>

@@ -19,6 +19,7 @@ namespace Iridium.Palladium.Exchange;
 /// <param name="followsSchema">As in <see cref="ArgumentCheck"/>.</param>
 internal sealed class ValueWriter(JsonSerializerOptions options, bool followsSchema = false)
 {
+    /// <summary>Protects the thread's stack from deep data, and is how a cycle is detected.</summary>
     private const int MaxDepth = 64;
 
     /// <summary>
@@ -34,6 +35,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options, bool followsSch
     /// <summary>The buffer doubles, and the serializer makes a second copy of all that is in it.</summary>
     private const long MaxJsonBytes = 24 << 20;
 
+    /// <summary>Keeps an error message short, because a path can contain keys of any length.</summary>
     private const int MaxPathLength = 500;
 
     private static readonly JsonWriterOptions PlainOptions = new()
@@ -145,6 +147,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options, bool followsSch
 
     private object? ConvertThroughJson(Value value, Type type)
     {
+        // Each thread keeps its spare buffer, so a large one is left to the garbage collector.
         const int maxSpareBytes = 16 << 10;
         // Taken while in use, because a converter might call another program.
         (ArrayBufferWriter<byte> buffer, Utf8JsonWriter json) = _spare ?? NewBuffer();
@@ -533,6 +536,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options, bool followsSch
     /// <summary>Returns the text if the document stays within <see cref="MaxJsonBytes"/> with it.</summary>
     private static string CheckRoom(Utf8JsonWriter json, string text)
     {
+        // The longest JSON escape of one UTF-16 code unit is \uXXXX.
         const int escapeBytes = 6;
         long length = text.Length;
         if (length > 1 << 16)

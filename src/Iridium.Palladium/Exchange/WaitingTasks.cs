@@ -30,6 +30,7 @@ internal sealed record TaskWait(object Future, string TaskName, long Call, Func<
 /// <summary>Describes the suspended tasks of a program without running or changing it.</summary>
 internal sealed class WaitingTasks(PythonMachine machine, ProgramLoop loop)
 {
+    /// <summary>Bounds the walk along a chain of awaits, whose length the program controls.</summary>
     private const int MaxDepth = 100;
 
     private ValueMachine Values => machine.Values;

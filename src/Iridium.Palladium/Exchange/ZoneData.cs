@@ -9,6 +9,7 @@ namespace Iridium.Palladium.Exchange;
 /// </summary>
 internal static class ZoneData
 {
+    /// <summary>Keeps a zone small, because it is copied with every time that uses it.</summary>
     private const int MaxValues = 16,
         MaxTextLength = 100;
 

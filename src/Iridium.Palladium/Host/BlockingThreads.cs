@@ -13,6 +13,7 @@ internal static class BlockingThreads
     private const TaskCreationOptions Options =
         TaskCreationOptions.RunContinuationsAsynchronously | TaskCreationOptions.DenyChildAttach;
 
+    /// <summary>Trades the memory of an idle thread against starting a new one for the next call.</summary>
     private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(20);
     private static readonly BlockingCollection<Task> Queue = [];
 

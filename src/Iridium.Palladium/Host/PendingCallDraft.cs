@@ -8,6 +8,7 @@ namespace Iridium.Palladium.Host;
 /// <summary>What people see of a pending call.</summary>
 internal sealed record PendingCallDraft(string Function, JsonElement Arguments, string Description, TimeSpan Timeout)
 {
+    /// <summary>Bounds a text that is kept with each pending call and shown to people.</summary>
     private const int MaxDescriptionLength = 2000;
 
     /// <summary>A page of pending calls holds their arguments in memory.</summary>

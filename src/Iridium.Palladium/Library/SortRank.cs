@@ -86,6 +86,7 @@ internal static class SortRank
     /// <summary>Packs the first nine characters. One that is not ASCII ends the rank.</summary>
     private static long OfString(string text)
     {
+        // Nine ASCII characters of seven bits fill a long without reaching its sign bit.
         const int Characters = 9,
             Bits = 7,
             Highest = (1 << Bits) - 1;

@@ -7,6 +7,7 @@ namespace Iridium.Palladium.Names;
 /// </summary>
 internal static class Accumulators
 {
+    /// <summary>Bounds the recursion into an expression. Giving up can only miss an optimization.</summary>
     private const int MaxDepth = 8;
 
     /// <summary>Records an assignment to a target, or an addition to it.</summary>

@@ -8,6 +8,7 @@ namespace Iridium.Palladium.Names;
 /// </summary>
 internal static class KnownConditions
 {
+    /// <summary>Must agree with <c>version_info</c> in the library's <c>sys.py</c>.</summary>
     private const long Major = 3,
         Minor = 13;
 

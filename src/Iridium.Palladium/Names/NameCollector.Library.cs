@@ -9,6 +9,7 @@ namespace Iridium.Palladium.Names;
 /// <summary>Records what a module uses from the library, and which of those uses are optional.</summary>
 internal sealed partial class NameCollector
 {
+    /// <summary>Keeps a literal of arbitrary length from being recorded as a module name.</summary>
     private const int MaxImportedLength = 100;
 
     private static readonly HashSet<string> InternalsUses =

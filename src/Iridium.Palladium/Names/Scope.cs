@@ -62,6 +62,7 @@ internal sealed class Scope
     private readonly List<Variable> _captured = [];
     private readonly HashSet<Variable> _capturedSet = [];
 
+    /// <summary>Bounds the memory for names, because each nested scope repeats those around it.</summary>
     private const int MaxQualifiedLength = 300;
 
     /// <param name="kind">The kind of scope.</param>

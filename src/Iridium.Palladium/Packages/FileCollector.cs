@@ -240,6 +240,7 @@ internal sealed class FileCollector(string[] folders, Action<string> onRead) : I
     /// <remarks>Only the declared length is read, so neither a pipe nor a zip bomb can exceed the limit.</remarks>
     private ReadOnlyMemory<byte> Read(FoundFile file)
     {
+        // Allows for the file's entry in its bundle, which even an empty file has.
         const int BytesOfHeader = 16;
         if (file.Path.Length > FileBundle.MaxPathLength || file.Path.Contains('\0'))
             throw new InvalidDataException($"The path '{file.Path}' is too long, or has a null character.");

@@ -15,6 +15,7 @@ namespace Iridium.Palladium.Queries;
 /// </summary>
 internal sealed class QueryCompiler(ProgramCode program)
 {
+    /// <summary>Bounds the work of compiling a query. Longer logic belongs in the program.</summary>
     public const int MaxCharacters = 10_000;
 
     private const string Name = "<query>";

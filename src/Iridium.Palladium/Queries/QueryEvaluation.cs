@@ -24,6 +24,7 @@ internal sealed record QueryHost(
 /// </summary>
 internal sealed class QueryEvaluation
 {
+    /// <summary>Counts the host's work on each request against the fuel of the query.</summary>
     private const int RequestFuel = 200;
 
     /// <summary>Built-ins whose results depend on their arguments alone.</summary>

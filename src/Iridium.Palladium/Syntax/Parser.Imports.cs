@@ -25,6 +25,7 @@ internal sealed partial class Parser
 
     private string ParseDottedName()
     {
+        // Each part copies the name so far, so an unlimited name would take quadratic time.
         const int maxLength = 255;
         int start = Start;
         string name = ExpectName();

@@ -21,6 +21,7 @@ internal sealed partial class Parser(ErrorList errors)
     /// </summary>
     public const int MaxHeight = 10_000;
 
+    /// <summary>Weights the nodes that later passes recurse into, so that few fit in <c>MaxHeight</c>.</summary>
     private const int NodeHeight = 40;
 
     private readonly ErrorList _errors = errors;

@@ -10,6 +10,7 @@ namespace Iridium.Palladium.Tracebacks;
 /// <param name="Values">The variables that the range mentions, formatted as <c> order = {…}</c>.</param>
 internal sealed record TracedCall(ModuleCode Module, CodePosition Position, string Values)
 {
+    /// <summary>The values share one line of the traceback, which must stay readable.</summary>
     private const int MaxValues = 5;
 
     /// <summary>No fuel pays for a traceback, so only the start of a long range is looked at.</summary>

@@ -12,8 +12,13 @@ namespace Iridium.Palladium.Tracebacks;
 /// </summary>
 internal sealed class ValuePreview(ValueMachine machine, Func<InstanceObject, (string Name, Value Value)[]?>? stateOf)
 {
+    /// <summary>A preview must fit on part of a line.</summary>
     private const int MaxCharacters = 100;
+
+    /// <summary>Limits the scratch heap of a preview, which is not charged to the program.</summary>
     private const int MaxBytes = 64 << 10;
+
+    /// <summary>No fuel pays for a preview, so its work is capped. The minimum shows a small value.</summary>
     private const int MinWork = 200,
         MaxWork = 20_000;
 

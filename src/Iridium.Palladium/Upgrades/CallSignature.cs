@@ -5,6 +5,7 @@ namespace Iridium.Palladium.Upgrades;
 /// <summary>Decides whether a call would bind its arguments, without making it.</summary>
 internal static class CallSignature
 {
+    /// <summary>Ends the search if the chain of wrapped functions is a cycle.</summary>
     private const int MaxDecorators = 50;
 
     /// <summary>Returns the function under the decorators that use <c>functools.wraps</c>.</summary>

@@ -13,6 +13,7 @@ namespace Iridium.Palladium.Upgrades;
 /// </summary>
 internal sealed class InitializerAnalysis(ClassObject type, VersionFacts facts, UpgradeRunner runner)
 {
+    /// <summary>Protects the thread's stack, because the analysis recurses into each called method.</summary>
     private const int MaxDepth = 20;
 
     private readonly Dictionary<(int, string), ImmutableHashSet<string>> _known = [];

@@ -6,6 +6,7 @@ namespace Iridium.Palladium.Upgrades;
 /// <summary>Writes the way from a variable to an object as Python would: <c>orders['a7'].status</c>.</summary>
 internal static class StatePath
 {
+    /// <summary>Keeps a message readable, because a path through linked objects can have any length.</summary>
     private const int MaxLength = 300;
 
     /// <param name="machine">The machine that owns the objects.</param>

@@ -15,10 +15,13 @@ internal sealed class StateShape(ProgramCode program)
     /// </summary>
     public const int MaxNameLength = 255;
 
+    /// <summary>Bounds the time of a comparison, at the risk of missing a difference in a large state.</summary>
     private const int MaxSteps = 20_000;
 
+    /// <summary>Ends the recursion in deep or cyclic data.</summary>
     private const int MaxDepth = 8;
 
+    /// <summary>Keeps the report short, because one change of form can show in many places.</summary>
     private const int MaxFindings = 5;
 
     private readonly HashSet<string> _literals = [.. program.Constants.Select(one => one.String).OfType<string>()];

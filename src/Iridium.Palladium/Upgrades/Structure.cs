@@ -39,6 +39,7 @@ internal sealed class Structure(ValueMachine machine, UpgradeLink link, UpgradeR
         "object",
     ];
 
+    /// <summary>Converts the program's memory limit into a limit on the pairs that a comparison holds.</summary>
     private const int BytesPerReference = 16;
 
     private readonly Dictionary<FunctionBody, bool> _assignsCaptures = [];

@@ -18,6 +18,7 @@ internal sealed class UpgradeLink
     /// </summary>
     private const char Shadowed = '\'';
 
+    /// <summary>Bounds the memory for linked images. A cache that exceeds it is cleared.</summary>
     private const int MaxCached = 32;
 
     private static readonly ConditionalWeakTable<

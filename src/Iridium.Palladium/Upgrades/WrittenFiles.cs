@@ -6,6 +6,7 @@ namespace Iridium.Palladium.Upgrades;
 /// <summary>What the steps of an upgrade before the merge do with the files that a program has written.</summary>
 internal sealed class WrittenFiles(ValueMachine live, UpgradeRunner runner)
 {
+    /// <summary>Counts copying and comparing files against the fuel of the upgrade.</summary>
     private const int BytesPerFuel = 128;
 
     /// <summary>Gives another machine copies of the files that it lacks. The merge replaces them again.</summary>

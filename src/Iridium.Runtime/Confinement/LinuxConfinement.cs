@@ -18,6 +18,7 @@ internal static class LinuxConfinement
     /// <summary>A long computation yields further, to about a tenth of the share of another tenant's call.</summary>
     private const int ComputationNiceness = 10;
 
+    // The values are those of linux/prctl.h, asm/signal.h and asm-generic/resource.h.
     private const int PrSetParentDeathSignal = 1;
     private const int PrSetNoNewPrivileges = 38;
     private const int SigKill = 9;
@@ -81,6 +82,7 @@ internal static class LinuxConfinement
             return Failure("prctl(PR_SET_NO_NEW_PRIVS)");
         DropCapabilities();
         ForbidChanges();
+        // CLOSE_RANGE_CLOEXEC in linux/close_range.h.
         const int CloseOnExec = 4;
         syscall(CloseRange, 3, -1, CloseOnExec);
         addressSpaceBytes = Math.Min(addressSpaceBytes, AddressSpaceLimit ?? long.MaxValue);
@@ -103,6 +105,7 @@ internal static class LinuxConfinement
     /// <returns>Null if it is installed; otherwise why it is not.</returns>
     public static string? InstallFilter()
     {
+        // SECCOMP_SET_MODE_FILTER and SECCOMP_FILTER_FLAG_TSYNC in linux/seccomp.h.
         const int SetModeFilter = 1;
         const int AllThreads = 1;
         FilterInstruction[] filter = SystemCallFilter.Build(
@@ -189,6 +192,7 @@ internal static class LinuxConfinement
     /// </summary>
     private static void ForbidChanges()
     {
+        // LANDLOCK_CREATE_RULESET_VERSION in linux/landlock.h.
         const int ReturnVersion = 1;
         long version = syscall(LandlockCreateRuleset, 0, 0, ReturnVersion);
         if (version < 1)

@@ -9,8 +9,10 @@ internal sealed partial class LinkContent
     /// <summary>The URL is a third longer, and servers and proxies accept a request line of 8 KB.</summary>
     private const int MaxBytes = 4000;
 
+    /// <summary>Anyone who has a link can use it, so it expires even if its creator sets no lifetime.</summary>
     private static readonly TimeSpan DefaultLifetime = TimeSpan.FromDays(7);
 
+    /// <summary>Keeps the expiry time far inside the range of <c>DateTimeOffset</c>.</summary>
     private static readonly TimeSpan MaxLifetime = TimeSpan.FromDays(3650);
 
     public ProgramId ProgramId => ProgramId.Parse(Tenant, Program);

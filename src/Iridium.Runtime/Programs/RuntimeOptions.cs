@@ -7,8 +7,10 @@ namespace Iridium.Runtime.Programs;
 /// <remarks>The initial values are the defaults of the node's settings, which are documented there.</remarks>
 internal sealed record RuntimeOptions
 {
+    /// <summary>Gives a node's <c>MaxHeapBytes</c>, program tests and worker warm-up the same default.</summary>
     public const int DefaultHeapBytes = 64 << 20;
 
+    /// <summary>Gives a node's <c>MaxPayloadBytes</c>, program tests and worker warm-up the same default.</summary>
     public const int DefaultPayloadBytes = 16 << 20;
 
     public static TimeSpan DefaultCallTimeout { get; } = TimeSpan.FromSeconds(30);

@@ -74,6 +74,7 @@ internal sealed record RetrySummary(string Function, string Call, string Failure
     /// <summary>With <see cref="MaxLines"/>, this bounds what the node accepts from a worker.</summary>
     public const int MaxText = 1000;
 
+    /// <summary>The node rejects longer lists from a worker, so the worker shortens them to this length.</summary>
     public const int MaxLines = 50;
 
     public ImmutableArray<string> Effects { get; init; } = [];

@@ -14,8 +14,10 @@ internal sealed class RunLog(ProgramRuntime runtime)
     /// <summary>No fuel pays for reading the arguments and the result of a call, so large ones are not shown.</summary>
     private const int MaxPreviewedBytes = 16 << 10;
 
+    /// <summary>Keeps the stored record of a run small, whatever the size of its input or error.</summary>
     private const int MaxMessage = 300;
 
+    /// <summary>Leaves room for several frames, but bounds what is stored for each failed run.</summary>
     private const int MaxTraceback = 2000;
 
     /// <summary>The calls in progress. One that is missing is older than the snapshot, and may be listed.</summary>

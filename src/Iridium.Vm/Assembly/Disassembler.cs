@@ -11,6 +11,7 @@ namespace Iridium.Vm.Assembly;
 /// </summary>
 internal static class Disassembler
 {
+    /// <summary>Keeps a <c>.byte</c> line under 100 columns.</summary>
     private const int BytesPerLine = 16;
 
     /// <summary>Disassembles a whole image. Each instruction is followed by a comment with its address.</summary>

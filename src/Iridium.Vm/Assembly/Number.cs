@@ -106,6 +106,7 @@ internal readonly record struct Number
 
     public override string ToString()
     {
+        // A larger integer is shown with an exponent, to keep error messages short.
         const int ShownBits = 128;
         return IsReal
             ? Real.ToString("R", CultureInfo.InvariantCulture)

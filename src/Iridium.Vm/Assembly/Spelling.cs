@@ -32,6 +32,7 @@ internal static class Spelling
     /// <summary>Suggestions stop after a hundred errors, because thousands of them would take minutes.</summary>
     private const int MaxSuggestions = 100;
 
+    /// <summary>Bounds the cost of edit distances, which grows with the length of the word.</summary>
     private const int MaxWordLength = 100;
 
     internal static string? DidYouMean(

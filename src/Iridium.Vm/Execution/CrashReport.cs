@@ -62,6 +62,7 @@ internal sealed record CrashReport
     /// <summary>For a language that has exceptions, the traceback in that language's format.</summary>
     public string? Traceback { get; init; }
 
+    /// <summary>Keeps a report short, however deep the stack is.</summary>
     private const int StackSlotsShown = 8;
 
     /// <summary>Creates a report.</summary>

@@ -10,6 +10,7 @@ namespace Iridium.Vm.Execution;
 /// <param name="Bits">One to three bytes, with the first in the low bits. None can be zero, so 0 means empty.</param>
 internal readonly record struct PartialCharacter(uint Bits)
 {
+    /// <summary>A UTF-8 character has at most four bytes, and an incomplete one lacks at least one.</summary>
     private const int MaxBytes = 3;
 
     /// <summary>Whether the bytes are a valid prefix of a character.</summary>

@@ -12,6 +12,7 @@ public sealed class ProgramFiles : ReadOnlyDictionary<string, ReadOnlyMemory<byt
     /// <summary>The maximum size of all bundles of an image together: 256 MiB.</summary>
     public const int MaxBytes = 256 << 20;
 
+    /// <summary>Bounds the cost of loading many tiny bundles, which <c>MaxBytes</c> would admit.</summary>
     internal const int MaxBundles = 10_000;
 
     /// <summary>Merges bundles into a tree.</summary>

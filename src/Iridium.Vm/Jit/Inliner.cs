@@ -18,6 +18,7 @@ internal sealed class Inliner(RegionGraph graph, Func<int, bool> isAllowed, int 
     /// <summary>The maximum words inlined for one call.</summary>
     private const int MaxWords = 80;
 
+    /// <summary><c>ENTER</c> counts as one word, but inlining it tracks a stack slot for each local.</summary>
     private const int MaxLocals = 8;
 
     private int _visited;

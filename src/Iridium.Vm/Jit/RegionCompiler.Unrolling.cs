@@ -19,7 +19,10 @@ internal sealed record Deferred(long Fuel, ImmutableSortedDictionary<int, int> S
 // ends where it would in the interpreter.
 internal sealed partial class RegionCompiler
 {
+    /// <summary>Trades code size against fuel checks: this many iterations share one check.</summary>
     private const int UnrollFactor = 4;
+
+    /// <summary>In a longer loop, the overhead that unrolling saves is a smaller share of the work.</summary>
     private const int MaxUnrolledLength = 8;
 
     /// <summary>

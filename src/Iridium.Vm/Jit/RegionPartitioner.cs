@@ -8,7 +8,10 @@ namespace Iridium.Vm.Jit;
 /// </summary>
 internal static class RegionPartitioner
 {
+    /// <summary>Keeps a region below the size at which .NET compiles slowly or stops optimizing.</summary>
     public const int MaxWords = 400;
+
+    /// <summary>Leaves a range in which to find a good split, without producing tiny regions.</summary>
     private const int MinWords = 200;
 
     /// <returns>Indices where regions start, and the program's end: at least two numbers.</returns>

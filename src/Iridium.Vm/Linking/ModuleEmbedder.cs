@@ -12,6 +12,7 @@ namespace Iridium.Vm.Linking;
 /// </summary>
 internal sealed class ModuleEmbedder
 {
+    /// <summary>Bounds the cache, because each sequence of loaded modules yields another image.</summary>
     private const int MaxCached = 32;
 
     /// <summary>Programs that have loaded the same modules share an image, and so the work of their upgrade.</summary>

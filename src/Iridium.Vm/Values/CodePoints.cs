@@ -23,6 +23,7 @@ internal sealed class CodePoints(Meter meter)
     /// </summary>
     private const int Long = 1024;
 
+    /// <summary>Pays for scanning a short string, which is repeated for each request.</summary>
     private const int UnitsPerFuel = 256;
 
     private static readonly string[] Latin = MakeLatin();

@@ -11,6 +11,7 @@ namespace Iridium.Vm.Values;
 [Bounded("Each part has at most MaxPartLength characters, and the source decides the number of parts.")]
 internal struct ErrorText
 {
+    /// <summary>Keeps a message short enough to build without a charge, whatever the program supplies.</summary>
     private const int MaxPartLength = 2000;
 
     private string _text;

@@ -13,7 +13,10 @@ namespace Iridium.Vm.Values;
 /// </remarks>
 internal sealed class HostCopyPrice(ValueMachine machine) : ObjectVisitor(machine)
 {
+    /// <summary>Pays for the host's fixed work on a call, even one without arguments.</summary>
     private const int CallFuel = 100;
+
+    /// <summary>Pays for visiting a value, so that many small ones are not copied for free.</summary>
     private const int ValueFuel = 4;
 
     /// <summary>Deeper than any host copies: 64 levels, each of which can be the value of an enum's member.</summary>

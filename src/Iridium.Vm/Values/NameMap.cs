@@ -11,6 +11,7 @@ namespace Iridium.Vm.Values;
 [Bounded("A map holds the library's names, or the 256 short ones that ClassObject.Cache admits.")]
 internal sealed class NameMap(int capacity = 8)
 {
+    /// <summary>Bounds a lookup even if a program chooses names that collide.</summary>
     private const int MaxProbes = 12;
 
     private (string? Name, Value Value)[] _entries = new (string?, Value)[

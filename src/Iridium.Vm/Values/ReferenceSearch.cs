@@ -10,6 +10,7 @@ namespace Iridium.Vm.Values;
 /// </param>
 internal sealed class ReferenceSearch(long allowance)
 {
+    /// <summary>Caps the fuel that can be saved up, and so a burst of searches that find nothing.</summary>
     private const long MaxBudget = 500_000;
 
     private long _budget = MaxBudget;

@@ -5,6 +5,7 @@ namespace Iridium.Vm.Values;
 /// </summary>
 internal static class Suggestion
 {
+    /// <summary>CPython's <c>MAX_STRING_SIZE</c>. It bounds the quadratic cost of an edit distance.</summary>
     internal const int MaxNameLength = 40;
 
     /// <summary>
@@ -12,7 +13,10 @@ internal static class Suggestion
     /// </summary>
     internal const int MaxCandidates = 750;
 
+    /// <summary>CPython's <c>MOVE_COST</c>, so that both suggest the same name.</summary>
     private const int Change = 2;
+
+    /// <summary>CPython's <c>CASE_COST</c>: a wrong case is closer than a wrong letter.</summary>
     private const int ChangeOfCase = 1;
 
     /// <summary>

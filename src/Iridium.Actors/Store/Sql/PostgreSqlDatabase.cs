@@ -8,6 +8,7 @@ namespace Iridium.Actors.Store.Sql;
 /// </summary>
 internal sealed class PostgreSqlDatabase : SqlDatabase
 {
+    /// <summary>Retries get past a broken connection; the limit lets a real outage reach the caller.</summary>
     private const int MaxAttempts = 3;
 
     /// <summary>How long a transaction may wait for its node while another transaction waits for a lock.</summary>

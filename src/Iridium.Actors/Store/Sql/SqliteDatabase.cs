@@ -13,6 +13,7 @@ internal sealed class SqliteDatabase : SqlDatabase
     // The pages that are moved pass through the write-ahead log, for which a full disk has only the reserve.
     private static readonly SqlText Vacuum = $"PRAGMA incremental_vacuum(512)";
 
+    /// <summary>Bounds how long one vacuum occupies the only writing connection.</summary>
     private const int VacuumRounds = 4;
 
     private readonly CancellationTokenSource _closing = new();

@@ -36,6 +36,7 @@ internal sealed record StoreTable(string Name, string Size = "", string Owner = 
             BilledInserts = null,
         };
 
+    /// <summary>What a tenant is charged per event id. The triggers and the quota check must agree on it.</summary>
     public const int EventIdBytes = 150;
 
     /// <summary>A publication bills its rows with one statement too, which leaves those of an import.</summary>

@@ -10,6 +10,8 @@ internal static class Tables
 {
     private const int RegistersPerLine = 4;
     private const int CommandsPerLine = 8;
+
+    /// <summary>Keeps one command with a long syntax from widening the column for all commands.</summary>
     private const int MaxSyntaxWidth = 32;
 
     public static ImmutableArray<ScreenLine> Commands()

@@ -22,6 +22,7 @@ internal static class Estimates
     /// <summary>The largest argument of <see cref="Sine"/>.</summary>
     public const double MaxAngle = 1e6;
 
+    /// <summary>A finer table needs a shorter polynomial. The shift by 7 in <c>Exp</c> must match it.</summary>
     private const int Steps = 128;
 
     /// <summary>Rounds an estimate, if every number within the error rounds to the same float.</summary>

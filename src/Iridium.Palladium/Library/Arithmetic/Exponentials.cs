@@ -8,6 +8,7 @@ internal static class Exponentials
     /// <summary>Arguments are halved this many times, so that the series needs few terms.</summary>
     private const int Halvings = 6;
 
+    /// <summary>Enough only for an argument that has been halved <c>Halvings</c> times.</summary>
     private const int Terms = 11;
 
     private static readonly DoubleDouble Ln10 = new(2.302585092994046, -2.1707562233822494e-16);

@@ -6,6 +6,7 @@ namespace Iridium.Palladium.Library.Arithmetic;
 /// <summary><c>sin</c>, <c>atan2</c> and related functions, correctly rounded on every machine.</summary>
 internal static class Trigonometry
 {
+    /// <summary>The highest power of the sine series, so it must be odd. The cosine ends one lower.</summary>
     private const int Terms = 27;
 
     /// <summary>The fractional bits of the fixed-point pi/2, enough to reduce the largest float.</summary>

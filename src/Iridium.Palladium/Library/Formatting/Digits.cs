@@ -21,6 +21,7 @@ internal readonly record struct Digits(
     /// <summary>The most decimal places that a float can have.</summary>
     public const int MaxPlaces = 1074;
 
+    /// <summary>The stored fraction of an IEEE 754 double, without the implicit leading bit.</summary>
     private const int MantissaBits = 52;
 
     /// <summary>Ten to this power times a mantissa still fits in 128 bits.</summary>

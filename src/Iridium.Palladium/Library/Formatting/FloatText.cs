@@ -6,6 +6,7 @@ internal static class FloatText
     /// <summary>From this decimal exponent on, and below 0.0001, <c>repr</c> uses scientific notation.</summary>
     private const int ShortestPoint = 16;
 
+    /// <summary>As in CPython, for the <c>e</c>, <c>f</c> and <c>g</c> formats.</summary>
     private const int DefaultPrecision = 6;
 
     public static void Append(ref TextBuffer buffer, double number, in FormatSpecification specification)

@@ -9,6 +9,8 @@ internal sealed unsafe partial class BodyCompiler
 {
     private const BindingFlags Any =
         BindingFlags.Static | BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic;
+
+    /// <summary>Must match the layout of <c>Value</c>, whose bits follow an 8-byte reference.</summary>
     private const int BitsOffset = 8;
 
     private static readonly ConcurrentDictionary<(Type, string), MemberInfo> Members = [];

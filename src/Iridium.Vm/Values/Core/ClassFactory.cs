@@ -3,6 +3,7 @@ namespace Iridium.Vm.Values;
 /// <summary>Creates a class from the namespace that its body defined.</summary>
 internal sealed class ClassFactory(ValueMachine machine)
 {
+    /// <summary>Keeps the checks of the bases within what the flat <c>FuelPerClass</c> pays for.</summary>
     private const int MaxBases = 100;
 
     /// <summary>The length of a chain of user-defined metaclasses, which snapshots follow recursively.</summary>

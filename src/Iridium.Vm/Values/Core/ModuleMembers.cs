@@ -3,6 +3,7 @@ namespace Iridium.Vm.Values;
 /// <summary>The members of the module type.</summary>
 internal static class ModuleMembers
 {
+    /// <summary>Error messages quote a module's name before anything is charged for them.</summary>
     private const int MaxNameLength = 1000;
 
     public static MemberTable Table { get; } =

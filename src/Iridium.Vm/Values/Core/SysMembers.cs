@@ -119,6 +119,7 @@ internal static class SysMembers
     [Bounded("It copies at most MaxLoggerLength and MaxMessageLength characters.")]
     private static Value Log(ref NativeCall call)
     {
+        // These bound what one record of an untrusted program adds to the host's log.
         const int MaxLoggerLength = 200,
             MaxMessageLength = 8192;
         (string logger, string message) = (call.String(1), call.String(2));

@@ -146,6 +146,7 @@ internal static unsafe partial class FastPaths
     /// </summary>
     public static Value Slice(ValueMachine machine, Value source, Value from, Value to, Value step, long extraBytes)
     {
+        // This path charges no fuel, so it must take only slices that the general path also copies for free.
         const int MaxBytes = 500;
         bool isReversed = step is { IsInteger: true, Bits: -1 };
         bool hasPlainBounds = (from.IsInteger || from.IsNone) && (to.IsInteger || to.IsNone);

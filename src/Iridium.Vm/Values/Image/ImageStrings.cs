@@ -10,6 +10,7 @@ namespace Iridium.Vm.Values;
 /// </remarks>
 internal sealed class ImageStrings
 {
+    /// <summary>A base-2 logarithm: even the smallest filter has 4,096 bits, to limit false matches.</summary>
     private const int MinFilterBits = 12;
 
     private readonly Dictionary<string, int> _numbers = new(ReferenceEqualityComparer.Instance);

@@ -14,6 +14,7 @@ namespace Iridium.Vm.Values;
 [StructLayout(LayoutKind.Sequential, Size = Bytes)]
 internal struct Op
 {
+    /// <summary>Must equal the size of a <c>Value</c>, because register offsets are scaled by it too.</summary>
     public const int Bytes = 16;
 
     /// <summary>Marks an absent register operand.</summary>

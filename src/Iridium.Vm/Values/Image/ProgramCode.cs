@@ -25,6 +25,7 @@ internal sealed unsafe class ProgramCode
     /// </summary>
     private FunctionBody[] _calledPrelude = [];
 
+    /// <summary>Bounds the time and memory that the JIT compiler spends on one program.</summary>
     private const int MaxCompiled = 20_000;
 
     private int _instructionsCompiled;

@@ -102,6 +102,7 @@ internal static class Specializer
     /// </summary>
     private static bool FeedsLoop(ReadOnlySpan<Op> ops, int index, RegisterSet[] live)
     {
+        // A short lookahead keeps decoding linear. A more distant loop only misses the optimization.
         const int MaxDistance = 8;
         ushort iterator = ops[index].A;
         for (int next = index + 1; next < ops.Length && next <= index + MaxDistance; next++)
@@ -120,6 +121,7 @@ internal static class Specializer
     /// </summary>
     private static int DistanceToFillingLoop(ReadOnlySpan<Op> ops)
     {
+        // A bounded lookahead keeps decoding linear. A larger comprehension only misses the optimization.
         const int MaxDistance = 8,
             MaxBody = 190;
         int next = 1;

@@ -53,6 +53,7 @@ internal static unsafe class NativeCalls
     [InlineArray(Count)]
     public struct FewArguments
     {
+        /// <summary>Small, because every call that uses this buffer clears it on the thread's stack.</summary>
         public const int Count = 4;
 
         private Value _first;

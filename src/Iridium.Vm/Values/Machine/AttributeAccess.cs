@@ -539,6 +539,7 @@ internal sealed unsafe class AttributeAccess(ValueMachine machine)
     [Bounded("Only a short name is converted.")]
     private Value FindField(DictObject record, string name, bool isMember)
     {
+        // Converting a name has a flat price, so its length must be bounded.
         const int MaxConvertedLength = 64;
         Value field = record.Get(name);
         if (!field.IsBound && !isMember && machine.Library.FindRenamedField(machine, record, name) is { } key)

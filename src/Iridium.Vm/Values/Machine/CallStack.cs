@@ -28,6 +28,7 @@ internal unsafe struct CallStack
     /// </summary>
     public const int InitialRegisters = 32;
 
+    /// <summary>Small, because every machine allocates these frames. The array grows on demand.</summary>
     private const int InitialFrames = 32;
 
     /// <summary>The recursion limit of a program that has not set one, as in CPython.</summary>

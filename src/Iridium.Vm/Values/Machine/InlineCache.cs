@@ -51,6 +51,7 @@ internal enum MemberPlace : byte
 /// </remarks>
 internal sealed class InlineCache
 {
+    /// <summary>Caches are allocated in pages, so that code that never runs takes little memory.</summary>
     public const int PageBits = 6;
 
     /// <summary>The number of shapes that one instruction remembers.</summary>

@@ -197,6 +197,7 @@ internal readonly ref struct ParameterList(
     /// <summary>Lists names for an error message. It stops after the length that a message shows.</summary>
     public static string Quote(ReadOnlySpan<string> names)
     {
+        // Matches ErrorText.MaxPartLength, beyond which the message is truncated anyway.
         const int MaxLength = 2000;
         var list = new StringBuilder();
         for (int index = 0; index < names.Length && list.Length < MaxLength; index++)

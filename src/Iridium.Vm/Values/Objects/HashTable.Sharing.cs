@@ -10,6 +10,7 @@ namespace Iridium.Vm.Values;
 /// </remarks>
 internal abstract partial class HashTable
 {
+    /// <summary>Bounds the work of copying shared keys when one of them changes.</summary>
     private const int MaxSharedKeys = 64;
 
     /// <summary>Whether another table can refer to the entries and buckets. The program cannot observe it.</summary>
@@ -89,6 +90,7 @@ internal abstract partial class HashTable
     /// </summary>
     internal void ShareRecentKeys(Heap heap)
     {
+        // Must be a power of two, because a hash is masked to index the cache.
         const int RecentLayouts = 16;
         if (!IsSmallDict)
             return;

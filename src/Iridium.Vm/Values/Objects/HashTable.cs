@@ -13,6 +13,7 @@ namespace Iridium.Vm.Values;
 /// </remarks>
 internal abstract partial class HashTable : HeapObject
 {
+    /// <summary>A linear search of so few entries is fast, and saves allocating the buckets.</summary>
     internal const int WithoutBuckets = 8;
 
     /// <summary>A search that passes more entries costs fuel, because keys can be crafted to collide.</summary>

@@ -17,6 +17,7 @@ internal sealed class InstanceObject : HeapObject
     /// </summary>
     private const long EmptyBytes = 56;
 
+    /// <summary>The overhead of an array in 64-bit .NET.</summary>
     private const long ArrayBytes = 24;
 
     private InlineSlots _first;

@@ -7,6 +7,7 @@ namespace Iridium.Vm.Values;
 /// <remarks>Most tuples have at most three items, which are stored inline to avoid allocating an array.</remarks>
 internal sealed class TupleObject : HeapObject
 {
+    /// <summary>Most tuples have at most this many items, which are stored inline to save an array.</summary>
     private const int Within = 3;
 
     /// <summary>The items; or, if the tuple is not inline, the array of the items and then the attributes.</summary>

@@ -3,6 +3,7 @@ namespace Iridium.Vm.Values;
 /// <summary>Finds, during one traversal of a heap, the first dict that has the same keys as another.</summary>
 internal sealed class KeyPool
 {
+    /// <summary>Must be a power of two, because a hash is masked to index the cache.</summary>
     private const int RecentTables = 64;
 
     private static readonly EqualityComparer<HashTable> ByKeys = EqualityComparer<HashTable>.Create(

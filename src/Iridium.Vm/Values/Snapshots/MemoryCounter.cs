@@ -16,6 +16,7 @@ internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machin
     /// <summary>Each object is likely to be a cache miss or two.</summary>
     private const int FuelPerObject = 2;
 
+    /// <summary>Must be a power of two, because a hash is masked to index the cache.</summary>
     private const int RecentStrings = 256;
 
     private readonly string?[] _recent = new string?[RecentStrings];

@@ -8,8 +8,13 @@ namespace Iridium.Palladium.Library.Modules.Binary;
 /// </summary>
 internal static class Deflate
 {
+    /// <summary>The greatest distance of a match that RFC 1951 can encode.</summary>
     private const int Window = 32_768;
+
+    /// <summary>The shortest match that RFC 1951 can encode.</summary>
     private const int MinLength = 3;
+
+    /// <summary>The longest match that RFC 1951 can encode.</summary>
     private const int MaxLength = 258;
 
     /// <summary>The number of earlier positions searched for the longest match.</summary>

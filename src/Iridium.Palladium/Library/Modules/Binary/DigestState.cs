@@ -6,6 +6,7 @@ namespace Iridium.Palladium.Library.Modules.Binary;
 /// <summary>An unfinished hash or HMAC. Its size does not depend on how much it has been given.</summary>
 internal sealed class DigestState
 {
+    /// <summary>The memory charged for a state. It must cover the object and <c>_memory</c>.</summary>
     public const long Bytes = 64 + 8 * (2 * HashWords + 1);
 
     // A hash is its words, one block of input, and the length. An HMAC has a second one, which has absorbed the outer

@@ -9,6 +9,7 @@ namespace Iridium.Palladium.Library.Modules.Binary;
 /// </summary>
 internal ref struct Inflater(Meter meter, ReadOnlySpan<byte> input, ReadOnlySpan<byte> history)
 {
+    /// <summary>Fixed by RFC 1951, sections 3.2.5 to 3.2.7.</summary>
     private const int MaxCodeLength = 15,
         EndOfBlock = 256,
         LiteralCodes = 288,

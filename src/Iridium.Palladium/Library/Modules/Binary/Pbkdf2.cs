@@ -9,6 +9,7 @@ namespace Iridium.Palladium.Library.Modules.Binary;
 /// </summary>
 internal sealed class Pbkdf2() : LibraryObject(Type)
 {
+    /// <summary>Bounds how long a derivation holds the thread before the machine can pause.</summary>
     private const int RoundsPerStep = 500;
 
     /// <summary>The HMAC with the password, and the same after the salt. Neither is hashed again in a round.</summary>

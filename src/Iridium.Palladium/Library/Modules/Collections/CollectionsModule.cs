@@ -31,6 +31,7 @@ internal static class CollectionsModule
     /// </summary>
     private static Value MostCommon(ref NativeCall call)
     {
+        // This sort cannot pause, so a larger counter is left to the Python code.
         const int maxEntries = 100_000;
         var counts = call.Object<DictObject>(0);
         if (counts.End > maxEntries || !call[1].IsNone && !call[1].IsInteger)

@@ -7,6 +7,7 @@ namespace Iridium.Palladium.Library.Modules.Dates;
 /// <summary>The base of <c>date</c> and its subclass <c>datetime</c>.</summary>
 internal abstract class DayObject(ClassObject type) : LibraryObject(type)
 {
+    /// <summary>The days in the years 1 to 9999, which is CPython's <c>date.max.toordinal()</c>.</summary>
     public const int MaxDays = 3_652_059;
 
     /// <summary>The days since January 1 of year 1.</summary>

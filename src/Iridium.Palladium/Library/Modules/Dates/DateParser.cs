@@ -11,6 +11,7 @@ namespace Iridium.Palladium.Library.Modules.Dates;
 /// </summary>
 internal sealed class DateParser
 {
+    /// <summary>Bounds backtracking, because this match cannot pause. Running out is a mismatch.</summary>
     private const int Steps = 100_000;
 
     private static readonly Dictionary<char, string> Patterns = new()

@@ -95,6 +95,7 @@ internal static class IsoText
     public static bool TryParseTime(ReadOnlySpan<char> text, out long microseconds, out ZoneObject? zone)
     {
         zone = null;
+        // A fraction can have any number of digits, so the grammar alone does not bound the work.
         const int maxLength = 1000;
         microseconds = 0;
         if (text.Length > maxLength)

@@ -10,6 +10,7 @@ internal sealed class TimeDeltaObject() : LibraryObject(Type)
     public const long Second = 1_000_000;
     public const long Day = 86_400 * Second;
 
+    /// <summary>CPython's <c>timedelta.max.days</c>.</summary>
     private const long MaxDays = 999_999_999;
 
     private long _days;

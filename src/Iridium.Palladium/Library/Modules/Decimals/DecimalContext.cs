@@ -20,6 +20,7 @@ internal enum DecimalRounding
 /// <summary>A <c>Context</c>: the precision, the rounding mode, and the signals that raise exceptions.</summary>
 internal sealed class DecimalContext : LibraryObject
 {
+    /// <summary>The <c>Emax</c> of CPython's default context.</summary>
     public const long MaxExponent = 999_999;
 
     public long Precision = 28;
@@ -141,6 +142,7 @@ internal sealed class DecimalContext : LibraryObject
 
     private static int IndexOf(DictObject signals, ClassObject signal)
     {
+        // There are fewer signals than this, but the program can add other keys to the dict.
         const int maxEntries = 32;
         for (int index = 0; index < Math.Min(signals.End, maxEntries); index++)
             if (signals.IsAt(index) && signals.KeyAt(index).Ref == signal)

@@ -132,6 +132,7 @@ internal static class DecimalFunctions
         bool isInverse
     )
     {
+        // A power this short is cheap enough to compute exactly.
         const int maxExactDigits = 300;
         bool hasShortResult =
             !isInverse && number.SmallDigits > 0 && (long)number.DigitCount * exponent <= maxExactDigits;
@@ -244,6 +245,7 @@ internal static class DecimalFunctions
         // e^x = 10^n * e^r with a small r, which is then halved several times.
         BigInteger power = IntegerArithmetic.DivideRounded(number, ln10);
         BigInteger rest = number - power * ln10;
+        // Each halving shortens the series, but costs one squaring and some precision.
         const int Halvings = 8;
         rest >>= Halvings;
         BigInteger term = one;

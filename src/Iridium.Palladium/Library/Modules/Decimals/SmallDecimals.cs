@@ -10,8 +10,10 @@ namespace Iridium.Palladium.Library.Modules.Decimals;
 /// </summary>
 internal static class SmallDecimals
 {
+    /// <summary>The largest power of ten that fits in a <c>long</c>.</summary>
     public const long Limit = 1_000_000_000_000_000_000;
 
+    /// <summary>The sum of any two numbers with this many digits fits in a <c>long</c>.</summary>
     private const int MaxDigits = 18;
 
     public static ReadOnlySpan<long> Powers =>
@@ -79,6 +81,7 @@ internal static class SmallDecimals
     /// <summary>The quotient, if it is exact with a few more digits.</summary>
     public static DecimalObject? Divide(DecimalObject left, DecimalObject right)
     {
+        // Each extra digit costs a trial division, which is wasted if the quotient is inexact.
         const int maxShift = 6;
         long divisor = right.SmallDigits;
         bool isNegative = left.IsNegative != right.IsNegative;

@@ -5,9 +5,13 @@ namespace Iridium.Palladium.Library.Modules.Files;
 /// <summary>A file or directory that the program has created. It is part of the program's state.</summary>
 internal sealed class FileNode() : LibraryObject(Type)
 {
+    /// <summary><c>rw-r--r--</c>, which a new file gets on POSIX with the usual umask of 022.</summary>
     public const int DefaultFileMode = 0b110_100_100;
+
+    /// <summary><c>rwxr-xr-x</c>, which a new directory gets on POSIX with the usual umask of 022.</summary>
     public const int DefaultDirectoryMode = 0b111_101_101;
 
+    /// <summary>A large file leaves an eighth of the memory limit free for handling the error.</summary>
     private const int HeadroomShare = 8;
 
     private DictObject? _entries;

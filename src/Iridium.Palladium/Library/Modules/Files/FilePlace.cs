@@ -12,6 +12,7 @@ internal sealed class FilePlace
     public const int MaxPathLength = 4095;
     private const int MaxNameLength = 255;
 
+    /// <summary>Makes the price grow with the depth of a path and the size of a listed directory.</summary>
     private const int FuelPerName = 8;
 
     private FilePlace(FilePlace? parent, string name, FileNode? written, MountedFile? mounted)

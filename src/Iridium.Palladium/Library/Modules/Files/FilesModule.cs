@@ -5,6 +5,7 @@ namespace Iridium.Palladium.Library.Modules.Files;
 /// <summary>The module <c>_files</c>: the system calls behind <c>open</c> and <c>os</c>. Paths are strings.</summary>
 internal static class FilesModule
 {
+    /// <summary><c>S_IFREG</c>, which Python code tests for in <c>st_mode</c>.</summary>
     private const int RegularFile = 0x8000;
     private const int Directory = 0x4000;
     private const int CharacterDevice = 0x2000;

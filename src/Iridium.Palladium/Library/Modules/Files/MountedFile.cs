@@ -84,6 +84,7 @@ internal sealed class MountedFile
     /// <summary>Returns the names in a directory, in ordinal order.</summary>
     public List<string> ListNames(Meter meter)
     {
+        // Each name can take a search, to skip the contents of a subdirectory.
         const int FuelPerSearch = 8;
         List<string> names = [];
         for (int index = 0; index < _entries?.Value.Count; )

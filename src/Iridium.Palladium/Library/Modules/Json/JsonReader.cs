@@ -28,6 +28,7 @@ internal sealed partial class JsonReader(string text, int position, JsonHooks ho
     /// <summary>CPython rejects the same depth.</summary>
     private const int MaxDepth = 9998;
 
+    /// <summary>Bounds how long a large document holds the thread before the machine can pause.</summary>
     private const int ValuesPerStep = 20_000;
 
     /// <summary>A shorter document repeats too few values to pay for <see cref="_words"/>.</summary>

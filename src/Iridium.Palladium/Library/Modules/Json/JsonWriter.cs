@@ -12,6 +12,7 @@ internal sealed partial class JsonWriter : LibraryObject
     /// <summary>CPython rejects the same depth.</summary>
     private const int MaxDepth = 9998;
 
+    /// <summary>Bounds how long a large document holds the thread before the machine can pause.</summary>
     private const int ValuesPerStep = 20_000;
 
     /// <summary>

@@ -6,6 +6,7 @@ namespace Iridium.Palladium.Library.Modules.Mathematics;
 /// <summary><c>_moments</c>: exact sums for the Python module <c>statistics</c>.</summary>
 internal static class StatisticsModule
 {
+    /// <summary>The precision of an IEEE 754 double, including the implicit leading bit.</summary>
     private const int MantissaBits = 53;
 
     /// <summary>The sum of this many squared mantissas fits in 128 bits.</summary>

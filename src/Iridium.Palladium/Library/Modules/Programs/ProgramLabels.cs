@@ -9,14 +9,18 @@ namespace Iridium.Palladium.Library.Modules.Programs;
 /// </remarks>
 internal static class ProgramLabels
 {
+    /// <summary>The host indexes every label, and each change rewrites all labels of the program.</summary>
     public const int MaxCount = 16;
 
+    /// <summary>Bounds the size of an entry in the host's index of labels.</summary>
     public const int MaxKeyLength = 64;
 
+    /// <summary>Bounds the size of an entry in the host's index of labels.</summary>
     public const int MaxValueLength = 200;
 
     private const string Key = "iridium.labels";
 
+    /// <summary>Pays for checking and storing one label. A flat price suffices, as labels are short.</summary>
     private const int LabelFuel = 100;
 
     public static string Of(ValueMachine? machine) => machine?.Singletons?.Get(Key).String ?? "";

@@ -18,6 +18,7 @@ internal static class ProgramsModule
     /// </summary>
     public const string RetiredFunction = "secret";
 
+    /// <summary>Keeps a name short enough to validate without a charge for its length.</summary>
     private const int MaxSecretNameLength = 64;
 
     /// <summary>

@@ -6,8 +6,10 @@ namespace Iridium.Palladium.Library.Modules.Randomness;
 /// <summary>MT19937, the generator behind CPython's <c>random</c>, so that a seed produces the same numbers.</summary>
 internal sealed class MersenneTwister
 {
+    /// <summary>The parameter <c>n</c> of MT19937.</summary>
     public const int Words = 624;
 
+    /// <summary>The parameter <c>m</c> of MT19937.</summary>
     private const int Distance = 397;
 
     private readonly uint[] _state = new uint[Words];

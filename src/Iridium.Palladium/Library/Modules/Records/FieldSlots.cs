@@ -15,6 +15,7 @@ internal sealed class FieldSlots
     /// </summary>
     public const int MaxFields = 32;
 
+    /// <summary>Bounds the work of filling the cache, for which no fuel may be charged.</summary>
     private const int MaxNameLength = 48;
 
     /// <summary>A dataclass has up to four lists of fields: for initializing, comparing, hashing and showing.</summary>

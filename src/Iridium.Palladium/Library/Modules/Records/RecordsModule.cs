@@ -5,6 +5,7 @@ namespace Iridium.Palladium.Library.Modules.Records;
 /// <summary><c>_records</c>: native support for dataclasses and named tuples.</summary>
 internal static class RecordsModule
 {
+    /// <summary>The program chooses the names of fields, so long ones must cost more.</summary>
     public const int CharactersPerFuel = 32;
 
     private static readonly string[] CopyHooks =

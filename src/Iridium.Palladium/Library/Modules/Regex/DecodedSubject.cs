@@ -13,8 +13,13 @@ namespace Iridium.Palladium.Library.Modules.Regex;
 /// </remarks>
 internal sealed class DecodedSubject(string text) : LibraryObject(Type)
 {
+    /// <summary>A shorter string is cheap to decode again, and is not worth a place in the cache.</summary>
     private const int MinKeptLength = 256;
+
+    /// <summary>The cache is searched linearly, and its subjects count as the program's memory.</summary>
     private const int MaxKept = 8;
+
+    /// <summary>Credit grows with length, so a subject that costs more to decode stays longer.</summary>
     private const long CreditPerUnit = 4;
 
     private string? _text = text;

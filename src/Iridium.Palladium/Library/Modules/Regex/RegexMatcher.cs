@@ -36,6 +36,7 @@ internal enum MatchOutcome : byte
 /// </remarks>
 internal static partial class RegexMatcher
 {
+    /// <summary>Bounds the steps that a scan, which cannot pause, takes beyond its budget unpaid.</summary>
     private const int MaxOverdraft = 50_000;
 
     /// <summary>

@@ -32,6 +32,7 @@ internal enum RegexTaskKind
 /// </summary>
 internal sealed class RegexTask : NativeIterator
 {
+    /// <summary>Bounds how long a search holds the thread before it is charged and can pause.</summary>
     private const long StepsPerSlice = 50_000;
 
     private int _kind;

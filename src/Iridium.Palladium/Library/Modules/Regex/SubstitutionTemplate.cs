@@ -32,6 +32,7 @@ internal sealed class SubstitutionTemplate(Heap heap, Value source, int[] codes,
     [Bounded("The template has at most MaxLength characters.")]
     private static Value[]? ParseSimple(Meter meter, string text, int groups)
     {
+        // Keeps this fast path short enough to need no charge for scanning the template.
         const int MaxLength = 64;
         if (text.Length > MaxLength)
             return null;

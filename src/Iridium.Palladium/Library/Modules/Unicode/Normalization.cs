@@ -9,6 +9,7 @@ namespace Iridium.Palladium.Library.Modules.Unicode;
 /// </summary>
 internal static class Normalization
 {
+    // The constants of Hangul composition, from section 3.12 of the Unicode Standard.
     private const int FirstSyllable = 0xAC00;
     private const int Syllables = 11_172;
     private const int FirstLead = 0x1100;

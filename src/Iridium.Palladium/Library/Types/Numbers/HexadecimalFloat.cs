@@ -8,6 +8,7 @@ namespace Iridium.Palladium.Library;
 /// <summary>Hexadecimal float notation, such as <c>0x1.8p+1</c>.</summary>
 internal static class HexadecimalFloat
 {
+    /// <summary>Bounds the work of parsing the digits as a <c>BigInteger</c>.</summary>
     private const int MaxDigits = 1000;
 
     public static string Write(double number)

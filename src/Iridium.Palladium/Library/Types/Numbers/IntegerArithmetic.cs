@@ -63,6 +63,7 @@ internal static class IntegerArithmetic
     {
         if (right.IsZero)
             throw new ProgramError(ErrorKind.ZeroDivisionError, "division by zero");
+        // A double holds every smaller integer exactly, so one division rounds correctly.
         const long exact = 1L << 53;
         bool areExactFloats = left > -exact && left < exact && right > -exact && right < exact;
         if (areExactFloats)

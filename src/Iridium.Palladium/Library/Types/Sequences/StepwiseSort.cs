@@ -12,6 +12,7 @@ internal static class StepwiseSort
     /// <summary>The number of indexes that one step produces.</summary>
     public const int PartLength = 4096;
 
+    /// <summary>Numbers compare faster than other keys, so more of them are sorted without a pause.</summary>
     private const int MaxNumbersAtOnce = 32 * PartLength;
 
     /// <summary>Whether sorting in one piece would hold the thread too long.</summary>

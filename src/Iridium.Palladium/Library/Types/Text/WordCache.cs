@@ -8,6 +8,7 @@ namespace Iridium.Palladium.Library;
 /// </summary>
 internal readonly struct WordCache(int length)
 {
+    /// <summary>A longer word is less likely to recur, and costs more to compare.</summary>
     private const int MaxLength = 16;
 
     /// <summary>Short strings repeat too little to need a cache.</summary>
