@@ -62,13 +62,13 @@ public sealed class ClusterTests
         CoordinatedShutdown shutdown = CoordinatedShutdown.Get(two.System);
         shutdown.AddTask(CoordinatedShutdown.PhaseBeforeActorSystemTerminate, "look", async () =>
         {
-            await two.Type("!help ps", "Lists the programs");
+            await two.Type("!help registers", "Lists the registers");
             return Akka.Done.Instance;
         });
 
         await shutdown.Run(CoordinatedShutdown.ClusterLeavingReason.Instance);
 
-        Assert.Contains("Lists the programs", two.Screen.Text, StringComparison.Ordinal);
+        Assert.Contains("Lists the registers", two.Screen.Text, StringComparison.Ordinal);
         Assert.DoesNotContain("node1 left", two.Screen.Text, StringComparison.Ordinal);
     }
 

@@ -448,6 +448,7 @@ CALLS = {
     "_special": lambda: (1, "__abs__"),
     "_add_all": lambda: (hidden("_new_total")(0), [1]),
     "_sort": lambda: ([2, 1], None, False),
+    "_collect_first": lambda: (map(abs, [1, 2]), 3),
     "_add": lambda: (hidden("_new_total")(0), 1),
     "open": lambda: (open("/tmp/a", "w").name,),
     "_files.open": lambda: ("/tmp/a", 0o101, 0, 0),
