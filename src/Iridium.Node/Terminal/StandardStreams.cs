@@ -144,11 +144,11 @@ internal static class StandardStreams
         /// <summary>Whether write errors are ignored.</summary>
         public bool IgnoresErrors { get; init; }
 
-        // The values of EPIPE, EINTR, EAGAIN and POLLOUT on Linux.
+        // The values of EPIPE, EINTR, POLLOUT and EAGAIN. Only the last differs between Linux and the BSDs.
         private const int BrokenPipe = 32;
         private const int Interrupted = 4;
-        private const int TryAgain = 11;
         private const short Writable = 4;
+        private static readonly int TryAgain = OperatingSystem.IsLinux() ? 11 : 35;
 
         /// <summary>PIPE_BUF: the bytes that a writable pipe accepts without blocking.</summary>
         private const int PipeBytes = 4096;
@@ -184,7 +184,7 @@ internal static class StandardStreams
                 if (error is Interrupted)
                     continue;
                 // Another process has made the terminal or pipe non-blocking.
-                if (error is TryAgain)
+                if (error == TryAgain)
                     Thread.Sleep(1);
                 else if (error != 0 && IgnoresErrors)
                     return;
