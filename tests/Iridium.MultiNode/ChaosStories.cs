@@ -171,9 +171,8 @@ public sealed class ChaosStories : NodeStories
             {
                 for (int account = 0; account < Accounts; account += 1 + _run.Random.Next(2))
                 {
-                    await Observer.Type($"!move account{account} {node.Name}");
-                    await Observer.Type("!symbols");
-                    await Observer.Says("^>>> !symbols");
+                    await Begin($"!move account{account} {node.Name}");
+                    await Begin("!symbols");
                 }
                 for (int moment = _calls + _run.Random.Next(10_000); _calls < moment; )
                     await _cluster.Call("account0", "audit");
@@ -200,6 +199,19 @@ public sealed class ChaosStories : NodeStories
         {
             Output.WriteLine(_run.Timeline);
         }
+    }
+
+    /// <summary>Types a command, and waits until the observer's shell has finished those ahead of it.</summary>
+    /// <remarks>
+    /// Each of those has its own bound. Workers yield to nodes, so four deploys can take more than a minute together
+    /// while three nodes share two processors with their callers.
+    /// </remarks>
+    private async Task Begin(string command)
+    {
+        await Observer.Type(command);
+        string? running = null;
+        while (running != command)
+            running = (await Observer.Says("^>>> (.*)$")).Groups[1].Value;
     }
 
     private async Task StartServices(string name, string source, int count)
@@ -314,13 +326,7 @@ public sealed class ChaosStories : NodeStories
             if (stop.IsCancellationRequested && passed % relays == 0)
                 return passed;
             string relay = $"relay{passed % relays}";
-            string command = $"!send {relay} line {passed}";
-            await Observer.Type(command);
-            // The shell runs one command at a time, and each has its own bound. On a busy machine, the four deploys
-            // ahead of a line can take more than a minute together.
-            string? running = null;
-            while (running != command)
-                running = (await Observer.Says("^>>> (.*)$")).Groups[1].Value;
+            await Begin($"!send {relay} line {passed}");
             try
             {
                 await Observer.Says($@"^{relay} \| {passed / relays + 1} line {passed}$");

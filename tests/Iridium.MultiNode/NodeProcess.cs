@@ -245,7 +245,6 @@ internal sealed class NodeProcess : IAsyncDisposable
         ];
     }
 
-    /// <summary>Sends SIGKILL.</summary>
     /// <summary>
     /// Pauses the process at a moment at which it does not hold SQLite's lock, which all writers need.
     /// </summary>
@@ -257,6 +256,7 @@ internal sealed class NodeProcess : IAsyncDisposable
         await Send("STOP");
     }
 
+    /// <summary>Sends SIGKILL.</summary>
     public async Task Kill()
     {
         _process.Kill();

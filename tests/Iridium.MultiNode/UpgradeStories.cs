@@ -151,17 +151,18 @@ public sealed class UpgradeStories(ITestOutputHelper output) : StoreStories(outp
             if (_unapproved.Count > 2)
                 await Approve(_unapproved.Dequeue());
             if (node == 1)
-                await CrashLastNode(from);
+                await CrashLastNode(phase, from);
             await AssertNoneIsQuarantined();
         }
     }
 
     /// <summary>A crash leaves no snapshots, so each release must replay journals that the other has written.</summary>
-    private async Task CrashLastNode(string tool)
+    private async Task CrashLastNode(string phase, string tool)
     {
         await Api.Move("account/0", "node3");
         await Api.Call<object>("account/0", "ping");
-        _phase = "after kill -9 in a mixed cluster";
+        _phase = $"{phase}, after kill -9 in the mixed cluster";
+        _step = "node3 is killed";
         await _nodes[2].Process.Kill();
         await StartAs(2, tool);
     }
