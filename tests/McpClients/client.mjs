@@ -45,8 +45,9 @@ const start = () => connect(new StdioClientTransport({
 }));
 
 let stdio = await start();
-assert.match((await stdio.listTools()).tools[0].description, /def get_structured_content\(/);
+// A cell waits for a server that is starting. A list goes on without its tools.
 assert.equal(await run(stdio, 'kept = echo(message="hi")\nkept'), "'Echo: hi'");
+assert.match((await stdio.listTools()).tools[0].description, /def get_structured_content\(/);
 assert.equal(await run(stdio, '"temperature" in get_structured_content(location="Chicago")'), 'True');
 assert.equal(await run(stdio, '"NODE_SECRET" in get_env()'), 'False');
 assert.match(await run(stdio, 'get_sum(a=2, b=3)'), /is 5/);
