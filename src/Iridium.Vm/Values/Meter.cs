@@ -102,6 +102,12 @@ internal sealed class Meter
     /// <summary>Charges for a .NET exception, which takes as long as hundreds of instructions.</summary>
     internal void ChargeThrow() => Work(300);
 
+    /// <summary>
+    /// Charges for the frames that an exception unwinds at <see cref="MaxNesting"/>. Without it, the sweep timed a
+    /// comparison of two deep lists at four times its price.
+    /// </summary>
+    internal void ChargeDeepThrow() => Work(3 * MaxNesting);
+
     /// <summary>All bytes charged so far, including garbage. It is not part of the program's state.</summary>
     internal long TotalBytes { get; private set; }
 
@@ -343,7 +349,10 @@ internal sealed class Meter
     private void CheckNesting(int levels)
     {
         if (Nesting + levels > MaxNesting)
+        {
+            ChargeDeepThrow();
             throw new ProgramError(ErrorKind.RecursionError, "maximum recursion depth exceeded");
+        }
         RuntimeHelpers.EnsureSufficientExecutionStack();
     }
 

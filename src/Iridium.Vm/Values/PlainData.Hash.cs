@@ -240,9 +240,12 @@ internal static partial class PlainData
     private static void CheckDepth(Meter meter, int depth, string when)
     {
         if (meter.Nesting + depth > Meter.MaxNesting)
-            ThrowTooDeep(when);
+            ThrowTooDeep(meter, when);
     }
 
-    private static void ThrowTooDeep(string when) =>
+    private static void ThrowTooDeep(Meter meter, string when)
+    {
+        meter.ChargeDeepThrow();
         throw new ProgramError(ErrorKind.RecursionError, $"maximum recursion depth exceeded {when}");
+    }
 }

@@ -30,4 +30,22 @@ public sealed class ErrorPriceTests
 
         Assert.InRange(FuelFor(2) - FuelFor(1), 1, 150);
     }
+
+    [Theory, InlineData("a == b"), InlineData("a < b"), InlineData("hash(a)")]
+    public void An_error_at_the_deepest_nesting_pays_for_the_frames_that_it_unwinds(string expression)
+    {
+        long FuelFor(int times) =>
+            Scripts.FuelOf(
+                $"""
+                a, b = (1,), (2,)
+                for _ in range(1000): a, b = (a,), (b,)
+                for _ in range({times}):
+                    try: {expression}
+                    except RecursionError: continue
+                    assert False
+                """
+            );
+
+        Assert.InRange(FuelFor(2) - FuelFor(1), 1500, 5000);
+    }
 }
