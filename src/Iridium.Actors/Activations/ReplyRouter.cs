@@ -16,7 +16,7 @@ internal sealed class ReplyRouter(Activation activation, IActivationHost host)
     /// <summary>Whether the step in flight has requests, which the worker may hand back.</summary>
     public bool HasDelivered => _delivered.Count > 0;
 
-    /// <summary>Whether the worker's latest response has told its requester to try again.</summary>
+    /// <summary>Whether the latest response of the worker, or a later refusal, has said to try again.</summary>
     public bool ExpectsRepetition { get; private set; }
 
     /// <summary>The size of the stored results that those requests have with them.</summary>
@@ -81,11 +81,15 @@ internal sealed class ReplyRouter(Activation activation, IActivationHost host)
         Reply(to.Address, to.Request.Correlation, to.Request.Attempt, response);
 
     /// <summary>Responds without inviting the sender to address this activation directly.</summary>
-    public void TurnAway(Requester to, IResponse response) =>
-        host.Tell(
-            to.Address,
-            to.Request.ReplyWith(response is Busy busy ? busy with { HasMetProgram = true } : response)
-        );
+    public void TurnAway(Requester to, IResponse response)
+    {
+        if (response is Busy busy)
+        {
+            ExpectsRepetition = true;
+            response = busy with { HasMetProgram = true };
+        }
+        host.Tell(to.Address, to.Request.ReplyWith(response));
+    }
 
     /// <summary>Answers everyone who waits for the worker, because the program will never commit again.</summary>
     public void FailDelivered(Failed failure)

@@ -1,3 +1,4 @@
+using Iridium.Simulator.Workloads;
 using Iridium.Simulator.World;
 
 namespace Iridium.Simulator.Scenarios;
@@ -10,7 +11,7 @@ internal static class ServiceScenarios
     /// </summary>
     private const string Ledger = """
         import asyncio, host, random, time
-        from iridium import end, instance, me, send
+        from iridium import end, instance, link, me, send
         booked, kept, spins, gate = [], [], 0, asyncio.Event()
 
         def add(item):
@@ -76,6 +77,8 @@ internal static class ServiceScenarios
             except Exception as error:
                 return type(error).__name__
 
+        def invite(item): return link(add, item)
+
         def state(): return " ".join(booked)
         """;
 
@@ -116,6 +119,11 @@ internal static class ServiceScenarios
             Configure = options => options.Limits.CallTimeout = TimeSpan.FromSeconds(30),
         },
         new("skip-call", SkipCallAsync, "1|ProgramFaulted|None|a b|poison b"),
+        new("link-of-predecessor", UseLinkOfPredecessorAsync, "1|False|new")
+        {
+            Configure = options => options.Node.PassivateAfter = TimeSpan.FromMilliseconds(1),
+            IsDisturbed = false,
+        },
     ];
 
     /// <summary>A failed call keeps its effects, and is reported.</summary>
@@ -266,6 +274,20 @@ internal static class ServiceScenarios
         await b.CallAsync("open_gate");
         await run.UntilChargedAsync("x");
         return [asked, await b.CallAsync("state")];
+    }
+
+    /// <summary>
+    /// The successor refuses the link only once it has claimed its row, so it must stay until the request is repeated.
+    /// </summary>
+    private static async Task<string[]> UseLinkOfPredecessorAsync(ScenarioRun run)
+    {
+        ScenarioProgram ledger = await run.DeployAsync("ledger", Ledger);
+        string url = await ledger.Handle.CallAsync<string>("invite", ["old"]);
+        await ledger.Handle.DeleteAsync();
+        string added = await ledger.CallAsync("add", "new");
+        await run.SleepAsync(1);
+        bool isAccepted = await LinkWorkload.UseAsync(run.World.Nodes[0], url, "ada");
+        return [added, $"{isAccepted}", await ledger.CallAsync("state")];
     }
 
     /// <summary>Skipping fails only the call that crashes its nodes.</summary>

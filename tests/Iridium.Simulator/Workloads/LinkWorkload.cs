@@ -60,7 +60,8 @@ internal sealed class LinkWorkload(Simulation world, Clients clients) : Workload
         catch (Exception ended) when (ended is ProgramEndedException or ProgramNotFoundException) { }
     }
 
-    private static async Task<bool> UseAsync(SimulatedNode node, string url, string person)
+    /// <returns>Whether the link's call was accepted.</returns>
+    public static async Task<bool> UseAsync(SimulatedNode node, string url, string person)
     {
         ClientContext context = node.Client.Context;
         var links = (await context.Node.GetAsync(CancellationToken.None)).Links;
