@@ -13,6 +13,15 @@ namespace Iridium.Palladium.Library.Arithmetic;
 /// <param name="Low">The remainder, at most half an ulp of the high part.</param>
 internal readonly record struct DoubleDouble(double High, double Low)
 {
+    /// <summary>
+    /// Whether a series at this argument rounds to its first term: the second is at most 1e-20 of that.
+    /// </summary>
+    /// <remarks>
+    /// Such a series must not be summed. Its later terms can be subnormal floats, which lose digits, and which some
+    /// processors multiply many times more slowly than the function's fuel pays for.
+    /// </remarks>
+    public static bool IsTiny(double number) => Math.Abs(number) < 1e-20;
+
     public static implicit operator DoubleDouble(double number) => new(number, 0);
 
     public static DoubleDouble operator -(DoubleDouble number) => new(-number.High, -number.Low);

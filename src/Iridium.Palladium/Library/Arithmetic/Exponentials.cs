@@ -34,7 +34,7 @@ internal static class Exponentials
     /// <summary><c>exp(number) - 1</c> without losing digits near 0.</summary>
     public static double Expm1(double number)
     {
-        if (double.IsNaN(number) || number == 0 || number > 710)
+        if (double.IsNaN(number) || DoubleDouble.IsTiny(number) || number > 710)
             return number > 710 ? double.PositiveInfinity : number;
         if (number < -60)
             return -1;
@@ -60,7 +60,7 @@ internal static class Exponentials
                 : number < -1 ? double.NaN
                 : number;
         if (Math.Abs(number) < 1e-3)
-            return number == 0 ? number : NearOne(number).High;
+            return DoubleDouble.IsTiny(number) ? number : NearOne(number).High;
         DoubleDouble sum = DoubleDouble.Sum(1, number);
         return (LogExact(sum.High) + sum.Low / sum.High).High;
     }
@@ -117,7 +117,7 @@ internal static class Exponentials
 
     public static double Sinh(double number)
     {
-        if (!double.IsFinite(number) || number == 0)
+        if (!double.IsFinite(number) || DoubleDouble.IsTiny(number))
             return number;
         double size = Math.Abs(number);
         if (size > 711)
@@ -130,6 +130,8 @@ internal static class Exponentials
 
     public static double Cosh(double number)
     {
+        if (DoubleDouble.IsTiny(number))
+            return 1;
         number = Math.Abs(number);
         if (!(number <= 711))
             return double.IsNaN(number) ? number : double.PositiveInfinity;
@@ -142,7 +144,7 @@ internal static class Exponentials
 
     public static double Tanh(double number)
     {
-        if (double.IsNaN(number) || number == 0)
+        if (double.IsNaN(number) || DoubleDouble.IsTiny(number))
             return number;
         double size = Math.Abs(number);
         if (size > 22)

@@ -22,11 +22,11 @@ internal static class Trigonometry
 
     public static double Sin(double number)
     {
+        if (DoubleDouble.IsTiny(number))
+            return number;
         if (TryEstimateSine(number, 0, out double estimate))
             return estimate;
-        if (number == 0 || !double.IsFinite(number))
-            return number == 0 ? number : double.NaN;
-        return ExactSine(number, rightAngles: 0);
+        return double.IsFinite(number) ? ExactSine(number, rightAngles: 0) : double.NaN;
     }
 
     public static double Cos(double number)
@@ -45,8 +45,10 @@ internal static class Trigonometry
 
     public static double Tan(double number)
     {
-        if (number == 0 || !double.IsFinite(number))
-            return number == 0 ? number : double.NaN;
+        if (DoubleDouble.IsTiny(number))
+            return number;
+        if (!double.IsFinite(number))
+            return double.NaN;
         int turn = Reduce(number, out DoubleDouble rest);
         DoubleDouble sine = Sine(rest);
         DoubleDouble cosine = Cosine(rest);
@@ -54,18 +56,15 @@ internal static class Trigonometry
     }
 
     public static double Asin(double number) =>
-        Math.Abs(number) <= 1
-            ? number == 0
-                ? number
-                : Angle(number, Complement(number))
-            : double.NaN;
+        DoubleDouble.IsTiny(number) ? number
+        : Math.Abs(number) <= 1 ? Angle(number, Complement(number))
+        : double.NaN;
 
     public static double Acos(double number) => Math.Abs(number) <= 1 ? Angle(Complement(number), number) : double.NaN;
 
     public static double Atan(double number) =>
-        number == 0 || double.IsNaN(number) ? number
+        DoubleDouble.IsTiny(number) || double.IsNaN(number) ? number
         : double.IsInfinity(number) ? Math.CopySign(Quarter[0], number)
-        : Math.Abs(number) < 1e-160 ? number
         : Angle(number, 1);
 
     public static double Atan2(double y, double x)
@@ -78,7 +77,7 @@ internal static class Trigonometry
         // One of them is too small to matter, or to be multiplied exactly.
         if (Math.Abs(nearX) < 1e-150 || Math.Abs(nearY) < 1e-150)
             return Math.Atan2(y, x);
-        return Angle(nearY, nearX);
+        return nearX > 0 && DoubleDouble.IsTiny(nearY) ? nearY / nearX : Angle(nearY, nearX);
     }
 
     /// <summary><c>sqrt(1 - number * number)</c></summary>
