@@ -22,6 +22,8 @@ internal sealed class ArchiveBenchmark : IBenchmark
             creator.Create(CounterService.Clients, count);
             creator.Stop();
         }
+        // A daemon requires a token once its store has one, and the creator has left one that may only call.
+        source.Execute("DELETE FROM iridium_token");
         string path = Path.Combine(source.Folder, "counters.archive");
         string subject = $"{count:N0} programs, {BenchmarkStore.Kind}";
 
