@@ -1,3 +1,4 @@
+using System.IO.Pipelines;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
@@ -44,7 +45,7 @@ public sealed class RemoteShellTests : IAsyncLifetime
 
     public Task DisposeAsync() => _server.DisposeAsync().AsTask().WaitAsync(Timeout);
 
-    /// <summary>A session that replies to every line with <c>got …</c>, and says farewell.</summary>
+    /// <summary>A session that replies with <c>got …</c>, and says farewell. <c>follow</c> never ends.</summary>
     private Action<ScreenEvent> Open(IScreen screen)
     {
         _last = screen;
@@ -54,6 +55,9 @@ public sealed class RemoteShellTests : IAsyncLifetime
         {
             switch (effect)
             {
+                case ScreenEvent.LineTyped { Line: "follow" }:
+                    screen.Write([ScreenLine.Of("following")]);
+                    break;
                 case ScreenEvent.LineTyped submit:
                     screen.Write([ScreenLine.Of("got " + submit.Line)]);
                     screen.Prompt(">>> ");
@@ -68,6 +72,8 @@ public sealed class RemoteShellTests : IAsyncLifetime
             }
         };
     }
+
+    private sealed record Connection(PipeReader Input, PipeWriter Output) : IDuplexPipe;
 
     private sealed class Client : IDisposable
     {
@@ -146,6 +152,51 @@ public sealed class RemoteShellTests : IAsyncLifetime
             "Welcome\r\n>>> got a\r\n>>> got b\r\n>>> got c\r\n>>> \r\nFarewell\r\n>>> ",
             await client.UntilClosed()
         );
+    }
+
+    [Fact]
+    public async Task An_interrupt_passes_the_lines_that_were_typed_during_a_command_and_discards_them()
+    {
+        using Client client = await Client.Connect(_port);
+        await client.Send("follow\nahead\n\u0003");
+        await client.Until("following\r\ninterrupted\r\n");
+        _last!.Prompt(">>> ");
+        await client.Send("next\n");
+        Assert.Equal(">>> got next\r\n", await client.Until("\r\n"));
+    }
+
+    [Theory]
+    [InlineData(2)]
+    [InlineData(500)]
+    public async Task Lines_that_were_typed_during_a_command_all_run_after_it(int count)
+    {
+        int[] lines = [.. Enumerable.Range(0, count)];
+        using Client client = await Client.Connect(_port);
+        await client.Send($"follow\n{string.Join('\n', lines)}\n");
+        await client.Until("following\r\n");
+        _last!.Prompt(">>> ");
+        foreach (int line in lines)
+            Assert.Equal($">>> got {line}\r\n", await client.Until("\r\n"));
+    }
+
+    [Fact]
+    public async Task A_client_that_leaves_a_line_behind_an_endless_command_is_idle()
+    {
+        var input = new Pipe();
+        var output = new MemoryStream();
+        await input.Writer.WriteAsync("follow\nahead\n"u8.ToArray());
+        await input.Writer.CompleteAsync();
+        var screen = new ConnectionScreen(
+            new Connection(input.Reader, PipeWriter.Create(output)),
+            _limits with
+            {
+                IdleTimeout = TimeSpan.FromMilliseconds(100),
+            }
+        );
+
+        await screen.Run(Open(screen)).WaitAsync(Timeout);
+
+        Assert.Contains("following\r\nThere was no input", Encoding.UTF8.GetString(output.ToArray()));
     }
 
     [Fact]

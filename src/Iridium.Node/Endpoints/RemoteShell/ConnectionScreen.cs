@@ -15,6 +15,12 @@ namespace Iridium.Node.Endpoints;
 /// </summary>
 internal sealed class ConnectionScreen(IDuplexPipe connection, RemoteShellLimits limits) : IScreen
 {
+    /// <summary>More than anyone types ahead. Beyond it, piped input is not read faster than it is executed.</summary>
+    private const int MaxWaitingLines = 64;
+
+    /// <summary>The lines that have been read, and wait for a prompt. Only the reading loop uses it.</summary>
+    private readonly Queue<string> _waitingLines = [];
+
     private readonly Channel<string> _output = Channel.CreateUnbounded<string>(
         new UnboundedChannelOptions { SingleReader = true }
     );
@@ -29,6 +35,15 @@ internal sealed class ConnectionScreen(IDuplexPipe connection, RemoteShellLimits
 
     /// <summary>Whether the client has sent nothing yet.</summary>
     public bool IsSilent { get; private set; } = true;
+
+    private Task Prompted
+    {
+        get
+        {
+            lock (_lock)
+                return _prompted.Task;
+        }
+    }
 
     public void Write(ImmutableArray<ScreenLine> lines)
     {
@@ -124,13 +139,19 @@ internal sealed class ConnectionScreen(IDuplexPipe connection, RemoteShellLimits
         try
         {
             farewell = await ReadUntilEnd(perform);
-            if (farewell.Length > 0)
-                Put(farewell + "\r\n");
+            while (_waitingLines.Count > 0)
+                await SubmitLine(perform);
+        }
+        catch (TimeoutException)
+        {
+            farewell = $"There was no input for {limits.IdleTimeout.TotalMinutes:0} minutes. Farewell!";
         }
         catch (Exception gone) when (gone is IOException or OperationCanceledException)
         {
             // One side has closed the connection.
         }
+        if (farewell.Length > 0)
+            Put(farewell + "\r\n");
         perform(new ScreenEvent.InputEnded());
         if (farewell.Length > 0)
             Close(0);
@@ -142,18 +163,7 @@ internal sealed class ConnectionScreen(IDuplexPipe connection, RemoteShellLimits
         var lines = new LineDecoder(limits.LineBytes);
         while (true)
         {
-            using var idle = CancellationTokenSource.CreateLinkedTokenSource(_written.Token);
-            // CancelAfter accepts at most int.MaxValue milliseconds.
-            idle.CancelAfter((int)Math.Min(limits.IdleTimeout.TotalMilliseconds, int.MaxValue));
-            ReadResult read;
-            try
-            {
-                read = await connection.Input.ReadAsync(idle.Token);
-            }
-            catch (OperationCanceledException) when (!_written.IsCancellationRequested)
-            {
-                return $"There was no input for {limits.IdleTimeout.TotalMinutes:0} minutes. Farewell!";
-            }
+            ReadResult read = await ReadWhileSubmitting(perform);
             IsSilent = false;
             byte[] bytes = read.Buffer.ToArray();
             connection.Input.AdvanceTo(read.Buffer.End);
@@ -165,10 +175,12 @@ internal sealed class ConnectionScreen(IDuplexPipe connection, RemoteShellLimits
                         // A web page can make a browser send requests to this port. They must not be executed.
                         if (LooksLikeHttp(line))
                             return "This is not a web server. Farewell!";
-                        await Prompted();
-                        perform(new ScreenEvent.LineTyped(line));
+                        _waitingLines.Enqueue(line);
+                        if (Prompted.IsCompleted || _waitingLines.Count > MaxWaitingLines)
+                            await SubmitLine(perform);
                         break;
                     case LineDecoder.Result.Interrupt:
+                        _waitingLines.Clear();
                         perform(new ScreenEvent.Interrupted());
                         break;
                     case LineDecoder.Result.EndOfInput:
@@ -185,17 +197,40 @@ internal sealed class ConnectionScreen(IDuplexPipe connection, RemoteShellLimits
     private static bool LooksLikeHttp(string line) =>
         line.EndsWith(" HTTP/1.1", StringComparison.Ordinal) || line.EndsWith(" HTTP/1.0", StringComparison.Ordinal);
 
-    /// <summary>Waits for the next prompt, so that piped input is not read faster than it is executed.</summary>
-    private async Task Prompted()
+    /// <summary>
+    /// Reads on while lines wait for a prompt. Otherwise, Enter during <c>!logs -f</c> would hide a later Ctrl+C.
+    /// </summary>
+    private async Task<ReadResult> ReadWhileSubmitting(Action<ScreenEvent> perform)
     {
-        Task prompted;
-        lock (_lock)
-            prompted = _prompted.Task;
-        await prompted.WaitAsync(_written.Token);
+        Task<ReadResult> reading = connection.Input.ReadAsync(_written.Token).AsTask();
+        while (_waitingLines.Count > 0 && !reading.IsCompleted)
+        {
+            await UnlessIdle(Task.WhenAny(Prompted, reading));
+            if (Prompted.IsCompleted)
+                await SubmitLine(perform);
+        }
+        await UnlessIdle(reading);
+        return await reading;
+    }
+
+    /// <summary>Waits for a prompt, and answers it with the oldest line.</summary>
+    private async Task SubmitLine(Action<ScreenEvent> perform)
+    {
+        await UnlessIdle(Prompted);
         lock (_lock)
         {
             _prompt = null;
             _prompted = new(TaskCreationOptions.RunContinuationsAsynchronously);
         }
+        perform(new ScreenEvent.LineTyped(_waitingLines.Dequeue()));
+    }
+
+    /// <summary>Bounds a wait, so that a client that has left does not keep its place while a command runs.</summary>
+    /// <exception cref="TimeoutException">The connection is idle.</exception>
+    private Task UnlessIdle(Task wait)
+    {
+        // A timer rejects the longest durations that the setting allows.
+        double milliseconds = Math.Min(limits.IdleTimeout.TotalMilliseconds, int.MaxValue);
+        return wait.WaitAsync(TimeSpan.FromMilliseconds(milliseconds), _written.Token);
     }
 }
