@@ -35,8 +35,8 @@ public static class CommandParser
         return (CommandTable.ToolCommands.Contains(command), command, words[(hasPrefix ? 2 : 1)..]) switch
         {
             (false, _, _) => Unknown($"!{command}"),
-            // An expression needs no quotes, and keeps those that it has.
-            (_, "query", [var program, var expression, ..]) => new CommandLine.Tool([
+            // Without options, an expression needs no quotes, and keeps those that it has.
+            (_, "query", [var program, var expression, ..] all) when !HasOption(all) => new CommandLine.Tool([
                 command,
                 "--",
                 program.Text,
@@ -56,6 +56,11 @@ public static class CommandParser
 
     /// <param name="Start">The word's index in the line.</param>
     private readonly record struct Word(string Text, bool WasQuoted, int Start);
+
+    /// <summary>After the first word, only two dashes start an option, because <c>-f</c> is also Python.</summary>
+    private static bool HasOption(ImmutableArray<Word> words) =>
+        words[0].Text.StartsWith('-')
+        || words.Any(word => word is { WasQuoted: false, Text: ['-', '-', >= 'a' and <= 'z', ..] });
 
     private static CommandLine Match(CommandEntry entry, ReadOnlySpan<Word> words, string line)
     {
