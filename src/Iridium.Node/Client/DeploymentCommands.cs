@@ -89,9 +89,16 @@ internal static partial class DeploymentCommands
             await foreach (Received<Deployment> deployment in session.ListAsync<Deployment>("/deployments"))
             {
                 string name = deployment.Value.Name;
-                Received<RolloutStatus> rollout = await session.Api.GetAsync<RolloutStatus>(
-                    $"{RolloutCommands.PathOf(name)}/rollout"
-                );
+                Received<RolloutStatus> rollout;
+                try
+                {
+                    rollout = await session.Api.GetAsync<RolloutStatus>($"{RolloutCommands.PathOf(name)}/rollout");
+                }
+                catch (ApiException missing) when (missing.Status == 404)
+                {
+                    // It has been deleted since its page was read.
+                    continue;
+                }
                 rollouts[name] = rollout.Value;
                 JsonObject row = JsonObject.Create(deployment.Json)!;
                 row["versions"] = JsonArray.Create(rollout.Part<VersionUsage[]>(nameof(RolloutStatus.Versions)).Json);
