@@ -175,7 +175,7 @@ internal sealed class ProgramStorage(
         }
         catch (StoreUnavailableException unavailable)
         {
-            logger.OperationFailed(unavailable, $"Recording the usage of {activation.Id}");
+            logger.UsageNotRecorded(activation.Id.Tenant, commit.UsedFuel, unavailable.Message);
         }
     }
 }

@@ -184,6 +184,9 @@ internal static partial class Log
     )]
     public static partial void EventMismatch(this ILogger logger, string type, string tenant, string reason);
 
+    [LoggerMessage(12, LogLevel.Warning, "The usage of tenant {Tenant} may lack {Fuel} fuel: {Reason}")]
+    public static partial void UsageNotRecorded(this ILogger logger, string tenant, long fuel, string reason);
+
     [LoggerMessage(
         80,
         LogLevel.Warning,

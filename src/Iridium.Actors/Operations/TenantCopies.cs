@@ -1,4 +1,5 @@
 using Iridium.Actors.Activations;
+using Iridium.Actors.Diagnostics;
 using Iridium.Actors.Node;
 using Iridium.Actors.Store;
 using Iridium.Actors.Tenants;
@@ -72,14 +73,25 @@ internal sealed class TenantCopies(string tenant, ClientContext context, Cancell
         _unrecordedFuel += fuel;
     }
 
+    /// <summary>Adds the charged fuel to the tenant's usage. An outage must not replace the copies' outcome.</summary>
     public async Task RecordUsageAsync()
     {
         long fuel = _unrecordedFuel;
         _unrecordedFuel = 0;
         if (fuel == 0)
             return;
-        (_, ProgramStore store) = await context.GetStoreAsync(CancellationToken.None).ConfigureAwait(false);
-        await store.Tenants.AddUsageAsync(tenant, 0, fuel).ConfigureAwait(false);
+        (NodeServices node, ProgramStore store) = await context
+            .GetStoreAsync(CancellationToken.None)
+            .ConfigureAwait(false);
+        try
+        {
+            await store.Tenants.AddUsageAsync(tenant, 0, fuel).ConfigureAwait(false);
+        }
+        catch (StoreUnavailableException unavailable)
+        {
+            // The write may have been committed, so repeating it could bill the fuel twice.
+            node.Logger.UsageNotRecorded(tenant, fuel, unavailable.Message);
+        }
     }
 
     private async Task WaitForMemoryAsync(Task granted)

@@ -125,6 +125,21 @@ public sealed class DraftTests : IDisposable
     }
 
     [Fact]
+    public async Task A_call_has_its_result_although_its_usage_cannot_be_recorded()
+    {
+        var faults = new FaultyStore();
+        await using TestNode node = await TestNode.StartAsync(_store.Location, build: iridium =>
+            faults.Install(iridium, _store.Location)
+        );
+        faults.Before = operation => operation.Name == "usage" ? FaultyStore.Refuse(operation) : Task.CompletedTask;
+
+        DraftResult tried = await TryAsync(node, Counter, "new", "add", "[2]");
+
+        Assert.Equal("2", tried.Result);
+        Assert.Contains(faults.Operations, operation => operation.Name == "usage");
+    }
+
+    [Fact]
     public async Task A_module_that_the_node_lacks_is_reported_in_a_function_that_only_callers_use()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location);
