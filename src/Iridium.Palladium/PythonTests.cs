@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Text;
 using Iridium.Palladium.Code;
 using Iridium.Palladium.Errors;
+using Iridium.Palladium.Exchange;
 using Iridium.Palladium.Names;
 using Iridium.Palladium.Syntax;
 using TestCase = (string Name, string[] Path, int Number, string? Problem);
@@ -98,7 +99,7 @@ internal sealed class PythonTests(PythonScript script, PythonModule source)
         host ??= PythonHost.Default;
         // The fuel limit applies to one test, not to discovering all of them.
         Limits forDiscovery = limits with { Fuel = Math.Max(limits.Fuel, Limits.Default.Fuel) };
-        PythonProgram all = Start(forDiscovery, host, cancellationToken);
+        PythonProgram all = Start(forDiscovery, host, out _, cancellationToken);
         if (all.Call<string?>("load", cancellationToken) is { } reason)
         {
             yield return new TestOutcome(AllTests, null, null, "") { Skipped = reason };
@@ -132,13 +133,29 @@ internal sealed class PythonTests(PythonScript script, PythonModule source)
                 .Distinct(),
         ];
 
-    private PythonProgram Start(Limits limits, PythonHost host, CancellationToken cancellationToken)
+    private PythonProgram Start(
+        Limits limits,
+        PythonHost host,
+        out VirtualEnvironment? environment,
+        CancellationToken cancellationToken
+    )
     {
+        environment = null;
         if (host.Simulation is not { } simulate || !Errors.IsEmpty || !(host.IsAlwaysSimulated || UsesPrograms))
             return script.Start(limits, host, cancellationToken);
-        TimeProvider time = simulate(script.Verified, limits, text => host.Output?.Invoke(text), cancellationToken);
+        environment = simulate(script.Verified, limits, text => host.Output?.Invoke(text), cancellationToken);
         // The time limit would count virtual time. Fuel still bounds the test.
-        return script.Start(limits with { Time = TimeSpan.MaxValue }, host with { Time = time }, cancellationToken);
+        return script.Start(
+            limits with
+            {
+                Time = TimeSpan.MaxValue,
+            },
+            host with
+            {
+                Time = environment,
+            },
+            cancellationToken
+        );
     }
 
     private bool UsesPrograms =>
@@ -151,10 +168,14 @@ internal sealed class PythonTests(PythonScript script, PythonModule source)
         try
         {
             PythonHost capturing = host with { Output = text => output.Append(text), Errors = null };
-            PythonProgram program = Start(limits, capturing, cancellationToken);
+            PythonProgram program = Start(limits, capturing, out VirtualEnvironment? environment, cancellationToken);
             string? reason = program.Call<string?>("load", cancellationToken)
                 ?? program.Call<string?>("run", cancellationToken, test.Path, test.Number);
-            return new TestOutcome(test.Name, null, null, output.ToString()) { Skipped = reason };
+            return new TestOutcome(test.Name, null, null, output.ToString())
+            {
+                Skipped = reason,
+                Warning = reason is null ? environment?.UnobservedFailure : null,
+            };
         }
         catch (UncaughtException failed)
         {

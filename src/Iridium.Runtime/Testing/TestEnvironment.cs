@@ -34,6 +34,8 @@ internal sealed class TestEnvironment : VirtualEnvironment
 
     public override bool HasCalls => _calls.Count > 0;
 
+    public override string? UnobservedFailure => _cluster.UnobservedFailure;
+
     private double SecondsToNextTimer =>
         _schedule.NextTimer is { } timer ? Math.Max(0, timer.Due - _clock.Monotonic) / 1e6 : double.PositiveInfinity;
 

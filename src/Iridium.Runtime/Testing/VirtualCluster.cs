@@ -67,6 +67,9 @@ internal sealed class VirtualCluster(
 
     public VirtualLinks Links { get; } = new();
 
+    /// <inheritdoc cref="VirtualEnvironment.UnobservedFailure"/>
+    public string? UnobservedFailure { get; private set; }
+
     private DateTimeOffset? NextAlarm => _alarms.TryPeek(out _, out DateTimeOffset due) ? due : null;
 
     private DateTimeOffset? NextWakeUp =>
@@ -340,7 +343,11 @@ internal sealed class VirtualCluster(
                 nameof(Limits.Fuel),
                 $"The programs of the test were ended after {limits.Fuel} instructions: see Limits.Fuel."
             );
-        program.Execution.Failures.Take();
+        if (program.Execution.Failures.Take().FirstOrDefault(one => one.IsUnobserved)?.Failure is { } failure)
+        {
+            string details = failure.Traceback.Length > 0 ? failure.Traceback : failure.Message;
+            UnobservedFailure ??= $"'{name}' had a failure that nobody waited for:\n{details.TrimEnd('\n')}";
+        }
         if (program.NeedsCommit)
             program.DiscardCommit();
         for (; program.TryTakeEffect(out ProgramEffect? effect); isBusy = true)

@@ -109,6 +109,7 @@ internal sealed class DraftTestRun
             )
             {
                 Skipped = Shorten(outcome.Skipped),
+                Warning = Shorten(outcome.Warning),
             }
         );
 }

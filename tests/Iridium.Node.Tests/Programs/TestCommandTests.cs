@@ -114,6 +114,30 @@ public sealed class TestCommandTests : IDisposable
         Assert.Equal("1 program, no errors, 1 warning.\n", _errors.ToString());
     }
 
+    [Theory]
+    [InlineData("publish('paid', subject='7')", false, true)]
+    [InlineData("publish('paid', subject='7')", true, true)]
+    [InlineData("send(instance('rules', '7').fail)", false, true)]
+    [InlineData("with pytest.raises(Exception): instance('rules', '7').fail()", false, false)]
+    public void A_failure_that_no_test_waits_for_is_a_warning(string statement, bool json, bool warns)
+    {
+        const string Rules = """
+            from iridium import on
+            def fail(): raise KeyError("tea")
+            @on("paid", per="subject")
+            def ship(event): fail()
+            """;
+        _folder.File("rules.py", Rules);
+        string path = _folder.File(
+            "test_rules.py",
+            $"import pytest, rules\nfrom iridium import instance, publish, send\ndef test_it():\n    {statement}"
+        );
+
+        Assert.Equal(ExitCode.Ok, Run(path, json));
+
+        Assert.Matches(warns ? "(?is)warning.*rules/7.*KeyError" : "^$", _output.ToString());
+    }
+
     private ExitCode Run(string path, bool json = false, string filter = "") =>
         new TestCommand(_output, _errors, json, Limits.Default) { Filter = filter }.Run([path], CancellationToken.None);
 }
