@@ -121,8 +121,9 @@ internal static class RetryCommand
         string[] lines =
         [
             $"{NameOf(attempt)} has failed with {attempt.Failure}",
-            .. Rows("Had changed", attempt.Changes),
             .. Rows("Had called", attempt.Effects),
+            // These are all changes since the call began, including those of later calls and upgrades.
+            .. Rows("Now differs", attempt.Changes),
             .. isDryRun ? (string[])["Nothing was changed."] : [],
         ];
         if (isDryRun || !session.Json)
@@ -130,7 +131,7 @@ internal static class RetryCommand
         if (isDryRun)
             return;
         if (!isConfirmed && attempt.Changes.Length + attempt.Effects.Length > 0)
-            await session.ConfirmAsync("Send the call again, and repeat all of that");
+            await session.ConfirmAsync("Send the call again, and repeat its effects");
         // The program may have failed again since, and only the call that was shown is sent.
         Received<RetryResult> sent = await PostAsync(
             session,

@@ -55,7 +55,7 @@ public sealed class FleetCommandTests(Daemon node) : IClassFixture<Daemon>
         Assert.Matches("(?s)run a call of place.*--again", (await node.RunAsync("retry", "retry/1")).Failed());
         Assert.Contains("--yes", (await node.RunAsync("retry", "retry/1", "--again")).Errors);
         Assert.Matches(
-            "(?s)Had changed:  cents: 0 -> 3.*Sent place",
+            "(?s)Now differs:  cents: 0 -> 3.*Sent place",
             await RunAsync("retry", "retry/1", "--again", "--yes")
         );
 
