@@ -1,3 +1,4 @@
+using System.Data;
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
 using Npgsql;
@@ -22,11 +23,11 @@ internal sealed class PostgreSqlMonitor(NpgsqlDataSource unpooled, StoreLocation
         """;
 
     private static readonly string SelectWorking =
-        $"SELECT CAST(l.objid AS BIGINT) {Transactions} AND a.wait_event_type IS DISTINCT FROM 'Client'";
+        $"SELECT CAST(l.objid AS BIGINT) AS id {Transactions} AND a.wait_event_type IS DISTINCT FROM 'Client'";
 
     private static readonly string EndStalled = $"""
-        SELECT CAST(a.pid AS BIGINT), pg_terminate_backend(a.pid) {Transactions}
-            AND a.wait_event_type = 'Client' AND a.state_change < clock_timestamp() - $1 * INTERVAL '1 millisecond'
+        SELECT CAST(a.pid AS BIGINT) AS id, pg_terminate_backend(a.pid) {Transactions}
+            AND a.wait_event_type = 'Client' AND a.state_change < clock_timestamp() - @silence
         """;
 
     private readonly Lock _gate = new();
@@ -54,7 +55,7 @@ internal sealed class PostgreSqlMonitor(NpgsqlDataSource unpooled, StoreLocation
     /// </summary>
     public async Task EndStalledAsync(TimeSpan silence)
     {
-        HashSet<long>? ended = await TryQueryAsync(EndStalled, (long)silence.TotalMilliseconds).ConfigureAwait(false);
+        HashSet<long>? ended = await TryQueryAsync(EndStalled, silence).ConfigureAwait(false);
         foreach (long backend in ended ?? [])
         {
             logger.LogWarning(
@@ -67,20 +68,20 @@ internal sealed class PostgreSqlMonitor(NpgsqlDataSource unpooled, StoreLocation
 
     public ValueTask DisposeAsync() => unpooled.DisposeAsync();
 
-    /// <returns>The first column; null if the server cannot be asked.</returns>
-    private async Task<HashSet<long>?> TryQueryAsync(string sql, long? argument = null)
+    /// <returns>The column <c>id</c>; null if the server cannot be asked.</returns>
+    private async Task<HashSet<long>?> TryQueryAsync(string sql, TimeSpan? silence = null)
     {
         try
         {
             using NpgsqlCommand command = unpooled.CreateCommand(sql);
-            if (argument is { } value)
-                command.Parameters.Add(new NpgsqlParameter<long> { TypedValue = value });
+            if (silence is { } value)
+                command.Parameters.AddWithValue(nameof(silence), value);
             NpgsqlDataReader reader = await command.ExecuteReaderAsync().ConfigureAwait(false);
             await using (reader.ConfigureAwait(false))
             {
                 HashSet<long> values = [];
                 while (await reader.ReadAsync().ConfigureAwait(false))
-                    values.Add(reader.GetInt64(0));
+                    values.Add(reader.GetInt64("id"));
                 return values;
             }
         }
