@@ -72,6 +72,8 @@ internal sealed class DemoShop(IIridiumAdmin client, IridiumCluster cluster, Can
         report($"Waiting for {nodes} nodes, and then opening the shop...");
         for (TimeSpan waited = default; waited < JoinTimeout && await CountNodesAsync() < nodes; waited += Pace)
             await Task.Delay(Pace, stopping);
+        if (await CountNodesAsync() < nodes)
+            report("Some nodes have not joined, so the shop opens without them. !cluster_members lists the others.");
     }
 
     /// <summary>Opens the shop, and sends customers until it is cancelled.</summary>
