@@ -18,6 +18,7 @@ namespace Iridium.AspNetCore.Http;
 /// </remarks>
 internal static class EventStream
 {
+    /// <summary>Well within the minute after which proxies commonly close a silent response.</summary>
     private const int HeartbeatMilliseconds = 10_000;
 
     /// <summary>It is still twice as often as proxies need by default.</summary>

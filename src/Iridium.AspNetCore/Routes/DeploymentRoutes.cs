@@ -24,6 +24,8 @@ internal sealed record SourceFile(string File, string Text);
 internal static class DeploymentRoutes
 {
     private const string Deployment = "/deployments/{deployment}";
+
+    /// <summary>Room for any file's name, yet short enough for the lists and tracebacks that repeat it.</summary>
     private const int MaxFileNameLength = 300;
 
     private static readonly ApiParameter Version = new("version", "integer", "The version; the default is the latest.");

@@ -12,6 +12,8 @@ namespace Iridium.AspNetCore.Routes;
 internal sealed class JobRoutes(IServiceProvider services)
 {
     private const string Job = "/jobs/{id}";
+
+    /// <summary>Programs per second. No store is that fast, so a larger rate is a mistake.</summary>
     private const int MaxRate = 1_000_000;
 
     public static readonly ApiParameter Wait = new(

@@ -6,8 +6,6 @@ namespace Iridium.Dashboard.Pages;
 /// <summary>The list of deployments, and one deployment with its versions and rollout.</summary>
 internal static class DeploymentsPage
 {
-    private const int PageSize = 100;
-
     /// <summary>Keeps the page from growing with every deploy. The newest versions are shown.</summary>
     private const int ShownVersions = 20;
 

@@ -6,8 +6,6 @@ namespace Iridium.Dashboard.Pages;
 /// <summary>What has not reached a program: events that wait, and calls and events that were rejected.</summary>
 internal static class EventsPage
 {
-    private const int PageSize = 50;
-
     /// <summary>A notice counts only the oldest events. One that is held soon becomes one of them.</summary>
     private const int MaxCounted = 200;
 

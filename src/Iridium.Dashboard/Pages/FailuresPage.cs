@@ -6,8 +6,6 @@ namespace Iridium.Dashboard.Pages;
 /// <summary>The groups of failures of a period, and one group.</summary>
 internal static class FailuresPage
 {
-    private const int PageSize = 20;
-
     /// <summary>The lines that are shown on each side of the one that fails.</summary>
     private const int ContextLines = 6;
 
@@ -21,7 +19,7 @@ internal static class FailuresPage
         var query = new FailureQuery { Since = period.Since, Deployment = visit.Text("deployment") };
         IReadOnlyList<FailureGroup> groups = await visit.Client.Failures.ListAsync(query, visit.Cancellation);
         int skip = visit.Count("skip") ?? 0;
-        Html rows = await EachAsync(groups.Skip(skip).Take(PageSize), group => RowAsync(visit, group, period));
+        Html rows = await EachAsync(groups.Skip(skip).Take(ShortPageSize), group => RowAsync(visit, group, period));
         Html list = rows.IsEmpty
             ? Empty($"No run has failed {period.Phrase}.")
             : $"""<ul class="list groups">{rows}</ul>""";
@@ -31,7 +29,7 @@ internal static class FailuresPage
             $"""<p class="muted">{failures} {period.Phrase}, in {Count(groups.Count, "group")}.</p>"""
         );
         Html deployment = query.Deployment is { } name ? FilterChip(visit.LinkWith(("deployment", null)), name) : None;
-        Html next = Pager(visit, "skip", groups.Count > skip + PageSize ? skip + PageSize : null);
+        Html next = Pager(visit, "skip", groups.Count > skip + ShortPageSize ? skip + ShortPageSize : null);
         Html title = TitleBar("Failures", deployment, period.RenderPicker(visit, Periods));
         Html content = $"""{title}<div class="lead">{total}</div><section class="card">{list}</section>{next}""";
         return Layout.Render(visit, "Failures", "failures", content, isLive: true);

@@ -5,8 +5,6 @@ namespace Iridium.Dashboard.Pages;
 /// <summary>The list of jobs, and the progress and outcomes of one.</summary>
 internal static class JobsPage
 {
-    private const int PageSize = 50;
-
     public static async Task<Html> RenderListAsync(Visit visit)
     {
         IReadOnlyList<JobDescription> jobs = await visit.Client.Jobs.ListAsync(visit.Cancellation);

@@ -9,8 +9,6 @@ internal static class NotebookPages
     /// <summary>Each line that is highlighted is an element. The rest of a longer cell is plain text.</summary>
     private const int SeparateLines = 200;
 
-    private const int PageSize = 50;
-
     public static async Task<Html> RenderListAsync(Visit visit)
     {
         var list = visit.Client.Notebooks.ListAsync(visit.Text("after"), visit.Cancellation);

@@ -9,6 +9,12 @@ internal sealed record Column<T>(string Heading, Func<T, object?> Cell, string S
 /// <summary>The small pieces that pages share.</summary>
 internal static class Parts
 {
+    /// <summary>A few screens of a table's rows. It also bounds the reads of a page that makes one per row.</summary>
+    public const int PageSize = 50;
+
+    /// <summary>About as many screens, for items that take several lines.</summary>
+    public const int ShortPageSize = 25;
+
     public static Html Card(string title, Html content, Html? aside = null) =>
         $"""<section class="card"><header><h2>{title}</h2>{aside}</header>{content}</section>""";
 

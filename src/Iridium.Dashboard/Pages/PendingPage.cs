@@ -7,13 +7,11 @@ namespace Iridium.Dashboard.Pages;
 /// <remarks>The page is not live, so that no call moves under the pointer of someone who is about to approve.</remarks>
 internal static class PendingPage
 {
-    private const int PageSize = 25;
-
     public static async Task<Html> RenderAsync(Visit visit)
     {
         var query = new PendingCallQuery { Program = visit.Text("program"), After = visit.Text("after") };
         IAsyncEnumerable<PendingCall> all = visit.Client.PendingCalls.ListAsync(query, visit.Cancellation);
-        (List<PendingCall> calls, Html pager) = await ReadPageAsync(visit, all, PageSize, call => call.Id);
+        (List<PendingCall> calls, Html pager) = await ReadPageAsync(visit, all, ShortPageSize, call => call.Id);
         Html empty = $"No call is pending. Host calls that wait for an approval or a callback appear here.";
         Html list =
             calls.Count > 0

@@ -9,9 +9,6 @@ namespace Iridium.Dashboard.Pages;
 /// </summary>
 internal sealed class ProgramsPage(Visit visit)
 {
-    /// <summary>Also bounds the programs whose variables are read for one page.</summary>
-    private const int PageSize = 50;
-
     /// <summary>Keeps the filter from listing every deployment of a large tenant on each request.</summary>
     private const int MaxDeploymentChoices = 200;
 

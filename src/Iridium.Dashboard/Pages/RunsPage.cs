@@ -9,15 +9,13 @@ namespace Iridium.Dashboard.Pages;
 /// <summary>The runs of a tenant, a deployment or a program, and one run.</summary>
 internal static class RunsPage
 {
-    private const int PageSize = 25;
-
     public static async Task<Html> RenderListAsync(Visit visit)
     {
         RunStatus?[] statuses = [null, .. Enum.GetValues<RunStatus>()];
         RunStatus? chosen = Array.Find(statuses, status => $"{status}" == visit.Text("status"));
         if (chosen is null && visit.Text("status") is not null)
             throw new BadHttpRequestException($"'status' must be one of {string.Join(", ", statuses[1..])}.");
-        var query = new RunQuery(PageSize + 1, visit.Text("deployment"), visit.Text("program"), chosen)
+        var query = new RunQuery(ShortPageSize + 1, visit.Text("deployment"), visit.Text("program"), chosen)
         {
             From = visit.Number("from"),
         };
@@ -25,7 +23,7 @@ internal static class RunsPage
         Html chips = Each(statuses, status =>
             $"""<a class="chip" href="{Link(status)}" aria-current="{status == chosen}">{NameOf(status)}</a>"""
         );
-        Html rows = Each(runs.Take(PageSize), run => Row(visit, run));
+        Html rows = Each(runs.Take(ShortPageSize), run => Row(visit, run));
         Html empty = $"There are no such runs. Each event, call and timer appears here when it starts.";
         Html table = Table(rows, empty, "Started by", "Status", "~Result", "#~Duration", "#~Started");
         Html content = $"""
@@ -33,7 +31,7 @@ internal static class RunsPage
             <div>{await EventsPage.RenderProblemsAsync(visit, DateTimeOffset.UtcNow.AddDays(-1))}</div>
             <div class="totals"><div class="chips">{chips}</div></div>
             <section class="card" id="runs">{table}</section>
-            {Pager(visit, "from", runs.Length > PageSize ? runs[^1].Number : null)}
+            {Pager(visit, "from", runs.Length > ShortPageSize ? runs[^1].Number : null)}
             <p class="muted">Every event and every failure is listed. Of the calls and timers that succeed, about
               {Tenant.RunsPerSecond} a second are. An instance keeps about {RunTable.MaxPerProgram:N0} runs.</p>
             """;

@@ -7,6 +7,7 @@ namespace Iridium.Vm.Assembly;
 /// </summary>
 internal sealed class DiagnosticList : IReadOnlyCollection<Diagnostic>
 {
+    /// <summary>More than anyone reads. A file that is not assembly can have an error on every line.</summary>
     private const int MaxCount = 1000;
 
     private readonly List<Diagnostic> _diagnostics = [];
