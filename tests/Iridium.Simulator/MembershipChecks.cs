@@ -64,9 +64,9 @@ internal sealed class MembershipChecks(Simulation world)
         world.Log.Write("cluster", $"removes {node}");
         // Seed nodes have a removed node rejoin at once. It gets no lease behind its broken link, and is removed again.
         bool isUnwelcome = !hadLease && !world.Settings.JoinsThroughStore && _links.Count > 0;
-        // All other members were lost before it had a lease, and a new node has founded a cluster. Akka.Cluster lets
-        // a process join only once, so it must start again.
-        bool isStranded = !hadLease && node.Gossip.OtherMembers.All(other => other.Process.HasEnded);
+        // All members that knew of its join were lost before it had a lease. Akka.Cluster ignores the gossip of an
+        // unknown member, and lets a process join only once, so it must start again.
+        bool isStranded = !hadLease && !node.Gossip.IsKnownToOthers;
         bool isExcused = node.Process.HasEnded || node.IsStopping || isUnwelcome || isStranded;
         if (!AreFaultsSurvivable || isExcused || world.HasNodeCutOff)
             return;

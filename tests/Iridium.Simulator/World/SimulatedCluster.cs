@@ -28,7 +28,9 @@ internal sealed class SimulatedCluster(Simulation world, SimulatedNode self) : I
     /// <summary>Whether it has joined, and does not know that it has been downed.</summary>
     public bool IsMember => _members.ContainsKey(self) && !_downed.Contains(self);
 
-    public IEnumerable<SimulatedNode> OtherMembers => _members.Keys.Where(node => node != self);
+    /// <summary>Whether a process that still runs, among the members that it knows, has learned of its join.</summary>
+    public bool IsKnownToOthers =>
+        _members.Keys.Any(other => other != self && !other.Process.HasEnded && other.Gossip.HasHeardOf(self));
 
     private TimeSpan Now => world.Timeline.Now;
 
@@ -92,6 +94,8 @@ internal sealed class SimulatedCluster(Simulation world, SimulatedNode self) : I
     }
 
     private SimulatedNode NodeAt(Address address) => world.Nodes.First(node => node.Alias == address.Host);
+
+    private bool HasHeardOf(SimulatedNode node) => _members.ContainsKey(node) || _downed.Contains(node);
 
     private bool Replies(SimulatedNode node) => node.Process.IsRunning && world.Network.AreConnected(self, node);
 
