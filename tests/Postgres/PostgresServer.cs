@@ -55,6 +55,8 @@ internal sealed class PostgresServer : IAsyncDisposable
             : throw new InvalidOperationException("PostgreSQL did not start. Run scripts/postgres to see why.");
     }
 
+    public Task RestartAsync() => ControlAsync("restart");
+
     public Task CrashAsync() => ControlAsync("crash");
 
     public Task RecoverAsync() => ControlAsync("start");

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Iridium.Actors.Store;
 using Iridium.Actors.Store.Sql;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -6,7 +5,7 @@ using Npgsql;
 
 namespace Iridium.Actors.Tests.Store;
 
-/// <summary>These tests restart the server, so nothing runs beside them.</summary>
+/// <summary>The store while its database fails. One test sets a short timeout, so nothing runs beside them.</summary>
 [CollectionDefinition(nameof(OutageTests), DisableParallelization = true)]
 [Collection(nameof(OutageTests))]
 public sealed class OutageTests : StoreTest
@@ -85,16 +84,21 @@ public sealed class OutageTests : StoreTest
     [PostgreSqlFact("IRIDIUM_POSTGRES_CONTROL")]
     public async Task A_restarted_server_is_used_at_once()
     {
-        ProgramRecord program = await CreateAsync("p");
-        await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => Store.History.LoadAsync(program.Instance)));
-        await ControlAsync("restart");
-        await CommitAsync(Append(program, 2));
+        // After hundreds of other tests, the shared server can take more than a minute to shut down.
+        await using PostgresServer server = await PostgresServer.StartAsync();
+        await using var store = new ProgramStore(new StoreOptions { Location = server.Owner }, NullLogger.Instance);
+        ProgramRecord program = NewProgram("p");
+        Assert.Equal(CommitOutcome.Committed, await store.CommitAsync(Creation(program)));
+        await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => store.History.LoadAsync(program.Instance)));
+        await server.RestartAsync();
+        Assert.Equal(CommitOutcome.Committed, await store.CommitAsync(Append(program, 2)));
 
-        await ControlAsync("crash");
-        await Assert.ThrowsAsync<StoreUnavailableException>(() => Store.CommitAsync(Append(program, 3)));
-        await ControlAsync("start");
-        await CommitAsync(Append(program, 3));
-        Assert.Equal([1, 2, 3], await JournalAsync(program));
+        await server.CrashAsync();
+        await Assert.ThrowsAsync<StoreUnavailableException>(() => store.CommitAsync(Append(program, 3)));
+        await server.RecoverAsync();
+        Assert.Equal(CommitOutcome.Committed, await store.CommitAsync(Append(program, 3)));
+        var history = await store.History.LoadAllAsync(program.Instance);
+        Assert.Equal([1, 2, 3], history.Entries.Select(entry => entry.SequenceNr));
     }
 
     [PostgreSqlFact]
@@ -126,13 +130,6 @@ public sealed class OutageTests : StoreTest
         ExerciseAsync(
             Connect($"{Environment.GetEnvironmentVariable("IRIDIUM_PGBOUNCER")};Search Path={Database.Schema}")
         );
-
-    private static async Task ControlAsync(string command)
-    {
-        using Process process = Process.Start(Environment.GetEnvironmentVariable("IRIDIUM_POSTGRES_CONTROL")!, command);
-        await process.WaitForExitAsync();
-        Assert.Equal(0, process.ExitCode);
-    }
 
     private async Task ExerciseAsync(ProgramStore store)
     {
