@@ -57,7 +57,6 @@ internal sealed class StoreReconciler(
     public async Task<IResponse> OfferUpgradesAsync(ActiveProgram[] programs)
     {
         catalog.InvalidateDeployments();
-        int offers = 0;
         try
         {
             foreach (var deployment in ByDeployment(programs).Where(group => group.Key.Name.Length > 0))
@@ -79,14 +78,19 @@ internal sealed class StoreReconciler(
             return new Failed(FailureKind.Faulted, damage.Message);
         }
 
-        // An announcement is repeated while it has no reply. Its copies wait here, and then find nothing left to do.
+        // An announcement is repeated while it has no reply. Its copies wait here, and then find little left to do.
         async Task OfferInTurnAsync(Tenant tenant, IEnumerable<ActiveProgram> instances)
         {
             using var turn = await SemaphoreTurn.TakeAsync(tenant.OfferTurn, default).ConfigureAwait(false);
-            await Parallel.ForEachAsync(instances, (program, _) => OfferAsync(program)).ConfigureAwait(false);
+            // Each copy must choose the same eager programs. It repeats the offers that are still in mailboxes, so a
+            // count of its own offers would upgrade more programs with each copy.
+            var byAge = instances.OrderBy(program => program.Activation.Number).Index();
+            await Parallel
+                .ForEachAsync(byAge, (one, _) => OfferAsync(one.Item, isEager: one.Index < MaxEagerUpgrades))
+                .ConfigureAwait(false);
         }
 
-        async ValueTask OfferAsync(ActiveProgram program)
+        async ValueTask OfferAsync(ActiveProgram program, bool isEager)
         {
             Activation activation = program.Activation;
             Template current = activation.Template;
@@ -101,7 +105,6 @@ internal sealed class StoreReconciler(
             // During a release of the application, another node may serve what this one would have to reject.
             if (next.Obstacle is not null && next.Version > (activation.Published.Rejection?.Version ?? 0))
                 actor.Tell(new ActivationCommand.Passivate(Passivation.Pressure), ActorRefs.NoSender);
-            bool isEager = Interlocked.Increment(ref offers) <= MaxEagerUpgrades;
             actor.Tell(new ActivationCommand.Offer(next, isEager), ActorRefs.NoSender);
         }
     }
