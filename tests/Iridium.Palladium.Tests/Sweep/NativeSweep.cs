@@ -242,9 +242,19 @@ internal sealed class NativeSweep
         );
     }
 
+    /// <remarks>
+    /// The least time calibrates the rest of the sweep, so it must never be too low. A time from which a pause of the
+    /// garbage collector was subtracted can even be negative, because the pause may lie outside the timed interval.
+    /// </remarks>
     private Cost MeasureNothing(int repetitions)
     {
-        Cost cost = _machine.Measure(Nothing, [1], new DictObject(Heap.Unlimited()), repetitions);
+        Cost cost;
+        TimeSpan paused;
+        do
+        {
+            paused = GC.GetTotalPauseDuration();
+            cost = _machine.Measure(Nothing, [1], new DictObject(Heap.Unlimited()), repetitions);
+        } while (GC.GetTotalPauseDuration() != paused);
         if (!_empty.TryGetValue(repetitions, out Cost least) || cost.Nanoseconds < least.Nanoseconds)
             _empty[repetitions] = cost;
         return cost;
