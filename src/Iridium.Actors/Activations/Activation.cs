@@ -20,6 +20,8 @@ internal sealed record Activation(ProgramRecord Record, bool IsNew, Template Tem
     {
         Status = ProgramStatus.Running,
         WaitingAt = null,
+        // A spawn is answered before the first step, so a script can be listed before it has published anything.
+        Node = Record.Id.Node,
     };
     private long _fuel = Record.State.Fuel;
     private long _calls = Record.State.Calls;
