@@ -33,9 +33,10 @@ internal sealed class FieldSlots
     private readonly InstanceObject[] _objectDefaults;
 
     /// <summary>
-    /// Where each field was last found. Each is checked on its own, because two instances can have different shapes.
+    /// The last two slots in which each field was found. A comparison alternates between two instances, whose shapes
+    /// can differ. With one slot, each of its reads would search a shape.
     /// </summary>
-    private readonly int[] _slots;
+    private readonly (int Latest, int Previous)[] _slots;
 
     private Shape? _newShape;
     private FieldSlots? _next;
@@ -43,7 +44,7 @@ internal sealed class FieldSlots
     private FieldSlots(ClassObject type, TupleObject names)
     {
         _names = names;
-        _slots = new int[names.Count];
+        _slots = new (int, int)[names.Count];
         List<InstanceObject> objectDefaults = [];
         _isPlain = !type.FindUserMember("__getattribute__").IsBound;
         _hasSetter = type.FindUserMember("__setattr__").IsBound;
@@ -99,10 +100,11 @@ internal sealed class FieldSlots
         string name = _names[field].String!;
         if (instance.Shape.IsOpen)
             return instance.GetAttribute(name);
-        ref int slot = ref _slots[field];
-        if (instance.Shape.HasAt(slot, name))
-            return instance.SlotAt(slot);
-        slot = instance.Shape.Find(name);
+        (int latest, int previous) = _slots[field];
+        if (instance.Shape.HasAt(latest, name))
+            return instance.SlotAt(latest);
+        int slot = instance.Shape.HasAt(previous, name) ? previous : instance.Shape.Find(name);
+        _slots[field] = (slot, latest);
         return slot >= 0 ? instance.SlotAt(slot) : default;
     }
 
