@@ -1,4 +1,4 @@
-using System.Text;
+using System.Text.Unicode;
 using Iridium.Palladium.Library.Modules.Dates;
 using Iridium.Vm.Values;
 
@@ -48,7 +48,10 @@ internal static class HostFilesModule
         ReadOnlySpan<byte> bytes = call.Object<BytesObject>(0).Bytes;
         bytes = bytes[..Math.Min(bytes.Length, 3 * (FilePlace.MaxPathLength + 1))];
         call.Meter.Loop(bytes.Length);
-        string path = Encoding.UTF8.GetString(bytes);
+        // Encoding.UTF8 gives the same text, but its fallback for each invalid byte takes longer than the byte's price.
+        Span<char> characters = new char[bytes.Length];
+        Utf8.ToUtf16(bytes, characters, out _, out int length);
+        string path = new(characters[..length]);
         return call.Meter.CopyString(path.StartsWith('/') ? path : $"{Mounts.Home}/{path}");
     }
 
