@@ -161,6 +161,7 @@ internal sealed class Worker(int maxFrameBytes)
     {
         lock (_lock)
         {
+            Invariant.Require(_transport is null, "A worker is connected once.");
             _transport = transport;
             SendWaiting();
         }
@@ -181,6 +182,7 @@ internal sealed class Worker(int maxFrameBytes)
                 return;
             if (!_sent.Remove(answer.Id, out pending))
                 throw new InvalidDataException("It answered a request that it had not received.");
+            Invariant.Require(!_runsOneAlone || _sent.Count == 0, "No request runs beside one that must run alone.");
             _runsOneAlone = false;
             if (cpuTime > TimeSpan.Zero)
                 CollectionsMarshal.GetValueRefOrAddDefault(_nodeTime ??= [], pending.Message.Tenant, out _) += cpuTime;

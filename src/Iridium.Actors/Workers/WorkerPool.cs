@@ -272,6 +272,7 @@ internal sealed class WorkerPool(
         Entry entry = key.IsProcess
             ? (delay == TimeSpan.Zero ? TakeSpare(key) : null) ?? Start(SettingsOf(key), delay, isSpare: false)
             : Add(DirectTransport.Start(vm.Threads, vm.Jit), settings: null);
+        Invariant.Require(entry.Worker.Key is null, "A worker never serves a second key.");
         entry.Worker.Key = key;
         if (key.IsProcess && !_isDisposed)
             _spareSettings = SettingsOf(key);
