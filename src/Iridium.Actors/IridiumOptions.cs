@@ -59,7 +59,8 @@ public sealed class SecretOptions
 {
     /// <summary>
     /// Keys of 32 random bytes in Base64, separated by spaces. The first encrypts, and all decrypt. Without a key,
-    /// secrets can be neither set nor used.
+    /// secrets can be neither set nor used. A lost key loses its secrets. <c>openssl rand -base64 32</c> prints a new
+    /// one.
     /// </summary>
     [SecretKeys]
     public string Keys { get; set; } = "";
@@ -108,7 +109,8 @@ public sealed class NodeOptions
     public int MaxActivePrograms { get; set; } = 10_000;
 
     /// <summary>
-    /// The bytes that active programs may reserve. 0 means 40% of the memory that .NET reports as available.
+    /// The bytes that active programs may reserve. 0 means 40% of the memory that .NET reports as available. With more,
+    /// fewer programs are passivated, but less is left for snapshots, messages and the garbage collector.
     /// </summary>
     [Range(0, long.MaxValue)]
     public long MemoryBudgetBytes { get; set; }
@@ -135,7 +137,9 @@ public sealed class NodeOptions
         }
     }
 
-    /// <summary>How long an idle durable program stays in memory.</summary>
+    /// <summary>
+    /// How long an idle durable program stays in memory. Longer uses more memory; shorter causes more activations.
+    /// </summary>
     [PositiveDuration]
     public TimeSpan PassivateAfter { get; set; } = TimeSpan.FromSeconds(30);
 
@@ -163,7 +167,10 @@ public sealed class LimitOptions
     [Range(1, 256 << 20)]
     public int MaxPayloadBytes { get; set; } = RuntimeOptions.DefaultPayloadBytes;
 
-    /// <summary>How long a caller waits by default, whether it is a client or a program.</summary>
+    /// <summary>
+    /// How long a caller waits by default, whether it is a client or a program. A timeout ends the waiting, not the
+    /// call.
+    /// </summary>
     [PositiveDuration]
     public TimeSpan CallTimeout { get; set; } = RuntimeOptions.DefaultCallTimeout;
 
@@ -182,31 +189,35 @@ public sealed class LimitOptions
     public int MaxPendingCalls { get; set; } = 10_000;
 
     /// <summary>
-    /// The default of <see cref="TenantLimits.MaxPrograms"/>, for every tenant except the default one.
+    /// The programs of one tenant in the cluster, unless the tenant has another limit. The default tenant has none.
     /// </summary>
     [Range(1, long.MaxValue)]
     public long MaxProgramsPerTenant { get; set; } = 100_000;
 
     /// <summary>
-    /// The default of <see cref="TenantLimits.MaxStoredBytes"/>, for every tenant except the default one.
+    /// The size of one tenant's rows in the store: code, history, output, results, watches, jobs, tokens and secrets. A
+    /// tenant can have another limit, and the default tenant has none.
     /// </summary>
     [Range(1, long.MaxValue)]
     public long MaxStoredBytesPerTenant { get; set; } = 1L << 30;
 
     /// <summary>
-    /// The default of <see cref="TenantLimits.MaxMemoryBytes"/>, for every tenant except the default one. 0 means a
-    /// quarter of <see cref="NodeOptions.MemoryBudgetBytes"/>.
+    /// The memory that one tenant's programs may reserve on this node. 0 means a quarter of
+    /// <see cref="NodeOptions.MemoryBudgetBytes"/>. More lets a tenant keep more programs active, and lets fewer
+    /// tenants fill the node. A tenant can have another limit, and the default tenant has none.
     /// </summary>
     [Range(0, long.MaxValue)]
     public long MaxMemoryBytesPerTenant { get; set; }
 
     /// <summary>
-    /// The default of <see cref="TenantLimits.MaxConcurrentJobs"/>, for every tenant except the default one.
+    /// One tenant's running jobs, unless the tenant has another limit. The default tenant has none.
     /// </summary>
     [Range(1, int.MaxValue)]
     public int MaxConcurrentJobsPerTenant { get; set; } = 10;
 
-    /// <summary>The default of <see cref="TenantLimits.MaxConcurrentHostCalls"/>.</summary>
+    /// <summary>
+    /// The host calls that one tenant may have in flight on this node, unless the tenant has another limit.
+    /// </summary>
     [Range(1, int.MaxValue)]
     public int MaxConcurrentHostCalls { get; set; } = 100;
 
@@ -260,6 +271,7 @@ public sealed class StoreOptions
 
     /// <summary>
     /// How much computation a program may have to repeat after a failure. Large programs take snapshots less often.
+    /// Longer delays recovery; shorter loads the store.
     /// </summary>
     [PositiveDuration]
     public TimeSpan SnapshotInterval { get; set; } = RuntimeOptions.Default.SnapshotInterval;
@@ -286,7 +298,9 @@ public sealed class StoreOptions
     [Range(0, int.MaxValue)]
     public int MaxOutputCharacters { get; set; } = 1 << 20;
 
-    /// <summary>How long idempotency keys and the results of sent calls are kept.</summary>
+    /// <summary>
+    /// How long idempotency keys and the results of sent calls are kept. A retry after this time runs the call again.
+    /// </summary>
     [PositiveDuration]
     public TimeSpan ResultRetention { get; set; } = RuntimeOptions.Default.ResultRetention;
 
@@ -299,7 +313,7 @@ public sealed class StoreOptions
 
     /// <summary>
     /// How many of a deployment's latest versions are always kept. An older one is deleted once no program has been on
-    /// it for <see cref="HistoryRetention"/>.
+    /// it for <see cref="HistoryRetention"/>. More keeps more old source to look at; a rollback needs two.
     /// </summary>
     [Range(2, int.MaxValue)]
     public int KeptVersions { get; set; } = 10;
@@ -309,7 +323,9 @@ public sealed class StoreOptions
 public sealed class IsolationOptions
 {
     /// <summary>
-    /// The isolation of a tenant that has none of its own: <c>dedicated</c>, <c>shared:NAME</c> or <c>in-process</c>.
+    /// Where the programs of a tenant run, unless it has a setting of its own: <c>dedicated</c> (a worker for each
+    /// tenant), <c>shared:NAME</c> (one worker for all), or <c>in-process</c> (the node itself, which is fastest and
+    /// protects nothing).
     /// </summary>
     [RegularExpression(
         "dedicated|in-process|shared:[A-Za-z0-9._-]{1,64}",
@@ -317,12 +333,16 @@ public sealed class IsolationOptions
     )]
     public string Default { get; set; } = "dedicated";
 
-    /// <summary>Whether the node starts on a system that cannot confine its workers.</summary>
+    /// <summary>
+    /// What the node does on a system that cannot confine its workers (Linux can). With <c>required</c> it does not
+    /// start, and with <c>preferred</c> it logs a warning.
+    /// </summary>
     public Confinement Confinement { get; set; }
 
     /// <summary>
     /// The CPU time that a worker may spend on one step of a program before it is ended. A plan, a restore or a search
-    /// of the debugger may take ten times as long.
+    /// of the debugger may take ten times as long. An upgrade is one step, so raise this together with
+    /// <see cref="VmOptions.MaxCallFuel"/>.
     /// </summary>
     [PositiveDuration]
     public TimeSpan Deadline { get; set; } = TimeSpan.FromSeconds(30);
@@ -333,7 +353,10 @@ public sealed class IsolationOptions
     [Range(1, int.MaxValue)]
     public int MaxWorkers { get; set; } = 256;
 
-    /// <summary>How long a worker without programs is kept.</summary>
+    /// <summary>
+    /// How long a worker without programs is kept. Less saves memory; more spares a returning tenant the start of a
+    /// process.
+    /// </summary>
     [PositiveDuration]
     public TimeSpan IdleTimeout { get; set; } = TimeSpan.FromMinutes(10);
 
@@ -367,7 +390,8 @@ public sealed class VmOptions
     public bool Jit { get; set; } = true;
 
     /// <summary>
-    /// The number of busy programs that one worker runs at the same time. Short calls have threads of their own.
+    /// The number of busy programs that one worker runs at the same time. Short calls have threads of their own. The
+    /// default is one fewer than the machine has cores.
     /// </summary>
     [Range(1, 1024)]
     public int Threads { get; set; } = Math.Max(1, Environment.ProcessorCount - 1);
@@ -394,7 +418,9 @@ public sealed class VmOptions
     /// <summary>Limits on output.</summary>
     public OutputOptions Output { get; set; } = new();
 
-    /// <summary>Limits on restarts.</summary>
+    /// <summary>
+    /// Limits on the restarts of a script that has a restart policy, as with <c>!spawn --restart</c>.
+    /// </summary>
     public RestartOptions Restart { get; set; } = new();
 }
 
@@ -420,7 +446,10 @@ public sealed class OutputOptions
 /// <summary>Limits on the restarts that a <see cref="RestartPolicy"/> asks for.</summary>
 public sealed class RestartOptions
 {
-    /// <summary>The number of restarts within <see cref="Within"/> after which the script stays down.</summary>
+    /// <summary>
+    /// The number of restarts within <see cref="Within"/> after which the script stays down. Erlang's supervisors allow
+    /// 1 in 5 seconds, and Elixir's 3.
+    /// </summary>
     [Range(0, int.MaxValue)]
     public int MaxRestarts { get; set; } = RuntimeOptions.Default.Restarts.MaxRestarts;
 
@@ -476,7 +505,10 @@ public sealed class HttpOptions
     [Range(1, int.MaxValue)]
     public int MaxBytes { get; set; } = 1_000_000;
 
-    /// <summary>How long a request without a <c>timeout</c> of its own can take, including redirects.</summary>
+    /// <summary>
+    /// How long a request without a <c>timeout</c> of its own can take, including redirects.
+    /// <see cref="LimitOptions.HostCallTimeout"/> bounds every request.
+    /// </summary>
     [PositiveDuration]
     public TimeSpan Timeout { get; set; } = TimeSpan.FromSeconds(10);
 }

@@ -104,9 +104,10 @@ internal static class NodeApplication
                 .WithIridium()
                 .WithStoreDowning()
                 .WithActors((system, _, resolver) => system.ActorOf(resolver.Props<MemberFileActor>(), "member-file"));
-            if (config.GetBoolean("iridium.cluster.fast-failover"))
+            ClusterFeatures features = ClusterFeatures.From(config);
+            if (features.FastFailover)
                 akka.WithFastFailover();
-            if (config.GetBoolean(NodeHocon.StoreMembershipKey))
+            if (features.StoreMembership)
                 akka.WithStoreMembership();
             if (certificate is not null)
                 akka.AddSetup(certificate.ToSetup());

@@ -57,8 +57,8 @@ internal sealed class NodeService(
     private bool NeedsJoin =>
         options.Join is not null
         || !Cluster.Get(system).Settings.SeedNodes.IsEmpty
-        || system.Settings.Config.GetBoolean(NodeHocon.StoreMembershipKey)
-        || system.Settings.Config.GetBoolean("iridium.node.await-cluster")
+        || ClusterFeatures.From(system.Settings.Config).StoreMembership
+        || new IridiumOptions().ReadHocon(system.Settings.Config).Node.AwaitCluster
         || (StartsCluster && !resources.FormerMembers.IsEmpty);
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)

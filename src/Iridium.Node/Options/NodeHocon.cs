@@ -18,7 +18,7 @@ internal static class NodeHocon
     /// <summary>The environment variable that marks a child process.</summary>
     public const string DevChildVariable = "IRIDIUM_DEV_CHILD";
 
-    public const string StoreMembershipKey = "iridium.cluster.store-membership";
+    private const string StoreMembershipKey = "iridium.cluster.store-membership";
 
     private const string JoinTimeoutKey = "iridium.node.join-timeout";
 
@@ -70,7 +70,7 @@ internal static class NodeHocon
                 .Concat(SeedNodes.Choose(file, own, former))
                 .Select(setting => $"{setting.Key} = {setting.Value!.ToJsonString(Unescaped)}\n")
         );
-        return ConfigurationFactory.ParseString(hocon).WithFallback(file).WithFallback(ReferenceConfig.Iridium);
+        return ConfigurationFactory.ParseString(hocon).WithFallback(file).WithFallback(ReferenceConfig.AkkaOverrides);
     }
 
     private static bool FindsClusterInStore(NodeSettings options, Config file)

@@ -43,11 +43,21 @@ public sealed record NodeSettings
 {
     private const string Loopback = "127.0.0.1";
 
-    [Setting("node-alias", SettingKind.Alias, "iridium.node.alias")]
+    [Setting(
+        "node-alias",
+        SettingKind.Alias,
+        "iridium.node.alias",
+        Remarks = "The tool uses the id in its data directory instead, and publishes the name as the role alias-NAME."
+    )]
     [Description("This node's name in the cluster; the default is the id saved in the data directory")]
     public string? Alias { get; init; }
 
-    [Setting("start-cluster", SettingKind.Flag, "iridium.cluster.start")]
+    [Setting(
+        "start-cluster",
+        SettingKind.Flag,
+        "iridium.cluster.start",
+        Remarks = "Nodes with akka.cluster.seed-nodes do not need this."
+    )]
     [Description("Start a cluster of one, as !start_cluster does")]
     public bool StartCluster { get; init; }
 
@@ -78,26 +88,36 @@ public sealed record NodeSettings
     )]
     public string? Tls { get; init; }
 
-    [Setting("insecure", SettingKind.Flag, "iridium.node.insecure")]
+    [Setting(
+        "insecure",
+        SettingKind.Flag,
+        "iridium.node.insecure",
+        Remarks = "Anyone who can reach it can join the cluster and control this node."
+    )]
     [Description("Allow a non-loopback cluster endpoint without TLS")]
     public bool Insecure { get; init; }
 
     [Setting("default-isolation", SettingKind.Isolation, "iridium.isolation.default")]
     [Description("Where a tenant's programs run unless it has its own setting: dedicated, shared:NAME or in-process")]
-    public string DefaultIsolation { get; init; } = "dedicated";
+    public string DefaultIsolation { get; init; } = new IsolationOptions().Default;
 
     [Setting("confinement", SettingKind.Confinement, "iridium.isolation.confinement")]
     [Description(
         "required: do not start unless the operating system confines workers; preferred: log a warning instead"
     )]
-    public string Confinement { get; init; } = "preferred";
+    public string Confinement { get; init; } = $"{new IsolationOptions().Confinement}".ToLowerInvariant();
 
     [Setting("enable-remote-access", SettingKind.Flag, "iridium.shell.remote.enabled", Letter = 'r')]
     [Description("Serve the shell over TCP, by default on the loopback address only")]
     public bool RemoteAccess { get; init; }
 
     // This has no short option, because -h means help.
-    [Setting("bind-host", SettingKind.Host, "iridium.shell.remote.host")]
+    [Setting(
+        "bind-host",
+        SettingKind.Host,
+        "iridium.shell.remote.host",
+        Remarks = "It has no authentication, so keep it on loopback."
+    )]
     [Description("Address of the remote shell")]
     public string RemoteShellHost { get; init; } = Loopback;
 
@@ -111,7 +131,7 @@ public sealed record NodeSettings
     )]
     public string HttpHost { get; init; } = Loopback;
 
-    [Setting("http-port", SettingKind.Port, "iridium.http.port")]
+    [Setting("http-port", SettingKind.Port, "iridium.http.port", Remarks = "0 means any free port.")]
     [Description("Port of the HTTP endpoint; if the default is in use, a free port is chosen")]
     public int HttpPort { get; init; } = 9110;
 
@@ -141,18 +161,33 @@ public sealed record NodeSettings
     )]
     public string McpDeployments { get; init; } = "";
 
-    [Setting("data-root-dir", SettingKind.Path, "iridium.node.data-root-dir")]
+    [Setting(
+        "data-root-dir",
+        SettingKind.Path,
+        "iridium.node.data-root-dir",
+        Remarks = "If the default is not writable, the node uses ~/.local/state/iridium and says so."
+    )]
     [Description("Directory for the node's id, log and default store")]
     public string DataRoot { get; init; } = "/var/lib/iridium";
 
-    [Setting("store", SettingKind.Location, "iridium.store.location")]
+    [Setting(
+        "store",
+        SettingKind.Location,
+        "iridium.store.location",
+        Remarks = "The tool always has one: by default, programs.db in its data directory."
+    )]
     [Description(
         "SQLite file, or PostgreSQL connection string or URL; the default is programs.db in the data directory"
     )]
     public string? Store { get; init; }
 
     // It is internal, so that ToString does not show it.
-    [Setting("secret-keys", SettingKind.Text, "iridium.secrets.keys")]
+    [Setting(
+        "secret-keys",
+        SettingKind.Text,
+        "iridium.secrets.keys",
+        Remarks = "For the tool, prefer IRIDIUM_SECRET_KEYS to writing them into a file."
+    )]
     [Description("Base64 keys that encrypt tenants' secrets; use the variable, because other users can see options")]
     internal string? SecretKeys { get; init; }
 

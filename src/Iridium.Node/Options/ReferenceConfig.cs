@@ -10,6 +10,12 @@ internal static class ReferenceConfig
     public static Config Iridium { get; } = ConfigurationFactory.ParseString(TextOf(typeof(ReferenceConfig).Assembly));
 
     /// <summary>
+    /// The only part of <see cref="Iridium"/> that a node falls back on. The rest is generated from the classes of the
+    /// options, whose own defaults apply.
+    /// </summary>
+    public static Config AkkaOverrides => Iridium.GetValue("akka").AtKey("akka");
+
+    /// <summary>
     /// <see cref="Iridium"/> together with the reference configurations of all Akka.NET packages, and the
     /// keys that <c>WithFastFailover()</c> adds. It is parsed only to validate a user's file.
     /// </summary>

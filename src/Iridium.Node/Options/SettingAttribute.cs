@@ -26,6 +26,9 @@ internal sealed class SettingAttribute(string name, SettingKind kind, string? ke
     /// <summary>The short option, if there is one.</summary>
     public char Letter { get; set; }
 
+    /// <summary>What the reference of the configuration adds to the setting's description.</summary>
+    public string? Remarks { get; set; }
+
     public string Variable => $"IRIDIUM_{name.ToUpperInvariant().Replace('-', '_')}";
 
     public string? Key => key;

@@ -1,10 +1,11 @@
+using System.ComponentModel;
 using System.ComponentModel.DataAnnotations;
 using Akka.Configuration;
 using Iridium.Actors;
 
 namespace Iridium.Node.Options;
 
-/// <summary>The settings of a session. <c>iridium.shell</c> in hocon/iridium.conf documents the keys.</summary>
+/// <summary>The settings of a session, which are the keys below <c>iridium.shell</c>.</summary>
 /// <remarks>As in <see cref="IridiumOptions"/>, each public property is a key.</remarks>
 public sealed record ShellOptions
 {
@@ -18,24 +19,35 @@ public sealed record ShellOptions
     internal NodeOptions Host { get; private init; } = new();
 
     [PositiveDuration]
+    [Description("How long the prompt waits for code that was typed at it. The code then continues.")]
     public TimeSpan ForegroundTimeout { get; init; } = TimeSpan.FromSeconds(2);
 
     [PositiveDuration]
+    [Description("How long one of the shell's own commands waits for its reply. Ctrl+C ends the wait sooner.")]
     public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
     [PositiveDuration]
+    [Description("When piped input ends, the session waits this long for attached programs to finish.")]
     public TimeSpan EndOfInputWait { get; init; } = TimeSpan.FromSeconds(2);
 
     [Range(1, int.MaxValue)]
+    [Description("The number of lines that `!history` keeps.")]
     public int HistoryLines { get; init; } = 1000;
 
     [Range(1, int.MaxValue)]
+    [Description(
+        "The lines per second that a session shows from background programs and membership events. Further "
+            + "lines of unnamed scripts are counted and dropped; named programs are slowed instead. Output of code "
+            + "typed at the prompt is never limited."
+    )]
     public int MaxLinesPerSecond { get; init; } = 200;
 
     [Range(1, int.MaxValue)]
+    [Description("The length of an input line, in characters.")]
     public int MaxLineLength { get; init; } = 4096;
 
     [Range(1, int.MaxValue)]
+    [Description("The size of a file that !load_file, !spawn, !start and !deploy read.")]
     public int MaxFileBytes { get; init; } = 4 << 20;
 
     public RemoteShellLimits Remote { get; init; } = new();
@@ -52,12 +64,15 @@ public sealed record ShellOptions
 /// <summary>The limits of the remote shell.</summary>
 public sealed record RemoteShellLimits
 {
-    /// <summary>The number of concurrent sessions. Each takes about 100 KB.</summary>
     [Range(1, int.MaxValue)]
+    [Description(
+        "The number of concurrent sessions. Each takes about 100 KB. At the limit, a client that sends input "
+            + "replaces one that never did."
+    )]
     public int MaxConnections { get; init; } = 16;
 
-    /// <summary>How long a connection may be without input.</summary>
     [PositiveDuration]
+    [Description("A connection without input for this long is closed.")]
     public TimeSpan IdleTimeout { get; init; } = TimeSpan.FromMinutes(30);
 
     /// <summary>The length of a line.</summary>

@@ -123,6 +123,13 @@ public sealed class DocumentationTests
                 $"{page.Name} is out of date. Run scripts/update-docs, and review the difference."
             );
         }
+        string hocon = Path.Combine(Page.Root, "hocon/iridium.conf");
+        string written = File.ReadAllText(hocon).ReplaceLineEndings("\n");
+        string generated = SettingsReference.Refresh(written);
+        if (Environment.GetEnvironmentVariable("UPDATE_GOLDEN") == "1")
+            File.WriteAllText(hocon, generated);
+        else
+            Assert.True(generated == written, "hocon/iridium.conf is out of date. Run scripts/update-docs.");
     }
 
     [Fact]

@@ -1,9 +1,7 @@
 using System.CommandLine;
-using System.Reflection;
 using System.Text;
 using System.Text.Json;
 using System.Text.RegularExpressions;
-using Iridium.Actors;
 using Iridium.Node.Commands;
 using Iridium.Node.Options;
 using Iridium.Node.Shell;
@@ -117,69 +115,18 @@ internal static partial class References
             }
         );
 
-    public static string Configuration()
-    {
-        var rows = new List<(string Section, string[] Cells)>();
-        var path = new List<string>();
-        string meaning = "",
-            sectionMeaning = "";
-        foreach (
-            string line in File.ReadLines(Path.Combine(Page.Root, "hocon/iridium.conf")).Select(line => line.Trim())
-        )
-        {
-            if (line.StartsWith('#'))
-                meaning = $"{meaning} {line[1..].Trim()}".Trim();
-            else if (line.EndsWith('{'))
+    public static string Configuration() =>
+        string.Concat(
+            from setting in SettingsReference.All
+            let names = setting.OtherNames.Prepend(string.Join('.', setting.Path[2..])).Select(Code)
+            group new[]
             {
-                path.Add(line[..^1].Trim());
-                (sectionMeaning, meaning) = (meaning, "");
-            }
-            else if (line == "}")
-                path.RemoveAt(path.Count - 1);
-            else if (line.Split(" = ", 2) is [var name, var value] && path is ["iridium", var section, ..])
-            {
-                string key = string.Join('.', [.. path, name]);
-                string[] names = [Code(key[$"iridium.{section}.".Length..]), .. OtherNamesOf(key).Select(Code)];
-                rows.Add(
-                    (
-                        section,
-                        [
-                            string.Join("<br>", names),
-                            DefaultOf(key, value),
-                            Escape(meaning.Length > 0 ? meaning : sectionMeaning),
-                        ]
-                    )
-                );
-            }
-            else
-                meaning = "";
-        }
-        return string.Concat(
-            rows.GroupBy(row => row.Section, row => row.Cells)
-                .Select(section => $"### iridium.{section.Key}\n\n{Table(["Key", "Default", "Meaning"], section)}\n")
+                string.Join("<br>", names),
+                DefaultOf(setting.Key, setting.Default),
+                Escape(setting.Meaning),
+            } by setting.Path[1] into section
+            select $"### iridium.{section.Key}\n\n{Table(["Key", "Default", "Meaning"], section)}\n"
         );
-    }
-
-    private static IEnumerable<string> OtherNamesOf(string key)
-    {
-        string[] parts =
-        [
-            .. key.Split('.')
-                .Skip(1)
-                .Select(part =>
-                    string.Concat(part.Split('-').Select(word => char.ToUpperInvariant(word[0]) + word[1..]))
-                ),
-        ];
-        if (
-            parts.Aggregate((Type?)typeof(IridiumOptions), (type, part) =>
-                type?.GetProperty(part, BindingFlags.Public | BindingFlags.Instance)?.PropertyType
-            )
-            is not null
-        )
-            yield return string.Join('.', parts);
-        if (SettingAttribute.All.FirstOrDefault(setting => setting.Key == key) is { } option)
-            yield return option.Option;
-    }
 
     /// <summary>The default number of threads depends on the machine, and the page must not.</summary>
     private static string DefaultOf(string? key, string value) =>

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Akka.Configuration;
 using Iridium.Actors;
 using Iridium.Node.Options;
 
@@ -120,6 +121,25 @@ public sealed class ConfigFileTests : IDisposable
     [InlineData("akka.remote.dot-netty.tcp.maximum-frame-size = 1 MiB")]
     public void Valid_Akka_settings_are_accepted(string text) =>
         ConfigFile.Open(_folder.File("node.conf", text), _ => null);
+
+    [Theory]
+    [InlineData("iridium.limits.max-memory-bytes-per-tenant")]
+    [InlineData("iridium.limits.max-unclaimed-result-bytes")]
+    [InlineData("iridium.shell.max-file-bytes")]
+    public void A_size_can_have_a_unit(string key) =>
+        Assert.Equal(
+            8 << 20,
+            ConfigFile.Open(_folder.File("node.conf", $"{key} = 8MiB"), _ => null).Config.GetByteSize(key)
+        );
+
+    [Fact]
+    public void A_node_takes_only_the_defaults_for_Akka_from_the_reference()
+    {
+        Config config = NodeHocon.Of(new NodeSettings(), "a", 0, Config.Empty, []);
+        Assert.Equal("off", config.GetString("akka.log-dead-letters"));
+        Assert.False(config.HasPath("iridium.vm.slice-fuel"));
+        Assert.True(ClusterFeatures.From(config).FastFailover);
+    }
 
     [Fact]
     public void Every_key_of_fast_failover_can_be_overridden()
