@@ -4,6 +4,12 @@ using Iridium.Tests;
 namespace Iridium.Actors.Tests.Store;
 
 /// <summary>What a commit waits for on PostgreSQL, where transactions overlap.</summary>
+/// <remarks>
+/// Each test has its own schema, but advisory locks belong to the database. Another test's lock on the quota of a
+/// tenant of the same name would make a commit repeat, so nothing runs beside these tests.
+/// </remarks>
+[CollectionDefinition(nameof(ContentionTests), DisableParallelization = true)]
+[Collection(nameof(ContentionTests))]
 public sealed class ContentionTests : StoreTest
 {
     /// <summary>Below the store's own timeout, at which a blocked commit would fail.</summary>
