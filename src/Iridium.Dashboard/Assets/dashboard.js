@@ -231,18 +231,21 @@
   async function refresh() {
     refreshTimer = null;
     const began = performance.now();
+    let age = 0;
     const isSelecting = !getSelection().isCollapsed || document.activeElement?.tagName === 'SELECT' || document.querySelector('.select :checked');
     // A refresh of the old address would overtake the page that the user has asked for.
     if (main().dataset.live === 'true' && !document.hidden && !isSelecting && !pendingSteps && !isLoading && !document.querySelector('dialog[open]')) {
-      shownAt = began;
       await show(location.href);
+      // After a slow replay, parts of the page are this many milliseconds older than its request, and can lack a change.
+      age = Number(document.querySelector('[data-age]')?.dataset.age ?? 0);
+      shownAt = began - age;
     }
     const rest = Math.min(15000, Math.max(250, 5 * (performance.now() - began)));
     restsUntil = performance.now() + rest;
     follow();
     // Output and pending calls are stored just after their commit. What has no commit, such as a passivation, can wait.
     const isQuiet = changes?.readyState === EventSource.OPEN && shownAt > changedAt + 1000;
-    refreshAfter(changedAt > began ? rest : isQuiet ? 15000 : Math.max(2000, rest));
+    refreshAfter(changedAt > began - age ? rest : isQuiet ? 15000 : Math.max(2000, rest));
   }
 
   function refreshAfter(delay) {

@@ -1,4 +1,6 @@
 using Iridium.Actors;
+using Iridium.Actors.Store;
+using Iridium.Actors.Tests;
 using Iridium.Palladium;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -39,11 +41,7 @@ public sealed class DashboardBrowserTests(DashboardHost host) : IClassFixture<Da
         await program.CallAsync<object>("write", ["first"]);
         await using DashboardTab tab = await DashboardTab.OpenAsync();
         await tab.Page.GoToAsync($"{host.Address}login?role=admin");
-        // The timers by which other pages are refreshed never fire.
-        await tab.Page.EvaluateExpressionOnNewDocumentAsync(
-            "const set = setTimeout; setTimeout = (action, delay, ...values) => set(action, [2000, 15000].includes(delay) ? 1e9 : delay, ...values);"
-        );
-        await tab.Page.GoToAsync($"{host.Address}ops/ui/program?name=notes/followed");
+        await OpenWithoutPollingAsync(tab, host, "notes/followed");
 
         foreach (string text in (string[])["second", "third"])
         {
@@ -51,6 +49,39 @@ public sealed class DashboardBrowserTests(DashboardHost host) : IClassFixture<Da
             await tab.ShowsAsync("[data-path=text]", text);
         }
         tab.AssertNoProblems();
+    }
+
+    [Fact]
+    public async Task The_page_of_a_program_collects_a_replay_that_outlasts_its_request()
+    {
+        var slow = new DashboardHost { Faults = new FaultyStore() };
+        var released = new TaskCompletionSource();
+        await slow.InitializeAsync();
+        try
+        {
+            await using DashboardTab tab = await DashboardTab.OpenAsync();
+            // The forms for calls would wait behind the held replay, for the tenant's worker.
+            await tab.Page.GoToAsync($"{slow.Address}login?role=read");
+            await OpenWithoutPollingAsync(tab, slow, "notes/of-acme");
+            ProgramHandle program = slow.Acme.GetProgram("notes", "of-acme");
+            await program.CallAsync<object>("write", ["second"]);
+            await tab.ShowsAsync("[data-path=text]", "second");
+
+            slow.Faults.Before = read =>
+                read.Name == nameof(HistoryReader.LoadAllAsync) ? released.Task : Task.CompletedTask;
+            await program.CallAsync<object>("write", ["third"]);
+            await tab.ShowsAsync("dl", "Calls3");
+            await tab.ShowsAsync("[data-path=text]", "second");
+
+            released.SetResult();
+            await tab.ShowsAsync("[data-path=text]", "third");
+            tab.AssertNoProblems();
+        }
+        finally
+        {
+            released.TrySetResult();
+            await slow.DisposeAsync();
+        }
     }
 
     [Fact]
@@ -120,5 +151,21 @@ public sealed class DashboardBrowserTests(DashboardHost host) : IClassFixture<Da
         await tab.FollowAsync("nav a", "Programs");
         await tab.ShowsAsync(".empty", "Deploy a module");
         tab.AssertNoProblems();
+    }
+
+    /// <summary>
+    /// Opens a program's page, on which the timers that refresh other pages never fire. They are known by their delays,
+    /// which depend on how long a page took to load, so the page's clock runs too slowly to notice that.
+    /// </summary>
+    private static async Task OpenWithoutPollingAsync(DashboardTab tab, DashboardHost application, string program)
+    {
+        await tab.Page.EvaluateExpressionOnNewDocumentAsync(
+            """
+            const set = setTimeout, now = performance.now.bind(performance);
+            setTimeout = (action, delay, ...values) => set(action, delay >= 2000 ? 1e9 : delay, ...values);
+            performance.now = () => now() / 1000;
+            """
+        );
+        await tab.Page.GoToAsync($"{application.Address}ops/ui/program?name={program}");
     }
 }

@@ -1,6 +1,7 @@
 using System.Security.Claims;
 using Akka.Hosting;
 using Iridium.Actors;
+using Iridium.Actors.Tests;
 using Iridium.AspNetCore;
 using Iridium.Dashboard;
 using Microsoft.AspNetCore.Builder;
@@ -72,12 +73,15 @@ public sealed class DashboardHost : IAsyncLifetime
 
     internal IridiumClient Acme => Services.GetRequiredService<IridiumClient>().ForTenant("acme");
 
+    /// <summary>The connection to the store, for a test that starts its own host to hold transactions.</summary>
+    internal FaultyStore? Faults { get; init; }
+
     public async Task InitializeAsync()
     {
         WebApplicationBuilder builder = WebApplication.CreateBuilder();
         builder.Logging.SetMinimumLevel(LogLevel.Error);
         builder.WebHost.UseUrls("http://127.0.0.1:0");
-        builder
+        IIridiumBuilder iridium = builder
             .Services.AddIridium(options =>
             {
                 options.Vm.Output.Rate = options.Vm.Output.Burst = int.MaxValue;
@@ -93,6 +97,7 @@ public sealed class DashboardHost : IAsyncLifetime
                     new Palladium.HostFunctionOptions { RequiresApproval = true }
                 )
             );
+        Faults?.Install(iridium, ":memory:");
         builder.Services.AddAkka("host", akka =>
             akka.ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory()).WithIridium()
         );
