@@ -2,14 +2,14 @@
 order: 100
 items:
 - name: Quickstart
-  href: quickstart.md
+  href: get-started/quickstart.md
 - name: Embed
-  href: for-developers.md
+  href: embed/README.md
 - name: Write scripts
-  href: for-script-authors.md
+  href: write-scripts/README.md
 - name: Operate
-  href: for-operators.md
+  href: operate/README.md
 - name: Reference
-  href: reference.md
+  href: reference/README.md
 - name: .NET API
-  href: dotnet-api.md
+  href: reference/dotnet-api.md

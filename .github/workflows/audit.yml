@@ -21,4 +21,4 @@ jobs:
       - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json
-      - run: scripts/audit
+      - run: scripts/dev/audit

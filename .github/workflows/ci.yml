@@ -68,4 +68,4 @@ jobs:
         with:
           global-json-file: global.json
       - run: dotnet build
-      - run: scripts/smoke-test
+      - run: scripts/dev/smoke-test

@@ -26,7 +26,7 @@ jobs:
       - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json
-      - run: scripts/docs
+      - run: scripts/dev/docs
       - uses: actions/upload-pages-artifact@v4
         with:
           path: docs/bin

@@ -27,7 +27,7 @@ jobs:
         with:
           global-json-file: global.json
       - name: Check that the checklist was followed
-        run: scripts/release-notes "${GITHUB_REF_NAME#v}" >"$RUNNER_TEMP/notes.md"
+        run: scripts/dev/release-notes "${GITHUB_REF_NAME#v}" >"$RUNNER_TEMP/notes.md"
       - name: Pack
         run: |
           dotnet pack -o "$RUNNER_TEMP/packages" -p:ContinuousIntegrationBuild=true \

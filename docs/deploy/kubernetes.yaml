@@ -1,4 +1,4 @@
-# Three nodes that find each other through PostgreSQL. docs/production.md says how to create the image and the two secrets.
+# Three nodes that find each other through PostgreSQL. docs/operate/production.md says how to create the image and the two secrets.
 apiVersion: apps/v1
 kind: Deployment
 metadata:

@@ -1,142 +1,142 @@
-# The sidebar. It lists every page once. scripts/docs renames README.md to index.md, and generates the folder api.
+# The sidebar. It lists every page once. scripts/dev/docs renames README.md to index.md, and generates the folder api.
 items:
 - name: Overview
   href: ../index.md
 - name: Get started
   items:
   - name: Quickstart
-    href: ../quickstart.md
+    href: ../get-started/quickstart.md
   - name: A tour of the demo
-    href: ../demo.md
+    href: ../get-started/demo.md
   - name: "Tutorial: a shopping cart"
-    href: ../tutorial.md
+    href: ../get-started/tutorial.md
   - name: "Tutorial: an order on the web"
-    href: ../tutorial-web.md
+    href: ../get-started/tutorial-web.md
   - name: Concepts and guarantees
-    href: ../concepts.md
+    href: ../get-started/concepts.md
   - name: Compared with other systems
-    href: ../comparison.md
+    href: ../get-started/comparison.md
   - name: "Sample: Helpdesk"
     href: ../../src/samples/Helpdesk/README.md
   - name: "Sample: SupportAgent"
     href: ../../src/samples/SupportAgent/README.md
 - name: Embed Iridium
-  href: ../for-developers.md
+  href: ../embed/README.md
   items:
   - name: Host it in .NET
-    href: ../hosting.md
+    href: ../embed/hosting.md
   - name: Let scripts call your code
-    href: ../host-functions.md
+    href: ../embed/host-functions.md
   - name: Publish events
-    href: ../events.md
+    href: ../embed/events.md
   - name: Publish from EF Core
-    href: ../outbox.md
+    href: ../embed/outbox.md
   - name: Isolate and bill tenants
-    href: ../tenants.md
+    href: ../embed/tenants.md
   - name: Grant access and secrets
-    href: ../grants.md
+    href: ../embed/grants.md
   - name: Limit the rate of calls
-    href: ../rate-limits.md
+    href: ../embed/rate-limits.md
   - name: Wait for approvals
-    href: ../pending-calls.md
+    href: ../embed/pending-calls.md
   - name: Call from a web tier
-    href: ../client.md
+    href: ../embed/client.md
   - name: Test scripts and applications
-    href: ../testing.md
+    href: ../embed/testing.md
   - name: Release your application
-    href: ../releasing.md
+    href: ../embed/releasing-your-application.md
   - name: Give an agent code mode
-    href: ../agents.md
+    href: ../embed/agents.md
   - name: Serve MCP clients
-    href: ../mcp.md
+    href: ../embed/mcp.md
   - name: Use the sandbox alone
-    href: ../embedding.md
+    href: ../embed/sandbox.md
 - name: Write scripts
-  href: ../for-script-authors.md
+  href: ../write-scripts/README.md
   items:
   - name: Write an automation
-    href: ../writing-automations.md
+    href: ../write-scripts/writing-automations.md
   - name: Write a workflow
-    href: ../workflows.md
+    href: ../write-scripts/workflows.md
   - name: Call other programs
-    href: ../calls.md
+    href: ../write-scripts/calls.md
   - name: Send HTTP requests
-    href: ../http-requests.md
+    href: ../write-scripts/http-requests.md
   - name: Receive webhooks
-    href: ../webhooks.md
+    href: ../write-scripts/webhooks.md
   - name: Hand out links
-    href: ../links.md
+    href: ../write-scripts/links.md
   - name: Show live state
-    href: ../live-queries.md
+    href: ../write-scripts/live-queries.md
   - name: Use files and packages
-    href: ../files.md
+    href: ../write-scripts/files.md
   - name: Change running code
-    href: ../upgrades.md
-  - name: Deploy new versions
-    href: ../rollouts.md
+    href: ../write-scripts/changing-running-code.md
+  - name: Deploy script versions
+    href: ../write-scripts/deploying-script-versions.md
 - name: Operate Iridium
-  href: ../for-operators.md
+  href: ../operate/README.md
   items:
   - name: Run a cluster
-    href: ../production.md
+    href: ../operate/production.md
   - name: Review security
-    href: ../security.md
+    href: ../operate/security.md
   - name: Back up and fail over
-    href: ../backups.md
+    href: ../operate/backups.md
   - name: Use the dashboard
-    href: ../dashboard.md
+    href: ../operate/dashboard.md
   - name: Find and retry failures
-    href: ../operating.md
+    href: ../operate/finding-and-retrying-failures.md
   - name: Export and import
-    href: ../archives.md
+    href: ../operate/archives.md
   - name: Upgrade Iridium
-    href: ../upgrading-iridium.md
+    href: ../operate/upgrading-iridium.md
 - name: Troubleshooting
   href: ../troubleshooting.md
 - name: Reference
-  href: ../reference.md
+  href: ../reference/README.md
   items:
   - name: Glossary
-    href: ../glossary.md
+    href: ../reference/glossary.md
   - name: The module iridium
-    href: ../iridium-module.md
+    href: ../reference/iridium-module.md
   - name: The Python language
-    href: ../python.md
+    href: ../reference/python.md
   - name: The Python library
-    href: ../python-library.md
+    href: ../reference/python-library.md
   - name: Command line
-    href: ../cli.md
+    href: ../reference/cli.md
   - name: Shell
-    href: ../shell.md
+    href: ../reference/shell.md
   - name: HTTP API
-    href: ../http-api.md
+    href: ../reference/http-api.md
   - name: Configuration
-    href: ../configuration.md
-  - name: Rules of an upgrade
-    href: ../upgrade-rules.md
+    href: ../reference/configuration.md
+  - name: State migration rules
+    href: ../reference/state-migration-rules.md
   - name: Limits of a tenant
-    href: ../tenant-limits.md
+    href: ../reference/tenant-limits.md
   - name: Statuses, retries and batches
-    href: ../operating-reference.md
+    href: ../reference/statuses-retries-and-batches.md
   - name: Faults and telemetry
-    href: ../production-reference.md
+    href: ../reference/faults-and-telemetry.md
   - name: Assembly language
-    href: ../assembly.md
-  - name: What stays compatible
-    href: ../compatibility.md
+    href: ../reference/assembly.md
+  - name: Versioning policy
+    href: ../reference/versioning-policy.md
 - name: .NET API
   href: ../api/toc.yml
-  topicHref: ../dotnet-api.md
+  topicHref: ../reference/dotnet-api.md
 - name: About the project
   items:
   - name: Architecture
-    href: ../architecture.md
+    href: ../project/architecture.md
   - name: Performance
-    href: ../performance.md
+    href: ../project/performance.md
   - name: Metering
-    href: ../metering.md
+    href: ../project/metering.md
   - name: The simulator
-    href: ../simulator.md
+    href: ../project/simulator.md
   - name: Contributing
     href: ../CONTRIBUTING.md
   - name: Changelog

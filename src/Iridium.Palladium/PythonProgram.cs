@@ -147,8 +147,8 @@ public sealed partial class PythonProgram
     /// <returns>What changed, what was kept, and warnings about outcomes that might not be intended.</returns>
     /// <remarks>
     /// Constants and definitions get their new values, other variables keep theirs, and new <c>@migration</c> functions
-    /// run once; see docs/upgrades.md. The top-level code and each migration get <see cref="Limits.Fuel"/>. They print
-    /// nothing and cannot call the host.
+    /// run once; see docs/write-scripts/changing-running-code.md. The top-level code and each migration get
+    /// <see cref="Limits.Fuel"/>. They print nothing and cannot call the host.
     /// </remarks>
     /// <exception cref="InvalidScriptException">The script has errors.</exception>
     /// <exception cref="UpgradeRejectedException">

@@ -84,7 +84,8 @@ public sealed class PythonScript
     }
 
     /// <param name="tests">The test modules, if the source is only a test driver.</param>
-    /// <inheritdoc cref="Compile(string, string, Func{string, PythonModule}, HostFunctions, ProgramShape, ProgramFiles, CancellationToken)"/>
+    /// <inheritdoc cref="Compile(string, string, Func{string, PythonModule}, HostFunctions, ProgramShape, ProgramFiles,
+    /// CancellationToken)"/>
     internal static PythonScript Compile(
         string text,
         string file,

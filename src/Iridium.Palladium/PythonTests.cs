@@ -27,7 +27,8 @@ internal sealed class PythonTests(PythonScript script, PythonModule source)
     /// <summary>All compile errors. If there are any, no test can run.</summary>
     public ImmutableArray<SourceError> Errors => script.Errors;
 
-    /// <inheritdoc cref="PythonScript.Compile(string, string, Func{string, PythonModule}, HostFunctions, ProgramShape, Iridium.Vm.Image.ProgramFiles, CancellationToken)"/>
+    /// <inheritdoc cref="PythonScript.Compile(string, string, Func{string, PythonModule}, HostFunctions, ProgramShape,
+    /// Iridium.Vm.Image.ProgramFiles, CancellationToken)"/>
     public static PythonTests Compile(
         string text,
         string file = "test.py",

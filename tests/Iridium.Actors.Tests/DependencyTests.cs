@@ -244,7 +244,7 @@ public sealed class DependencyTests
             "attrs|babel|dateutil|jinja2|markupsafe|networkx|phonenumbers|pydantic|pytz|six|slugify|sympy|tenacity"
             + "|typing_extensions|yaml";
         string[] benchmarks = Directory.GetFiles(
-            Path.Combine(Sources, "../tests/Iridium.Benchmarks/Palladium/Programs"),
+            Path.Combine(Sources, "../tests/tools/Iridium.Benchmarks/Palladium/Programs"),
             "*.py",
             SearchOption.AllDirectories
         );

@@ -7,8 +7,8 @@ using Xunit.Abstractions;
 namespace Iridium.MultiNode;
 
 /// <summary>
-/// The procedures of <c>docs/backups.md</c>, with the commands that it names. <see cref="LostHistoryStories"/> has its
-/// failovers.
+/// The procedures of <c>docs/operate/backups.md</c>, with the commands that it names. <see cref="LostHistoryStories"/>
+/// has its failovers.
 /// </summary>
 [Trait("Category", "Long"), Trait("Category", "PostgreSQL")]
 public sealed class BackupStories(ITestOutputHelper output) : StoreStories(output)

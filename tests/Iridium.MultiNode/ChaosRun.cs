@@ -4,7 +4,9 @@ using System.Globalization;
 
 namespace Iridium.MultiNode;
 
-/// <summary>The options that <c>scripts/chaos</c> has given to a story, its random choices and its timeline.</summary>
+/// <summary>
+/// The options that <c>scripts/dev/chaos</c> has given to a story, its random choices and its timeline.
+/// </summary>
 internal sealed class ChaosRun
 {
     private readonly ConcurrentQueue<string> _timeline = [];

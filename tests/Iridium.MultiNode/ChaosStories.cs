@@ -6,7 +6,7 @@ namespace Iridium.MultiNode;
 /// <summary>
 /// Nodes and their workers are killed, nodes are paused, stalled, partitioned and starved of memory at random, links
 /// break, and the store is slow or interrupted, while durable scripts print and services are called and upgraded. No
-/// line or call may be lost, duplicated or changed. <c>scripts/chaos</c> runs this for any length of time.
+/// line or call may be lost, duplicated or changed. <c>scripts/dev/chaos</c> runs this for any length of time.
 /// </summary>
 [Trait("Category", "Long")]
 public sealed class ChaosStories : NodeStories

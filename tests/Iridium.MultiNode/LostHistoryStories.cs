@@ -6,8 +6,8 @@ using Xunit.Abstractions;
 namespace Iridium.MultiNode;
 
 /// <summary>
-/// The store goes back in time, by the failovers and restores of <c>docs/backups.md</c>. The lost commits are gone, but
-/// nothing that is acknowledged afterwards may be lost.
+/// The store goes back in time, by the failovers and restores of <c>docs/operate/backups.md</c>. The lost commits are
+/// gone, but nothing that is acknowledged afterwards may be lost.
 /// </summary>
 [Trait("Category", "Long"), Trait("Category", "PostgreSQL")]
 public sealed class LostHistoryStories(ITestOutputHelper output) : StoreStories(output)

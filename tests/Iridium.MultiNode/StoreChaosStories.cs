@@ -6,7 +6,8 @@ namespace Iridium.MultiNode;
 
 /// <summary>
 /// PostgreSQL stalls, vanishes and fails over at random, while clients that retry with idempotency keys start sagas
-/// between accounts that set timers and are upgraded. <c>scripts/chaos --store</c> runs this for any length of time.
+/// between accounts that set timers and are upgraded. <c>scripts/dev/chaos --store</c> runs this for any length of
+/// time.
 /// </summary>
 [Trait("Category", "Long"), Trait("Category", "PostgreSQL")]
 public sealed class StoreChaosStories(ITestOutputHelper output) : StoreStories(output)

@@ -17,7 +17,8 @@ internal sealed record StoreNode(NodeProcess Process, NodeApi Api, PostgresProxy
 }
 
 /// <summary>
-/// Gives each story a PostgreSQL server of its own, and daemons that are set up as <c>docs/production.md</c> describes.
+/// Gives each story a PostgreSQL server of its own, and daemons that are set up as <c>docs/operate/production.md</c>
+/// describes.
 /// </summary>
 public abstract class StoreStories(ITestOutputHelper output) : NodeStories(output)
 {

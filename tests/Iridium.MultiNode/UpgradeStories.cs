@@ -9,7 +9,7 @@ using Xunit.Abstractions;
 namespace Iridium.MultiNode;
 
 /// <summary>
-/// Iridium itself is upgraded, one node at a time. <c>scripts/upgrade-test</c> runs this with an earlier build in
+/// Iridium itself is upgraded, one node at a time. <c>scripts/dev/upgrade-test</c> runs this with an earlier build in
 /// <c>IRIDIUM_BASELINE</c>.
 /// </summary>
 [Trait("Category", "Long"), Trait("Category", "PostgreSQL"), Trait("Category", "Upgrade")]
@@ -118,7 +118,7 @@ public sealed class UpgradeStories(ITestOutputHelper output) : StoreStories(outp
     }
 
     private static string RefundsServer([CallerFilePath] string caller = "") =>
-        Path.Combine(Path.GetDirectoryName(caller)!, "..", "McpClients", "refunds-server");
+        Path.Combine(Path.GetDirectoryName(caller)!, "../fixtures/McpClients/refunds-server");
 
     private async Task RollThreeTimes(TaskCompletionSource subscribed)
     {

@@ -59,7 +59,7 @@ internal sealed class IridiumCommand
             Root.Add(command);
     }
 
-    /// <summary>docs/cli.md is generated from it.</summary>
+    /// <summary>docs/reference/cli.md is generated from it.</summary>
     public RootCommand Root { get; } =
         new(
             """

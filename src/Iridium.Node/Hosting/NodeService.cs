@@ -172,7 +172,8 @@ internal sealed class NodeService(
             await JoinAsync(peer, screen, stopping);
         DemoShop? demo = options.IsDemo ? new(services.GetRequiredService<IridiumClient>(), cluster, stopping) : null;
         void Report(string text) => screen.Write(ScreenLine.Lines(text));
-        // docs/demo.md first places a program on node2, so the prompt waits for that node. The dashboard does not.
+        // docs/get-started/demo.md first places a program on node2, so the prompt waits for that node. The dashboard
+        // does not.
         if (demo is not null && options.DevNodes > 1)
         {
             _ = startEndpoints();

@@ -1,6 +1,6 @@
 namespace Iridium.Node.Options;
 
-/// <summary>The process exit codes. The numbers are append-only, and docs/cli.md lists them.</summary>
+/// <summary>The process exit codes. The numbers are append-only, and docs/reference/cli.md lists them.</summary>
 public enum ExitCode
 {
     /// <summary>The program completed, the shell was closed, or the command succeeded.</summary>

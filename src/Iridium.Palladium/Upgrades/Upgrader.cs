@@ -8,9 +8,9 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Upgrades;
 
 /// <summary>
-/// Upgrades a program to a new version and keeps its state, by the rules in docs/upgrades.md. It initializes both
-/// versions, merges the heaps into a machine of the working image, runs the migrations there, checks the result, and
-/// drops the old code that nothing reaches.
+/// Upgrades a program to a new version and keeps its state, by the rules in
+/// docs/write-scripts/changing-running-code.md. It initializes both versions, merges the heaps into a machine of the
+/// working image, runs the migrations there, checks the result, and drops the old code that nothing reaches.
 /// </summary>
 internal sealed class Upgrader(UpgradeContext upgrade)
 {

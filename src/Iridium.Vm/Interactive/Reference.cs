@@ -5,7 +5,7 @@ using Iridium.Vm.Isa;
 
 namespace Iridium.Vm.Interactive;
 
-/// <summary>Formats the instruction table for docs/assembly.md .</summary>
+/// <summary>Formats the instruction table for docs/reference/assembly.md .</summary>
 internal static class Reference
 {
     /// <summary>Formats the faults and instructions as Markdown tables.</summary>

@@ -38,7 +38,9 @@ internal sealed class Meter
     /// </summary>
     private const int GarbagePerLiveByte = 8;
 
-    /// <summary>How many times its limit a program can keep before a recount notices. See docs/metering.md.</summary>
+    /// <summary>
+    /// How many times its limit a program can keep before a recount notices. See docs/project/metering.md.
+    /// </summary>
     internal const int MaxOvershoot = 2;
 
     private readonly long _limit;

@@ -5,7 +5,7 @@ using static Iridium.Actors.Tests.TestNode;
 
 namespace Iridium.Actors.Tests.Programs;
 
-/// <summary>The rules of docs/events.md, on SQLite or, under <c>scripts/postgres</c>, on PostgreSQL.</summary>
+/// <summary>The rules of docs/embed/events.md, on SQLite or, under <c>scripts/postgres</c>, on PostgreSQL.</summary>
 public sealed class EventTests : IAsyncLifetime
 {
     private const long Never = 1L << 60;

@@ -8,8 +8,8 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Iridium.Actors.Tests.Programs;
 
 /// <summary>
-/// This build resumes and upgrades the programs in the stores and archives that <c>scripts/freeze-store</c> wrote with
-/// each release.
+/// This build resumes and upgrades the programs in the stores and archives that <c>scripts/dev/freeze-store</c> wrote
+/// with each release.
 /// </summary>
 public sealed class FrozenStoreTests : IDisposable
 {

@@ -4,7 +4,7 @@ using Iridium.Palladium;
 
 namespace Iridium.Actors.Tests.Programs;
 
-/// <summary>Runs the recipes of docs/workflows.md as they are printed there, in virtual time.</summary>
+/// <summary>Runs the recipes of docs/write-scripts/workflows.md as they are printed there, in virtual time.</summary>
 public sealed class RecipeTests
 {
     private const string Tests = """
@@ -65,7 +65,7 @@ public sealed class RecipeTests
 
     private static string? Recipe(string module, [CallerFilePath] string here = "")
     {
-        string page = File.ReadAllText(Path.Combine(Path.GetDirectoryName(here)!, "../../../docs/workflows.md"));
+        string page = File.ReadAllText(Path.Combine(Path.GetDirectoryName(here)!, "../../../docs/write-scripts/workflows.md"));
         Match block = Regex.Match(page, $@"```python\n(# {Regex.Escape(module)}\.py\n.*?)```", RegexOptions.Singleline);
         return block.Success ? block.Groups[1].Value : null;
     }

@@ -27,7 +27,9 @@ public sealed class MigrationRuleTests
     [InlineData("CREATE TABLE iridium_event (tenant BIGINT NOT NULL)")]
     public void The_check_finds(string statement) => Assert.Single(FindViolations($"-- A comment.\n{statement};"));
 
-    /// <summary>Add a version's hash when a release, or the baseline of <c>scripts/upgrade-test</c>, has it.</summary>
+    /// <summary>
+    /// Add a version's hash when a release, or the baseline of <c>scripts/dev/upgrade-test</c>, has it.
+    /// </summary>
     [Fact]
     public void A_migration_that_stores_have_is_never_edited() =>
         Assert.Equal(

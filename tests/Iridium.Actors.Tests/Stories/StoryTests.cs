@@ -6,7 +6,8 @@ using Xunit.Abstractions;
 namespace Iridium.Actors.Tests.Stories;
 
 /// <summary>
-/// The rules of docs/upgrades.md and docs/workflows.md, one story each, and the properties that hold for all programs.
+/// The rules of docs/write-scripts/changing-running-code.md and docs/write-scripts/workflows.md, one story each, and
+/// the properties that hold for all programs.
 /// </summary>
 public sealed class StoryTests(ITestOutputHelper output)
 {

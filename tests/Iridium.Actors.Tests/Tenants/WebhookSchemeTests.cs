@@ -2,7 +2,7 @@ using System.Text;
 
 namespace Iridium.Actors.Tests.Tenants;
 
-/// <summary>The signatures come from the senders' libraries, which <c>scripts/webhook-test</c> runs.</summary>
+/// <summary>The signatures come from the senders' libraries, which <c>scripts/dev/webhook-test</c> runs.</summary>
 public sealed class WebhookSchemeTests
 {
     private const long SignedAt = 1614265330;

@@ -4,7 +4,7 @@ using System.Text.RegularExpressions;
 
 namespace Iridium.Node.Tests.Dashboard;
 
-/// <summary>The story of <c>iridium dev --demo</c> in a real browser, as docs/dashboard.md tells it.</summary>
+/// <summary>The story of <c>iridium dev --demo</c> in a real browser, as docs/operate/dashboard.md tells it.</summary>
 [Trait("Category", "Browser")]
 public sealed class DemoBrowserTests
 {

@@ -48,8 +48,11 @@ public sealed class DocumentationTests
     [Fact]
     public void The_index_and_its_sections_list_every_page()
     {
-        string[] lists = ["README", "for-developers", "for-script-authors", "for-operators", "reference"];
-        Assert.Empty(PagesBesideTheIndex.Except(lists.SelectMany(name => new Page($"docs/{name}.md").Links)));
+        IEnumerable<string> listed =
+            from index in Page.FilesIn("docs", "README.md")
+            from link in new Page(index).Links
+            select Path.GetRelativePath("docs", Path.Combine(Path.GetDirectoryName(index)!, link));
+        Assert.Empty(PagesBesideTheIndex.Except(listed));
     }
 
     [Fact]
@@ -70,7 +73,7 @@ public sealed class DocumentationTests
     [Fact]
     public void Every_exit_code_is_documented() =>
         Assert.All(Enum.GetValues<ExitCode>(), code =>
-            Assert.Contains($"\n| {(int)code} | ", new Page("docs/cli.md").Text)
+            Assert.Contains($"\n| {(int)code} | ", new Page("docs/reference/cli.md").Text)
         );
 
     [Fact]
@@ -90,7 +93,7 @@ public sealed class DocumentationTests
         Assert.Empty(
             from page in Page.All
             // ReleasingTests deploys the scripts of this page, each against another release of its host.
-            where page.Name != "docs/releasing.md"
+            where page.Name != "docs/embed/releasing-your-application.md"
             let blocks = page.Blocks.Where(block => block.Language == "python").ToArray()
             from block in blocks
             from error in PythonScript.Compile(block.Text, page.Name, name => FindModule(name, blocks)).Errors
@@ -120,7 +123,7 @@ public sealed class DocumentationTests
                 File.WriteAllText(page.Path, current);
             Assert.True(
                 current == page.Text,
-                $"{page.Name} is out of date. Run scripts/update-docs, and review the difference."
+                $"{page.Name} is out of date. Run scripts/dev/update-docs, and review the difference."
             );
         }
         string hocon = Path.Combine(Page.Root, "hocon/iridium.conf");
@@ -129,7 +132,7 @@ public sealed class DocumentationTests
         if (Environment.GetEnvironmentVariable("UPDATE_GOLDEN") == "1")
             File.WriteAllText(hocon, generated);
         else
-            Assert.True(generated == written, "hocon/iridium.conf is out of date. Run scripts/update-docs.");
+            Assert.True(generated == written, "hocon/iridium.conf is out of date. Run scripts/dev/update-docs.");
     }
 
     [Fact]

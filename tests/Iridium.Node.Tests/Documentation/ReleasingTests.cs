@@ -8,10 +8,12 @@ using static Iridium.Node.Tests.Documentation.Snippets.Releasing;
 
 namespace Iridium.Node.Tests.Documentation;
 
-/// <summary>Carries out docs/releasing.md: an application has many releases while its workflows wait.</summary>
+/// <summary>
+/// Carries out docs/embed/releasing-your-application.md: an application has many releases while its workflows wait.
+/// </summary>
 public sealed class ReleasingTests : IAsyncLifetime
 {
-    private static readonly Page Guide = new("docs/releasing.md");
+    private static readonly Page Guide = new("docs/embed/releasing-your-application.md");
 
     private readonly Daemon _tool = new();
     private readonly Comments _comments = new();

@@ -17,8 +17,8 @@ public sealed class WalkthroughTests : IAsyncLifetime
     private TutorialApplication? _application;
 
     [Theory]
-    [InlineData("docs/demo.md")]
-    [InlineData("docs/tutorial.md")]
+    [InlineData("docs/get-started/demo.md")]
+    [InlineData("docs/get-started/tutorial.md")]
     [Trait("Category", "Long")]
     public async Task Commands_print_what_the_page_shows(string page)
     {

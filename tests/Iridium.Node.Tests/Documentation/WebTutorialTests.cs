@@ -56,7 +56,7 @@ public sealed class WebTutorialTests : IDisposable
     {
         string shown = "";
         await RunAsync("""trap 'echo "failed: $BASH_COMMAND"' ERR""");
-        foreach (CodeBlock block in new Page("docs/tutorial-web.md").Blocks)
+        foreach (CodeBlock block in new Page("docs/get-started/tutorial-web.md").Blocks)
         {
             string text = Regex.Replace(block.Text, "9110|9443", port =>
                 port.Value == "9110" ? _shopPort : _warehousePort

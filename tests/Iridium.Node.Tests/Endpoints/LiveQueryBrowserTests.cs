@@ -74,7 +74,7 @@ public sealed class LiveQueryBrowserTests : IAsyncLifetime, IDisposable
         await using DashboardTab tab = await DashboardTab.OpenAsync();
         await tab.Page.GoToAsync($"http://localhost:{_pagePort}/");
         await tab.Page.EvaluateExpressionAsync(
-            new Page("docs/live-queries.md").Blocks.Single(one => one.Language == "js").Text
+            new Page("docs/write-scripts/live-queries.md").Blocks.Single(one => one.Language == "js").Text
         );
         const string Follow = "(id, url) => follow(url, value => document.getElementById(id).append(`${value};`))";
         await tab.Page.EvaluateFunctionAsync(Follow, "proxied", $"http://127.0.0.1:{_proxyPort}{link}");

@@ -22,7 +22,7 @@ public sealed class FirstHourTests : IAsyncLifetime
 
     [Fact]
     public void The_tour_of_the_demo_spawns_the_program_that_it_kills_on_another_node_than_the_shells() =>
-        Assert.Contains(new Page("docs/demo.md").Blocks, block =>
+        Assert.Contains(new Page("docs/get-started/demo.md").Blocks, block =>
             Regex.IsMatch(block.Text, @"!spawn .* --on node2\nSpawned till on node2 .*\n(.*\n)*.*kill -9")
         );
 

@@ -9,7 +9,7 @@ using Iridium.Node.Options;
 namespace Iridium.Node.Tests.Operations;
 
 /// <summary>
-/// What the doctor says about nodes that cannot join. <c>scripts/network-test</c> runs it against a real cluster.
+/// What the doctor says about nodes that cannot join. <c>scripts/dev/network-test</c> runs it against a real cluster.
 /// </summary>
 public sealed class DoctorCommandTests : IDisposable
 {

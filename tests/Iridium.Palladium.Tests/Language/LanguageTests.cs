@@ -7,8 +7,8 @@ using Iridium.Palladium.Tests.Library;
 namespace Iridium.Palladium.Tests.Language;
 
 /// <summary>
-/// Checks docs/python.md and docs/python-library.md against the implementation. scripts/update-docs regenerates their
-/// lists.
+/// Checks docs/reference/python.md and docs/reference/python-library.md against the implementation.
+/// scripts/dev/update-docs regenerates their lists.
 /// </summary>
 public sealed partial class LanguageTests
 {
@@ -25,7 +25,7 @@ public sealed partial class LanguageTests
     [GeneratedRegex("```python\n(.*?)```", RegexOptions.Singleline)]
     private static partial Regex Example { get; }
 
-    private static string Page => Path.Combine(Root(), "docs", "python.md");
+    private static string Page => Path.Combine(Root(), "docs/reference/python.md");
 
     [Fact]
     public void The_table_of_the_library_is_current()
@@ -47,7 +47,7 @@ public sealed partial class LanguageTests
         IEnumerable<string> modules = rows.Select(row => row.Split(": ")[0])
             .Where(owner => owner != BuiltIns && !owner.EndsWith('.'));
 
-        AssertBetweenMarks(Path.Combine(Root(), "docs", "python-library.md"), table + "\n");
+        AssertBetweenMarks(Path.Combine(Root(), "docs/reference/python-library.md"), table + "\n");
         AssertBetweenMarks(
             Page,
             string.Join(",\n", modules.Chunk(ModulesInLine).Select(line => string.Join(", ", line))) + "\n"

@@ -8,7 +8,8 @@ using Iridium.Vm.Jit;
 namespace Iridium.Vm.Tests.Execution;
 
 /// <summary>
-/// At each limit, and one past it. Heap, stack and output have golden programs in tests/Programs/limit and fault.
+/// At each limit, and one past it. Heap, stack and output have golden programs in tests/fixtures/Programs/limit and
+/// fault.
 /// </summary>
 public sealed class LimitTests
 {

@@ -8,11 +8,11 @@ namespace Iridium.Vm.Tests.Isa;
 
 public sealed class ReferenceTests
 {
-    private const string Start = "<!-- generated from the instruction table: scripts/update-docs -->\n";
+    private const string Start = "<!-- generated from the instruction table: scripts/dev/update-docs -->\n";
     private const string End = "<!-- end of the generated section -->\n";
 
     private static string PagePath([CallerFilePath] string here = "") =>
-        Path.Combine(Path.GetDirectoryName(here)!, "../../../docs/assembly.md");
+        Path.Combine(Path.GetDirectoryName(here)!, "../../../docs/reference/assembly.md");
 
     [Fact]
     public void The_reference_matches_the_instruction_table()

@@ -5,7 +5,9 @@ using Iridium.Vm.Isa;
 
 namespace Iridium.Vm.Tests.Programs;
 
-/// <summary>Every program in tests/Programs meets the expectations in its comments, however it is run.</summary>
+/// <summary>
+/// Every program in tests/fixtures/Programs meets the expectations in its comments, however it is run.
+/// </summary>
 public sealed class GoldenProgramTests
 {
     public static TheoryData<string> Names => [.. GoldenProgram.All.Select(program => program.Name)];

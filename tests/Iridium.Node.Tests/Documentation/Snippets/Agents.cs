@@ -10,7 +10,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Iridium.Node.Tests.Documentation.Snippets;
 
-/// <summary>The code of docs/agents.md.</summary>
+/// <summary>The code of docs/embed/agents.md.</summary>
 internal static class Agents
 {
     public static async Task StartAsync(

@@ -62,7 +62,7 @@ public sealed class Events
 
     private static string Block(string name, [CallerFilePath] string here = "")
     {
-        string guide = File.ReadAllText(Path.Combine(Path.GetDirectoryName(here)!, "../../../../docs/events.md"));
+        string guide = File.ReadAllText(Path.Combine(Path.GetDirectoryName(here)!, "../../../../docs/embed/events.md"));
         return Regex
             .Match(guide, $@"<!-- tested: {name} -->\s*```\w+\s(.*?)```", RegexOptions.Singleline)
             .Groups[1]

@@ -4,7 +4,7 @@ using Iridium.Testing;
 
 namespace Iridium.Node.Tests.Documentation.Snippets;
 
-/// <summary>The example of docs/files.md.</summary>
+/// <summary>The example of docs/write-scripts/files.md.</summary>
 public sealed class Packages
 {
     [Fact]

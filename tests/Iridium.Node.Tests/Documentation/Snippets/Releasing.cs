@@ -10,7 +10,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Iridium.Node.Tests.Documentation.Snippets;
 
-/// <summary>The application of docs/releasing.md, and its releases.</summary>
+/// <summary>The application of docs/embed/releasing-your-application.md, and its releases.</summary>
 internal static class Releasing
 {
     /// <returns>Null if the application has only written its contract.</returns>

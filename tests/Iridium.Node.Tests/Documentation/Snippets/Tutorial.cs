@@ -11,7 +11,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Iridium.Node.Tests.Documentation.Snippets;
 
-/// <summary>The Program.cs of docs/tutorial.md, in pieces, so that tests can start and stop it.</summary>
+/// <summary>The Program.cs of docs/get-started/tutorial.md, in pieces, so that tests can start and stop it.</summary>
 internal static class Tutorial
 {
     public static WebApplication Build(string[] args)

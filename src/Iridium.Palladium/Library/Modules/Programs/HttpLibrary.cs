@@ -12,7 +12,7 @@ internal static class HttpLibrary
         "HTTP requests need a node. Deploy the script, or give `iridium run` a --config with "
         + "iridium.modules.http.allowed-hosts. In a test, call http.fake(handler) in the program that sends them";
 
-    /// <summary>For editors, and the source of docs/iridium-module.md.</summary>
+    /// <summary>For editors, and the source of docs/reference/iridium-module.md.</summary>
     public const string Stub = """"
         import builtins
         from collections.abc import Callable, Mapping

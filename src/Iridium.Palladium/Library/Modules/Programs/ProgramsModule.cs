@@ -32,8 +32,8 @@ internal static class ProgramsModule
     private const int MaxNameLength = 512;
 
     /// <summary>
-    /// For editors, and the source of docs/iridium-module.md. <c>start(counter)</c> has the type of the module, so that
-    /// wrong calls of its functions are found.
+    /// For editors, and the source of docs/reference/iridium-module.md. <c>start(counter)</c> has the type of the
+    /// module, so that wrong calls of its functions are found.
     /// </summary>
     public const string Stub = """"
         from collections.abc import Awaitable, Callable
