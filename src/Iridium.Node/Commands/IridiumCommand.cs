@@ -13,7 +13,7 @@ internal sealed class IridiumCommand
 {
     private readonly Argument<string?> _program = new("program")
     {
-        // Help would list this argument under every command; the root's description covers it.
+        // Help would list this argument under every command; the root's help covers it.
         Hidden = true,
         Arity = ArgumentArity.ZeroOrOne,
     };
@@ -35,9 +35,6 @@ internal sealed class IridiumCommand
         foreach (Command client in clients)
             ClientCommand.AddToAll(client, [.. _server.All, output]);
 
-        // A shell would complete the start of a path, such as /home, to these.
-        foreach (string alias in (string[])["/h", "/?"])
-            Root.Options.Single(option => option.Name == "--help").Aliases.Remove(alias);
         Root.Add(_program);
         Root.SetAction(_ => 0);
         foreach (Option option in _settings.All)
@@ -57,19 +54,12 @@ internal sealed class IridiumCommand
         ];
         foreach (Command command in commands)
             Root.Add(command);
+        RootHelp.AddTo(Root);
     }
 
     /// <summary>docs/reference/cli.md is generated from it.</summary>
     public RootCommand Root { get; } =
-        new(
-            """
-            Runs sandboxed Python and assembly programs as durable actors on a cluster.
-
-              iridium                      start a node with a shell
-              iridium order.py 5 --draft   run a program without a node, passing it the remaining arguments
-              iridium -                    run a program from standard input
-            """
-        );
+        new("Runs sandboxed Python and assembly programs as durable actors on a cluster.");
 
     public Invocation Parse(string[] words, TextWriter output, TextWriter errors)
     {

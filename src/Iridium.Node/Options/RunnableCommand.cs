@@ -114,12 +114,11 @@ internal abstract class RunnableCommand : Command
         }
         // Any single letter is similar to any other, so a suggestion would be noise.
         string? suggestion = name.Length <= 2 ? null : Spelling.Nearest(name, command.Options.Select(one => one.Name));
+        string help = command is RootCommand ? "iridium help node" : $"{called} --help";
         return new(
             $"`{name}` is not an option",
             "command line",
-            suggestion is null
-                ? $"run `{called} --help`"
-                : $"did you mean {suggestion}? (`{called} --help` lists them all)"
+            suggestion is null ? $"run `{help}`" : $"did you mean {suggestion}? (`{help}` lists them all)"
         );
     }
 
