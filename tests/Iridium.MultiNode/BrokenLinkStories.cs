@@ -2,7 +2,7 @@ using Xunit.Abstractions;
 
 namespace Iridium.MultiNode;
 
-/// <summary>Row 35 of the reliability table: two of three daemons cannot reach each other.</summary>
+/// <summary>Two of three daemons cannot reach each other.</summary>
 [Trait("Category", "Long")]
 public sealed class BrokenLinkStories(ITestOutputHelper output) : NodeStories(output)
 {

@@ -8,7 +8,7 @@ public sealed class FailureDetectionStories(ITestOutputHelper output) : NodeStor
 {
     internal const string Removal = "was removed|was downed|removed this node";
 
-    /// <summary>Row 1 of the reliability table. No timeout would remove the node, so its refused port must.</summary>
+    /// <summary>No timeout would remove the node, so its refused port must.</summary>
     [Fact]
     [Trait("Category", "Promise")]
     public async Task A_killed_node_is_removed_without_a_timeout_and_its_scripts_are_reported_lost()
@@ -51,7 +51,7 @@ public sealed class FailureDetectionStories(ITestOutputHelper output) : NodeStor
         Assert.Equal(0, caller.Process.Count("Change = (Downed|Removed)"));
     }
 
-    /// <summary>Rows 2 and 36. A paused process accepts connections, so it looks like a lost machine.</summary>
+    /// <summary>A paused process accepts connections, so it looks like a lost machine.</summary>
     [Fact]
     [Trait("Category", "Promise")]
     public async Task A_node_stays_after_a_short_pause_and_after_a_long_one_its_programs_move_and_it_exits()

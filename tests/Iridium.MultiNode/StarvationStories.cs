@@ -8,7 +8,7 @@ namespace Iridium.MultiNode;
 public sealed class StarvationStories(ITestOutputHelper output) : NodeStories(output)
 {
     /// <summary>
-    /// Row 34 of the reliability table. The nodes take turns, as on a machine that has no processor to spare. The first
+    /// The nodes take turns, as on a machine that has no processor to spare. The first
     /// turn is long enough for its node to mark the others as unreachable, before it has stalled itself.
     /// </summary>
     [Fact]

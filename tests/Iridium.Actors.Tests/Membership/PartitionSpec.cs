@@ -24,7 +24,6 @@ public sealed class PartitionSpec : IAsyncLifetime
         _store.Dispose();
     }
 
-    /// <summary>Row 35 of the reliability table.</summary>
     [Fact]
     public async Task One_broken_link_costs_its_younger_end_and_its_programs_continue()
     {
@@ -39,7 +38,7 @@ public sealed class PartitionSpec : IAsyncLifetime
         Assert.Equal(1, _store.Count("iridium_node WHERE is_removed = 1"));
     }
 
-    /// <summary>Row 36. Nothing removes the lost member here, so nothing can have waited for that.</summary>
+    /// <summary>Nothing removes the lost member here, so nothing can have waited for that.</summary>
     [Fact]
     [Trait("Category", "Long")]
     public async Task While_a_lost_member_blocks_gossip_programs_move_a_joiner_hosts_and_a_node_stops()

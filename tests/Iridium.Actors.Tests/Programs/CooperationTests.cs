@@ -70,7 +70,6 @@ public sealed class CooperationTests : IDisposable
         Assert.Contains("peer/a > peer/b > peer/a", raised.Message, StringComparison.Ordinal);
     }
 
-    /// <summary>Case 15.</summary>
     [Fact]
     public async Task Two_programs_that_wait_for_each_other_get_a_timeout_that_they_can_catch()
     {

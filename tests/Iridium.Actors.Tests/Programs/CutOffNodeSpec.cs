@@ -2,7 +2,7 @@ using Akka.Actor;
 
 namespace Iridium.Actors.Tests.Programs;
 
-/// <summary>Row 28 of the reliability table: members of a healthy cluster lose the store.</summary>
+/// <summary>Members of a healthy cluster lose the store.</summary>
 public sealed class CutOffNodeSpec : IAsyncLifetime
 {
     private const string Alarm = """

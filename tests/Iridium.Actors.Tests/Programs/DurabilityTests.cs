@@ -64,7 +64,6 @@ public sealed class DurabilityTests : IDisposable
         Assert.Equal("5\n11\ndone\n", await node.Client.GetProgram("till").OutputAsync());
     }
 
-    /// <summary>Case 10.</summary>
     [Fact]
     public async Task An_exception_in_a_timer_is_logged_once_and_shown()
     {
@@ -103,7 +102,6 @@ public sealed class DurabilityTests : IDisposable
         );
     }
 
-    /// <summary>Case 11.</summary>
     [Fact]
     public async Task Passivated_programs_are_activated_ahead_of_their_timers_and_fire_on_time()
     {
@@ -141,7 +139,6 @@ public sealed class DurabilityTests : IDisposable
         Assert.All(fired, late => Assert.Equal(0, late));
     }
 
-    /// <summary>Case 12.</summary>
     [Fact]
     public async Task A_large_program_keeps_at_most_two_snapshots_and_leaves_nothing_when_it_is_deleted()
     {
@@ -175,7 +172,6 @@ public sealed class DurabilityTests : IDisposable
         await TestNode.Until(() => _store.Count("iridium_snapshot") + _store.Count("iridium_journal") == 0);
     }
 
-    /// <summary>Case 14.</summary>
     [Fact]
     public async Task Sleeps_and_the_monotonic_clock_ignore_a_clock_that_is_set_back()
     {
@@ -223,7 +219,7 @@ public sealed class DurabilityTests : IDisposable
     }
 
     /// <summary>
-    /// Cases 1 and 25. The sink throws on the VM's thread, where a shortage of memory or a bug would.
+    /// The sink throws on the VM's thread, where a shortage of memory or a bug would.
     /// </summary>
     [Fact]
     [Trait("Category", "Long")]
@@ -245,7 +241,6 @@ public sealed class DurabilityTests : IDisposable
         Assert.Null((await ledger.DescribeAsync()).LastFailure);
     }
 
-    /// <summary>Case 25.</summary>
     [
         Theory,
         InlineData("UPDATE iridium_journal SET data = @bytes WHERE sequence = 2"),
@@ -310,7 +305,6 @@ public sealed class DurabilityTests : IDisposable
         Assert.Equal(3, billing.Calls.DistinctBy(call => call.Module).Count());
     }
 
-    /// <summary>Case 24.</summary>
     [Fact]
     public async Task The_client_can_be_used_by_a_hosted_service_that_starts_before_the_actor_system()
     {

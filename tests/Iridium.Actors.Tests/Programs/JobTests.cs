@@ -59,7 +59,6 @@ public sealed class JobTests : IAsyncLifetime
         _store.Dispose();
     }
 
-    /// <summary>Row 31 of the reliability table.</summary>
     [Trait("Category", "Long")]
     [Fact]
     public async Task Another_node_finishes_the_jobs_of_a_crashed_one_and_acts_on_each_program_once()

@@ -5,7 +5,7 @@ using Iridium.Actors.Tests.Runtime;
 namespace Iridium.Actors.Tests.Programs;
 
 /// <summary>
-/// Row 30 of the reliability table: what calls with idempotency keys, and their retries, cost the store.
+/// What calls with idempotency keys, and their retries, cost the store.
 /// </summary>
 public sealed class KeyedRetryTests : IAsyncLifetime
 {

@@ -24,7 +24,6 @@ public sealed class MultiNodeSpec : IAsyncLifetime
         _store.Dispose();
     }
 
-    /// <summary>Includes case 21.</summary>
     [Fact]
     public async Task A_name_is_one_program_everywhere_and_every_vm_is_a_child_of_its_node_actor()
     {
@@ -227,7 +226,6 @@ public sealed class MultiNodeSpec : IAsyncLifetime
         Assert.Equal(share, second.Services.Memory.Programs);
     }
 
-    /// <summary>Case 8, and row 23 of the reliability table.</summary>
     [Fact]
     [Trait("Category", "Long")]
     public async Task A_program_runs_only_where_its_host_functions_are_and_otherwise_says_why_it_waits()
@@ -257,7 +255,6 @@ public sealed class MultiNodeSpec : IAsyncLifetime
         Assert.Equal("charged", await waiting);
     }
 
-    /// <summary>Case 9, and row 23 of the reliability table.</summary>
     [Trait("Category", "Long")]
     [Fact]
     public async Task A_node_with_another_store_or_none_hosts_only_unnamed_scripts_and_says_why()
@@ -295,7 +292,6 @@ public sealed class MultiNodeSpec : IAsyncLifetime
         );
     }
 
-    /// <summary>Case 22.</summary>
     [Fact]
     public async Task An_unreachable_node_delays_only_its_own_programs()
     {
@@ -319,7 +315,6 @@ public sealed class MultiNodeSpec : IAsyncLifetime
             Assert.Equal(1, await nodes[0].Client.GetProgram(program.Id).Call<int>("add", 1));
     }
 
-    /// <summary>Includes case 28.</summary>
     [Fact]
     [Trait("Category", "Long")]
     public async Task Nodes_without_a_cluster_share_no_store_until_they_join()

@@ -102,7 +102,6 @@ public sealed class ScriptTests : IDisposable
         Assert.Equal(ProgramStatus.Terminated, (await script.WaitForExitAsync()).Status);
     }
 
-    /// <summary>Row 16 of the reliability table.</summary>
     [Theory, MemberData(nameof(Names))]
     public async Task A_slow_subscriber_slows_the_script_and_misses_nothing(string? name)
     {
@@ -131,7 +130,6 @@ public sealed class ScriptTests : IDisposable
         Assert.Equal(2_000_000, read);
     }
 
-    /// <summary>Case 27.</summary>
     [Theory, MemberData(nameof(Names))]
     public async Task The_timers_of_a_completed_script_fire_however_late(string? name)
     {

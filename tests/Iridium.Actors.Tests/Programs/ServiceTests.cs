@@ -113,7 +113,6 @@ public sealed class ServiceTests : IDisposable
         await Assert.ThrowsAsync<UncaughtException>(() => node.Client.GetProgram("early").StartAsync());
     }
 
-    /// <summary>Case 7.</summary>
     [Theory]
     [InlineData("charge"), InlineData("sqrt"), InlineData("_own"), InlineData("total"), InlineData("nothing")]
     public async Task Only_the_functions_that_a_program_defines_can_be_called(string function)
@@ -134,7 +133,6 @@ public sealed class ServiceTests : IDisposable
             Assert.Contains("add, echo, fail, pay", missing.Message, StringComparison.Ordinal);
     }
 
-    /// <summary>Cases 4 and 5.</summary>
     [Theory, InlineData(true), InlineData(false)]
     public async Task A_timeout_ends_the_wait_and_not_the_call(bool hasKey)
     {
@@ -212,7 +210,6 @@ public sealed class ServiceTests : IDisposable
         Assert.Contains(node.Log, line => line.Contains("declined", StringComparison.Ordinal));
     }
 
-    /// <summary>Case 6.</summary>
     [Fact]
     public async Task An_idempotency_key_stands_for_one_request_until_it_expires()
     {
@@ -234,7 +231,6 @@ public sealed class ServiceTests : IDisposable
         await TestNode.Until(async () => await counter.CallAsync<int>("add", [5], once) == 10);
     }
 
-    /// <summary>Case 18.</summary>
     [Fact]
     public async Task A_decimal_keeps_its_digits()
     {
@@ -245,7 +241,6 @@ public sealed class ServiceTests : IDisposable
         Assert.Equal(12345678901234567.89m, await program.Call<decimal>("times", 12345678901234567.89m, 1));
     }
 
-    /// <summary>Case 19.</summary>
     [Fact]
     public async Task A_program_that_ends_itself_returns_its_result_and_keeps_its_name_until_it_is_deleted()
     {
@@ -321,7 +316,6 @@ public sealed class ServiceTests : IDisposable
         Assert.Equal(0, await (await node.DeployAsync("counter", "def add(number): return 0")).Call<int>("add", 1));
     }
 
-    /// <summary>Case 23.</summary>
     [Fact]
     public async Task Invalid_input_is_rejected_at_the_door()
     {
@@ -360,7 +354,6 @@ public sealed class ServiceTests : IDisposable
         Assert.Equal(1, await counter.Call<int>("add", 1));
     }
 
-    /// <summary>Case 20.</summary>
     [Fact]
     public async Task Named_programs_need_a_store_and_never_fall_back_to_memory()
     {
@@ -375,7 +368,6 @@ public sealed class ServiceTests : IDisposable
         Assert.Equal("2\n", await (await node.SpawnAsync("print(1 + 1)")).OutputAsync());
     }
 
-    /// <summary>Cases 13 and 29.</summary>
     [Fact]
     public async Task A_program_can_use_much_of_the_library_and_its_secrets_are_its_own()
     {

@@ -136,7 +136,6 @@ public sealed class TenantTests : IDisposable
             );
     }
 
-    /// <summary>Row 21 of the reliability table.</summary>
     [Fact]
     public async Task Slow_host_calls_of_one_tenant_take_only_its_own_places()
     {
@@ -169,7 +168,6 @@ public sealed class TenantTests : IDisposable
         await Task.WhenAll(calls.Select(call => node.Client.ForTenant("hostile").GetResultAsync<object?>(call)));
     }
 
-    /// <summary>Case 3, and row 21 of the reliability table.</summary>
     [Fact]
     public async Task Many_busy_programs_of_one_tenant_get_no_more_than_one_of_another_and_can_be_suspended()
     {
@@ -205,7 +203,6 @@ public sealed class TenantTests : IDisposable
         async Task<long> FuelAsync(string tenant) => (await node.Tenants.GetAsync(tenant))!.Usage.Fuel;
     }
 
-    /// <summary>Case 2.</summary>
     [Theory, InlineData(true), InlineData(false)]
     public async Task Programs_that_together_exceed_a_budget_take_turns_in_memory(bool isTenants)
     {
@@ -231,7 +228,6 @@ public sealed class TenantTests : IDisposable
         }
     }
 
-    /// <summary>Row 21 of the reliability table.</summary>
     [Fact]
     public async Task Tenants_that_hold_every_place_on_a_node_do_not_keep_others_out()
     {

@@ -10,10 +10,10 @@ public sealed class CompiledCodeTests
 {
     private const int MaxSlices = 3000;
 
-    public static TheoryData<string> Language =>
-        In("Samples", Path.Combine("Code", "Programs"), Path.Combine("Snapshots", "Programs"));
+    /// <summary>The sample grammar.py is left out: it is only for the parser, and does not compile.</summary>
+    public static TheoryData<string> Language => In("Samples/shop.py", "Code/Programs/*.py", "Snapshots/Programs/*.py");
 
-    public static TheoryData<string> Library => In("Python");
+    public static TheoryData<string> Library => In("Python/*.py");
 
     [Theory]
     [MemberData(nameof(Library))]
@@ -55,10 +55,8 @@ public sealed class CompiledCodeTests
     /// <returns>What the program has printed.</returns>
     private static string AssertAgreement(string file, Vm.Isa.Limits limits, bool isEager)
     {
-        PythonScript script = PythonScript.Compile(File.ReadAllText(Path.Combine(AppContext.BaseDirectory, file)));
+        PythonScript script = Compile(file);
         var output = new System.Text.StringBuilder();
-        if (script.Errors.Length > 0)
-            return "";
         // Each engine has its own image, because compiled functions are shared by all machines that run one.
         (VerifiedImage plain, VerifiedImage hot) = (Verify(script, limits), Verify(script, limits));
         foreach (FunctionBody body in hot.Values!.Functions.Where(body => isEager && body.Code.Module == 0))
@@ -111,9 +109,7 @@ public sealed class CompiledCodeTests
     [MemberData(nameof(Library))]
     public void Neither_fast_paths_nor_snapshots_change_what_a_program_pays(string file)
     {
-        PythonScript script = PythonScript.Compile(File.ReadAllText(Path.Combine(AppContext.BaseDirectory, file)));
-        if (script.Errors.Length > 0)
-            return;
+        PythonScript script = Compile(file);
         VerifiedImage image = Verify(script);
         (PythonMachine fast, PythonMachine stepped) = (new PythonMachine(image), new PythonMachine(image));
         for (int slice = 0; !fast.State.Ended && fast.FuelUsed < 1_000_000; slice++)
@@ -138,9 +134,7 @@ public sealed class CompiledCodeTests
     [Trait("Category", "Long")]
     public unsafe void No_register_is_live_before_it_is_written(string file)
     {
-        PythonScript script = PythonScript.Compile(File.ReadAllText(Path.Combine(AppContext.BaseDirectory, file)));
-        if (script.Errors.Length > 0)
-            return;
+        PythonScript script = Compile(file);
         foreach (FunctionBody body in Verify(script).Values!.Functions)
         {
             body.Prepare();
@@ -317,10 +311,17 @@ public sealed class CompiledCodeTests
         }
     }
 
-    private static TheoryData<string> In(params string[] folders) =>
+    private static PythonScript Compile(string file)
+    {
+        PythonScript script = PythonScript.Compile(File.ReadAllText(Path.Combine(AppContext.BaseDirectory, file)));
+        Assert.Empty(script.Errors);
+        return script;
+    }
+
+    private static TheoryData<string> In(params string[] patterns) =>
         [
-            .. from folder in folders
-            from file in Directory.GetFiles(Path.Combine(AppContext.BaseDirectory, folder), "*.py").Order()
+            .. from pattern in patterns
+            from file in Directory.GetFiles(AppContext.BaseDirectory, pattern).Order()
             select Path.GetRelativePath(AppContext.BaseDirectory, file),
         ];
 

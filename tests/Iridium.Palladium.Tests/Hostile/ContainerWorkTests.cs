@@ -34,5 +34,14 @@ public sealed class ContainerWorkTests
 
     [Fact]
     public void A_view_of_values_is_not_searched_as_one_of_pairs() =>
-        FuelOf("d = {1: 2}\ntry: type(d.keys()).__contains__(d.values(), 1)\nexcept TypeError: pass");
+        FuelOf(
+            """
+            d = {1: 2}
+            contains = type(d.keys()).__contains__
+            assert contains(d.keys(), 1)
+            try: contains(d.values(), 1)
+            except TypeError as error: assert "'dict_values'" in str(error)
+            else: raise AssertionError("the values were searched")
+            """
+        );
 }

@@ -74,9 +74,9 @@ public sealed class ParserAndRecordTests
 
     [Theory]
     [InlineData("import re\nassert not re.match('aab{2147483646}', 'aa') and not re.match('aab{2147483646}c', 'aa')")]
-    [InlineData(Maker + "\ntry: Maker('f', (1,), {})(tuple)\nexcept TypeError: pass")]
-    [InlineData(Maker + "\ntry: contextlib.contextmanager(new)()\nexcept TypeError: pass")]
-    [InlineData(Maker + "\ntry: contextlib.contextmanager(new)(a=tuple)\nexcept TypeError: pass")]
+    [InlineData(Maker + "\ntry: Maker('f', (1,), {})(tuple)\nexcept TypeError: pass\nelse: assert False")]
+    [InlineData(Maker + "\ntry: contextlib.contextmanager(new)()\nexcept TypeError: pass\nelse: assert False")]
+    [InlineData(Maker + "\ntry: contextlib.contextmanager(new)(a=tuple)\nexcept TypeError: pass\nelse: assert False")]
     [InlineData(
         Maker + "\ntry: Maker('f' * 10**5, (), {})(tuple, 1)\nexcept TypeError as error: assert len(str(error)) < 3000"
     )]
