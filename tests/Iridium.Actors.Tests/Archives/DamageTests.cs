@@ -1,5 +1,3 @@
-using Iridium.Actors.Tests.Programs;
-
 namespace Iridium.Actors.Tests.Archives;
 
 /// <summary>Damage in the store is found, and the advice of each finding removes it.</summary>

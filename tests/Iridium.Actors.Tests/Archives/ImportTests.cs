@@ -1,7 +1,6 @@
 using System.IO.Pipelines;
 using Google.Protobuf;
 using Iridium.Actors.Archives;
-using Iridium.Actors.Tests.Programs;
 
 namespace Iridium.Actors.Tests.Archives;
 

@@ -1,4 +1,3 @@
-using Iridium.Actors.Tests.Programs;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Iridium.Actors.Tests.Archives;

@@ -1,6 +1,6 @@
 using Iridium.Palladium;
 
-namespace Iridium.Actors.Tests;
+namespace Iridium.Actors.Tests.HostModules;
 
 public sealed class FakeHttpTests
 {

@@ -3,7 +3,7 @@ using System.Text;
 using System.Text.Json;
 using Iridium.Actors.HostModules;
 
-namespace Iridium.Actors.Tests;
+namespace Iridium.Actors.Tests.HostModules;
 
 public sealed class SecretScanTests
 {

@@ -3,7 +3,7 @@ using Iridium.Actors.HostModules;
 using Iridium.Palladium;
 using Microsoft.Extensions.DependencyInjection;
 
-namespace Iridium.Actors.Tests;
+namespace Iridium.Actors.Tests.HostModules;
 
 public sealed class ServiceHostModuleTests
 {

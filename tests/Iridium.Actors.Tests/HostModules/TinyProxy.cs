@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 
-namespace Iridium.Actors.Tests;
+namespace Iridium.Actors.Tests.HostModules;
 
 /// <summary>A process of Tinyproxy on the loopback address, which requires a password.</summary>
 internal sealed class TinyProxy : IDisposable

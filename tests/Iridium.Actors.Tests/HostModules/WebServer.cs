@@ -18,7 +18,7 @@ using Microsoft.IdentityModel.Tokens;
 using OpenIddict.Abstractions;
 using static OpenIddict.Server.OpenIddictServerEvents;
 
-namespace Iridium.Actors.Tests;
+namespace Iridium.Actors.Tests.HostModules;
 
 /// <summary>Kestrel on the loopback address, with and without TLS, and with OpenIddict at <c>/token</c>.</summary>
 internal sealed class WebServer : IAsyncDisposable

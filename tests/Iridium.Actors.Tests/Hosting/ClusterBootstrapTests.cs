@@ -17,7 +17,7 @@ public sealed class ClusterBootstrapTests
         await using TestNode node = await TestNode.StartAsync(store.Location, "a", options =>
             options.Node.AwaitCluster = true
         );
-        Task<int> call = (await node.DeployAsync("counter", Programs.Sources.Counter)).Call<int>("add", 1);
+        Task<int> call = (await node.DeployAsync("counter", Sources.Counter)).Call<int>("add", 1);
         Assert.False(node.Services.Session.IsStandalone);
 
         var cluster = Akka.Cluster.Cluster.Get(node.System);
@@ -46,7 +46,7 @@ public sealed class ClusterBootstrapTests
             );
         await using TestNode a = await StartAsync("a"),
             b = await StartAsync("b");
-        await a.DeployAsync("counter", Programs.Sources.Counter);
+        await a.DeployAsync("counter", Sources.Counter);
         Task<int>[] calls =
         [
             a.Client.GetProgram("counter").Call<int>("add", 1),

@@ -5,7 +5,7 @@ using Akka.Hosting;
 using Akka.Remote.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 
-namespace Iridium.Actors.Tests;
+namespace Iridium.Actors.Tests.Hosting;
 
 public sealed class FastFailoverTests
 {

@@ -6,7 +6,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 
-namespace Iridium.Actors.Tests;
+namespace Iridium.Actors.Tests.Hosting;
 
 /// <summary>Applications that add Iridium to an actor system with their own actors and messages.</summary>
 public sealed class HostedNodeTests

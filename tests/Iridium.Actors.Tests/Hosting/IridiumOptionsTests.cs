@@ -3,7 +3,7 @@ using Akka.Configuration;
 using Akka.Configuration.Hocon;
 using Iridium.Actors.Hosting;
 
-namespace Iridium.Actors.Tests;
+namespace Iridium.Actors.Tests.Hosting;
 
 public sealed class IridiumOptionsTests
 {

@@ -2,7 +2,7 @@ using Akka.Actor;
 using Akka.Cluster;
 using Iridium.Actors.Membership;
 
-namespace Iridium.Actors.Tests;
+namespace Iridium.Actors.Tests.Membership;
 
 public sealed class AliasConflictTests
 {

@@ -1,6 +1,6 @@
 using Iridium.Actors.Membership;
 
-namespace Iridium.Actors.Tests;
+namespace Iridium.Actors.Tests.Membership;
 
 public sealed class DeadProcessRuleTests
 {

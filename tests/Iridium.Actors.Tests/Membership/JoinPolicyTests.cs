@@ -4,7 +4,7 @@ using Akka.Cluster;
 using Iridium.Actors.Membership;
 using Iridium.Actors.Protocol;
 
-namespace Iridium.Actors.Tests;
+namespace Iridium.Actors.Tests.Membership;
 
 public sealed class JoinPolicyTests
 {

@@ -2,7 +2,7 @@ using Akka.Actor;
 using Iridium.Actors.Membership;
 using Iridium.Actors.Protocol;
 
-namespace Iridium.Actors.Tests;
+namespace Iridium.Actors.Tests.Membership;
 
 /// <summary>
 /// The verdicts of node 1, which reads the table once a second, with the default options. A lower id is an older node.

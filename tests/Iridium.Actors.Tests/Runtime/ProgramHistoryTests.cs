@@ -1,5 +1,4 @@
 using Iridium.Actors.Protocol;
-using Iridium.Actors.Tests.Programs;
 using Iridium.Palladium.Tracebacks;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Image;

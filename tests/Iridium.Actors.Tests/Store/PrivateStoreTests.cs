@@ -1,5 +1,3 @@
-using Iridium.Actors.Tests.Programs;
-
 namespace Iridium.Actors.Tests.Store;
 
 public sealed class PrivateStoreTests

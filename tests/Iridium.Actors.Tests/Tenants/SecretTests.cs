@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using Iridium.Actors.HostModules;
+using Iridium.Actors.Tests.HostModules;
 using Iridium.Actors.Tests.Workers;
 using Iridium.Palladium;
 using Microsoft.Extensions.DependencyInjection;

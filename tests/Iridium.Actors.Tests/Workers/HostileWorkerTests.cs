@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Iridium.Actors.Tests.Programs;
 using Iridium.Palladium;
 using Iridium.Palladium.Exchange;
 

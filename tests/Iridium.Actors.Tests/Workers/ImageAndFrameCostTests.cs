@@ -1,5 +1,4 @@
 using System.IO.Pipelines;
-using Iridium.Actors.Tests.Programs;
 using Iridium.Actors.Workers;
 using Iridium.Palladium;
 using Iridium.Palladium.Exchange;

@@ -4,7 +4,6 @@ using Iridium.Actors.Protocol;
 using Iridium.Actors.Routing;
 using Iridium.Actors.Store;
 using Iridium.Actors.Tenants;
-using Iridium.Actors.Tests.Programs;
 
 namespace Iridium.Actors.Tests.Workers;
 

@@ -1,5 +1,3 @@
-using Iridium.Actors.Tests.Programs;
-
 namespace Iridium.Actors.Tests.Workers;
 
 /// <summary>The worker that a node keeps ready for its next tenant.</summary>

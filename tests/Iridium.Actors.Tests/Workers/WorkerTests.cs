@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Akka.Actor;
-using Iridium.Actors.Tests.Programs;
 using Iridium.Palladium;
 
 namespace Iridium.Actors.Tests.Workers;

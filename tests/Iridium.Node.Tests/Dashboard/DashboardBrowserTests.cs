@@ -1,6 +1,5 @@
 using Iridium.Actors;
 using Iridium.Actors.Store;
-using Iridium.Actors.Tests;
 using Iridium.Palladium;
 using Microsoft.Extensions.DependencyInjection;
 

@@ -1,7 +1,6 @@
 using System.Security.Claims;
 using Akka.Hosting;
 using Iridium.Actors;
-using Iridium.Actors.Tests;
 using Iridium.AspNetCore;
 using Iridium.Dashboard;
 using Microsoft.AspNetCore.Builder;

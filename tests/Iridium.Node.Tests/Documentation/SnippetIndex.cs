@@ -12,6 +12,7 @@ internal sealed partial class SnippetIndex
     private readonly ILookup<string, string> _regions = (
         from file in Page.FilesIn("src/samples", "*.cs")
             .Concat(Page.FilesIn("tests/Iridium.Node.Tests/Documentation/Snippets", "*.cs"))
+            .Concat(Page.FilesIn("tests/Iridium.MultiNode/Specs", "*.cs"))
         from Match region in Region.Matches(File.ReadAllText(Path.Combine(Page.Root, file)))
         select region
     ).ToLookup(

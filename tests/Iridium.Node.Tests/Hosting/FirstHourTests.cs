@@ -3,7 +3,6 @@ using System.Text.RegularExpressions;
 using Iridium.Node.Options;
 using Iridium.Node.Tests.Client;
 using Iridium.Node.Tests.Documentation;
-using Iridium.Node.Tests.Shell;
 
 namespace Iridium.Node.Tests.Hosting;
 

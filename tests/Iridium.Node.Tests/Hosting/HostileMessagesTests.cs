@@ -5,7 +5,6 @@ using Akka.Configuration;
 using Akka.Serialization;
 using Akka.Util;
 using Iridium.Node.Options;
-using Iridium.Node.Tests.Shell;
 
 namespace Iridium.Node.Tests.Hosting;
 

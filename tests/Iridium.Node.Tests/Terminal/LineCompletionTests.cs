@@ -1,6 +1,5 @@
 using Iridium.Node.Hosting;
 using Iridium.Node.Terminal;
-using Iridium.Node.Tests.Shell;
 
 namespace Iridium.Node.Tests.Terminal;
 

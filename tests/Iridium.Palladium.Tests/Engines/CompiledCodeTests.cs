@@ -13,7 +13,7 @@ public sealed class CompiledCodeTests
     /// <summary>The sample grammar.py is left out: it is only for the parser, and does not compile.</summary>
     public static TheoryData<string> Language => In("Samples/shop.py", "Code/Programs/*.py", "Snapshots/Programs/*.py");
 
-    public static TheoryData<string> Library => In("Python/*.py");
+    public static TheoryData<string> Library => In("Library/Python/*.py");
 
     [Theory]
     [MemberData(nameof(Library))]

@@ -39,7 +39,7 @@ internal sealed class MutableProgram
 
     /// <summary>The files of the tables of expressions and of the golden programs.</summary>
     public static IEnumerable<string> Files =>
-        from pattern in (string[])["Library/Expressions/*.txt", "Python/*.py", "Code/Programs/*.py"]
+        from pattern in (string[])["Library/Expressions/*.txt", "Library/Python/*.py", "Code/Programs/*.py"]
         from file in Directory
             .GetFiles(
                 Path.Combine(AppContext.BaseDirectory, Path.GetDirectoryName(pattern)!),

@@ -1,0 +1,673 @@
+using System.Collections.Concurrent;
+using Iridium.Actors.Store;
+using Iridium.Palladium;
+using static Iridium.Tests.TestNode;
+
+namespace Iridium.Actors.Tests.Events;
+
+/// <summary>The rules of docs/embed/events.md, on SQLite or, under <c>scripts/postgres</c>, on PostgreSQL.</summary>
+public sealed class EventTests : IAsyncLifetime
+{
+    private const long Never = 1L << 60;
+
+    private const string Prelude = """
+        import asyncio
+        from host import note, relay, tell, wait
+        from iridium import Event, call, end, info, instance, me, on, publish, send, until
+
+        """;
+
+    private const string Sync = """
+        @on("sync", per="subject", serial=True)
+        async def sync(event):
+            note(f"begin {event.data}")
+            if event.data == "bad":
+                raise ValueError("no")
+            if event.data == "slow":
+                await until(lambda: is_open)
+            note(f"end {event.data}")
+
+        is_open = False
+
+        @on("open", per="subject")
+        def open_up(event):
+            global is_open
+            is_open = True
+            note("open")
+        """;
+
+    private readonly TestStore _store = new();
+    private readonly ConcurrentQueue<string> _notes = [];
+    private readonly TaskCompletionSource _released = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private TestNode _node = null!;
+
+    private sealed record Priced(decimal UnitPrice, DateTimeOffset Due);
+
+    private IridiumClient Client => _node.Client;
+
+    public Task InitializeAsync() => StartNodeAsync(faults: null);
+
+    public async Task DisposeAsync()
+    {
+        _released.TrySetResult();
+        await _node.DisposeAsync();
+        _store.Dispose();
+    }
+
+    [Fact]
+    public async Task Each_handler_of_each_deployment_gets_an_event_once_in_an_instance_that_ends()
+    {
+        const string Source = """
+            @on("ticket.*")
+            @on("ticket.created")
+            def greet(event: Event[dict]):
+                note(f"{info().deployment} {event.type} {event.id} {event.source} {event.subject} {event.time} {event.data.items[0].name}")
+            """;
+        await DeployAsync("one", Source);
+        await DeployAsync("two", Source);
+        await DeployAsync("other", Source, "another-tenant");
+        var created = new IridiumEvent("ticket.created", new { Items = new[] { new { Name = "tea" } } })
+        {
+            Id = "7",
+            Time = new DateTimeOffset(2031, 1, 1, 2, 0, 0, TimeSpan.FromHours(2)),
+        };
+
+        await Task.WhenAll(Client.PublishAsync(created), Client.PublishAsync(created));
+        await Client.PublishAsync(new IridiumEvent("tickets"));
+        await Until(() => Alive() == 0 && _store.Count("iridium_program") == 2);
+        await Client.GetProgram((await Client.ListProgramsAsync().FirstAsync()).Id).DeleteAsync();
+        await Client.PublishAsync(created);
+
+        Assert.Equal(0, _store.Count("iridium_delivery"));
+        const string Rest = "ticket.created 7 / None 2031-01-01 00:00:00+00:00 tea";
+        Assert.Equal([$"one {Rest}", $"two {Rest}"], _notes.Order());
+        await Client.PublishAsync(created with { Source = "shop" });
+        await Until(() => _notes.Count == 4);
+    }
+
+    [Fact]
+    public async Task A_subject_keeps_its_variables_and_its_order_and_gets_a_successor()
+    {
+        await DeployAsync(
+            "app",
+            """
+            seen = 0
+            @on("step", per="subject")
+            def step(event):
+                global seen
+                seen += 1
+                if event.data == 2:
+                    end(me())
+                note(f"{info().key} {event.data} {seen}")
+            """
+        );
+
+        await Task.WhenAll(Enumerable.Range(1, 4).Select(number => PublishAsync("step", number, "a")));
+        await NotesAsync("a 1 1", "a 2 2", "a 3 1", "a 4 2");
+        await Client.GetProgram("app", "a").TerminateAsync();
+        await PublishAsync("step", 5, "a");
+        await NotesAsync("a 5 1");
+        await PublishAsync("step", new string('x', 100_000), subject: null);
+        await NotesAsync($" {new string('x', 100_000)} 1");
+        // Only the start of a key marks the instance of a single event.
+        await PublishAsync("step", 6, "b/iridium.event-1");
+        await NotesAsync("b/iridium.event-1 6 1");
+        await PublishAsync("step", 7, "b/iridium.event-1");
+        await NotesAsync("b/iridium.event-1 7 2");
+    }
+
+    [Fact]
+    public async Task A_serial_handler_gets_its_next_event_when_the_previous_one_has_succeeded()
+    {
+        await DeployAsync("app", Sync);
+
+        await PublishAsync("sync", "slow", "a");
+        await PublishAsync("sync", "next", "a");
+        await ReasonAsync("sync() is still handling the previous event");
+        await Client.GetProgram("app", "a").Call("open_up", 0);
+        await NotesAsync("begin slow", "open", "end slow", "begin next", "end next");
+
+        await PublishAsync("sync", "slow", "b");
+        await PublishAsync("open", null, "b");
+        await NotesAsync("begin slow", "open", "end slow");
+    }
+
+    [Theory]
+    [InlineData("dismiss", "open,begin next,end next")]
+    [InlineData("retry", "end bad,open,begin next,end next")]
+    [InlineData("again", "begin bad,end bad,open,begin next,end next")]
+    [InlineData("terminate", "open,begin next,end next")]
+    public async Task A_serial_failure_holds_only_its_instance_until_it_is_closed(string remedy, string then)
+    {
+        ProgramHandle held = Client.GetProgram("app", "a");
+        await DeployAsync("app", Sync);
+        await PublishAsync("sync", "bad", "a");
+        await Until(() => _store.Scalar("SELECT COALESCE(SUM(unobserved_failures), 0) FROM iridium_program") == 1);
+        await PublishAsync("open", null, "a");
+        await PublishAsync("sync", "next", "a");
+        await PublishAsync("sync", "other", "b");
+        await ReasonAsync("sync() has failed");
+        await NotesAsync("begin bad", "begin other", "end other");
+        Assert.Equal(["open_up", "sync"], await Client.ListEventsAsync().Select(one => one.Handler).ToArrayAsync());
+
+        await DeployAsync("app", Sync.Replace("== \"bad\"", "== \"worse\""));
+        await (
+            remedy switch
+            {
+                "dismiss" => held.DismissFailuresAsync(),
+                "terminate" => held.TerminateAsync(),
+                _ => held.RetryAsync(new RetryOptions { Again = remedy == "again" }),
+            }
+        );
+
+        await NotesAsync(then.Split(','));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_instance_of_a_failed_event_stays_until_it_is_dismissed_or_retried(bool retries)
+    {
+        const string Source = "@on('job')\ndef work(event): note(f'{1 // 0}')";
+        await DeployAsync("app", Source);
+        await PublishAsync("job");
+        await Until(() => _store.Scalar("SELECT COALESCE(SUM(unobserved_failures), 0) FROM iridium_program") == 1);
+        ProgramHandle own = Client.GetProgram((await Client.ListProgramsAsync().SingleAsync()).Id);
+        Assert.Equal(1, Alive());
+
+        await DeployAsync("app", Source.Replace("// 0", "// 1"));
+        await (retries ? own.RetryAsync() : (Task)own.DismissFailuresAsync());
+
+        await Until(own, now => now.Status == ProgramStatus.Completed);
+        Assert.Equal(retries ? ["1"] : [], _notes);
+    }
+
+    [Theory]
+    [InlineData("end")]
+    [InlineData("deletion")]
+    [InlineData("limit")]
+    public async Task An_event_that_waits_for_room_follows_as_soon_as_there_is_some(string cause)
+    {
+        await DeployAsync("app", "@on('go', per='subject')\ndef go(event): note(event.subject)");
+        await _node.Tenants.SetLimitsAsync(ProgramId.DefaultTenant, new TenantLimits { MaxPrograms = 1 });
+        await PublishAsync("go", null, "a");
+        await NotesAsync("a");
+        await PublishAsync("go", null, "b");
+        await PauseForGoodAsync("MaxPrograms");
+
+        await (
+            cause switch
+            {
+                "end" => Client.GetProgram("app", "a").TerminateAsync(),
+                "deletion" => Client.GetProgram("app", "a").DeleteAsync(),
+                _ => _node.Tenants.SetLimitsAsync(ProgramId.DefaultTenant, new TenantLimits { MaxPrograms = 2 }),
+            }
+        );
+
+        await NotesAsync("b");
+    }
+
+    [Fact]
+    public async Task Events_wait_for_a_quota_or_a_suspension_and_ended_instances_take_no_room()
+    {
+        await DeployAsync("app", "@on('go', per='subject')\ndef go(event): note(event.subject)");
+        await _node.Tenants.SetLimitsAsync(ProgramId.DefaultTenant, new TenantLimits { MaxPrograms = 1 });
+        await PublishAsync("go", null, "a");
+        await NotesAsync("a");
+        await Client.GetProgram("app", "a").TerminateAsync();
+        await PublishAsync("go", null, "b");
+        await NotesAsync("b");
+
+        // A successor needs room as a new instance does.
+        await PublishAsync("go", null, "a");
+        await ReasonAsync("MaxPrograms");
+        Assert.Equal(1, await Client.DiscardEventsAsync(new EventQuery { Program = "app/a" }));
+
+        await _node.Tenants.SuspendAsync(ProgramId.DefaultTenant);
+        await Until(Client.GetProgram("app", "b"), now => now.Node is null);
+        await PublishAsync("go", null, "b");
+        await PauseForGoodAsync("suspended");
+        await _node.Tenants.UnsuspendAsync(ProgramId.DefaultTenant);
+        await NotesAsync("b");
+    }
+
+    [Theory]
+    [InlineData("wait()", "top-level code")]
+    [InlineData("@on('go', per='subject', serial=True)\ndef first(event): wait()", "an earlier event")]
+    [InlineData("@on('go', per='subject', serial=True)\nasync def first(event): wait()", "an earlier event")]
+    public async Task An_event_stays_outside_while_code_that_can_still_fail_blocks(string blocking, string reason)
+    {
+        string source = $"{Prelude}{blocking}\n@on('go', per='subject')\ndef second(event): note('second')";
+        await Client.DeployAsync("app", new(source, "app.py"), new DeployOptions { SkipPlan = true });
+        await PublishAsync("go");
+        await PauseForGoodAsync(reason);
+
+        _released.SetResult();
+
+        await NotesAsync("second");
+    }
+
+    [Fact]
+    public async Task Top_level_code_that_fails_after_a_host_call_does_not_end_the_pause_of_its_event()
+    {
+        string source = $"{Prelude}wait()\n1 // 0\n@on('go', per='subject')\ndef go(event): pass";
+        await Client.DeployAsync("app", new(source, "app.py"), new DeployOptions { SkipPlan = true });
+        await PublishAsync("go");
+        await PauseForGoodAsync("top-level code");
+
+        _released.SetResult();
+
+        await Until(() => Alive() == 0);
+        Assert.Equal(Never, _store.Scalar("SELECT due_at FROM iridium_delivery"));
+    }
+
+    [Fact]
+    public async Task The_backlog_of_an_instance_leaves_its_lane_and_follows_in_order()
+    {
+        await DeployAsync("app", Sync);
+        string[] subjects = ["a", "b", "c"];
+        await Task.WhenAll(subjects.Select(subject => PublishAsync("sync", "bad", subject)));
+        await Until(() => _store.Scalar("SELECT COALESCE(SUM(unobserved_failures), 0) FROM iridium_program") == 3);
+        await Task.WhenAll(
+            subjects.SelectMany(one => Enumerable.Range(0, 9).Select(n => PublishAsync("sync", n, one)))
+        );
+        await Until(() => _store.Scalar("SELECT COUNT(*) FROM iridium_delivery WHERE refusals > 0") == 3);
+        _notes.Clear();
+
+        // This saves the second for which the scheduler leaves new rows alone.
+        _store.Execute("UPDATE iridium_delivery SET due_at = 1 WHERE refusals = 0 AND due_at IS NOT NULL");
+        await Until(() => _store.Scalar("SELECT COUNT(due_at) FROM iridium_delivery") == 3);
+        await Client.GetProgram("app", "b").DismissFailuresAsync();
+
+        await NotesAsync([.. Enumerable.Range(0, 9).SelectMany(n => (string[])[$"begin {n}", $"end {n}"])]);
+    }
+
+    [Fact]
+    public async Task A_refusal_that_precedes_a_wake_up_postpones_nothing()
+    {
+        await DeployAsync("app", Sync);
+        await PublishAsync("sync", "slow", "a");
+        await PublishAsync("sync", "next", "a");
+        await ReasonAsync("the previous event");
+        ProgramStore store = _node.Services.Session.Store!;
+        ProgramId id = Client.GetProgram("app", "a").Id;
+
+        // Two nodes have read the woken row. One holds it, and the instance wakes it before the other does so too.
+        await WakeAsync();
+        DeliveryRow stale = (await store.Events.ReadLineAsync(id, 1, 0))[0];
+        await store.Events.HoldAsync(stale, EventObstacle.None, "busy", TimeSpan.FromDays(1));
+        await WakeAsync();
+
+        Assert.False(await store.Events.HoldAsync(stale, EventObstacle.None, "busy", TimeSpan.FromDays(1)));
+
+        Task WakeAsync() => store.Database.WriteAsync("test", transaction =>
+            {
+                EventTable.Wake(transaction, id);
+                return ValueTask.FromResult(true);
+            });
+    }
+
+    [Theory]
+    [InlineData("instance")]
+    [InlineData("batch")]
+    [InlineData("deployment")]
+    public async Task No_transaction_deletes_more_than_a_page_of_events(string deleted)
+    {
+        FaultyStore faults = await RestartWithFaultsAsync();
+        await DeployAsync("app", Sync);
+        await DeployAsync("app-2", Sync);
+        await PublishAsync("sync", "slow", "a");
+        await PublishAsync("sync", "next", "a");
+        await Until(async () => await Client.ListEventsAsync().CountAsync(one => one.Reason.Contains("previous")) == 2);
+        const string Same = "tenant, deployment, target, function, is_serial, key, lane, id, header, event";
+        _store.Execute(
+            $"""
+            WITH RECURSIVE numbers(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM numbers WHERE n < 1100)
+            INSERT INTO iridium_delivery ({Same}) SELECT {Same} FROM numbers, iridium_delivery WHERE target = 'app/a'
+            """
+        );
+        ConcurrentQueue<long> counts = [];
+        faults.After = operation =>
+        {
+            if (operation.Name == "delete")
+                counts.Enqueue(_store.Count("iridium_delivery"));
+            return Task.CompletedTask;
+        };
+
+        await (
+            deleted switch
+            {
+                "instance" => Client.GetProgram("app", "a").DeleteAsync(),
+                "batch" => Client.Jobs.StartAsync(new Batch(JobAction.Delete, new() { Deployment = "app" })),
+                _ => (Task)Client.StartDeleteDeploymentAsync("app"),
+            }
+        );
+
+        await Until(() => counts.Contains(1));
+        Assert.Contains(102, counts);
+        Assert.Equal("app-2/a", (await Client.ListEventsAsync().SingleAsync()).Program);
+        Assert.Equal("app-2/a", (await Client.ListProgramsAsync().SingleAsync()).Id.Name);
+    }
+
+    [Fact]
+    public async Task An_event_whose_publisher_has_given_up_does_not_wait_for_a_slow_store()
+    {
+        FaultyStore faults = await RestartWithFaultsAsync();
+        await DeployAsync("app", "@on('go', per='subject')\ndef go(event): note(event.data)");
+        faults.Before = operation => operation.Name == "publish" ? _released.Task : Task.CompletedTask;
+        Task first = PublishAsync("go", "first");
+        await Until(() => faults.Operations.Any(operation => operation.Name == "publish"));
+        using var patience = new CancellationTokenSource();
+        Task second = Client.PublishAsync(new IridiumEvent("go", "second"), patience.Token);
+
+        await patience.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => second);
+        _released.SetResult();
+
+        await Task.WhenAll(first, PublishAsync("go", "third"));
+        await NotesAsync("first", "third");
+    }
+
+    [Fact]
+    public async Task An_event_waits_while_the_top_level_code_fails()
+    {
+        const string Source = "@on('go', per='subject')\ndef go(event): note('go')\n";
+        await Client.DeployAsync(
+            "app",
+            new($"{Prelude}{Source}1 // 0", "app.py"),
+            new DeployOptions { SkipPlan = true }
+        );
+
+        await PublishAsync("go");
+        await PauseForGoodAsync("ZeroDivisionError");
+        await DeployAsync("app", Source);
+
+        await NotesAsync("go");
+    }
+
+    [Theory]
+    [InlineData("def ping(event): note('x'); publish('ping')")]
+    [InlineData("def ping(event): note('x'); relay('ping')")]
+    [InlineData("async def ping(event): note('x'); await call(relay, 'ping')")]
+    [InlineData("def ping(event): note('x'); send(instance('app', 'b').again)\ndef again(): publish('ping')")]
+    [InlineData("def ping(event): note('x'); tell('again')\ndef again(): publish('ping')")]
+    public async Task A_loop_ends_in_a_failure_that_names_it(string handler)
+    {
+        ProgramHandle program = await DeployAsync("app", $"@on('ping', per='subject')\n{handler}");
+
+        await PublishAsync("ping");
+        await Until(() => _store.Scalar("SELECT COALESCE(SUM(unobserved_failures), 0) FROM iridium_program") == 1);
+
+        Assert.Equal(20, _notes.Count);
+        Assert.Matches(
+            "Event loop: 'ping' .* to ping\\(\\) of 'app'",
+            (await program.DescribeAsync()).LastFailure!.Message
+        );
+    }
+
+    [Theory]
+    [InlineData(false, "begin next,end next")]
+    [InlineData(true, "begin deep,end deep,begin next,end next")]
+    public async Task A_serial_handler_does_not_skip_the_event_that_has_ended_a_loop(bool again, string then)
+    {
+        ProgramHandle held = await DeployAsync("app", Sync);
+        await Client.PublishAsync(new IridiumEvent("sync", "deep") { Depth = 20 });
+        await PublishAsync("sync", "next");
+        await ReasonAsync("sync() has failed");
+        Assert.Empty(_notes);
+
+        await (again ? held.RetryAsync(new RetryOptions { Again = true }) : (Task)held.DismissFailuresAsync());
+
+        await NotesAsync(then.Split(','));
+    }
+
+    [Fact]
+    public async Task A_loop_ends_although_it_leads_through_a_version_whose_history_must_suit_the_previous_release()
+    {
+        const string Plain = """
+            import host
+            from iridium import call, send
+            async def hop():
+                send(hop, after=3600)
+                await call(host.relay, "ping")
+                await call(host.wait)
+            """;
+        ProgramHandle plain = await _node.DeployAsync("plain", Plain);
+        await DeployAsync("app", "@on('ping', per='subject')\ndef ping(event): note('x'); send(instance('plain').hop)");
+
+        await PublishAsync("ping");
+        await Until(() => _store.Scalar("SELECT COALESCE(SUM(unobserved_failures), 0) FROM iridium_program") == 1);
+
+        Assert.Equal(20, _notes.Count);
+        // A change of its limits takes a snapshot, with the calls, timers and host calls that wait.
+        await _node.Tenants.SetLimitsAsync(ProgramId.DefaultTenant, new TenantLimits { MaxFuelPerCall = 50_000_000 });
+        ProgramStore store = _node.Services.Session.Store!;
+        long instance = (await store.FindProgramAsync(plain.Id))!.Instance;
+        await Until(() => _store.Count($"iridium_snapshot WHERE instance = {instance}") > 0);
+        StoredHistory history = await store.History.LoadAllAsync(instance);
+        string snapshot = $"{ProgramSnapshot.Parser.ParseFrom(history.Snapshots[^1].Data.Span)}";
+        string journal = string.Concat(history.Entries.Select(entry => JournalEntry.Parser.ParseFrom(entry.Data.Span)));
+        Assert.All(["\"timers\"", "\"tasks\"", "\"operations\""], part => Assert.Contains(part, snapshot));
+        Assert.DoesNotContain("\"depth\"", snapshot + journal);
+    }
+
+    [Fact]
+    public async Task A_loop_through_top_level_code_ends()
+    {
+        string source = $"{Prelude}publish('ping')\n@on('ping')\ndef ping(event): pass";
+        await Client.DeployAsync("app", new(source, "app.py"), new DeployOptions { SkipPlan = true });
+
+        await PublishAsync("ping");
+
+        await Until(async () =>
+            await Client.ListProgramsAsync().AnyAsync(one => one.Status == ProgramStatus.Failed)
+            || await Client.ListEventsAsync().AnyAsync(one => one.Reason.Contains("Event loop"))
+        );
+        Assert.Equal(21, _store.Count("iridium_event"));
+    }
+
+    [Fact]
+    public async Task A_program_publishes_plain_data_if_it_is_granted()
+    {
+        const string Source = """
+            from decimal import Decimal
+            def go(type): return publish(type, {"sum": Decimal("1.5"), "raw": b"a", "inner": [{"n": 1}]}, subject="s")
+            @on("made")
+            def made(event): note(f"{event.id} {event.source} {event.subject} {event.data.sum!r} {event.data.raw} {event.data.inner[0].n}")
+            """;
+        ProgramHandle program = await DeployAsync("app", Source);
+
+        string id = await program.Call<string>("go", "made");
+
+        await NotesAsync($"{id} /programs/app s Decimal('1.5') b'a' 1");
+        Assert.Equal(
+            "ValueError",
+            (await Assert.ThrowsAsync<UncaughtException>(() => program.Call("go", "webhook.x"))).Type
+        );
+        await _node.Tenants.SetGrantsAsync(ProgramId.DefaultTenant, new Grants { CallPrograms = false });
+        Assert.Equal(
+            "PermissionError",
+            (await Assert.ThrowsAsync<UncaughtException>(() => program.Call("go", "made"))).Type
+        );
+    }
+
+    [Fact]
+    public async Task A_declared_event_has_typed_data_and_an_unknown_one_gets_a_warning()
+    {
+        const string Source = """
+            from host import Priced
+            @on("priced")
+            def priced(event: Event[Priced]): note(f"{event.data.unit_price!r} {event.data.due.year}")
+            @on("prised")
+            def other(event): pass
+            """;
+
+        Deployment deployed = await Client.DeployAsync("app", new(Prelude + Source, "app.py"));
+        await PublishAsync("priced", new Priced(1.10m, new DateTimeOffset(2031, 1, 1, 0, 0, 0, TimeSpan.Zero)));
+
+        await NotesAsync("Decimal('1.10') 2031");
+        Assert.Equal("did you mean 'priced'?", Assert.Single(deployed.Warnings).Hint);
+    }
+
+    [Theory]
+    [InlineData("@on\ndef f(event): pass", "needs the type")]
+    [InlineData("@on('a' + 'b')\ndef f(event): pass", "literal type")]
+    [InlineData("@on('a', serial=True)\ndef f(event): pass", "needs per=")]
+    [InlineData("@on('a', per='ticket')\ndef f(event): pass", "options of @on")]
+    [InlineData("@on('a')\ndef _f(event): pass", "top-level function")]
+    [InlineData("@on('a')\ndef f(event): pass\n@on('b')\ndef f(event): pass", "name of its own")]
+    [InlineData("def g():\n  @on('a')\n  def f(event): pass", "top-level function")]
+    [InlineData("import other", "only the main module")]
+    public async Task A_subscription_that_would_not_work_is_an_error(string source, string message)
+    {
+        const string Other = "import iridium\n@iridium.on('a')\ndef f(event): pass";
+
+        CompilationResult compiled = await Client.CompileAsync(Source(Prelude + source, "app.py", ("other", Other)));
+
+        Assert.Contains(message, Assert.Single(compiled.Errors).Message);
+    }
+
+    [Fact]
+    public async Task Waiting_events_are_charged_and_move_with_their_tenant_and_go_with_what_they_are_for()
+    {
+        await DeployAsync("app", Sync, "source");
+        IridiumClient source = Client.ForTenant("source");
+        IridiumClient target = Client.ForTenant("target");
+        var next = new IridiumEvent("sync", "next") { Subject = "a" };
+        foreach (string subject in (string[])["a", "b", "c"])
+            await source.PublishAsync(new IridiumEvent("sync", "bad") { Subject = subject });
+        await source.PublishAsync(next);
+        await source.PublishAsync(new IridiumEvent("sync", new string('x', 100_000)) { Subject = "b" });
+        await source.PublishAsync(new IridiumEvent("sync") { Subject = "c" });
+        await Until(() => _store.Scalar("SELECT COUNT(*) FROM iridium_delivery WHERE reason IS NOT NULL") == 3);
+        await NotesAsync("begin bad", "begin bad", "begin bad");
+        Assert.InRange((await _node.Tenants.GetAsync("source"))!.Usage.StoredBytes, 100_000, long.MaxValue);
+
+        using var archive = new MemoryStream();
+        await source.ExportAsync(archive, new ExportOptions { Move = true });
+        await Assert.ThrowsAsync<ProgramSuspendedException>(() => source.PublishAsync(new IridiumEvent("sync")));
+        archive.Position = 0;
+        await target.ImportAsync(archive);
+        await target.ResumeImportedAsync();
+        await target.PublishAsync(next);
+        Assert.Equal(3, await target.ListEventsAsync().CountAsync());
+        await target.GetProgram("app", "a").DismissFailuresAsync();
+        await NotesAsync("begin next", "end next");
+
+        await target.GetProgram("app", "b").DeleteAsync();
+        Assert.Equal("app/c", (await target.ListEventsAsync().SingleAsync()).Program);
+        await target.StartDeleteDeploymentAsync("app");
+        Assert.Empty(await target.ListEventsAsync().ToListAsync());
+        Assert.Empty((await _node.Cluster.VerifyStoreAsync()).Findings);
+        await _node.Tenants.DeleteAsync("source");
+        await _node.Tenants.DeleteAsync("target");
+        await Until(() => _store.Count("iridium_delivery") + _store.Count("iridium_event") == 0);
+    }
+
+    [Fact]
+    public async Task A_tenant_that_would_store_too_much_cannot_publish()
+    {
+        await DeployAsync("app", Sync);
+        await _node.Tenants.SetLimitsAsync(ProgramId.DefaultTenant, new TenantLimits { MaxStoredBytes = 1_000_000 });
+
+        await Assert.ThrowsAsync<QuotaExceededException>(() => PublishAsync("sync", new string('x', 1_000_000)));
+
+        Assert.Equal(0, _store.Count("iridium_delivery") + _store.Count("iridium_event"));
+    }
+
+    [Theory]
+    [InlineData("'go'")]
+    [InlineData("'go', per='subject'")]
+    public async Task During_a_canary_each_event_gets_the_handlers_of_exactly_one_version(string form)
+    {
+        const string Source = "@on('go')\ndef old(event): note(f'{event.id} old {info().version}')";
+        await DeployAsync("app", Source);
+        await Client.DeployAsync(
+            "app",
+            new(Prelude + Source.Replace("old", "new").Replace("'go'", form), "app.py"),
+            new DeployOptions { CanaryPercent = 50 }
+        );
+
+        await Task.WhenAll(
+            Enumerable
+                .Range(0, 20)
+                .Select(id => Client.PublishAsync(new IridiumEvent("go") { Id = $"{id}", Subject = $"{id}" }))
+        );
+        await Until(() => _store.Count("iridium_delivery") == 0 && _notes.Count >= 20);
+
+        Assert.Equal(Enumerable.Range(0, 20), _notes.Select(note => int.Parse(note.Split(' ')[0])).Order());
+        Assert.Equal(["new 2", "old 1"], _notes.Select(note => note.Split(' ', 2)[1]).Distinct().Order());
+    }
+
+    [Theory]
+    [InlineData("@on('a')\ndef f(event): pass", 0, Compatibility.Events)]
+    [InlineData("def f(): publish('a')", 0, Compatibility.Events)]
+    [InlineData("def f(): pass", 1, Compatibility.Events)]
+    [InlineData("def f(): pass", 0, Compatibility.OldestForImages)]
+    public async Task Only_a_version_that_uses_events_or_expires_needs_their_release(string source, int days, int level)
+    {
+        string imports = source.Contains("pass") ? "from iridium import me, on\n" : "from iridium import publish\n";
+
+        await Client.DeployAsync(
+            "app",
+            new(imports + source, "app.py"),
+            new DeployOptions { ExpireAfter = TimeSpan.FromDays(days) }
+        );
+
+        Rollout rollout = (await _node.Services.Catalog.FindRolloutAsync(Client.Tenant, "app"))!;
+        Assert.Equal(
+            level,
+            (await _node.Services.Catalog.GetTemplateAsync(Client.Tenant, rollout.Latest.Template.Hex)).OldestLevel
+        );
+    }
+
+    private async Task StartNodeAsync(FaultyStore? faults) =>
+        _node = await StartAsync(_store.Location, build: iridium =>
+        {
+            faults?.Install(iridium, _store.Location);
+            iridium
+                .AddEvent<Priced>("priced")
+                .AddHostFunctions(host =>
+                    host.Add("note", (string text) => _notes.Enqueue(text))
+                        .Add("relay", (string type) => Client.PublishAsync(new IridiumEvent(type)))
+                        .Add("tell", async (string name) =>
+                            $"{await Client.GetProgram("app", "b").SendAsync(name, [])}"
+                        )
+                        .Add("wait", () => _released.Task)
+                );
+        });
+
+    private async Task<FaultyStore> RestartWithFaultsAsync()
+    {
+        var faults = new FaultyStore();
+        await _node.DisposeAsync();
+        await StartNodeAsync(faults);
+        return faults;
+    }
+
+    /// <summary>Waits until an event is held, and then lets only a wake-up deliver it.</summary>
+    private async Task PauseForGoodAsync(string reason)
+    {
+        await ReasonAsync(reason);
+        await Until(() => _store.Execute($"UPDATE iridium_delivery SET due_at = {Never} WHERE refusals > 0") > 0);
+    }
+
+    private long Alive() => _store.Scalar("SELECT COUNT(*) FROM iridium_program WHERE ended_at IS NULL");
+
+    private Task<ProgramHandle> DeployAsync(string name, string source, string tenant = ProgramId.DefaultTenant) =>
+        _node.DeployAsync(name, Prelude + source, tenant);
+
+    private Task PublishAsync(string type, object? data = null, string? subject = null) =>
+        Client.PublishAsync(new IridiumEvent(type, data) { Subject = subject });
+
+    private Task ReasonAsync(string part) =>
+        Until(async () => await Client.ListEventsAsync().AnyAsync(waiting => waiting.Reason.Contains(part)));
+
+    /// <summary>Expects the next notes, and forgets them.</summary>
+    private async Task NotesAsync(params string[] expected)
+    {
+        await Until(() => _notes.Count >= expected.Length).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        Assert.Equal(expected, _notes);
+        _notes.Clear();
+    }
+}

@@ -1,0 +1,390 @@
+using Iridium.Actors.Store;
+using Iridium.Palladium;
+
+namespace Iridium.Actors.Tests.Operations;
+
+/// <summary>Actions on all programs that match a filter.</summary>
+public sealed class BatchTests : IAsyncLifetime
+{
+    private const string Order = """
+        import asyncio
+        from iridium import label, instance
+        cents, paid, notes = 0, False, []
+        def place(amount):
+            global cents
+            cents = amount
+            label(status="open")
+        def pay():
+            global paid
+            paid = True
+            label(status="paid")
+        def note(text):
+            if cents == 3: raise ValueError("no notes")
+            notes.append(text)
+            return len(notes)
+        def state(): return f"{cents} {paid} {len(notes)}"
+        def spread(): instance("order", f"z{cents}").place(0)
+        async def approve(): await asyncio.Event().wait()
+        """;
+
+    private static readonly ProgramQuery Orders = new() { Deployment = "order" };
+
+    private static readonly Batch Note = new(JobAction.Call, Orders) { Function = "note", Arguments = ["secret-note"] };
+
+    private readonly TestStore _store = new();
+    private readonly FaultyStore _faults = new();
+    private TestNode _node = null!;
+
+    private IridiumJobs Jobs => _node.Client.Jobs;
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync()
+    {
+        await _node.DisposeAsync();
+        _store.Dispose();
+    }
+
+    [Fact]
+    public async Task A_call_reaches_each_match_once_and_keeps_each_outcome()
+    {
+        await StartAsync(40);
+        Batch batch = Note with { Where = "cents % 3 == 0", IdempotencyKey = "first" };
+
+        BatchPreview preview = await Jobs.PreviewAsync(batch);
+        JobDescription job = await Jobs.StartAsync(batch);
+
+        Assert.Equal((14, 10, 40), (preview.Count, preview.Sample.Length, preview.Search!.Examined));
+        Assert.Equal("Completed 13 1 0", await EndOfAsync(job));
+        Assert.Equal(job.Id, (await Jobs.StartAsync(batch)).Id);
+        await Assert.ThrowsAsync<IdempotencyKeyConflictException>(() => Jobs.StartAsync(batch with { Where = "True" }));
+        Assert.Equal(("note", "where cents % 3 == 0"), (job.Function, (await Jobs.GetAsync(job.Id))!.Filter));
+        Assert.Equal(
+            [
+                new("order/0", JobOutcomeStatus.Succeeded, "1"),
+                new JobOutcome("order/12", JobOutcomeStatus.Succeeded, "1"),
+            ],
+            await Jobs.ListOutcomesAsync(job.Id).Take(2).ToListAsync()
+        );
+        JobOutcome failed = await Jobs.ListOutcomesAsync(job.Id, JobOutcomeStatus.Failed).SingleAsync();
+        Assert.Equal(("order/3", "ValueError: no notes"), (failed.Program, failed.Detail));
+        Assert.Equal("6 False 1", await StateAsync(6));
+        Assert.Equal("7 False 0", await StateAsync(7));
+        await Assert.ThrowsAsync<JobNotFoundException>(() =>
+            _node.Client.ForTenant("other").Jobs.ListOutcomesAsync(job.Id).ToListAsync().AsTask()
+        );
+    }
+
+    [Fact]
+    public async Task A_key_cannot_be_used_again_with_other_filters()
+    {
+        await StartAsync(2);
+        Batch batch = Note with { Programs = ["order/0"], IdempotencyKey = "first" };
+        await Jobs.StartAsync(batch);
+
+        Batch[] others =
+        [
+            batch with
+            {
+                Programs = ["order/1"],
+            },
+            batch with
+            {
+                Programs = null,
+            },
+            batch with
+            {
+                Query = Orders with { Status = ProgramStatus.Idle },
+            },
+        ];
+        foreach (Batch other in others)
+            await Assert.ThrowsAsync<IdempotencyKeyConflictException>(() => Jobs.StartAsync(other));
+    }
+
+    [Fact]
+    public async Task A_tenant_that_stores_too_much_can_delete_by_a_filter()
+    {
+        await StartAsync(4);
+        await _node.Tenants.SetLimitsAsync(_node.Client.Tenant, new TenantLimits { MaxStoredBytes = 1 });
+        await TestNode.Until(async () => await Record.ExceptionAsync(() => StateAsync(0)) is QuotaExceededException);
+
+        JobDescription job = await Jobs.StartAsync(new Batch(JobAction.Delete, Orders) { Where = "cents > 1" });
+
+        Assert.Equal("Completed 2 0 0", await EndOfAsync(job));
+    }
+
+    /// <summary>The payment comes after the step has found the order to match, and before its action.</summary>
+    [Theory]
+    [InlineData(true, false)]
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    [Trait("Category", "Long")]
+    public async Task An_order_that_is_paid_just_before_its_deletion_stays(bool isPassivated, bool byLabel)
+    {
+        await StartAsync(3, passivates: isPassivated);
+        var batch = new Batch(JobAction.Delete, Orders) { Where = "not paid" };
+        if (byLabel)
+            batch = new Batch(
+                JobAction.Delete,
+                Orders with
+                {
+                    Labels = new Dictionary<string, string> { ["status"] = "open" },
+                }
+            );
+        int payments = 0;
+        _faults.After = operation =>
+        {
+            // A passivated order is checked on a copy, and then its receipt is looked up. An active one is only listed.
+            bool isChecked = isPassivated
+                ? operation.Keys is [var key] && key.EndsWith("-0", StringComparison.Ordinal)
+                : operation.Subject is ProgramQuery { Instances: not null };
+            return isChecked && Interlocked.Increment(ref payments) == 1 ? Program(1).Call("pay") : Task.CompletedTask;
+        };
+
+        JobDescription job = await Jobs.StartAsync(batch);
+
+        Assert.Equal("Completed 2 0 1", await EndOfAsync(job));
+        Assert.Equal("1 True 0", await StateAsync(1));
+        Assert.Equal(1, await _node.Client.CountProgramsAsync());
+        Assert.Equal(0, _store.Count("iridium_tombstone"));
+        Assert.Equal(3, await Jobs.ListOutcomesAsync(job.Id).CountAsync());
+    }
+
+    [Fact]
+    public async Task Calls_that_were_committed_just_before_a_crash_are_counted_and_not_repeated()
+    {
+        await StartAsync(3, passivates: true);
+        _faults.After = operation =>
+            operation.Commit is { Results.Count: > 0 } ? new TaskCompletionSource().Task : Task.CompletedTask;
+
+        JobDescription job = await Jobs.StartAsync(Note with { Where = "not notes" });
+        await TestNode.Until(() => _store.Count("iridium_call") >= 3);
+        await _node.CrashAsync();
+        await _node.DisposeAsync();
+        Assert.Equal(0, _store.Scalar("SELECT succeeded FROM iridium_job"));
+        _store.ExpireLeases();
+        _node = await TestNode.StartAsync(_store.Location);
+
+        Assert.Equal("Completed 3 0 0", await EndOfAsync(job));
+        Assert.Equal("2 False 1", await StateAsync(2));
+    }
+
+    [Fact]
+    [Trait("Category", "Long")]
+    public async Task Each_action_takes_only_the_programs_that_it_applies_to()
+    {
+        await StartAsync(6, passivates: true);
+        CallId waiting = await Program(0).SendAsync("approve", []);
+        await Program(3).SendAsync("note", ["fails"]);
+        await TestNode.Until(Program(3), order => order.Status == ProgramStatus.Failing);
+        await UntilPassivatedAsync();
+        _store.Execute(
+            $"UPDATE iridium_program SET status = {(int)ProgramStatus.Faulted} WHERE name IN ('order/4', 'order/5')"
+        );
+
+        Assert.Equal("Completed 1 0 0", await RunAsync(new Batch(JobAction.Dismiss, Orders)));
+        Assert.Equal(ProgramStatus.Idle, (await Program(3).DescribeAsync()).Status);
+
+        Assert.Equal(
+            "Completed 1 0 0",
+            await RunAsync(new Batch(JobAction.Cancel, Orders with { Status = ProgramStatus.Waiting }))
+        );
+        var cancelled = await Assert.ThrowsAnyAsync<PythonException>(() =>
+            _node.Client.GetResultAsync<object?>(waiting)
+        );
+        Assert.Contains("CancelledError", cancelled.Message);
+
+        Assert.Equal("Completed 0 1 0", await RunAsync(Note with { Programs = ["order/4", "order/none"] }));
+        Assert.Equal("Completed 1 0 0", await RunAsync(new Batch(JobAction.Resume, Orders) { Where = "cents < 5" }));
+        Assert.Equal("4 False 0", await StateAsync(4));
+
+        Assert.Equal("Completed 4 0 0", await RunAsync(new Batch(JobAction.Terminate, Orders) { Where = "cents > 1" }));
+        Assert.Equal(4, await _node.Client.CountProgramsAsync(Orders with { Status = ProgramStatus.Terminated }));
+        Assert.Equal(2, (await Jobs.PreviewAsync(new Batch(JobAction.Terminate, Orders))).Count);
+        Assert.Empty((await _node.Cluster.VerifyStoreAsync()).Findings);
+
+        Assert.Equal("Completed 6 0 0", await RunAsync(new Batch(JobAction.Delete, Orders)));
+        Assert.Equal(0, _store.Count("iridium_journal"));
+        Assert.Equal(6, _store.Count("iridium_outcome"));
+    }
+
+    [Fact]
+    public async Task A_batch_leaves_out_the_programs_that_are_created_after_its_start()
+    {
+        await StartAsync(40);
+
+        Assert.Equal("Completed 40 0 0", await RunAsync(new Batch(JobAction.Call, Orders) { Function = "spread" }));
+        Assert.Equal(80, await _node.Client.CountProgramsAsync(Orders));
+    }
+
+    [Fact]
+    public async Task A_dry_run_calls_copies_on_the_current_version()
+    {
+        await StartAsync(4, passivates: true);
+        await _node.DeployAsync("order", Order.Replace("return len(notes)", "return -len(notes)"));
+
+        BatchPreview notes = await Jobs.PreviewAsync(Note, dryRun: true);
+        BatchPreview spread = await Jobs.PreviewAsync(Note with { Function = "spread", Arguments = [] }, dryRun: true);
+
+        Assert.Equal(new JobOutcome("order/0", JobOutcomeStatus.Succeeded, "It would return -1."), notes.Trials[0]);
+        Assert.Equal(new JobOutcome("order/3", JobOutcomeStatus.Failed, "ValueError: no notes"), notes.Trials[3]);
+        Assert.Contains("place() of 'order/z1'", spread.Trials[1].Detail);
+        Assert.Equal(4, await _node.Client.CountProgramsAsync(Orders));
+        Assert.Equal("0 False 0", await StateAsync(0));
+        Assert.Empty(await Jobs.ListAsync());
+    }
+
+    [Fact]
+    [Trait("Category", "Long")]
+    public async Task A_bad_batch_is_rejected_and_a_filter_that_loops_fails_its_job()
+    {
+        await StartAsync(1);
+        var delete = new Batch(JobAction.Delete, Orders);
+
+        var invalid = await Assert.ThrowsAsync<InvalidScriptException>(() =>
+            Jobs.StartAsync(delete with { Where = "cents >" })
+        );
+        await Assert.ThrowsAsync<ArgumentException>(() => Jobs.StartAsync(delete with { Where = " " }));
+        await Assert.ThrowsAsync<ArgumentException>(() => Jobs.StartAsync(delete with { Query = new() }));
+        await Assert.ThrowsAsync<ArgumentException>(() =>
+            Jobs.StartAsync(delete with { Action = JobAction.DeleteTenant })
+        );
+        await Assert.ThrowsAsync<ArgumentException>(() => Jobs.StartAsync(delete with { Function = "note" }));
+        await Assert.ThrowsAsync<ProgramNotFoundException>(() =>
+            Jobs.StartAsync(delete with { Query = new() { Deployment = "ordr" } })
+        );
+
+        Assert.Equal(1, invalid.Errors[0].Line);
+        Assert.Equal("Completed 0 0 0", await RunAsync(delete with { Programs = [] }));
+        await _node.Tenants.SetLimitsAsync(ProgramId.DefaultTenant, new TenantLimits { MaxFuelPerCall = 100_000 });
+        Batch loops = delete with { Where = "all(True for _ in iter(int, 1))" };
+        Assert.Equal(SearchStatus.OutOfFuel, (await Jobs.PreviewAsync(loops)).Search!.Status);
+        Assert.Equal("Failed 0 0 0", await RunAsync(loops));
+        Assert.Contains("ran out of fuel", (await Jobs.ListAsync())[0].Error);
+    }
+
+    [Fact]
+    public async Task A_cancelled_batch_stops_and_the_deletion_of_its_deployment_leaves_nothing_of_it()
+    {
+        await StartAsync(200);
+        JobDescription job = await Jobs.StartAsync(Note with { Where = "'secret-note' not in notes", Rate = 1 });
+        await TestNode.Until(async () => (await Jobs.GetAsync(job.Id))!.Succeeded > 0);
+
+        Assert.True(await Jobs.CancelAsync(job.Id));
+        Assert.StartsWith("Cancelled", await EndOfAsync(job));
+        Assert.Equal("99 False 0", await StateAsync(99));
+
+        await RunAsync(new Batch(JobAction.Delete, Orders) { Programs = ["order/177"] });
+        await _node.Client.DeleteDeploymentAsync("order");
+        Assert.Empty(_store.Search("secret-note"));
+        Assert.Equal(0, _store.Count("iridium_outcome"));
+    }
+
+    [Trait("Category", "Long")]
+    [Fact]
+    public async Task The_outcomes_of_a_batch_are_swept_when_later_jobs_have_displaced_it()
+    {
+        await StartAsync(2);
+        JobDescription first = await Jobs.StartAsync(Note);
+        await EndOfAsync(first);
+        ProgramStore store = _node.Services.Session.Store!;
+
+        for (int later = 0; later < JobTable.MaxEnded; later++)
+        {
+            long id = NodeEnvironment.Default.NewAscendingId();
+            DateTimeOffset now = _node.Services.Clock.Now;
+            JobRecord job = JobRecord.New(id, JobAction.Upgrade, first.Tenant, "order", null, 0, now);
+            await store.Jobs.EndAsync(await store.Jobs.StartAsync(job, $"{later}"), JobStatus.Cancelled, null, now);
+        }
+        await store.Sweeper.SweepAsync(_node.Services.Clock.Now);
+
+        Assert.Null(await Jobs.GetAsync(first.Id));
+        Assert.Equal((JobTable.MaxEnded, 0), (_store.Count("iridium_job"), _store.Count("iridium_outcome")));
+    }
+
+    [Theory]
+    [InlineData(ProgramOrder.Newest, "2 0 3 1")]
+    [InlineData(ProgramOrder.Oldest, "1 3 0 2")]
+    public async Task Lists_are_sorted_by_time_and_continue_after_a_position(ProgramOrder order, string keys)
+    {
+        await StartAsync(4, passivates: true);
+        _store.Execute(
+            "UPDATE iridium_program SET created_at = CASE name WHEN 'order/0' THEN 7 WHEN 'order/2' THEN 9 ELSE 5 END"
+        );
+        var all = new ProgramQuery { Order = order };
+        ProgramQuery[] queries =
+        [
+            all,
+            all with
+            {
+                Deployment = "order",
+                Status = ProgramStatus.Idle,
+            },
+            all with
+            {
+                Labels = new Dictionary<string, string> { ["status"] = "open" },
+            },
+        ];
+        await Program(3).Call("state");
+        await TestNode.Until(Program(3), active => active.Status == ProgramStatus.Idle);
+
+        foreach (ProgramQuery query in queries)
+        {
+            List<ProgramDescription> listed = await _node.Client.ListProgramsAsync(query).ToListAsync();
+            Assert.Equal(keys, string.Join(' ', listed.Select(program => program.Id.Key)));
+            for (int index = 0; index < listed.Count; index++)
+            {
+                ProgramQuery rest = query with { After = query.PositionOf(listed[index]) };
+                Assert.Equal(
+                    listed.Skip(index + 1).Select(program => program.Id),
+                    await _node.Client.ListProgramsAsync(rest).Select(program => program.Id).ToListAsync()
+                );
+            }
+        }
+        Assert.Throws<ArgumentException>(() => _node.Client.ListProgramsAsync(all with { After = "order/1" }));
+    }
+
+    [Fact]
+    public async Task A_filter_by_status_finds_a_program_that_is_passivated_after_its_row_was_read()
+    {
+        await StartAsync(1, passivates: true);
+        _faults.Before = read => read.Subject is ProgramQuery ? Program(0).Call("pay") : Task.CompletedTask;
+        _faults.After = read => read.Subject is ProgramQuery ? UntilGoneAsync() : Task.CompletedTask;
+
+        var idle = _node.Client.ListProgramsAsync(Orders with { Status = ProgramStatus.Idle });
+
+        Assert.Single(await idle.ToListAsync());
+
+        Task UntilGoneAsync() => TestNode.Until(Program(0), program => program.Node is null);
+    }
+
+    private ProgramHandle Program(int key) => _node.Client.GetProgram("order", $"{key}");
+
+    private Task<string> StateAsync(int key) => Program(key).Call<string>("state");
+
+    private async Task<string> RunAsync(Batch batch) => await EndOfAsync(await Jobs.StartAsync(batch));
+
+    private async Task<string> EndOfAsync(JobDescription job)
+    {
+        job = await Jobs.WaitAsync(job.Id).WaitAsync(TestNode.Patience);
+        return $"{job.Status} {job.Succeeded} {job.Failed} {job.Skipped}";
+    }
+
+    private Task UntilPassivatedAsync() =>
+        TestNode.Until(() => _store.Scalar("SELECT COUNT(*) FROM iridium_program WHERE owner IS NOT NULL") == 0);
+
+    /// <summary>Starts a node with orders whose amounts are their keys.</summary>
+    private async Task StartAsync(int orders, bool passivates = false)
+    {
+        _node = await TestNode.StartAsync(
+            _store.Location,
+            configure: options =>
+                options.Node.PassivateAfter = passivates ? TimeSpan.FromMilliseconds(200) : TimeSpan.FromHours(1),
+            build: iridium => _faults.Install(iridium, _store.Location)
+        );
+        await _node.DeployAsync("order", Order);
+        await Task.WhenAll(Enumerable.Range(0, orders).Select(key => Program(key).Call("place", key)));
+        if (passivates)
+            await UntilPassivatedAsync();
+    }
+}

@@ -1,0 +1,397 @@
+using System.Globalization;
+using System.Reflection;
+using System.Runtime.CompilerServices;
+using System.Text;
+using Iridium.Actors.Tests.Runtime;
+using Iridium.Palladium;
+using Iridium.Palladium.Exchange;
+using Iridium.Palladium.Linkage;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Iridium.Actors.Tests.Operations.Contract;
+
+/// <summary>
+/// An application changes a function under a deployed script. Each call delivers exactly what the script meant, or is
+/// rejected with the change named. A node knows that before the call, and stalls the program until it is upgraded.
+/// </summary>
+public sealed class SignaturePropertyTests
+{
+    /// <summary>Of the four calls, two are being retried when the host changes, and two are made afterward.</summary>
+    private const string Source = """
+        import asyncio
+        from datetime import datetime
+        from decimal import Decimal
+        from host import f
+        from iridium import call, HostError, HostFailure
+        async def direct(delay):
+            await asyncio.sleep(delay)
+            try: AWAIT f(ARGUMENTS)
+            except (HostError, TypeError) as error: return f"{type(error).__name__}: {error}"
+            return "delivered"
+        async def indirect(delay):
+            await asyncio.sleep(delay)
+            try: await call(f, ARGUMENTS)
+            except (HostError, TypeError) as error: return f"{type(error).__name__}: {error}"
+            return "delivered"
+        """;
+
+    private const string OnNode = """
+        import asyncio, host
+        from datetime import datetime
+        from decimal import Decimal
+        from iridium import HostError
+        go = asyncio.Event()
+        def release(): go.set()
+        async def later():
+            await go.wait()
+            try: host.f(ARGUMENTS)
+            except HostError as error: return str(error)
+            return "delivered"
+        def now(): host.f(ARGUMENTS)
+        """;
+
+    private static readonly Type[] Types =
+    [
+        typeof(int),
+        typeof(long),
+        typeof(string),
+        typeof(bool),
+        typeof(double),
+        typeof(decimal),
+        typeof(byte[]),
+        typeof(DateTime),
+        typeof(string[]),
+    ];
+
+    [Fact]
+    public void A_call_is_delivered_exactly_or_rejected_with_the_change_named() => CheckSeeds(0, 40);
+
+    [Fact, Trait("Category", "Long")]
+    public void Many_calls_are_delivered_exactly_or_rejected_with_the_change_named() => CheckSeeds(40, 1500);
+
+    [Fact]
+    public Task A_program_stalls_if_its_calls_may_fail_and_can_be_upgraded() => CheckSeedsOnNodeAsync(0, 8);
+
+    [Fact, Trait("Category", "Long")]
+    public Task Many_programs_stall_if_their_calls_may_fail_and_can_be_upgraded() => CheckSeedsOnNodeAsync(8, 120);
+
+    private static async Task CheckSeedsOnNodeAsync(int first, int count)
+    {
+        using var store = new TestStore();
+        var release = new StrongBox<MethodInfo>();
+        await using TestNode node = await TestNode.StartAsync(store.Location, build: iridium =>
+            iridium.Services.AddSingleton<ITenantHostFunctions>(
+                new Supplier(host => host.Add("f", release.Value!, target: null, scope: null))
+            )
+        );
+        int stalled = 0;
+        foreach (int seed in Enumerable.Range(first, count))
+            stalled += await new Case(seed).CheckOnNodeAsync(node, release) ? 1 : 0;
+        Assert.InRange(stalled, count / 5, count - 1);
+    }
+
+    private static void CheckSeeds(int first, int count)
+    {
+        int delivered = Enumerable.Range(first, count).Count(seed => new Case(seed).Check());
+        Assert.InRange(delivered, count / 5, count * 4 / 5);
+    }
+
+    private sealed class Case(int seed)
+    {
+        private readonly Random _random = new(seed);
+
+        /// <summary>
+        /// What the script passes, as <see cref="Show"/> writes it, by the id of its parameter or field.
+        /// </summary>
+        private readonly Dictionary<int, string> _meant = [];
+
+        /// <summary>The names of what has changed incompatibly.</summary>
+        private readonly List<string> _broken = [];
+
+        private int _ids;
+
+        /// <returns>Whether the calls were delivered.</returns>
+        public bool Check()
+        {
+            Member[] before = InOrder(Enumerable.Range(0, _random.Next(1, 5)).Select(_ => NewMember(isField: false)));
+            var options = new HostFunctionOptions
+            {
+                IsAsync = _random.Next(2) == 0,
+                Retry = new RetryPolicy { InitialDelay = TimeSpan.FromHours(1) },
+            };
+            string arguments = Pass(before, positional: _random.Next(before.Length + 1), "{0}={1}");
+            string source = Source.Replace("ARGUMENTS", arguments).Replace("AWAIT", options.IsAsync ? "await" : "");
+            Member[] after = Change(before, isField: false);
+            if (_random.Next(2) == 0)
+                after = Change(after, isField: false);
+            List<object?[]> received = [];
+
+            HostFunctions first = GeneratedHost.Create(before, options, _ => throw new IOException());
+            HostFunctions second = GeneratedHost.Create(after, options, received.Add);
+            // Versions of earlier builds have no contract, and so only what their stubs declare.
+            bool hasContract = _random.Next(4) > 0;
+            var stub = new PythonModule(
+                hasContract ? first.Describe("host") : first.Describe("host").Split("# contract")[0],
+                "host.pyi"
+            );
+            var script = PythonScript.Compile(source, "app.py", name => name == "host" ? stub : null);
+
+            string[] outcomes = Run(script, first, second);
+
+            string story =
+                $"Seed {seed}: f({arguments}) for ({string.Join<Member>(", ", before)}) and then "
+                + $"({string.Join<Member>(", ", after)}) gave {string.Join(" / ", outcomes)}";
+            Assert.True(outcomes.Count(outcome => outcome == "delivered") == received.Count, story);
+            Assert.True(received.Count == 0 || received.Count == outcomes.Length, story);
+            foreach (string rejection in outcomes.Where(outcome => outcome != "delivered"))
+                Assert.True(_broken.Exists(rejection.Contains), story);
+            List<string> foreseen = new ContractComparison(
+                HostSignatures.Find(script.Verified, "host.f")!,
+                second.ContractOf("host.f")
+            ).Changes;
+            Assert.All(foreseen, change => Assert.True(_broken.Exists(change.Contains), $"{change}. {story}"));
+            Assert.True(
+                received.Count > 0 || foreseen.Count > 0 || !hasContract || IsOutOfRange(outcomes[0]),
+                $"Not foreseen. {story}"
+            );
+            AssertExact(before, after, received, story);
+            return received.Count > 0;
+        }
+
+        /// <summary>A task waits while the host changes, and a call is made afterward.</summary>
+        /// <returns>Whether the program has stalled.</returns>
+        public async Task<bool> CheckOnNodeAsync(TestNode node, StrongBox<MethodInfo> release)
+        {
+            Member[] before = InOrder(Enumerable.Range(0, _random.Next(1, 5)).Select(_ => NewMember(isField: false)));
+            string arguments = Pass(before, positional: _random.Next(before.Length + 1), "{0}={1}");
+            Member[] after = Change(before, isField: false);
+            string story =
+                $"Seed {seed}: f({arguments}) for ({string.Join<Member>(", ", before)}) and then ({string.Join<Member>(", ", after)})";
+            var keyed = new CallOptions { IdempotencyKey = "k" };
+            List<object?[]> received = [];
+            release.Value = GeneratedHost.Emit(before, _ => throw new IOException());
+            ProgramHandle app = await node.DeployAsync("app", OnNode.Replace("ARGUMENTS", arguments), $"t{seed}");
+            await app.SendAsync("later", [], keyed);
+
+            release.Value = GeneratedHost.Emit(after, received.Add);
+            await node.Tenants.ReloadHostFunctionsAsync($"t{seed}");
+            Task now = app.Call("now");
+            ProgramDescription described = await TestNode.Until(app, one =>
+                now.IsCompleted || one.Status == ProgramStatus.Stalled
+            );
+            bool isStalled = !now.IsCompleted;
+            if (isStalled)
+            {
+                Assert.True(_broken.Exists(described.Detail!.Contains), $"{described.Detail}. {story}");
+                // The host's function stays in the new version, with today's signature.
+                await node.DeployAsync("app", OnNode.Replace("host.f(ARGUMENTS)", "host.f"), $"t{seed}");
+                Assert.True(
+                    (await node.Client.ForTenant($"t{seed}").GetDeploymentHandle("app").UpgradeAsync()).Skipped == 0,
+                    story
+                );
+            }
+            await now.ConfigureAwait(
+                ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext
+            );
+            await app.Call("release");
+
+            string outcome = await app.CallAsync<string>("later", [], keyed);
+            Assert.True((await app.DescribeAsync()).Version == (isStalled ? 2 : 1), story);
+            Assert.True(
+                outcome == "delivered" ? received.Count > 0 : isStalled && _broken.Exists(outcome.Contains),
+                $"{outcome}. {story}"
+            );
+            AssertExact(before, after, received, story);
+            return isStalled;
+        }
+
+        /// <summary>Python has one type for all integers, so no contract shows that a number no longer fits.</summary>
+        private static bool IsOutOfRange(string rejection) =>
+            rejection.Contains("must be int, not") || rejection.Contains("is too large");
+
+        private void AssertExact(Member[] before, Member[] after, List<object?[]> received, string story)
+        {
+            foreach (object?[] values in received)
+            {
+                (Member Member, object? Value)[] arrived = [.. after.Zip(values).SelectMany(WithFields)];
+                Assert.True(_meant.Keys.All(id => arrived.Any(one => one.Member.Id == id)), $"Dropped. {story}");
+                foreach ((Member member, object? value) in arrived.Where(one => one.Member.Type is not null))
+                {
+                    // The stub shows a literal default to the script's author, who then means that one.
+                    object? omitted = Array.Find(before, one => one.Id == member.Id)?.Default is { } old and not double
+                        ? old
+                        : member.Default;
+                    string? expected = _meant.GetValueOrDefault(member.Id) ?? (omitted is null ? null : Show(omitted));
+                    Assert.True(expected == Show(value), $"{member.Name} is {Show(value)}, not {expected}. {story}");
+                }
+            }
+        }
+
+        private string[] Run(PythonScript script, HostFunctions before, HostFunctions after)
+        {
+            var driver = new RuntimeDriver { IsTimeFrozen = true };
+            var template = new Template { File = "app.py", Kind = (int)ProgramKind.Service };
+            DrivenProgram program = driver.Add("app", new ProgramVersion(template, script.Verified));
+            program.Host.Functions = before;
+            // A blocking call holds up the program, so it comes last.
+            DrivenRequest[] calls =
+            [
+                driver.Call("app", "direct", 60),
+                driver.Call("app", "indirect", 60),
+                driver.Call("app", "indirect", 0),
+                driver.Call("app", "direct", 1),
+            ];
+            driver.Run();
+            driver.Wait(TimeSpan.FromSeconds(2));
+            driver.Run();
+            Assert.All(calls, call => Assert.Null(call.Response));
+            int snapshots = _random.Next(2);
+            program.WantsSnapshot = () => snapshots > 0;
+            if (snapshots > 0)
+                program.TakeStep();
+            snapshots = 0;
+
+            program.Host.Functions = after;
+            program.Restart();
+            driver.IsTimeFrozen = false;
+            driver.Run();
+            return Array.ConvertAll(calls, call =>
+                DataReader.ToHostValue(Assert.IsType<Returned>(call.Response).Value).String!
+            );
+        }
+
+        private static IEnumerable<(Member, object?)> WithFields((Member Member, object? Value) one) =>
+            one
+                .Member.Fields.Select(field =>
+                    (field, one.Value!.GetType().GetProperty(field.Name)!.GetValue(one.Value))
+                )
+                .Prepend(one);
+
+        private static Member[] InOrder(IEnumerable<Member> members) =>
+            [.. members.OrderBy(one => one.Default is not null)];
+
+        /// <summary>Numbers of different types are shown alike, because 7 is delivered exactly as 7.0.</summary>
+        private static string Show(object? value) =>
+            value switch
+            {
+                string text => $"'{text}'",
+                byte[] bytes => $"b'{Encoding.ASCII.GetString(bytes)}'",
+                DateTime time => $"datetime({time.Year}, {time.Month}, {time.Day})",
+                string[] items => $"[{string.Join(", ", items.Select(Show))}]",
+                _ => Convert.ToString(value ?? "None", CultureInfo.InvariantCulture)!,
+            };
+
+        private Member NewMember(bool isField)
+        {
+            int id = ++_ids;
+            if (!isField && _random.Next(4) == 0)
+                return new Member(id, NewName(), Type: null)
+                {
+                    Fields = InOrder(Enumerable.Range(0, _random.Next(1, 4)).Select(_ => NewMember(isField: true))),
+                };
+            Type type = Types[_random.Next(Types.Length)];
+            return new Member(id, NewName(), type, _random.Next(3) == 0 ? NewDefault(type) : null);
+        }
+
+        /// <summary>No name is a part of another, or of a message.</summary>
+        private string NewName() => $"q{++_ids}x";
+
+        private object? NewDefault(Type? type) =>
+            type is { IsPrimitive: true } || type == typeof(string) ? NewValue(type) : null;
+
+        /// <summary>
+        /// The strings are valid as Base64, as a date and as a number, which a serializer would accept.
+        /// </summary>
+        private object NewValue(Type type)
+        {
+            int number = _random.Next(1000, 9999);
+            return Type.GetTypeCode(type) switch
+            {
+                TypeCode.Int32 => number,
+                TypeCode.Int64 => _random.Next(2) == 0 ? number : (1L << 53) + 2 * number + 1,
+                TypeCode.String => _random.Next(2) == 0 ? $"{number}" : $"{number}-01-02",
+                TypeCode.Boolean => number % 2 == 0,
+                TypeCode.Double => number + _random.Next(2) / 2.0,
+                TypeCode.Decimal => number + 0.1234567890123456789m,
+                TypeCode.DateTime => new DateTime(number, 1, 2),
+                _ when type == typeof(byte[]) => Encoding.ASCII.GetBytes($"{number}"),
+                _ => new[] { $"{number}" },
+            };
+        }
+
+        private string Pass(Member[] members, int positional, string named)
+        {
+            List<string> passed = [];
+            foreach ((int index, Member member) in members.Index())
+            {
+                if (index >= positional && member.Default is not null && _random.Next(2) == 0)
+                    continue;
+                object? value = member.Type is null ? null : NewValue(member.Type);
+                _meant[member.Id] = Show(value);
+                string literal = value switch
+                {
+                    null => $"{{{Pass(member.Fields, positional: 0, "'{0}': {1}")}}}",
+                    decimal => $"Decimal('{Show(value)}')",
+                    double => $"float({Show(value)})",
+                    _ => Show(value),
+                };
+                passed.Add(
+                    index < positional
+                        ? literal
+                        : string.Format(CultureInfo.InvariantCulture, named, member.Name, literal)
+                );
+            }
+            return string.Join(", ", passed);
+        }
+
+        private Member[] Change(Member[] members, bool isField)
+        {
+            List<Member> changed = [.. members.OrderBy(_ => _random.Next())];
+            Member old = changed.Count > 0 ? changed[0] : NewMember(isField);
+            switch (changed.Count == 0 ? 0 : _random.Next(old.Type is null ? 14 : 8))
+            {
+                case 0 or 1:
+                    changed.Add(NewMember(isField));
+                    if (changed[^1].Default is null)
+                        _broken.Add(changed[^1].Name);
+                    break;
+                case 2:
+                    changed.RemoveAt(0);
+                    Break(old);
+                    break;
+                case 3:
+                    // Without a former name, it is another parameter.
+                    changed[0] = old with { Id = ++_ids, Name = NewName(), FormerName = null };
+                    Break(old);
+                    _broken.Add(changed[0].Name);
+                    break;
+                case 4:
+                    changed[0] = old with { Name = NewName(), FormerName = old.FormerName ?? old.Name };
+                    if (_broken.Contains(old.Name) || old.Fields.Any(field => _broken.Contains(field.Name)))
+                        _broken.Add(changed[0].Name);
+                    break;
+                case 5:
+                    Type type = Types[_random.Next(Types.Length)];
+                    changed[0] = old with
+                    {
+                        Type = type,
+                        Fields = [],
+                        Default = old.Default is null ? null : NewDefault(type),
+                    };
+                    Break(old);
+                    break;
+                case 6:
+                    changed[0] = old with { Default = _random.Next(2) == 0 ? null : NewDefault(old.Type) };
+                    if (old.Default is not null && changed[0].Default is null)
+                        Break(old);
+                    break;
+                case >= 8:
+                    changed[0] = old with { Fields = Change(old.Fields, isField: true) };
+                    break;
+            }
+            return InOrder(changed);
+        }
+
+        private void Break(Member member) => _broken.AddRange([member.Name, member.FormerName ?? member.Name]);
+    }
+}

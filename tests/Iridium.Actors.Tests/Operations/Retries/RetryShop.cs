@@ -1,0 +1,167 @@
+using Iridium.Palladium;
+
+namespace Iridium.Actors.Tests.Operations.Retries;
+
+/// <summary>
+/// A node whose host functions record their effects, for tests of retries. It can crash and start again.
+/// </summary>
+internal sealed class RetryShop : IAsyncDisposable
+{
+    private readonly TestStore _store = new();
+    private readonly List<(string Program, string Effect, IdempotencyKey Key, bool HasFailed)> _calls = [];
+    private readonly HashSet<string> _broken = [];
+
+    public TestNode Node { get; private set; } = null!;
+
+    public IridiumClient Client => Node.Client;
+
+    public TestStore Store => _store;
+
+    /// <summary>Lets <c>host.slow()</c> return.</summary>
+    public TaskCompletionSource Slow { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    public Action<IridiumOptions>? Configure { get; set; }
+
+    /// <summary>The node's clock; null for the system's.</summary>
+    public TimeProvider? Time { get; set; }
+
+    /// <summary>The node's connection to its store, if a test intercepts it.</summary>
+    public FaultyStore? Faults { get; set; }
+
+    public async Task StartAsync() =>
+        Node = await TestNode.StartAsync(_store.Location, configure: Configure, time: Time, build: iridium =>
+        {
+            iridium.AddHostFunctions(AddFunctions);
+            Faults?.Install(iridium, _store.Location);
+        });
+
+    public async Task CrashAsync()
+    {
+        await Node.CrashAsync();
+        await Node.DisposeAsync();
+        _store.ExpireLeases();
+        await StartAsync();
+    }
+
+    /// <summary>Makes an effect fail until <see cref="Repair"/>.</summary>
+    public void Break(string effect)
+    {
+        lock (_calls)
+            _broken.Add(effect);
+    }
+
+    public void Repair()
+    {
+        lock (_calls)
+            _broken.Clear();
+    }
+
+    /// <summary>Returns the host calls that have succeeded, in order, with their repetitions.</summary>
+    public string[] Effects()
+    {
+        lock (_calls)
+            return [.. _calls.Where(one => !one.HasFailed).Select(one => one.Effect)];
+    }
+
+    /// <summary>Checks that each effect has had one idempotency key, and each key one effect.</summary>
+    public void AssertKeysAreStable()
+    {
+        lock (_calls)
+        {
+            Assert.DoesNotContain(_calls.GroupBy(one => one.Effect), same =>
+                same.DistinctBy(one => one.Key).Count() > 1
+            );
+            Assert.DoesNotContain(_calls.GroupBy(one => one.Key), same =>
+                same.DistinctBy(one => one.Effect).Count() > 1
+            );
+        }
+    }
+
+    public Task DeployAsync(string name, string source) =>
+        Client.DeployAsync(name, new ProgramSource(source, $"{name}.py"), new DeployOptions { SkipPlan = true });
+
+    public Task<T> ResultAsync<T>(CallId call) => Client.GetResultAsync<T>(call).WaitAsync(TestNode.Patience);
+
+    public async ValueTask DisposeAsync()
+    {
+        Slow.TrySetResult();
+        await Node.DisposeAsync();
+        _store.Dispose();
+    }
+
+    private void AddFunctions(HostFunctions functions)
+    {
+        functions.Add("step", (HostCallContext context, IdempotencyKey key, string what) =>
+            Perform(context, key, what)
+        );
+        functions.Add("other", (HostCallContext context, IdempotencyKey key, string what) =>
+            Perform(context, key, what)
+        );
+        functions.Add("slow", PerformSlowlyAsync);
+        int attempts = 0;
+        functions.Add(
+            "flaky",
+            (HostCallContext context, IdempotencyKey key, string what) =>
+                Interlocked.Increment(ref attempts) == 1
+                    ? throw new IOException("The first attempt fails.")
+                    : PerformSlowlyAsync(context, key, what),
+            new HostFunctionOptions { Retry = new RetryPolicy { InitialDelay = TimeSpan.FromMilliseconds(10) } }
+        );
+        functions.Add(
+            "once",
+            async (HostCallContext context, IdempotencyKey key, string what) =>
+            {
+                Perform(context, key, what);
+                await Slow.Task;
+            },
+            new HostFunctionOptions { IsAtMostOnce = true }
+        );
+        functions.Add("post", async (HostCallContext context, IdempotencyKey key, string what) =>
+        {
+            await context.StartAtMostOnceAsync();
+            Perform(context, key, what);
+            await Slow.Task;
+        });
+        functions.Add("telex", async (HostCallContext context, IdempotencyKey key, string what) =>
+        {
+            await context.StartAtMostOnceAsync();
+            Perform(context, key, what);
+            return await context.DeferAsync<string>();
+        });
+        functions.Add("wire", async (HostCallContext context, IdempotencyKey key, string what) =>
+        {
+            await context.StartAtMostOnceAsync();
+            Perform(context, key, what);
+            throw new IOException("The connection was reset before the reply.");
+        });
+        functions.Add("fax", async (HostCallContext context, IdempotencyKey key, string what) =>
+        {
+            await context.StartAtMostOnceAsync();
+            Perform(context, key, what);
+            return await context.DeferAsync<string>(new PendingCallOptions { Timeout = TimeSpan.FromSeconds(1) });
+        });
+        functions.Add(
+            "approved",
+            (HostCallContext context, IdempotencyKey key, string what) => Perform(context, key, what),
+            new HostFunctionOptions { RequiresApproval = true }
+        );
+        functions.Add("slow_approved", PerformSlowlyAsync, new HostFunctionOptions { RequiresApproval = true });
+    }
+
+    private async Task<string> PerformSlowlyAsync(HostCallContext context, IdempotencyKey key, string what)
+    {
+        string receipt = Perform(context, key, what);
+        await Slow.Task;
+        return receipt;
+    }
+
+    private string Perform(HostCallContext context, IdempotencyKey key, string effect)
+    {
+        lock (_calls)
+        {
+            bool isBroken = _broken.Contains(effect);
+            _calls.Add((context.Program, effect, key, isBroken));
+            return isBroken ? throw new HostException($"{effect} is down") : $"did {effect}";
+        }
+    }
+}

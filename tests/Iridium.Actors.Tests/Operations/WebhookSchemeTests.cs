@@ -1,0 +1,125 @@
+using System.Text;
+
+namespace Iridium.Actors.Tests.Operations;
+
+/// <summary>The signatures come from the senders' libraries, which <c>scripts/dev/webhook-test</c> runs.</summary>
+public sealed class WebhookSchemeTests
+{
+    private const long SignedAt = 1614265330;
+
+    private const string StandardKey = "MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw";
+    private const string StandardId = "msg_p5jXN8AQM9LWM0D4loKWxJek";
+    private const string Standard = "g0hM9SsE+OTPJTGt/tmIKtSyZlE3uFJELVlNIOLJ1OE=";
+    private const string Stripe = "6d63ed9ad3eafff616fca6b9b2c3937e86045b70bd3ce25a5db70a2ab1a2459e";
+    private const string GitHub = "757107ea0eb2509fc211221cce984b8a37570b6d7586c22c46f4379c8b043e17";
+    private const string HashOfHello = "dffd6021bb2bd5b0af676290809ec3a53191dd81c7f70a4b28688a362182986f";
+
+    [Theory]
+    [InlineData(true, $"whsec_{StandardKey}", $"v1,{Standard}")]
+    [InlineData(true, StandardKey, $"v1a,AAAA v1,AAAA v1,{Standard}", "svix", 299)]
+    [InlineData(true, $"v1,whsec_{StandardKey}", $"v1,{Standard}, v1,AAAA", "webhook", -299)]
+    [InlineData(false, StandardKey, $"v1,{Standard}", "webhook", 300)]
+    [InlineData(false, StandardKey, $"v1,{Standard}", "webhook", -300)]
+    [InlineData(false, StandardKey, $"v1,{Standard}", "webhook", 0, "another")]
+    [InlineData(false, StandardKey, $"v2,{Standard}")]
+    [InlineData(false, StandardKey, "v1,")]
+    [InlineData(false, "whsec_AAAA", $"v1,{Standard}")]
+    public void Standard_webhooks(
+        bool isValid,
+        string key,
+        string signature,
+        string brand = "webhook",
+        int later = 0,
+        string id = StandardId
+    ) =>
+        Assert.Equal(
+            isValid ? id : null,
+            Verify(
+                new("standard"),
+                key,
+                """{"test": 2432232314}""",
+                later,
+                ($"{brand}-id", id),
+                ($"{brand}-timestamp", $"{SignedAt}"),
+                ($"{brand}-signature", signature)
+            )
+        );
+
+    [Theory]
+    [InlineData(true, $"t=1614265330,v1={Stripe}")]
+    [InlineData(true, $"v0=00,v1=00, v1={Stripe},t=1614265330", 299)]
+    [InlineData(false, $"t=1614265330,v1={Stripe}", 300)]
+    [InlineData(false, $"t=1614265930,t=1614265330,v1={Stripe}", 600)]
+    [InlineData(false, $"t=1614265330,t=1614265930,v1={Stripe}", 600)]
+    [InlineData(false, $"t=1614265330,v0={Stripe}")]
+    [InlineData(false, $"t=9223372036854775807,v1={Stripe}")]
+    [InlineData(false, $"v1={Stripe}")]
+    public void Stripe_signs_its_time_and_has_the_id_in_its_body(bool isValid, string header, int later = 0) =>
+        Assert.Equal(
+            isValid ? "evt_1" : null,
+            Verify(
+                new("stripe"),
+                "whsec_test",
+                """{"data": {"id": "ch_1"}, "id": "evt_1"}""",
+                later,
+                ("stripe-signature", header)
+            )
+        );
+
+    [Fact]
+    public void A_replay_to_GitHub_has_the_same_id_however_its_headers_are_changed()
+    {
+        Assert.Equal(HashOfHello, Deliver($"sha256={GitHub}"));
+        Assert.Equal(HashOfHello, Deliver($"sha256=00, sha256={GitHub.ToUpperInvariant()}"));
+        Assert.Null(Deliver(GitHub));
+        Assert.Null(Deliver($"sha256={GitHub[..^2]}"));
+        Assert.Null(Deliver($"sha256={GitHub}", "Hello, World!\n"));
+
+        static string? Deliver(string signature, string body = "Hello, World!") =>
+            Verify(
+                new("github"),
+                "It's a Secret to Everybody",
+                body,
+                0,
+                ("x-hub-signature-256", signature),
+                ("webhook-id", $"{Guid.NewGuid()}")
+            );
+    }
+
+    [Fact]
+    public void An_HMAC_can_be_set_up()
+    {
+        var scheme = new WebhookScheme("hmac", "Authorization", "HMAC ", "base64", "sha1");
+        (string, string) header = ("authorization", "HMAC toj28mAkdLhnE/GTcmdV8Ale3Is=");
+
+        Assert.Equal(HashOfHello, Verify(scheme, "key", "Hello, World!", 0, header));
+        Assert.Null(Verify(scheme with { Algorithm = null }, "key", "Hello, World!", 0, header));
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("""["id", "a"]""")]
+    [InlineData("""{"id": 7}""")]
+    [InlineData("""{"id": "\ud800"}""")]
+    [InlineData("""{"id": "a\u0000"}""")]
+    [InlineData("""{"data": {"id": "inner"}, "a": [""")]
+    public void A_body_of_Stripe_without_a_usable_id_gets_a_hash(string body) =>
+        Assert.Matches("^[0-9a-f]{64}$", new WebhookScheme("stripe").IdOf([], Encoding.UTF8.GetBytes(body)));
+
+    /// <returns>The id; null if the delivery is rejected.</returns>
+    private static string? Verify(
+        WebhookScheme scheme,
+        string key,
+        string text,
+        int later,
+        params (string Name, string Value)[] sent
+    )
+    {
+        string[] keys = ["b3RoZXI", key];
+        scheme = scheme.Complete(keys);
+        Dictionary<string, string> headers = sent.ToDictionary();
+        byte[] body = Encoding.UTF8.GetBytes(text);
+        string? fault = scheme.FindFault(keys, headers, body, DateTimeOffset.FromUnixTimeSeconds(SignedAt + later));
+        return fault is null ? scheme.IdOf(headers, body) : null;
+    }
+}

@@ -1,0 +1,270 @@
+using System.Runtime.CompilerServices;
+using Iridium.Palladium;
+
+namespace Iridium.Actors.Tests.Runtime;
+
+public sealed class VirtualTimeTests
+{
+    [Fact]
+    public void The_sample_tests_pass() => AssertPass(5, Sample("test_workflows")!.Text);
+
+    [Fact]
+    public void Advancing_runs_the_tasks_and_timers_that_become_due() =>
+        AssertPass(
+            2,
+            """
+            import asyncio, time
+            import iridium.testing
+            from iridium import send
+            from iridium.testing import advance
+            seen = []
+            async def remind(name):
+                await asyncio.sleep(50)
+                seen.append(name)
+            def test_tasks_and_timers():
+                began = time.time()
+                asyncio.create_task(remind("task"))
+                send(remind, "timer", after=50)
+                send(remind, "cancelled", after=1).cancel()
+                advance(99)
+                assert seen == ["task"]
+                iridium.testing.advance(1)
+                assert seen == ["task", "timer"]
+                assert round(time.time() - began) == 100
+            async def test_sleep():
+                await asyncio.sleep(365 * 24 * 3600)
+            """
+        );
+
+    [Fact]
+    public void Advancing_completes_the_work_that_is_due_at_its_very_end() =>
+        AssertPass(
+            1,
+            """
+            import asyncio
+            from iridium.testing import advance
+            seen = []
+            async def step(): await asyncio.sleep(0)
+            async def work():
+                await asyncio.sleep(10)
+                for _ in range(20): await asyncio.gather(step(), step())
+                seen.append("done")
+                await asyncio.sleep(1)
+                seen.append("too early")
+            def test_end():
+                asyncio.create_task(work())
+                advance(10)
+                assert seen == ["done"]
+            """
+        );
+
+    [Fact]
+    public void A_fake_of_a_deferred_function_waits_for_its_result_or_expires() =>
+        AssertPass(
+            2,
+            """
+            import asyncio, time
+            from iridium import HostTimeout, call
+            async def close(request_signature):
+                try: return f"signed by {await call(request_signature, 'lease')}"
+                except HostTimeout: return "not signed in time"
+            async def test_nobody_signs():
+                async def never(document):
+                    await asyncio.sleep(60 * 24 * 3600)
+                    raise HostTimeout()
+                began = time.time()
+                assert await close(never) == "not signed in time"
+                assert round(time.time() - began) == 60 * 24 * 3600
+            async def test_someone_signs():
+                signer = asyncio.get_running_loop().create_future()
+                async def later(document): return await signer
+                closing = asyncio.create_task(close(later))
+                await asyncio.sleep(3 * 24 * 3600)
+                signer.set_result("ada")
+                assert await closing == "signed by ada"
+            """
+        );
+
+    [Fact]
+    public void A_test_has_schedules_conditions_and_a_context_for_each_timer() =>
+        AssertPass(
+            3,
+            """
+            import asyncio, contextvars
+            from iridium import schedule, timers, until
+            from iridium.testing import advance
+            user = contextvars.ContextVar("user")
+            user.set("top")
+            seen = []
+            async def slow(name):
+                seen.append(name)
+                await asyncio.sleep(25)
+            def plain():
+                seen.append(user.get())
+                user.set("leaked")
+            def test_overlap():
+                for overlap in "skip", "queue", "allow": schedule(slow, overlap, every=10, overlap=overlap)
+                assert [timer.function for timer in timers()] == ["slow"] * 3
+                advance(65)
+                assert [seen.count(overlap) for overlap in ("skip", "queue", "allow")] == [2, 3, 6]
+            def test_context():
+                schedule(plain, every=1)
+                advance(2)
+                assert seen == ["top", "top"]
+            def test_until():
+                task = asyncio.create_task(until(lambda: len(seen)))
+                advance(1)
+                seen.append("x")
+                advance(0)
+                assert task.result() == 1
+            """
+        );
+
+    [Fact]
+    public void A_test_stops_waiting_for_a_callee_that_ignores_its_cancellation() =>
+        AssertPass(
+            1,
+            """
+            import asyncio, time, pytest, other
+            from iridium import call, instance
+            async def test_gives_up():
+                began = time.time()
+                with pytest.raises(TimeoutError): await asyncio.wait_for(call(instance("other").stubborn), 1)
+                assert round(time.time() - began) == 31
+            """,
+            other: """
+            import asyncio
+            async def stubborn():
+                try: await asyncio.sleep(3600)
+                finally: await asyncio.sleep(3600)
+            """
+        );
+
+    [Fact]
+    public void A_test_publishes_to_the_handlers_of_the_modules_that_it_imports() =>
+        AssertPass(
+            2,
+            """
+            import other, pytest
+            from iridium import instance, publish
+            from iridium.testing import advance
+            def test_serial():
+                for number in range(3): publish("ticket.updated", {"number": number}, subject="t")
+                assert instance("other", "t").state() == [0]
+                advance(100)
+                assert instance("other", "t").state() == [0, 1]
+                with pytest.raises(ValueError): publish("webhook.x")
+            def test_loop():
+                publish("ping")
+                assert len(instance("other").state()) == 20
+            """,
+            other: """
+            import asyncio
+            from iridium import instance, on, publish
+            seen = []
+            def state(): return seen
+            def note(item): seen.append(item)
+            @on("ticket.*", per="subject", serial=True)
+            async def sync(event):
+                note(event.data.number)
+                await asyncio.sleep(60)
+            @on("ping")
+            def ping(event):
+                instance("other").note(event.type)
+                publish("ping")
+            """
+        );
+
+    [Theory]
+    [InlineData("webhook.shop")]
+    [InlineData("*")]
+    public void A_test_delivers_a_webhook_whose_handler_parses_it(string pattern) =>
+        AssertPass(
+            3,
+            """
+            import gzip, other, pytest
+            from iridium import instance
+            from iridium.testing import deliver
+            def read(part): return instance("other").read(part)
+            def test_json():
+                id = deliver("shop", json={"order": 7}, headers={"X-Kind": "a"}, query={"a": [1, 2], "b": "é"})
+                assert read("all") == [id, "webhook.shop", "POST", "a", {"a": ["1", "2"], "b": "é"}, b'{"order": 7}']
+                assert read("json") == {"order": 7}
+            def test_forms_and_compression():
+                deliver("shop", form={"payload": '{"a": "b & c"}', "empty": ""})
+                assert read("json") == {"a": "b & c"}
+                assert read("form") == {"payload": '{"a": "b & c"}', "empty": ""}
+                deliver("shop", gzip.compress(b"[1]"))
+                assert read("json") == [1]
+            def test_errors_are_the_handlers():
+                deliver("shop", "{", headers={"Content-Type": "multipart/form-data"})
+                for part in "json", "form":
+                    with pytest.raises(ValueError): read(part)
+            """,
+            other: $$"""
+            from iridium import on
+            @on("{{pattern}}", per="subject")
+            def handle(event):
+                global last
+                last = event
+            def read(part):
+                data = last.data
+                if part == "all":
+                    return [last.id, last.type, data.method, data.headers.get("X-KIND"), data.query, data.body]
+                return data.json() if part == "json" else data.form()
+            """
+        );
+
+    [Fact]
+    public void A_test_uses_links() =>
+        AssertPass(
+            2,
+            """
+            import other, pytest
+            from iridium import end, instance, link, testing
+            def test_own_module():
+                url = link(other.approve, 7, by="ada", once=True, expires=60)
+                later = link(other.approve, 8, expires=60)
+                with pytest.raises(ValueError): testing.click(url, by="eve")
+                with pytest.raises(ValueError, match="multiple values"): testing.click(url, order=9)
+                testing.click(url, note="fine")
+                with pytest.raises(ValueError): testing.click(url)
+                testing.advance(60)
+                with pytest.raises(ValueError): testing.click(later)
+                assert other.seen == [[7, "ada", "fine"]]
+            def test_instance():
+                order = instance("other", "7")
+                url = order.ask()
+                with pytest.raises(ValueError, match="unexpected keyword"): testing.click(url, name="bob")
+                testing.click(url, by="bob")
+                assert order.state() == [[7, "bob", ""]]
+                end(order, delete=True)
+                assert order.state() == []
+                with pytest.raises(ValueError): testing.click(url)
+            """,
+            other: """
+            from iridium import link
+            seen = []
+            def state(): return seen
+            def ask(): return link(approve, 7)
+            def approve(order, by="", note=""): seen.append([order, by, note])
+            """
+        );
+
+    private static void AssertPass(int count, string source, string other = "")
+    {
+        PythonTests tests = PythonTests.Compile(source, find: name =>
+            name == "other" ? new PythonModule(other, "other.py") : Sample(name)
+        );
+        Assert.Empty(tests.Errors);
+        TestOutcome[] outcomes = [.. tests.Run(host: PythonHost.Default.WithVirtualTime())];
+        Assert.All(outcomes, outcome => Assert.True(outcome.HasPassed, outcome.Traceback ?? outcome.Message));
+        Assert.Equal(count, outcomes.Length);
+    }
+
+    private static PythonModule? Sample(string name, [CallerFilePath] string here = "") =>
+        Path.Combine(Path.GetDirectoryName(here)!, $"../../../src/samples/programs/{name}.py") is var path
+        && File.Exists(path)
+            ? new PythonModule(File.ReadAllText(path), $"{name}.py")
+            : null;
+}

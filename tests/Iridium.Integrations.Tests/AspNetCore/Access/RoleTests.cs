@@ -1,0 +1,85 @@
+using Iridium.AspNetCore.Http;
+using static Iridium.AspNetCore.Tests.Access.AccessTests;
+
+namespace Iridium.AspNetCore.Tests.Access;
+
+/// <summary>What each role allows.</summary>
+/// <remarks>It has an application of its own, because one audits only 1,000 rejected requests a minute.</remarks>
+public sealed class RoleTests(SecuredApplication app) : IClassFixture<SecuredApplication>
+{
+    [Theory]
+    [InlineData(
+        IridiumRoles.Call,
+        "call callSingleton send sendSingleton getResult cancel writeInput writeInputSingleton "
+            + "describeDeployment getDeploymentOpenApi getOpenApi runCell streamCell getCell describeNotebookTools "
+            + "deleteNotebook listNotebookFiles readNotebookFile writeNotebookFile deleteNotebookFile publishEvent "
+            + "createLink startProgram startProgramSingleton"
+    )]
+    [InlineData(
+        IridiumRoles.Deploy,
+        "deploy planDeployment planRollback rollback promote upgrade listVersions getRollout listDeployments "
+            + "describeDeployment getDeploymentOpenApi getStubs getOpenApi listJobs describeJob setJobRate cancelJob "
+            + "writeFile writeFileSingleton deleteFile deleteFileSingleton listSecrets setSecret deleteSecret "
+            + "listWebhooks describeWebhook setWebhook deleteWebhook checkHostContract"
+    )]
+    [InlineData(
+        IridiumRoles.Approve,
+        "listPendingCalls describePendingCall completePendingCall failPendingCall describeDeployment "
+            + "getDeploymentOpenApi getOpenApi"
+    )]
+    [InlineData(
+        IridiumRoles.Operate,
+        "retryCall retryCallSingleton dismissFailures dismissFailuresSingleton resumeProgram resumeProgramSingleton "
+            + "cancel startBatch previewBatch listJobs describeJob listJobOutcomes setJobRate cancelJob "
+            + "describeDeployment getDeploymentOpenApi getOpenApi discardEvents revokeLinks"
+    )]
+    [InlineData(IridiumRoles.Read, null)]
+    public async Task Every_route_rejects_and_audits_too_weak_a_role(IridiumRoles role, string? allowed)
+    {
+        string token = await app.CreateTokenAsync(role);
+        foreach (ApiRoute route in app.Routes)
+        {
+            bool isAllowed = allowed?.Split(' ').Contains(route.Name)
+                ?? route
+                    is { Method: "GET", Name: not ("getResult" or "getCell" or "listTokens") }
+                        or { Name: "query" or "querySingleton" or "createLink" };
+            if (isAllowed)
+            {
+                Reply reply = await app.ProbeAsync(LineOf(route), null, token);
+                Assert.DoesNotContain(reply.Status, new[] { 401, 403 });
+            }
+            else
+                await AssertRejectedAndAuditedAsync(app, 403, LineOf(route), token);
+        }
+    }
+
+    [Theory]
+    [InlineData("retry", true), InlineData("dismiss", true), InlineData("cancel", true), InlineData("resume", true)]
+    [InlineData("call", false), InlineData("terminate", false), InlineData("delete", false)]
+    public async Task An_operator_starts_and_changes_only_the_batches_of_its_role(string action, bool isAllowed)
+    {
+        string tenant = $"batch-{action}";
+        string admin = await app.CreateTokenAsync(IridiumRoles.Admin, tenant);
+        string operate = await app.CreateTokenAsync(IridiumRoles.Operate, tenant);
+        string deploy = await app.CreateTokenAsync(IridiumRoles.Deploy, tenant);
+        (await app.SendAsync("PUT /deployments/shop", """{"source": "def f(): pass"}""", admin)).Is(201);
+        string function = action == "call" ? """, "function": "f" """ : "";
+        string batch = $$"""{"action": "{{action}}", "deployment": "shop"{{function}}}""";
+
+        (await app.SendAsync("POST /jobs/preview", batch, operate)).Is(isAllowed ? 200 : 403);
+        (await app.SendAsync("POST /jobs", batch, operate)).Is(isAllowed ? 202 : 403);
+        (await app.SendAsync("POST /jobs/preview", $$"""{"where": "True", {{batch[1..]}}""", operate)).Is(403);
+
+        string job = $"/jobs/{(await app.SendAsync("POST /jobs", batch, admin)).Is(202)["id"]}";
+        Assert.Equal(isAllowed, (await app.SendAsync($"PUT {job}/rate?rate=5", null, operate)).Status != 403);
+        Assert.Equal(isAllowed, (await app.SendAsync($"DELETE {job}", null, operate)).Status != 403);
+        (await app.SendAsync($"DELETE {job}", null, deploy)).Is(403);
+    }
+
+    [Fact]
+    public void The_roles_keep_the_numbers_that_stored_tokens_have() =>
+        Assert.Equal(
+            "None 0, Read 1, Call 2, Deploy 4, Admin 8, Approve 16, Operate 32",
+            string.Join(", ", Enum.GetValues<IridiumRoles>().Select(role => $"{role} {(int)role}"))
+        );
+}

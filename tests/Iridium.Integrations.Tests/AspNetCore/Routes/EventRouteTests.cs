@@ -1,0 +1,65 @@
+using Iridium.AspNetCore.Tests.Access;
+
+namespace Iridium.AspNetCore.Tests.Routes;
+
+public sealed class EventRouteTests(SecuredApplication app) : IClassFixture<SecuredApplication>
+{
+    private const string Stuck = """
+        from iridium import info, on
+        @on("a", per="subject")
+        def handle(event): pass
+        assert info().key not in ("s", "t")
+        """;
+
+    [Theory]
+    [InlineData("""{"data": 1}""", "type")]
+    [InlineData("""{"type": ""}""", "type")]
+    [InlineData("""{"type": "a.*"}""", "type")]
+    [InlineData("""{"type": "webhook.github"}""", "reserved")]
+    [InlineData("""{"type": "a", "id": "evt_1", "source": "/webhooks/payments"}""", "reserved")]
+    [InlineData("""{"type": "a", "id": ""}""", "id")]
+    [InlineData("""{"type": "a", "subject": 7}""", "subject")]
+    [InlineData("""{"type": "a", "subject": "a\u0000"}""", "subject")]
+    [InlineData("""{"type": "a", "time": "tomorrow"}""", "2030-01-31")]
+    [InlineData("""{"type": "a", "specversion": "0.3"}""", "specversion")]
+    [InlineData("""{"type": "a", "ticket": {"id": 7}}""", "into data")]
+    [InlineData("""{"type": "a", "data": 1, "data_base64": "AA=="}""", "either")]
+    [InlineData("""{"type": "a", "iridiumdepth": -1}""", "depth")]
+    [InlineData("""[{"type": "a"}]""", "")]
+    [InlineData("null", "")]
+    public async Task A_malformed_event_is_a_bad_request(string body, string detail)
+    {
+        string token = await app.CreateTokenAsync(IridiumRoles.Call, "strict");
+
+        Assert.Contains(detail, (await app.SendAsync("POST /events", body, token)).Is(400)["detail"]);
+    }
+
+    [Fact]
+    public async Task A_tenant_publishes_lists_and_discards_only_its_own_events()
+    {
+        const string Full = """
+            {"specversion": "1.0", "type": "a", "id": "7", "source": "/shop", "subject": "s", "traceparent": "00",
+             "time": "2030-01-31T12:00:00+02:00", "datacontenttype": "application/json", "data": {"x": [1]}}
+            """;
+        const IridiumRoles Roles = IridiumRoles.Call | IridiumRoles.Read | IridiumRoles.Operate;
+        string token = await app.CreateTokenAsync(Roles, "desk");
+        string stranger = await app.CreateTokenAsync(Roles, "other");
+        await app.Client.ForTenant("desk").DeployAsync("rules", new ProgramSource(Stuck, "rules.py"));
+
+        Assert.Equal("7", (await app.SendAsync("POST /events", Full, token)).Is(202)["id"]);
+        Assert.Equal("7", (await app.SendAsync("POST /events", Full, token)).Is(202)["id"]);
+        string made = (await app.SendAsync("POST /events", """{"type": "a", "subject": "t"}""", token)).Is(202)["id"];
+        (await app.SendAsync("POST /events", $$"""{"type": "a", "data": "{{new string('x', 16 << 20)}}"}""", token)).Is(
+            413
+        );
+
+        Reply first = (await app.SendAsync("GET /events?limit=1", null, token)).Is(200);
+        Reply second = (await app.SendAsync($"GET /events?after={first["next"]}", null, token)).Is(200);
+        Assert.Equal("rules/s", $"{first.Json.GetProperty("items")[0].GetProperty("program")}");
+        Assert.Equal(made, $"{Assert.Single(second.Json.GetProperty("items").EnumerateArray()).GetProperty("id")}");
+        Assert.Equal("[]", (await app.SendAsync("GET /events", null, stranger))["items"]);
+        Assert.Equal("0", (await app.SendAsync("DELETE /events?id=7", null, stranger))["count"]);
+        (await app.SendAsync("DELETE /events", null, token)).Is(400);
+        Assert.Equal("2", (await app.SendAsync("DELETE /events?deployment=rules", null, token))["count"]);
+    }
+}

@@ -1,0 +1,77 @@
+namespace Iridium.AspNetCore.Tests.Routes;
+
+public sealed class ListRouteTests(TestApplication app) : IClassFixture<TestApplication>
+{
+    [Fact]
+    public Task Failed_has_one_meaning_in_dotnet_and_operators_still_get_one_list() =>
+        new TestApplication().RunAsync(async own =>
+        {
+            const string Source = "from iridium import info\nassert info().key != 'ended'\ndef fail():\n    1 / 0";
+            IridiumClient client = own.Client;
+            await client.DeployAsync("both", new ProgramSource(Source, "both.py"));
+            await Assert.ThrowsAsync<Palladium.UncaughtException>(() =>
+                client.GetProgram("both", "ended").StartAsync()
+            );
+            CallId sent = await client.GetProgram("both", "alive").SendAsync("fail", []);
+            await Assert.ThrowsAsync<Palladium.UncaughtException>(() => client.GetResultAsync<object>(sent));
+            var failed = new ProgramQuery { Deployment = "both", Status = ProgramStatus.Failed };
+
+            Assert.Equal(["both/ended"], await NamesAsync(failed));
+            Assert.Equal(["both/alive"], await NamesAsync(failed with { Status = ProgramStatus.Failing }));
+            JsonElement items = (await own.SendAsync("GET /programs?deployment=both&status=failed")).Json.GetProperty(
+                "items"
+            );
+            Assert.Equal(
+                ["failed", "failed"],
+                items.EnumerateArray().Select(one => one.GetProperty("status").GetString())
+            );
+
+            JobDescription job = await client.Jobs.StartAsync(new Batch(JobAction.Delete, failed));
+            await client.Jobs.WaitAsync(job.Id).WaitAsync(TestApplication.Patience);
+            Assert.Equal(["both/alive"], await NamesAsync(failed with { Status = null }));
+            byte[] earlier = """{"Action":9,"Query":{"Status":9}}"""u8.ToArray();
+            Assert.True(BatchDefinition.Parse(earlier).Query.IsShownStatus);
+
+            ValueTask<string[]> NamesAsync(ProgramQuery query) =>
+                client.ListProgramsAsync(query).Select(one => one.Id.Name).ToArrayAsync();
+        });
+
+    [Fact]
+    public async Task Lists_and_searches_are_paged_and_have_a_total()
+    {
+        const string Source = """{"source": "def put(n):\n  global cents\n  cents = n"}""";
+        (await app.SendAsync("PUT /deployments/sums", Source)).Is(201);
+        for (int key = 0; key < 5; key++)
+            (await app.SendAsync($"POST /call/sums/{key}/put", $"[{key}]")).Is(200);
+        const string Search = "GET /programs?deployment=sums&limit=2&where=cents%3E1";
+
+        Assert.Equal(("sums/0 sums/1", "5", "sums/1"), await PageAsync("GET /programs?deployment=sums&limit=2"));
+        Assert.Equal(("sums/4", "5", ""), await PageAsync("GET /programs?deployment=sums&after=sums/3"));
+        Assert.Equal(("sums/0", "", "sums/0"), await PageAsync("GET /programs?deployment=sums&limit=1&total=false"));
+        Assert.Equal(("sums/2 sums/3", "3", "sums/3"), await PageAsync(Search));
+        Assert.Equal(("sums/4", "", ""), await PageAsync($"{Search}&after=sums/3"));
+        (string newest, _, string next) = await PageAsync($"{Search}&order=newest");
+        Assert.Equal(
+            ("sums/4 sums/3", "sums/2"),
+            (newest, (await PageAsync($"{Search}&order=newest&after={next}")).Ids)
+        );
+
+        JsonElement error = (await app.SendAsync($"{Search}%20%2B%20/")).Is(400).Json.GetProperty("errors")[0];
+        Assert.Equal((1, 11), (error.GetProperty("line").GetInt32(), error.GetProperty("column").GetInt32()));
+        (await app.SendAsync("GET /search")).Is(400);
+        Assert.Equal("5", (await app.SendAsync("GET /summary?deployment=sums")).Is(200)["total"]);
+        JsonElement usage = (await app.SendAsync("GET /usage?since=1h&interval=30m")).Is(200).Json;
+        Assert.Equal(3, usage.GetProperty("intervals").GetArrayLength());
+        (await app.SendAsync("GET /usage?since=7d&interval=30m")).Is(400);
+    }
+
+    private async Task<(string Ids, string Total, string Next)> PageAsync(string line)
+    {
+        Reply page = (await app.SendAsync(line)).Is(200);
+        IEnumerable<JsonElement> ids = page
+            .Json.GetProperty("items")
+            .EnumerateArray()
+            .Select(one => one.GetProperty("id"));
+        return (string.Join(' ', ids), page["total"], page["next"]);
+    }
+}
