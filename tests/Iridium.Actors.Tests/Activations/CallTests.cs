@@ -43,8 +43,8 @@ public sealed class CallTests : IDisposable
     [Fact]
     public async Task A_client_gets_the_public_attributes_of_an_exception_and_its_whole_traceback()
     {
-        await using TestNode node = await TestNode.StartAsync(_store.Location);
-        ProgramHandle app = await node.DeployAsync("app", Source);
+        await using TestTenant tenant = await TestTenant.CreateAsync();
+        ProgramHandle app = await tenant.DeployAsync("app", Source);
 
         var raised = await Assert.ThrowsAsync<UncaughtException>(() => app.CallAsync<object>("relay", []));
 
@@ -56,8 +56,8 @@ public sealed class CallTests : IDisposable
     [Fact]
     public async Task Attributes_that_expand_are_limited_together()
     {
-        await using TestNode node = await TestNode.StartAsync(_store.Location);
-        ProgramHandle app = await node.DeployAsync(
+        await using TestTenant tenant = await TestTenant.CreateAsync();
+        ProgramHandle app = await tenant.DeployAsync(
             "app",
             """
             def fail():

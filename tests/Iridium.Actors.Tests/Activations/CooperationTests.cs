@@ -29,42 +29,42 @@ public sealed class CooperationTests : IDisposable
     [Fact]
     public async Task Sends_and_calls_arrive_once_and_in_order()
     {
-        await using TestNode node = await TestNode.StartAsync(_store.Location);
-        await node.DeployAsync("peer", Peer);
+        await using TestTenant tenant = await TestTenant.CreateAsync();
+        await tenant.DeployAsync("peer", Peer);
 
-        Assert.Equal(100, await node.Client.GetProgram("peer", "a").Call<int>("flood", "b", 100));
-        Assert.Equal(Enumerable.Range(0, 100), await node.Client.GetProgram("peer", "b").Call<int[]>("show"));
+        Assert.Equal(100, await tenant.Client.GetProgram("peer", "a").Call<int>("flood", "b", 100));
+        Assert.Equal(Enumerable.Range(0, 100), await tenant.Client.GetProgram("peer", "b").Call<int[]>("show"));
     }
 
     [Fact]
     [Trait("Category", "Long")]
     public async Task A_send_waits_for_a_quota_and_one_that_has_no_recipient_is_reported()
     {
-        await using TestNode node = await TestNode.StartAsync(_store.Location);
-        await node.Tenants.SetLimitsAsync(ProgramId.DefaultTenant, new TenantLimits { MaxPrograms = 1 });
-        ProgramHandle sender = await node.DeployAsync(
+        await using TestTenant tenant = await TestTenant.CreateAsync();
+        await tenant.SetLimitsAsync(new TenantLimits { MaxPrograms = 1 });
+        ProgramHandle sender = await tenant.DeployAsync(
             "peer",
             $"{Peer}\ndef post(name): send(instance(name, 'b').receive, 7)"
         );
 
         await sender.Call("post", "peer");
         Assert.Equal(1, (await sender.DescribeAsync()).Pending);
-        await node.Tenants.SetLimitsAsync(ProgramId.DefaultTenant, new TenantLimits());
+        await tenant.SetLimitsAsync(new TenantLimits());
         await sender.Call("post", "missing");
 
         ProgramDescription described = await TestNode.Until(sender, description => description.Pending == 0);
         Assert.Equal("Undelivered", described.LastFailure!.Type);
-        Assert.Equal(new[] { 7 }, await node.Client.GetProgram("peer", "b").Call<int[]>("show"));
+        Assert.Equal(new[] { 7 }, await tenant.Client.GetProgram("peer", "b").Call<int[]>("show"));
     }
 
     [Fact]
     public async Task A_cycle_of_calls_is_an_error_that_names_it()
     {
-        await using TestNode node = await TestNode.StartAsync(_store.Location);
-        await node.DeployAsync("peer", Peer);
+        await using TestTenant tenant = await TestTenant.CreateAsync();
+        await tenant.DeployAsync("peer", Peer);
 
         var raised = await Assert.ThrowsAsync<Palladium.UncaughtException>(() =>
-            node.Client.GetProgram("peer", "a").Call("relay", "b", "a")
+            tenant.Client.GetProgram("peer", "a").Call("relay", "b", "a")
         );
 
         Assert.Contains("peer/a > peer/b > peer/a", raised.Message, StringComparison.Ordinal);
@@ -98,8 +98,8 @@ public sealed class CooperationTests : IDisposable
     [Fact]
     public async Task A_script_starts_finds_and_ends_services()
     {
-        await using TestNode node = await TestNode.StartAsync(_store.Location);
-        ProgramHandle script = await node.SpawnAsync(
+        await using TestTenant tenant = await TestTenant.CreateAsync();
+        ProgramHandle script = await tenant.SpawnAsync(
             """
             import counter, other
             from iridium import Ended, end, find, start

@@ -16,8 +16,8 @@ public sealed class ScriptTests : IDisposable
     [Theory, MemberData(nameof(Names))]
     public async Task A_script_reads_its_lines_and_its_output_can_be_read_from_any_offset(string? name)
     {
-        await using TestNode node = await TestNode.StartAsync(_store.Location);
-        ProgramHandle till = await node.SpawnAsync(Sources.Till, new SpawnOptions { Name = name });
+        await using TestTenant tenant = await TestTenant.CreateAsync();
+        ProgramHandle till = await tenant.SpawnAsync(Sources.Till, new SpawnOptions { Name = name });
 
         await Task.WhenAll(till.WriteLineAsync("3"), till.WriteLineAsync("40"), till.WriteLineAsync(""));
 
@@ -36,13 +36,13 @@ public sealed class ScriptTests : IDisposable
     [Theory, MemberData(nameof(Names))]
     public async Task Assembly_runs_too(string? name)
     {
-        await using TestNode node = await TestNode.StartAsync(_store.Location);
+        await using TestTenant tenant = await TestTenant.CreateAsync();
         byte[] image = Assembler.Assemble(".data\ntext: .asciiz 'Hello'\n.code\nprts @text\nhlt\n").Image!;
 
         Assert.Equal(
             "Hello",
             await (
-                await node.Client.SpawnAsync(new ProgramImage("hello.iasm", image), new SpawnOptions { Name = name })
+                await tenant.Client.SpawnAsync(new ProgramImage("hello.iasm", image), new SpawnOptions { Name = name })
             ).OutputAsync()
         );
     }
@@ -90,8 +90,8 @@ public sealed class ScriptTests : IDisposable
     [Theory, MemberData(nameof(Names))]
     public async Task An_endless_script_can_be_traced_and_terminated(string? name)
     {
-        await using TestNode node = await TestNode.StartAsync(_store.Location);
-        ProgramHandle script = await node.SpawnAsync(
+        await using TestTenant tenant = await TestTenant.CreateAsync();
+        ProgramHandle script = await tenant.SpawnAsync(
             "count = 0\nwhile True: count += 1",
             new SpawnOptions { Name = name }
         );
@@ -188,8 +188,8 @@ public sealed class ScriptTests : IDisposable
     [Fact]
     public async Task The_history_of_a_durable_script_can_be_stepped_through_backward()
     {
-        await using TestNode node = await TestNode.StartAsync(_store.Location);
-        ProgramHandle till = await node.SpawnAsync(
+        await using TestTenant tenant = await TestTenant.CreateAsync();
+        ProgramHandle till = await tenant.SpawnAsync(
             $"import time\nbegan = time.time()\nfor i in range(100_000): pass\n{Sources.Till}",
             new SpawnOptions { Name = "till" }
         );

@@ -23,22 +23,22 @@ public sealed class ServiceTests : IDisposable
     [Fact]
     public async Task An_instance_is_created_by_its_first_call_and_has_its_own_state()
     {
-        await using TestNode node = await TestNode.StartAsync(_store.Location);
-        await node.DeployAsync("counter", Sources.Counter);
+        await using TestTenant tenant = await TestTenant.CreateAsync();
+        await tenant.DeployAsync("counter", Sources.Counter);
         string[] keys = ["ada", "a/b/c", "ä ?#%:", new string('é', 128), ""];
 
         foreach (string key in keys)
-            Assert.Equal(key.Length + 1, await node.Client.GetProgram("counter", key).Call<int>("add", key.Length + 1));
-        Assert.Equal(10, await node.Client.GetProxy<ICounter>("counter", "ada").AddAsync(6));
+            Assert.Equal(key.Length + 1, await tenant.Client.GetProgram("counter", key).Call<int>("add", key.Length + 1));
+        Assert.Equal(10, await tenant.Client.GetProxy<ICounter>("counter", "ada").AddAsync(6));
 
-        List<ProgramDescription> listed = await node.Client.ListProgramsAsync().ToListAsync();
+        List<ProgramDescription> listed = await tenant.Client.ListProgramsAsync().ToListAsync();
         Assert.Equal(keys.Order(StringComparer.Ordinal), listed.Select(one => one.Id.Key));
         Assert.All(listed, one =>
             Assert.Equal((ProgramStatus.Idle, "local", 1, true), (one.Status, one.Node, one.Version, one.IsDurable))
         );
         Assert.Equal(
             new ProgramVariable("total", "10") { Type = "int" },
-            Assert.Single(await node.Client.GetProgram("counter", "ada").GetVariablesAsync())
+            Assert.Single(await tenant.Client.GetProgram("counter", "ada").GetVariablesAsync())
         );
     }
 
@@ -95,8 +95,8 @@ public sealed class ServiceTests : IDisposable
     public async Task An_exit_is_a_failure_and_never_the_result_of_an_earlier_call(string statement)
     {
         string source = $"import sys\ndef secret(): return 'card'\ndef stop(): {statement}";
-        await using TestNode node = await TestNode.StartAsync(_store.Location);
-        ProgramHandle program = await node.DeployAsync("vault", source);
+        await using TestTenant tenant = await TestTenant.CreateAsync();
+        ProgramHandle program = await tenant.DeployAsync("vault", source);
         PythonProgram embedded = PythonScript.Compile(source).Start();
 
         for (int round = 0; round < 2; round++)
@@ -105,12 +105,12 @@ public sealed class ServiceTests : IDisposable
             Assert.Equal("SystemExit", (await Assert.ThrowsAsync<UncaughtException>(() => program.Call("stop"))).Type);
             Assert.Equal("SystemExit", Assert.Throws<UncaughtException>(() => embedded.Call<string>("stop")).Type);
         }
-        await node.Client.DeployAsync(
+        await tenant.Client.DeployAsync(
             "early",
             TestNode.Source("import sys\nsys.exit(1)", "early.py"),
             new DeployOptions { SkipPlan = true }
         );
-        await Assert.ThrowsAsync<UncaughtException>(() => node.Client.GetProgram("early").StartAsync());
+        await Assert.ThrowsAsync<UncaughtException>(() => tenant.Client.GetProgram("early").StartAsync());
     }
 
     [Theory]
@@ -118,10 +118,8 @@ public sealed class ServiceTests : IDisposable
     public async Task Only_the_functions_that_a_program_defines_can_be_called(string function)
     {
         bool wasCharged = false;
-        await using TestNode node = await TestNode.StartAsync(_store.Location, build: iridium =>
-            iridium.AddHostFunctions(host => host.Add("charge", () => wasCharged = true))
-        );
-        ProgramHandle program = await node.DeployAsync(
+        await using TestTenant tenant = await TestTenant.CreateAsync(host => host.Add("charge", () => wasCharged = true));
+        ProgramHandle program = await tenant.DeployAsync(
             "counter",
             $"from host import charge\nfrom math import sqrt\n{Sources.Counter}\ndef pay(): charge()"
         );
@@ -137,10 +135,8 @@ public sealed class ServiceTests : IDisposable
     public async Task A_timeout_ends_the_wait_and_not_the_call(bool hasKey)
     {
         var mailed = new TaskCompletionSource();
-        await using TestNode node = await TestNode.StartAsync(_store.Location, build: iridium =>
-            iridium.AddHostFunctions(host => host.Add("mail", () => mailed.Task))
-        );
-        ProgramHandle program = await node.DeployAsync(
+        await using TestTenant tenant = await TestTenant.CreateAsync(host => host.Add("mail", () => mailed.Task));
+        ProgramHandle program = await tenant.DeployAsync(
             "payment",
             """
             from host import mail
@@ -171,17 +167,17 @@ public sealed class ServiceTests : IDisposable
         );
         Assert.Contains($"{queued.CallId}", queued.Message, StringComparison.Ordinal);
         Assert.Contains("outcome is unknown", queued.Message, StringComparison.Ordinal);
-        Assert.False(await node.Client.IsCompletedAsync(queued.CallId));
+        Assert.False(await tenant.Client.IsCompletedAsync(queued.CallId));
         mailed.SetResult();
 
-        Assert.Equal(6, await node.Client.GetResultAsync<int>(CallId.Parse($"{queued.CallId}")));
+        Assert.Equal(6, await tenant.Client.GetResultAsync<int>(CallId.Parse($"{queued.CallId}")));
         if (hasKey)
             Assert.Equal(3, await program.CallAsync<int>("pay", [5], impatient with { Timeout = null }));
         Assert.Equal(
             """[5,"invoice","finally",6,"invoice","finally"]""",
             (await program.Call<JsonElement>("status")).GetRawText()
         );
-        Assert.Equal(3, await node.Client.GetResultAsync<int>(running.CallId));
+        Assert.Equal(3, await tenant.Client.GetResultAsync<int>(running.CallId));
     }
 
     [Fact]
@@ -234,8 +230,8 @@ public sealed class ServiceTests : IDisposable
     [Fact]
     public async Task A_decimal_keeps_its_digits()
     {
-        await using TestNode node = await TestNode.StartAsync(_store.Location);
-        ProgramHandle program = await node.DeployAsync("prices", "def times(price, count): return price * count");
+        await using TestTenant tenant = await TestTenant.CreateAsync();
+        ProgramHandle program = await tenant.DeployAsync("prices", "def times(price, count): return price * count");
 
         Assert.Equal("3.30", $"{await program.Call<decimal>("times", 1.10m, 3)}");
         Assert.Equal(12345678901234567.89m, await program.Call<decimal>("times", 12345678901234567.89m, 1));
@@ -244,8 +240,8 @@ public sealed class ServiceTests : IDisposable
     [Fact]
     public async Task A_program_that_ends_itself_returns_its_result_and_keeps_its_name_until_it_is_deleted()
     {
-        await using TestNode node = await TestNode.StartAsync(_store.Location);
-        ProgramHandle program = await node.DeployAsync(
+        await using TestTenant tenant = await TestTenant.CreateAsync();
+        ProgramHandle program = await tenant.DeployAsync(
             "counter",
             $"from iridium import end, me\n{Sources.Counter}\ndef close():\n    end(me())\n    return total"
         );
@@ -264,10 +260,8 @@ public sealed class ServiceTests : IDisposable
     public async Task Failed_top_level_code_releases_the_name()
     {
         int attempts = 0;
-        await using TestNode node = await TestNode.StartAsync(_store.Location, build: iridium =>
-            iridium.AddHostFunctions(host => host.Add("attempt", () => ++attempts))
-        );
-        ProgramHandle program = await node.DeployAsync(
+        await using TestTenant tenant = await TestTenant.CreateAsync(host => host.Add("attempt", () => ++attempts));
+        ProgramHandle program = await tenant.DeployAsync(
             "counter",
             $"from host import attempt\nassert attempt() > 2, 'not yet'\n{Sources.Counter}"
         );
@@ -281,11 +275,11 @@ public sealed class ServiceTests : IDisposable
     [Fact]
     public async Task Terminating_or_deleting_a_program_fails_the_calls_that_wait_and_does_not_run_them_again()
     {
-        await using TestNode node = await TestNode.StartAsync(_store.Location);
-        await node.DeployAsync("slow", "import time\ndef nap(): time.sleep(3600)");
+        await using TestTenant tenant = await TestTenant.CreateAsync();
+        await tenant.DeployAsync("slow", "import time\ndef nap(): time.sleep(3600)");
         (ProgramHandle terminated, ProgramHandle deleted) = (
-            node.Client.GetProgram("slow", "a"),
-            node.Client.GetProgram("slow", "b")
+            tenant.Client.GetProgram("slow", "a"),
+            tenant.Client.GetProgram("slow", "b")
         );
         Task[] calls = [terminated.Call("nap"), terminated.Call("nap"), deleted.Call("nap"), deleted.Call("nap")];
         await Task.WhenAll(terminated.SendAsync("nap", []), deleted.SendAsync("nap", []));
@@ -302,18 +296,18 @@ public sealed class ServiceTests : IDisposable
     [Fact]
     public async Task Deploying_the_same_source_changes_nothing_and_invalid_source_is_rejected()
     {
-        await using TestNode node = await TestNode.StartAsync(_store.Location);
+        await using TestTenant tenant = await TestTenant.CreateAsync();
 
-        Assert.True((await node.Client.DeployAsync("counter", TestNode.Source(Sources.Counter, "counter.py"))).IsNew);
-        Assert.False((await node.Client.DeployAsync("counter", TestNode.Source(Sources.Counter, "counter.py"))).IsNew);
-        await Assert.ThrowsAsync<InvalidScriptException>(() => node.DeployAsync("broken", "def ("));
+        Assert.True((await tenant.Client.DeployAsync("counter", TestNode.Source(Sources.Counter, "counter.py"))).IsNew);
+        Assert.False((await tenant.Client.DeployAsync("counter", TestNode.Source(Sources.Counter, "counter.py"))).IsNew);
+        await Assert.ThrowsAsync<InvalidScriptException>(() => tenant.DeployAsync("broken", "def ("));
 
-        await node.Client.GetProgram("counter", "ada").Call("add", 1);
-        Assert.True(await node.Client.DeleteDeploymentAsync("counter"));
+        await tenant.Client.GetProgram("counter", "ada").Call("add", 1);
+        Assert.True(await tenant.Client.DeleteDeploymentAsync("counter"));
         await Assert.ThrowsAsync<ProgramNotFoundException>(() =>
-            node.Client.GetProgram("counter", "ada").Call("add", 1)
+            tenant.Client.GetProgram("counter", "ada").Call("add", 1)
         );
-        Assert.Equal(0, await (await node.DeployAsync("counter", "def add(number): return 0")).Call<int>("add", 1));
+        Assert.Equal(0, await (await tenant.DeployAsync("counter", "def add(number): return 0")).Call<int>("add", 1));
     }
 
     [Fact]
@@ -371,8 +365,8 @@ public sealed class ServiceTests : IDisposable
     [Fact]
     public async Task A_program_can_use_much_of_the_library_and_its_secrets_are_its_own()
     {
-        await using TestNode node = await TestNode.StartAsync(_store.Location);
-        await node.DeployAsync(
+        await using TestTenant tenant = await TestTenant.CreateAsync();
+        await tenant.DeployAsync(
             "tokens",
             """
             import asyncio, calendar, csv, decimal, hmac, logging, re, secrets, statistics, uuid, zoneinfo
@@ -384,7 +378,7 @@ public sealed class ServiceTests : IDisposable
         );
 
         string[][] made = await Task.WhenAll(
-            Enumerable.Range(0, 5).Select(key => node.Client.GetProgram("tokens", $"{key}").Call<string[]>("make"))
+            Enumerable.Range(0, 5).Select(key => tenant.Client.GetProgram("tokens", $"{key}").Call<string[]>("make"))
         );
 
         Assert.Equal(["0", "1", "2", "3", "4"], made.Select(one => one[0]));

@@ -72,17 +72,17 @@ public sealed class SharedImportsTests : IDisposable
     [Fact]
     public async Task An_import_with_effects_runs_in_each_instance()
     {
-        await using TestNode node = await TestNode.StartAsync(_store.Location);
+        await using TestTenant tenant = await TestTenant.CreateAsync();
         const string Loud =
             "import iridium, uuid\nprint('imported')\nname, token = str(iridium.me()), uuid.uuid4().hex";
         const string Source = "import registry, loud\ndef name(): return loud.name\ndef token(): return loud.token";
-        await node.DeployAsync("shop", Source, modules: [("registry", Registry), ("loud", Loud)]);
+        await tenant.DeployAsync("shop", Source, modules: [("registry", Registry), ("loud", Loud)]);
 
-        Assert.NotEqual(await Of(node, "ada").Call<string>("token"), await Of(node, "bob").Call<string>("token"));
+        Assert.NotEqual(await Of(tenant, "ada").Call<string>("token"), await Of(tenant, "bob").Call<string>("token"));
         foreach (string key in new[] { "ada", "bob" })
         {
-            Assert.Contains($"shop/{key}", await Of(node, key).Call<string>("name"));
-            Assert.Equal("imported\n", await Of(node, key).OutputAsync(follow: false));
+            Assert.Contains($"shop/{key}", await Of(tenant, key).Call<string>("name"));
+            Assert.Equal("imported\n", await Of(tenant, key).OutputAsync(follow: false));
         }
     }
 
@@ -108,17 +108,17 @@ public sealed class SharedImportsTests : IDisposable
         await node.AssertIntactAsync();
     }
 
-    private static Task<Deployment> DeployAsync(TestNode node, string source, DeployOptions? options = null) =>
-        node.Client.DeployAsync("shop", TestNode.Source(source, "shop.py", ("registry", Registry)), options);
+    private static Task<Deployment> DeployAsync(ITestTenant tenant, string source, DeployOptions? options = null) =>
+        tenant.Client.DeployAsync("shop", TestNode.Source(source, "shop.py", ("registry", Registry)), options);
 
-    private static ProgramHandle Of(TestNode node, string key) => node.Client.GetProgram("shop", key);
+    private static ProgramHandle Of(ITestTenant tenant, string key) => tenant.Client.GetProgram("shop", key);
 
     /// <remarks>An upgrade replaces functions, and with them their caches and defaults.</remarks>
-    private static async Task AssertApartAsync(TestNode node, string newKey, bool isUpgraded = false)
+    private static async Task AssertApartAsync(ITestTenant tenant, string newKey, bool isUpgraded = false)
     {
         string marked = isUpgraded ? "x x None None x x" : "x x x x x x";
-        Assert.Equal(marked.Replace('x', 'a'), await Of(node, "ada").Call<string>("show"));
-        Assert.Equal(marked.Replace('x', 'b'), await Of(node, "bob").Call<string>("show"));
-        Assert.Equal(Untouched, await Of(node, newKey).Call<string>("show"));
+        Assert.Equal(marked.Replace('x', 'a'), await Of(tenant, "ada").Call<string>("show"));
+        Assert.Equal(marked.Replace('x', 'b'), await Of(tenant, "bob").Call<string>("show"));
+        Assert.Equal(Untouched, await Of(tenant, newKey).Call<string>("show"));
     }
 }

@@ -147,8 +147,8 @@ public sealed class WorkflowTests : IDisposable
     [Fact]
     public async Task A_plain_call_that_deadlocks_leaves_no_task_behind()
     {
-        await using TestNode node = await TestNode.StartAsync(_store.Location);
-        ProgramHandle order = await node.DeployAsync("order", Order);
+        await using TestTenant tenant = await TestTenant.CreateAsync();
+        ProgramHandle order = await tenant.DeployAsync("order", Order);
 
         Assert.Contains(
             "deadlock",

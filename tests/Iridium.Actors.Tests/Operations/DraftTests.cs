@@ -28,18 +28,18 @@ public sealed class DraftTests : IDisposable
     [Fact]
     public async Task A_call_runs_on_a_copy_that_has_the_state_of_the_instance_and_the_code_of_the_draft()
     {
-        await using TestNode node = await TestNode.StartAsync(_store.Location);
-        ProgramHandle counter = await node.DeployAsync("counter", Counter);
+        await using TestTenant tenant = await TestTenant.CreateAsync();
+        ProgramHandle counter = await tenant.DeployAsync("counter", Counter);
         await counter.Call("add", 5);
 
-        DraftResult copy = await TryAsync(node, Counter.Replace("* 1", "* 10"), "", "add", "[2]");
-        DraftResult created = await TryAsync(node, Counter.Replace("* 1", "* 10"), "new", "add", "[2]");
+        DraftResult copy = await TryAsync(tenant, Counter.Replace("* 1", "* 10"), "", "add", "[2]");
+        DraftResult created = await TryAsync(tenant, Counter.Replace("* 1", "* 10"), "new", "add", "[2]");
 
         Assert.Equal(("25", "added\n", false), (copy.Result, copy.Output, copy.IsNewInstance));
         Assert.Contains(new DraftVariable("total", "5", "25"), copy.Variables);
         Assert.Equal(("20", true), (created.Result, created.IsNewInstance));
         Assert.Equal(6, await counter.Call<int>("add", 1));
-        Assert.Equal(1, await node.Client.CountProgramsAsync());
+        Assert.Equal(1, await tenant.Client.CountProgramsAsync());
     }
 
     [Fact]
@@ -52,11 +52,11 @@ public sealed class DraftTests : IDisposable
             @on("webhook.shop")
             def hook(event): return event.data.json()["id"]
             """;
-        await using TestNode node = await TestNode.StartAsync(_store.Location);
+        await using TestTenant tenant = await TestTenant.CreateAsync();
 
-        DraftResult followed = await TryAsync(node, Rules, "t-7", "follow", """[{"customer": {"name": "Ada"}}]""");
-        DraftResult hooked = await TryAsync(node, Rules, "", "hook", """[{"id": 7}]""");
-        var missing = await Assert.ThrowsAsync<ArgumentException>(() => TryAsync(node, Rules, "", "follow"));
+        DraftResult followed = await TryAsync(tenant, Rules, "t-7", "follow", """[{"customer": {"name": "Ada"}}]""");
+        DraftResult hooked = await TryAsync(tenant, Rules, "", "hook", """[{"id": 7}]""");
+        var missing = await Assert.ThrowsAsync<ArgumentException>(() => TryAsync(tenant, Rules, "", "follow"));
 
         Assert.Equal((null, "('ticket.example', 't-7', 'Ada')"), (followed.Error, followed.Result));
         Assert.Equal((null, "7"), (hooked.Error, hooked.Result));
@@ -66,24 +66,24 @@ public sealed class DraftTests : IDisposable
     [Fact]
     public async Task A_copy_reports_its_requests_and_failures_and_delivers_nothing()
     {
-        await using TestNode node = await TestNode.StartAsync(_store.Location);
-        await node.Tenants.SetLimitsAsync(ProgramId.DefaultTenant, new TenantLimits { MaxFuelPerCall = 1_000_000 });
-        await node.DeployAsync("audit", "def note(text): pass");
-        await (await node.DeployAsync("counter", Counter)).Call("add", 5);
+        await using TestTenant tenant = await TestTenant.CreateAsync();
+        await tenant.SetLimitsAsync(new TenantLimits { MaxFuelPerCall = 1_000_000 });
+        await tenant.DeployAsync("audit", "def note(text): pass");
+        await (await tenant.DeployAsync("counter", Counter)).Call("add", 5);
 
-        DraftResult waiting = await TryAsync(node, Counter, "", "pay");
-        DraftResult failed = await TryAsync(node, Counter.Replace("* 1", "// 0"), "", "add", "[1]");
+        DraftResult waiting = await TryAsync(tenant, Counter, "", "pay");
+        DraftResult failed = await TryAsync(tenant, Counter.Replace("* 1", "// 0"), "", "add", "[1]");
 
         Assert.Equal<string>(["audit.note('paying')", "bank.charge(5)"], waiting.Requests);
         Assert.Equal((null, null), (waiting.Result, waiting.Error));
         Assert.Contains("ZeroDivisionError", failed.Error);
         Assert.Contains("number // 0", failed.Traceback);
-        Assert.Contains("1,000,000", (await TryAsync(node, Counter, "", "spin")).Error);
-        Assert.Contains("ValueError", (await TryAsync(node, $"{Counter}\nint('x')", "", "pay")).Traceback);
-        Assert.Contains("ValueError", (await TryAsync(node, $"{Counter}\nint('x')", "new", "pay")).Error);
-        await Assert.ThrowsAsync<ArgumentMismatchException>(() => TryAsync(node, Counter, "", "add", "[\"two\"]"));
-        await Assert.ThrowsAsync<InvalidScriptException>(() => TryAsync(node, "def", "", "add"));
-        Assert.Equal(1, await node.Client.CountProgramsAsync());
+        Assert.Contains("1,000,000", (await TryAsync(tenant, Counter, "", "spin")).Error);
+        Assert.Contains("ValueError", (await TryAsync(tenant, $"{Counter}\nint('x')", "", "pay")).Traceback);
+        Assert.Contains("ValueError", (await TryAsync(tenant, $"{Counter}\nint('x')", "new", "pay")).Error);
+        await Assert.ThrowsAsync<ArgumentMismatchException>(() => TryAsync(tenant, Counter, "", "add", "[\"two\"]"));
+        await Assert.ThrowsAsync<InvalidScriptException>(() => TryAsync(tenant, "def", "", "add"));
+        Assert.Equal(1, await tenant.Client.CountProgramsAsync());
     }
 
     [Fact]
@@ -142,10 +142,10 @@ public sealed class DraftTests : IDisposable
     [Fact]
     public async Task A_module_that_the_node_lacks_is_reported_in_a_function_that_only_callers_use()
     {
-        await using TestNode node = await TestNode.StartAsync(_store.Location);
+        await using TestTenant tenant = await TestTenant.CreateAsync();
         var source = new ProgramSource("def pay():\n    import payments\n    payments.charge(1)", "shop.py");
 
-        CompilationResult result = await node.Client.GetDeploymentHandle("shop").CompileAsync(source);
+        CompilationResult result = await tenant.Client.GetDeploymentHandle("shop").CompileAsync(source);
 
         Assert.Equal(
             (2, "No module named 'payments'"),
@@ -156,8 +156,8 @@ public sealed class DraftTests : IDisposable
     [Fact]
     public async Task Each_version_keeps_its_own_author_and_note()
     {
-        await using TestNode node = await TestNode.StartAsync(_store.Location);
-        DeploymentHandle rates = node.Client.GetDeploymentHandle("rates");
+        await using TestTenant tenant = await TestTenant.CreateAsync();
+        DeploymentHandle rates = tenant.Client.GetDeploymentHandle("rates");
         await DeployAsync("VAT = 19", new DeployOptions());
         await DeployAsync("VAT = 20", new DeployOptions { Author = "ada", Note = "New law" });
         await DeployAsync("VAT = 20", new DeployOptions { Author = "alan", Note = "The same source" });
@@ -170,17 +170,17 @@ public sealed class DraftTests : IDisposable
         await Assert.ThrowsAsync<ArgumentException>(() => DeployAsync("VAT = 1", new DeployOptions { Note = "a\nb" }));
 
         Task DeployAsync(string text, DeployOptions options) =>
-            node.Client.DeployAsync("rates", new ProgramSource(text, "rates.py"), options);
+            tenant.Client.DeployAsync("rates", new ProgramSource(text, "rates.py"), options);
     }
 
     private static Task<DraftResult> TryAsync(
-        TestNode node,
+        ITestTenant tenant,
         string source,
         string key,
         string function,
         string arguments = "[]"
     ) =>
-        node
+        tenant
             .Client.GetDeploymentHandle("counter")
             .TryCallAsync(TestNode.Source(source, "counter.py"), key, function, JsonElement.Parse(arguments));
 }

@@ -56,10 +56,10 @@ public sealed class FailureTests : IDisposable
     [Fact]
     public async Task A_subscriber_gets_each_new_group_once_and_can_continue()
     {
-        await using TestNode node = await TestNode.StartAsync(_store.Location);
-        ProgramHandle order = await node.DeployAsync("order", Order);
+        await using TestTenant tenant = await TestTenant.CreateAsync();
+        ProgramHandle order = await tenant.DeployAsync("order", Order);
         using var patience = new CancellationTokenSource(TestNode.Patience);
-        await using var groups = node.Client.Failures.SubscribeAsync(0, patience.Token).GetAsyncEnumerator();
+        await using var groups = tenant.Client.Failures.SubscribeAsync(0, patience.Token).GetAsyncEnumerator();
 
         await order.SendAsync("place", ["a"]);
         Assert.True(await groups.MoveNextAsync());
@@ -71,7 +71,7 @@ public sealed class FailureTests : IDisposable
         Assert.Equal(("KeyError", "JSONDecodeError"), (first.Exception, groups.Current.Exception));
         Assert.Equal(
             groups.Current.Id,
-            (await node.Client.Failures.SubscribeAsync(first.Number, patience.Token).FirstAsync()).Id
+            (await tenant.Client.Failures.SubscribeAsync(first.Number, patience.Token).FirstAsync()).Id
         );
     }
 }

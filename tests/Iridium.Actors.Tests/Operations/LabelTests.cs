@@ -54,13 +54,13 @@ public sealed class LabelTests : IDisposable
     [Fact]
     public async Task A_workflow_that_only_waits_afterward_stores_its_label()
     {
-        await using TestNode node = await TestNode.StartAsync(_store.Location);
-        ProgramHandle order = await node.DeployAsync("order", Order);
+        await using TestTenant tenant = await TestTenant.CreateAsync();
+        ProgramHandle order = await tenant.DeployAsync("order", Order);
 
         await order.SendAsync("place", []);
 
         await TestNode.Until(order, described => described.Labels.GetValueOrDefault("status") == "waiting");
-        Assert.Equal([""], await FindAsync(node, ("status", "waiting")));
+        Assert.Equal([""], await FindAsync(tenant, ("status", "waiting")));
     }
 
     [Fact]
@@ -90,16 +90,16 @@ public sealed class LabelTests : IDisposable
         Assert.Equal(["status"], (await copy.ListProgramsAsync(query).SingleAsync()).Labels.Keys);
     }
 
-    private static Task TagAsync(TestNode node, string key, params (string, object?)[] labels) =>
-        node
+    private static Task TagAsync(ITestTenant tenant, string key, params (string, object?)[] labels) =>
+        tenant
             .Client.GetProgram("order", key)
             .CallAsync<object?>("tag", [], new CallOptions { NamedArguments = labels.ToDictionary() });
 
-    private static async Task<List<string>> FindAsync(TestNode node, params (string, string)[] labels)
+    private static async Task<List<string>> FindAsync(ITestTenant tenant, params (string, string)[] labels)
     {
         var query = new ProgramQuery { Labels = labels.ToDictionary() };
-        List<string> keys = await node.Client.ListProgramsAsync(query).Select(one => one.Id.Key).ToListAsync();
-        Assert.Equal(keys.Count, await node.Client.CountProgramsAsync(query));
+        List<string> keys = await tenant.Client.ListProgramsAsync(query).Select(one => one.Id.Key).ToListAsync();
+        Assert.Equal(keys.Count, await tenant.Client.CountProgramsAsync(query));
         return keys;
     }
 }

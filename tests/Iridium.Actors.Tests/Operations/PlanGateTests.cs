@@ -17,8 +17,8 @@ public sealed class PlanGateTests : IDisposable
     [Fact]
     public async Task A_newly_failing_call_rejects_a_deploy_unless_failures_are_allowed()
     {
-        await using TestNode node = await TestNode.StartAsync(_store.Location);
-        ProgramHandle shop = await node.DeployAsync("shop", Working);
+        await using TestTenant tenant = await TestTenant.CreateAsync();
+        ProgramHandle shop = await tenant.DeployAsync("shop", Working);
         await shop.Call("price", "tea");
         await shop.Call("price", "tea");
 
@@ -34,21 +34,21 @@ public sealed class PlanGateTests : IDisposable
                   changed   price()
                 Replayed 2 recent calls: 2 newly failing
                 """,
-                (await RejectedAsync(DeployAsync(node, Broken, options))).ToText()
+                (await RejectedAsync(DeployAsync(tenant, Broken, options))).ToText()
             );
         }
 
-        Assert.Equal(2, (await DeployAsync(node, Broken, new DeployOptions { AllowFailures = true })).Version);
+        Assert.Equal(2, (await DeployAsync(tenant, Broken, new DeployOptions { AllowFailures = true })).Version);
     }
 
     [Fact]
     public async Task A_rollback_that_breaks_a_call_is_rejected()
     {
-        await using TestNode node = await TestNode.StartAsync(_store.Location);
-        await DeployAsync(node, Broken);
-        ProgramHandle shop = await node.DeployAsync("shop", Working);
+        await using TestTenant tenant = await TestTenant.CreateAsync();
+        await DeployAsync(tenant, Broken);
+        ProgramHandle shop = await tenant.DeployAsync("shop", Working);
         await shop.Call("price", "tea");
-        DeploymentHandle deployment = node.Client.GetDeploymentHandle("shop");
+        DeploymentHandle deployment = tenant.Client.GetDeploymentHandle("shop");
 
         Assert.Equal(1, (await RejectedAsync(deployment.RollbackAsync())).NewlyFailingCalls);
         Assert.Equal(3, (await deployment.RollbackAsync(new DeployOptions { AllowFailures = true })).Version);
@@ -148,19 +148,19 @@ public sealed class PlanGateTests : IDisposable
     public async Task An_undefined_name_rejects_a_deploy_without_instances_and_without_a_plan()
     {
         const string Typo = "PRICE = 3\ndef price(): return PRICES";
-        await using TestNode node = await TestNode.StartAsync(_store.Location);
+        await using TestTenant tenant = await TestTenant.CreateAsync();
 
         foreach (DeployOptions options in (DeployOptions[])[new(), new() { Force = true, SkipPlan = true }])
         {
             Assert.Equal(
                 "shop.py:2  NameError: name 'PRICES' is not defined; did you mean PRICE?",
-                Assert.Single((await RejectedAsync(DeployAsync(node, Typo, options))).UndefinedNames)
+                Assert.Single((await RejectedAsync(DeployAsync(tenant, Typo, options))).UndefinedNames)
             );
         }
 
-        await DeployAsync(node, Typo, new DeployOptions { AllowFailures = true });
-        await DeployAsync(node, Working);
-        Assert.True((await RejectedAsync(node.Client.GetDeploymentHandle("shop").RollbackAsync())).HasFailures);
+        await DeployAsync(tenant, Typo, new DeployOptions { AllowFailures = true });
+        await DeployAsync(tenant, Working);
+        Assert.True((await RejectedAsync(tenant.Client.GetDeploymentHandle("shop").RollbackAsync())).HasFailures);
     }
 
     [Trait("Category", "Long")]
@@ -174,19 +174,17 @@ public sealed class PlanGateTests : IDisposable
                     await asyncio.gather(*(host.step() for _ in range(20)))
 
             """;
-        await using TestNode node = await TestNode.StartAsync(_store.Location, build: iridium =>
-            iridium.AddHostFunctions(host => host.Add("step", () => 0, new HostFunctionOptions { IsAsync = true }))
-        );
-        ProgramHandle shop = await node.DeployAsync("shop", Workflow + Working);
+        await using TestTenant tenant = await TestTenant.CreateAsync(host => host.Add("step", () => 0, new HostFunctionOptions { IsAsync = true }));
+        ProgramHandle shop = await tenant.DeployAsync("shop", Workflow + Working);
         await shop.Call("run");
-        DeploymentHandle deployment = node.Client.GetDeploymentHandle("shop");
+        DeploymentHandle deployment = tenant.Client.GetDeploymentHandle("shop");
 
         DeploymentPlan plan = await deployment.PlanAsync(TestNode.Source(Workflow + Broken, "shop.py"));
         Assert.Contains("too much work to be replayed in full", plan.ToText());
         Assert.Equal((1, 0, 0), (plan.ReplayedCalls, plan.NewlyFailingCalls, plan.ChangedCalls));
 
         await shop.Call("price", "tea");
-        Assert.Equal(1, (await RejectedAsync(DeployAsync(node, Workflow + Broken))).NewlyFailingCalls);
+        Assert.Equal(1, (await RejectedAsync(DeployAsync(tenant, Workflow + Broken))).NewlyFailingCalls);
     }
 
     [Fact]
@@ -194,11 +192,11 @@ public sealed class PlanGateTests : IDisposable
     {
         const string Source = "ready = []\ndef prepare(): ready.append(1)\n";
         const string Migration = "from iridium import migration\n@migration\ndef check(old): assert old['ready']";
-        await using TestNode node = await TestNode.StartAsync(_store.Location);
-        ProgramHandle shop = await node.DeployAsync("shop", Source);
+        await using TestTenant tenant = await TestTenant.CreateAsync();
+        ProgramHandle shop = await tenant.DeployAsync("shop", Source);
         await shop.Call("prepare");
 
-        Deployment deployed = await DeployAsync(node, Source + Migration);
+        Deployment deployed = await DeployAsync(tenant, Source + Migration);
 
         Assert.Contains("the state before them would reject the upgrade", deployed.Plan!.ToText());
     }
@@ -224,8 +222,8 @@ public sealed class PlanGateTests : IDisposable
         );
     }
 
-    private static Task<Deployment> DeployAsync(TestNode node, string source, DeployOptions? options = null) =>
-        node.Client.DeployAsync("shop", TestNode.Source(source, "shop.py"), options);
+    private static Task<Deployment> DeployAsync(ITestTenant tenant, string source, DeployOptions? options = null) =>
+        tenant.Client.DeployAsync("shop", TestNode.Source(source, "shop.py"), options);
 
     private static async Task<DeploymentPlan> RejectedAsync(Task deploy) =>
         (await Assert.ThrowsAsync<DeploymentRejectedException>(() => deploy)).Plan!;

@@ -38,8 +38,8 @@ public sealed class QueryTests : IDisposable
     [Fact]
     public async Task A_query_evaluates_any_expression_and_changes_nothing()
     {
-        await using TestNode node = await TestNode.StartAsync(_store.Location);
-        ProgramHandle shop = await node.DeployAsync("shop", Shop);
+        await using TestTenant tenant = await TestTenant.CreateAsync();
+        ProgramHandle shop = await tenant.DeployAsync("shop", Shop);
         await shop.Call("add", "tea");
         long fuel = (await shop.DescribeAsync()).Fuel;
 
@@ -81,8 +81,8 @@ public sealed class QueryTests : IDisposable
     [Fact]
     public async Task A_query_of_plain_data_gives_the_same_result_as_one_that_copies_the_whole_program()
     {
-        await using TestNode node = await TestNode.StartAsync(_store.Location);
-        ProgramHandle program = await node.DeployAsync(
+        await using TestTenant tenant = await TestTenant.CreateAsync();
+        ProgramHandle program = await tenant.DeployAsync(
             "data",
             """
             import collections, decimal
@@ -124,11 +124,11 @@ public sealed class QueryTests : IDisposable
     [Fact]
     public async Task A_query_of_plain_data_does_not_pay_for_the_rest_of_the_program()
     {
-        await using TestNode node = await TestNode.StartAsync(_store.Location);
-        ProgramHandle program = await node.DeployAsync("data", "status, archive = 'open', 'x' * 5_000_000");
+        await using TestTenant tenant = await TestTenant.CreateAsync();
+        ProgramHandle program = await tenant.DeployAsync("data", "status, archive = 'open', 'x' * 5_000_000");
         await program.StartAsync();
         // Copying the archive once would use this tenant's fuel for more than an hour.
-        await node.Tenants.SetLimitsAsync(ProgramId.DefaultTenant, new TenantLimits { MaxFuelPerSecond = 1000 });
+        await tenant.SetLimitsAsync(new TenantLimits { MaxFuelPerSecond = 1000 });
 
         Assert.Equal(
             ("open", 4),

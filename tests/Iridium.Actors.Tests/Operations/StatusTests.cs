@@ -53,8 +53,8 @@ public sealed class StatusTests : IDisposable
     [Fact]
     public async Task A_failed_service_serves_calls_and_is_failed_until_it_is_dismissed()
     {
-        await using TestNode node = await TestNode.StartAsync(_store.Location);
-        ProgramHandle order = await node.DeployAsync("order", Order);
+        await using TestTenant tenant = await TestTenant.CreateAsync();
+        ProgramHandle order = await tenant.DeployAsync("order", Order);
         await order.SendAsync("place", [true]);
         await order.SendAsync("place", [true]);
         await TestNode.Until(order, described => described.OpenFailures == 2);
@@ -108,30 +108,30 @@ public sealed class StatusTests : IDisposable
             );
     }
 
-    private static ProgramHandle OrderOf(TestNode node, string key) => node.Client.GetProgram("order", key);
+    private static ProgramHandle OrderOf(ITestTenant tenant, string key) => tenant.Client.GetProgram("order", key);
 
-    private static async Task AssertListsAsync(TestNode node)
+    private static async Task AssertListsAsync(ITestTenant tenant)
     {
         foreach (ProgramQuery all in (ProgramQuery[])[new(), new() { Deployment = "order" }])
         {
-            ProgramSummary summary = await node.Client.SummarizeProgramsAsync(all);
+            ProgramSummary summary = await tenant.Client.SummarizeProgramsAsync(all);
             Assert.Equal(
                 [new(ProgramStatus.Waiting, 2), new(ProgramStatus.Idle, 1), new StatusCount(ProgramStatus.Failed, 1)],
                 summary.Statuses.ToArray()
             );
             Assert.Equal([new(Approval, 1), new LineCount(Approval with { Line = 7 }, 1)], summary.Lines.ToArray());
-            Assert.Equal(1, (await node.Client.SummarizeProgramsAsync(all with { WaitingAt = Approval })).Total);
-            Assert.Equal(1, (await node.Client.SummarizeProgramsAsync(all with { NamePrefix = "order/s" })).Total);
-            await AssertListAsync(node, all, "failed", "idle", "sleeping", "waiting");
-            await AssertListAsync(node, all with { Status = ProgramStatus.Failing }, "failed");
-            await AssertListAsync(node, all with { Status = ProgramStatus.Idle }, "idle");
-            await AssertListAsync(node, all with { Status = ProgramStatus.Waiting }, "sleeping", "waiting");
-            await AssertListAsync(node, all with { Status = ProgramStatus.Running });
-            await AssertListAsync(node, all with { WaitingAt = Approval }, "waiting");
-            await AssertListAsync(node, all with { WaitingAt = Approval, Status = ProgramStatus.Failing });
-            await AssertListAsync(node, all with { CreatedBefore = DateTimeOffset.UnixEpoch });
+            Assert.Equal(1, (await tenant.Client.SummarizeProgramsAsync(all with { WaitingAt = Approval })).Total);
+            Assert.Equal(1, (await tenant.Client.SummarizeProgramsAsync(all with { NamePrefix = "order/s" })).Total);
+            await AssertListAsync(tenant, all, "failed", "idle", "sleeping", "waiting");
+            await AssertListAsync(tenant, all with { Status = ProgramStatus.Failing }, "failed");
+            await AssertListAsync(tenant, all with { Status = ProgramStatus.Idle }, "idle");
+            await AssertListAsync(tenant, all with { Status = ProgramStatus.Waiting }, "sleeping", "waiting");
+            await AssertListAsync(tenant, all with { Status = ProgramStatus.Running });
+            await AssertListAsync(tenant, all with { WaitingAt = Approval }, "waiting");
+            await AssertListAsync(tenant, all with { WaitingAt = Approval, Status = ProgramStatus.Failing });
+            await AssertListAsync(tenant, all with { CreatedBefore = DateTimeOffset.UnixEpoch });
             await AssertListAsync(
-                node,
+                tenant,
                 all with
                 {
                     CreatedSince = DateTimeOffset.UnixEpoch,
@@ -142,9 +142,9 @@ public sealed class StatusTests : IDisposable
         }
     }
 
-    private static async Task AssertListAsync(TestNode node, ProgramQuery query, params string[] keys)
+    private static async Task AssertListAsync(ITestTenant tenant, ProgramQuery query, params string[] keys)
     {
-        Assert.Equal(keys, await node.Client.ListProgramsAsync(query).Select(one => one.Id.Key).ToArrayAsync());
-        Assert.Equal(keys.Length, await node.Client.CountProgramsAsync(query));
+        Assert.Equal(keys, await tenant.Client.ListProgramsAsync(query).Select(one => one.Id.Key).ToArrayAsync());
+        Assert.Equal(keys.Length, await tenant.Client.CountProgramsAsync(query));
     }
 }

@@ -38,18 +38,18 @@ public sealed class UpgradeTests : IDisposable
             """;
 
     private static Task<Deployment> DeployAsync(
-        TestNode node,
+        ITestTenant tenant,
         string source,
         DeployOptions? options = null,
         params (string, string)[] modules
-    ) => node.Client.DeployAsync("counter", TestNode.Source(source, "counter.py", modules), options);
+    ) => tenant.Client.DeployAsync("counter", TestNode.Source(source, "counter.py", modules), options);
 
-    private static ProgramHandle Instance(TestNode node, object key) => node.Client.GetProgram("counter", $"{key}");
+    private static ProgramHandle Instance(ITestTenant tenant, object key) => tenant.Client.GetProgram("counter", $"{key}");
 
-    private static async Task<string> UsageAsync(TestNode node) =>
+    private static async Task<string> UsageAsync(ITestTenant tenant) =>
         string.Join(
             ", ",
-            (await node.Client.GetDeploymentHandle("counter").GetStatusAsync()).Versions.Select(used =>
+            (await tenant.Client.GetDeploymentHandle("counter").GetStatusAsync()).Versions.Select(used =>
                 $"v{used.Version}: {used.Instances} ({used.Rejected})"
             )
         );
@@ -57,11 +57,11 @@ public sealed class UpgradeTests : IDisposable
     [Fact]
     public async Task An_active_instance_keeps_its_state_through_a_deploy_and_a_rollback()
     {
-        await using TestNode node = await TestNode.StartAsync(_store.Location);
-        ProgramHandle counter = await node.DeployAsync("counter", Counter(1));
+        await using TestTenant tenant = await TestTenant.CreateAsync();
+        ProgramHandle counter = await tenant.DeployAsync("counter", Counter(1));
         await counter.Call("add", 5);
 
-        Deployment second = await DeployAsync(node, Counter(2));
+        Deployment second = await DeployAsync(tenant, Counter(2));
         Assert.Equal((2, 1L, 1L), (second.Version, second.Plan!.Tried, second.Plan.Instances));
         Assert.EndsWith(
             "Replayed 1 recent call: 1 different\n  counter  add(5)  5 -> 10",
@@ -69,9 +69,9 @@ public sealed class UpgradeTests : IDisposable
             StringComparison.Ordinal
         );
         Assert.Equal(7, await counter.Call<int>("add", 1));
-        Assert.False((await DeployAsync(node, Counter(2))).IsNew);
+        Assert.False((await DeployAsync(tenant, Counter(2))).IsNew);
 
-        Deployment third = await node.Client.GetDeploymentHandle("counter").RollbackAsync();
+        Deployment third = await tenant.Client.GetDeploymentHandle("counter").RollbackAsync();
         Assert.Equal((3, 1), (third.Version, third.RolledBackTo));
         Assert.Equal(
             (8, 3, 3),
@@ -83,7 +83,7 @@ public sealed class UpgradeTests : IDisposable
         );
         Assert.Equal(
             [1, 2, 3],
-            (await node.Client.GetDeploymentHandle("counter").ListVersionsAsync()).Select(one => one.Version)
+            (await tenant.Client.GetDeploymentHandle("counter").ListVersionsAsync()).Select(one => one.Version)
         );
     }
 
@@ -98,14 +98,14 @@ public sealed class UpgradeTests : IDisposable
                     print("v1")
             def version(): return "v1"
             """;
-        await using TestNode node = await TestNode.StartAsync(_store.Location);
-        ProgramHandle program = await node.DeployAsync("dunning", Dunning);
+        await using TestTenant tenant = await TestTenant.CreateAsync();
+        ProgramHandle program = await tenant.DeployAsync("dunning", Dunning);
         await program.SendAsync("run", []);
         await TestNode.Until(program, described => described.Tasks.Length == 1);
 
         foreach (string version in (string[])["v2", "v3"])
         {
-            await node.DeployAsync(
+            await tenant.DeployAsync(
                 "dunning",
                 "def unrelated():\n    return 1\n" + Dunning.Replace("v1", version, StringComparison.Ordinal)
             );
@@ -168,29 +168,29 @@ public sealed class UpgradeTests : IDisposable
     [Fact]
     public async Task A_canary_reaches_the_same_keys_until_it_is_promoted_or_rolled_back()
     {
-        await using TestNode node = await TestNode.StartAsync(_store.Location);
-        await DeployAsync(node, Counter(1));
+        await using TestTenant tenant = await TestTenant.CreateAsync();
+        await DeployAsync(tenant, Counter(1));
         await VersionsAsync(20);
 
-        await DeployAsync(node, Counter(2), new DeployOptions { CanaryPercent = 30, SkipPlan = true });
+        await DeployAsync(tenant, Counter(2), new DeployOptions { CanaryPercent = 30, SkipPlan = true });
         int[] during = await VersionsAsync(40);
         Assert.All(during.Chunk(20), half => Assert.InRange(half.Count(version => version == 2), 1, 12));
-        await DeployAsync(node, Counter(3), new DeployOptions { CanaryPercent = 30, SkipPlan = true });
+        await DeployAsync(tenant, Counter(3), new DeployOptions { CanaryPercent = 30, SkipPlan = true });
         Assert.Equal(during.Select(version => version == 2 ? 3 : 1), await VersionsAsync(40));
 
         Assert.Equal(
             1,
             (
-                await node
+                await tenant
                     .Client.GetDeploymentHandle("counter")
                     .RollbackAsync(new DeployOptions { SkipPlan = true, CanaryPercent = 50 })
             ).RolledBackTo
         );
-        Assert.Null((await node.Client.GetDeploymentHandle("counter").PromoteAsync()).Canary);
+        Assert.Null((await tenant.Client.GetDeploymentHandle("counter").PromoteAsync()).Canary);
         Assert.All(await VersionsAsync(40), version => Assert.Equal(4, version));
 
         Task<int[]> VersionsAsync(int keys) =>
-            Task.WhenAll(Enumerable.Range(0, keys).Select(key => Instance(node, key).Call<int>("version")));
+            Task.WhenAll(Enumerable.Range(0, keys).Select(key => Instance(tenant, key).Call<int>("version")));
     }
 
     [Fact]
@@ -257,14 +257,12 @@ public sealed class UpgradeTests : IDisposable
                 def save(): host.save([0] * 200 + [{{number}}])
                 """;
         (string, string) tables = ("tables", "first, second = [], []");
-        await using TestNode node = await TestNode.StartAsync(_store.Location, build: iridium =>
-            iridium.AddHostFunctions(host => host.Add("save", (int[] numbers) => 0))
-        );
-        ProgramHandle program = await node.DeployAsync("report", Report(1), modules: tables);
+        await using TestTenant tenant = await TestTenant.CreateAsync(host => host.Add("save", (int[] numbers) => 0));
+        ProgramHandle program = await tenant.DeployAsync("report", Report(1), modules: tables);
         foreach (string function in (string[])["page", "rows", "save"])
             await program.Call(function);
 
-        DeploymentPlan plan = await node
+        DeploymentPlan plan = await tenant
             .Client.GetDeploymentHandle("report")
             .PlanAsync(TestNode.Source(Report(2), "report.py", tables));
 
@@ -392,15 +390,15 @@ public sealed class UpgradeTests : IDisposable
     [Fact]
     public async Task Of_two_deploys_that_planned_against_one_version_only_one_succeeds()
     {
-        await using TestNode node = await TestNode.StartAsync(_store.Location);
-        await DeployAsync(node, Counter(1));
+        await using TestTenant tenant = await TestTenant.CreateAsync();
+        await DeployAsync(tenant, Counter(1));
 
         Task<Deployment>[] deploys =
         [
             .. Enumerable
                 .Range(2, 2)
                 .Select(factor =>
-                    Task.Run(() => DeployAsync(node, Counter(factor), new DeployOptions { ExpectedVersion = 1 }))
+                    Task.Run(() => DeployAsync(tenant, Counter(factor), new DeployOptions { ExpectedVersion = 1 }))
                 ),
         ];
         await Task.WhenAll(deploys.ToArray<Task>())
@@ -410,7 +408,7 @@ public sealed class UpgradeTests : IDisposable
             "Another deploy",
             deploys.Single(deploy => deploy.IsFaulted).Exception!.InnerException!.Message
         );
-        Assert.Equal(2, (await node.Client.GetDeploymentAsync("counter"))!.Version);
+        Assert.Equal(2, (await tenant.Client.GetDeploymentAsync("counter"))!.Version);
     }
 
     [Fact]
@@ -419,12 +417,12 @@ public sealed class UpgradeTests : IDisposable
         static string Till(string word) =>
             $"def show(total): print('{word}', total)\ntotal = 0\nif __name__ == '__main__':\n"
             + $"    while (line := input()):\n        total += int(line)\n        show(total)";
-        await using TestNode node = await TestNode.StartAsync(_store.Location);
-        ProgramHandle till = await node.SpawnAsync(Till("old"), new SpawnOptions { Name = "till" });
+        await using TestTenant tenant = await TestTenant.CreateAsync();
+        ProgramHandle till = await tenant.SpawnAsync(Till("old"), new SpawnOptions { Name = "till" });
         await till.WriteLineAsync("1");
         await till.ReadOutputAsync(0, follow: true).FirstAsync();
 
-        await node.SpawnAsync(Till("new"), new SpawnOptions { Name = "till" });
+        await tenant.SpawnAsync(Till("new"), new SpawnOptions { Name = "till" });
         await till.WriteLineAsync("2");
         await till.WriteLineAsync("");
 
@@ -466,10 +464,10 @@ public sealed class UpgradeTests : IDisposable
     [Fact]
     public async Task A_restore_returns_code_and_state_and_keeps_what_callers_have_seen()
     {
-        await using TestNode node = await TestNode.StartAsync(_store.Location);
-        ProgramHandle counter = await node.DeployAsync("counter", Counter(1));
+        await using TestTenant tenant = await TestTenant.CreateAsync();
+        ProgramHandle counter = await tenant.DeployAsync("counter", Counter(1));
         await counter.Call("add", 5);
-        await DeployAsync(node, Counter(2) + Migration);
+        await DeployAsync(tenant, Counter(2) + Migration);
         var once = new CallOptions { IdempotencyKey = "once" };
         Assert.Equal(502, await counter.CallAsync<int>("add", [1], once));
         CallId delayed = await counter.SendAsync("add", [1], new CallOptions { Delay = TimeSpan.FromDays(1) });
@@ -480,9 +478,9 @@ public sealed class UpgradeTests : IDisposable
         Assert.Equal(502, await counter.CallAsync<int>("add", [1], once));
         Assert.Contains(
             "restored",
-            (await Assert.ThrowsAsync<ProgramRejectedException>(() => node.Client.GetResultAsync<int>(delayed))).Message
+            (await Assert.ThrowsAsync<ProgramRejectedException>(() => tenant.Client.GetResultAsync<int>(delayed))).Message
         );
-        Assert.Equal(new UpgradeSummary(0, 0, 1), await node.Client.GetDeploymentHandle("counter").UpgradeAsync());
+        Assert.Equal(new UpgradeSummary(0, 0, 1), await tenant.Client.GetDeploymentHandle("counter").UpgradeAsync());
         IProgramHistory history = await counter.OpenHistoryAsync();
         history.GoTo(history.Start);
         history.GoTo(history.End);
@@ -493,7 +491,7 @@ public sealed class UpgradeTests : IDisposable
         );
         await Assert.ThrowsAsync<ProgramRejectedException>(() => counter.RestoreAsync(RestorePoint.AtEntry(1000)));
 
-        await DeployAsync(node, Counter(3) + Migration);
+        await DeployAsync(tenant, Counter(3) + Migration);
         Assert.Equal(603, await counter.Call<int>("add", 1));
     }
 

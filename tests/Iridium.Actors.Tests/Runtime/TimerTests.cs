@@ -65,8 +65,8 @@ public sealed class TimerTests : IDisposable
     [Fact]
     public async Task Invalid_times_are_rejected()
     {
-        await using TestNode node = await TestNode.StartAsync(_store.Location);
-        ProgramHandle timers = await node.DeployAsync("timers", Source);
+        await using TestTenant tenant = await TestTenant.CreateAsync();
+        ProgramHandle timers = await tenant.DeployAsync("timers", Source);
         foreach (
             (Func<Task> call, string text) in new (Func<Task>, string)[]
             {

@@ -1,6 +1,6 @@
 namespace Iridium.Node.Tests.Client;
 
-public sealed class EventCommandTests(Daemon daemon) : IClassFixture<Daemon>
+public sealed class EventCommandTests(DaemonTenant daemon) : IClassFixture<DaemonTenant>
 {
     private const string Source = """
         from iridium import on, until

@@ -5,7 +5,7 @@ using Iridium.Node.Options;
 namespace Iridium.Node.Tests.Client;
 
 /// <summary>The commands that operate many programs.</summary>
-public sealed class FleetCommandTests(Daemon node) : IClassFixture<Daemon>
+public sealed class FleetCommandTests(DaemonTenant node) : IClassFixture<DaemonTenant>
 {
     private const string Order = """
         import asyncio
@@ -111,7 +111,7 @@ public sealed class FleetCommandTests(Daemon node) : IClassFixture<Daemon>
         try
         {
             Assert.Equal(
-                "No run has failed in the tenant default. `iridium events` lists waiting events.",
+                $"No run has failed in the tenant {node.Name}. `iridium events` lists waiting events.",
                 await following.StandardError.ReadLineAsync().WaitAsync(Daemon.Patience)
             );
 

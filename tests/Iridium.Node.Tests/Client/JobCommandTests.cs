@@ -4,7 +4,7 @@ using Iridium.Node.Options;
 
 namespace Iridium.Node.Tests.Client;
 
-public sealed class JobCommandTests(Daemon node) : IClassFixture<Daemon>
+public sealed class JobCommandTests(DaemonTenant node) : IClassFixture<DaemonTenant>
 {
     private const string Source = """
         from iridium import instance

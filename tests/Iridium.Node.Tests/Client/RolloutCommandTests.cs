@@ -7,7 +7,7 @@ using Iridium.Palladium;
 
 namespace Iridium.Node.Tests.Client;
 
-public sealed class RolloutCommandTests(Daemon node) : IClassFixture<Daemon>
+public sealed class RolloutCommandTests(DaemonTenant node) : IClassFixture<DaemonTenant>
 {
     private const string Migration =
         "from iridium import migration\n@migration\ndef check(old): assert old['total'] < 100\n";

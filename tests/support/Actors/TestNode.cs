@@ -13,7 +13,7 @@ using Microsoft.Extensions.Logging;
 namespace Iridium.Tests;
 
 /// <summary>An application that hosts Iridium, set up as the documentation shows.</summary>
-internal sealed class TestNode : IAsyncDisposable, ILoggerProvider, ILogger
+internal sealed class TestNode : ITestTenant, IAsyncDisposable, ILoggerProvider, ILogger
 {
     /// <summary>Bounds every wait. No test depends on how long something takes.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);

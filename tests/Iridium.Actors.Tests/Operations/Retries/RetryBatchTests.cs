@@ -141,6 +141,7 @@ public sealed class RetryBatchTests : RetryTestBase
     [Fact]
     public async Task A_batch_retries_the_matching_programs_once_and_keeps_each_outcome()
     {
+        Shop.NeedsOwnNode = true;
         const string Source = """
             number = 0
             async def place(n):

@@ -86,7 +86,7 @@ public sealed class RetryPropertyTests
     {
         var random = new Random(seed);
         var workflow = new GeneratedWorkflow(random, statements);
-        await using var shop = new RetryShop();
+        await using var shop = new RetryShop { NeedsOwnNode = true };
         shop.Configure = options =>
         {
             // Small slices and early passivation put snapshots and new times in the middle of the steps.

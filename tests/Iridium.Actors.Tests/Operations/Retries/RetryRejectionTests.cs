@@ -128,6 +128,7 @@ public sealed class RetryRejectionTests : RetryTestBase
     [Fact]
     public async Task A_call_without_its_history_cannot_be_retried()
     {
+        Shop.NeedsOwnNode = true;
         await FailAsync(Charging);
         await FixAsync(Charging);
         await TestNode.Until(Order, order => order.Version == 2);

@@ -3,19 +3,27 @@ using Iridium.Palladium;
 namespace Iridium.Actors.Tests.Operations.Retries;
 
 /// <summary>
-/// A node whose host functions record their effects, for tests of retries. It can crash and start again.
+/// A tenant whose host functions record their effects, for tests of retries. It is on the shared node, unless the test
+/// sets a property that needs a node of its own.
 /// </summary>
 internal sealed class RetryShop : IAsyncDisposable
 {
-    private readonly TestStore _store = new();
     private readonly List<(string Program, string Effect, IdempotencyKey Key, bool HasFailed)> _calls = [];
     private readonly HashSet<string> _broken = [];
+    private TestTenant? _tenant;
+    private TestNode? _node;
+    private TestStore? _store;
 
-    public TestNode Node { get; private set; } = null!;
+    /// <summary>Whether the test crashes the node, or uses <see cref="Node"/> or <see cref="Store"/>.</summary>
+    public bool NeedsOwnNode { get; set; }
 
-    public IridiumClient Client => Node.Client;
+    public bool IsStarted => _tenant is not null || _node is not null;
 
-    public TestStore Store => _store;
+    public TestNode Node => _node ?? throw NoOwnNode();
+
+    public IridiumClient Client => _tenant?.Client ?? Node.Client;
+
+    public TestStore Store => _store ?? throw NoOwnNode();
 
     /// <summary>Lets <c>host.slow()</c> return.</summary>
     public TaskCompletionSource Slow { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -28,18 +36,26 @@ internal sealed class RetryShop : IAsyncDisposable
     /// <summary>The node's connection to its store, if a test intercepts it.</summary>
     public FaultyStore? Faults { get; set; }
 
-    public async Task StartAsync() =>
-        Node = await TestNode.StartAsync(_store.Location, configure: Configure, time: Time, build: iridium =>
+    public async Task StartAsync()
+    {
+        if (!NeedsOwnNode && Configure is null && Time is null && Faults is null)
+        {
+            _tenant = await TestTenant.CreateAsync(AddFunctions);
+            return;
+        }
+        _store ??= new TestStore();
+        _node = await TestNode.StartAsync(_store.Location, configure: Configure, time: Time, build: iridium =>
         {
             iridium.AddHostFunctions(AddFunctions);
             Faults?.Install(iridium, _store.Location);
         });
+    }
 
     public async Task CrashAsync()
     {
         await Node.CrashAsync();
         await Node.DisposeAsync();
-        _store.ExpireLeases();
+        Store.ExpireLeases();
         await StartAsync();
     }
 
@@ -85,9 +101,14 @@ internal sealed class RetryShop : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         Slow.TrySetResult();
-        await Node.DisposeAsync();
-        _store.Dispose();
+        if (_tenant is not null)
+            await _tenant.DisposeAsync();
+        if (_node is not null)
+            await _node.DisposeAsync();
+        _store?.Dispose();
     }
+
+    private static InvalidOperationException NoOwnNode() => new($"Set {nameof(NeedsOwnNode)}, and then start the shop.");
 
     private void AddFunctions(HostFunctions functions)
     {

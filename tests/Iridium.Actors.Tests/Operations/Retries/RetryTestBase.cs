@@ -56,7 +56,7 @@ public abstract class RetryTestBase : IAsyncLifetime
 
     private protected async Task<CallId> SendAsync(string source)
     {
-        if (Shop.Node is null)
+        if (!Shop.IsStarted)
             await Shop.StartAsync();
         await Shop.DeployAsync("order", Header + source);
         return await Order.SendAsync("place", []);

@@ -9,6 +9,7 @@ public sealed class RetryTests : RetryTestBase
     [Fact]
     public async Task A_workflow_continues_after_its_charge_on_the_fixed_code_across_crashes()
     {
+        Shop.NeedsOwnNode = true;
         CallId call = await FailAsync(Charging);
         await Shop.CrashAsync();
         await FixAsync(Charging);
@@ -157,6 +158,7 @@ public sealed class RetryTests : RetryTestBase
     [InlineData(false, "send(instance('mail').note, 'sent'); send(instance('mail').note, 'late', after=3600)")]
     public async Task A_call_that_fails_at_a_later_step_after_its_retry_is_retried_again(bool hasCaller, string between)
     {
+        Shop.NeedsOwnNode = true;
         string source = $$"""
             async def place():
                 print("placing")
@@ -337,6 +339,7 @@ public sealed class RetryTests : RetryTestBase
     [Fact]
     public async Task Calls_and_timers_that_overlap_the_failed_step_happen_once()
     {
+        Shop.NeedsOwnNode = true;
         const string Source = """
             async def place():
                 send(instance("mail").note, "early", after=0.01)

@@ -49,6 +49,7 @@ public sealed class RetryWaitingTests : IAsyncLifetime
     [Fact]
     public async Task A_waiting_call_keeps_its_signals_and_its_caller_through_two_moves()
     {
+        _shop.NeedsOwnNode = true;
         await DeployAsync(Waiting);
         Task<string> caller = Order.Call<string>("place");
         await UntilWaitingAsync();
@@ -592,7 +593,7 @@ public sealed class RetryWaitingTests : IAsyncLifetime
 
     private async Task DeployAsync(string source, string name = "order")
     {
-        if (_shop.Node is null)
+        if (!_shop.IsStarted)
             await _shop.StartAsync();
         await _shop.DeployAsync(name, Header + source);
     }
