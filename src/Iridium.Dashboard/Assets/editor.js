@@ -226,6 +226,8 @@
 
   applyTheme();
   new MutationObserver(applyTheme).observe(document.documentElement, { attributeFilter: ['data-theme'] });
+  // Monaco closes a bracket only if the lines above it are tokenized, and leaves that work until the browser is idle.
+  monaco.editor.onDidCreateEditor(view => view.onKeyDown(() => view.getModel().tokenization.forceTokenization(view.getPosition().lineNumber)));
   const editor = monaco.editor.create(element('code'), { ...options, model: null });
   const stubs = [...document.querySelectorAll('[data-stub]')].map(text => [text.dataset.stub, text.value]);
   completion.register(monaco, () => new Map([...stubs, ...[...files.values()].map(file => [labelOf(file.path), file.model.getValue()])]));

@@ -67,6 +67,24 @@ public sealed class EditorBrowserTests(DashboardHost host) : IClassFixture<Dashb
     }
 
     [Fact]
+    public async Task A_bracket_is_closed_although_the_browser_is_never_idle()
+    {
+        await host.Acme.DeployAsync("busy", new ProgramSource(Blog, "busy.py"));
+        await using DashboardTab tab = await DashboardTab.OpenAsync();
+        await tab.Page.EvaluateExpressionOnNewDocumentAsync("window.requestIdleCallback = () => 0");
+        await tab.Page.GoToAsync($"{host.Address}login?role=admin");
+        await tab.Page.GoToAsync($"{host.Address}ops/ui/editor?name=busy&line=9");
+        await tab.ShowsAsync("#problems", "No errors");
+
+        await tab.Page.Keyboard.TypeAsync(" ");
+        await tab.Page.Keyboard.PressAsync("ArrowDown");
+        await tab.Page.Keyboard.TypeAsync(" + int(");
+
+        string source = await tab.Page.EvaluateExpressionAsync<string>("monaco.editor.getEditors()[0].getValue()");
+        Assert.EndsWith("return len(posts) + int()\n", source);
+    }
+
+    [Fact]
     public async Task A_product_shows_the_dashboard_in_a_frame_with_its_own_name_and_color()
     {
         await using DashboardTab tab = await DashboardTab.OpenAsync();
