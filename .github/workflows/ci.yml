@@ -24,7 +24,11 @@ env:
 
 jobs:
   linux:
-    name: Checks and tests on Linux
+    name: .ci/${{ inputs.script || 'run' }} ${{ matrix.job }}
+    strategy:
+      fail-fast: false
+      matrix:
+        job: ${{ fromJSON(inputs.script == 'nightly' && '[""]' || '["core", "suites", "stories", "browser", "checks"]') }}
     runs-on: ubuntu-latest
     timeout-minutes: ${{ inputs.script == 'nightly' && 180 || 40 }}
     # The checks need Debian's packages, and a privileged root for network namespaces. Without an init process, nothing
@@ -46,8 +50,9 @@ jobs:
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
-      - run: .ci/"$SCRIPT"
+      - run: .ci/"$SCRIPT" ${JOB:+"$JOB"}
         env:
+          JOB: ${{ matrix.job }}
           SCRIPT: ${{ inputs.script || 'run' }}
 
   other-systems:

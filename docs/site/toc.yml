@@ -137,6 +137,8 @@ items:
     href: ../project/metering.md
   - name: The simulator
     href: ../project/simulator.md
+  - name: Writing a multi-node spec
+    href: ../project/multi-node-specs.md
   - name: Contributing
     href: ../CONTRIBUTING.md
   - name: Changelog

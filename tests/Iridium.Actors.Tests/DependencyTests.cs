@@ -7,6 +7,7 @@ namespace Iridium.Actors.Tests;
 /// Dependencies point in one direction, between the packages and between their folders. No library affects its whole
 /// process, and none knows the code that it runs.
 /// </summary>
+[Trait("Category", "Core")]
 public sealed class DependencyTests
 {
     /// <summary>Each may use only those after it, and the public types at the root.</summary>

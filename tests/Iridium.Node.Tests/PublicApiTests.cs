@@ -6,6 +6,7 @@ using Iridium.Node.Tests.Documentation;
 namespace Iridium.Node.Tests;
 
 /// <summary>The public API is small, and can grow without breaking its users.</summary>
+[Trait("Category", "Core")]
 public sealed class PublicApiTests
 {
     private const BindingFlags Declared =

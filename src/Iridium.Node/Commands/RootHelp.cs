@@ -46,13 +46,11 @@ internal sealed class RootHelp(HelpAction standard) : SynchronousCommandLineActi
 
         var topic = new ListArgument("topic", $"A command, `{CommandsTopic}` or `{NodeTopic}`") { HelpName = "topic" };
         topic.CompletionSources.Add(_ => TopicsOf(root));
-        root.Add(
-            new LocalCommand("help", "Describe a command, all commands, or the options of a node", [topic], run =>
+        root.Add(new LocalCommand("help", "Describe a command, all commands, or the options of a node", [topic], run =>
             {
                 WriteTopic(root, run.Get(topic), run.Output);
                 return ExitCode.Ok;
-            })
-        );
+            }));
     }
 
     public override int Invoke(ParseResult parseResult)
@@ -60,7 +58,7 @@ internal sealed class RootHelp(HelpAction standard) : SynchronousCommandLineActi
         if (parseResult.CommandResult.Command is not RootCommand root)
             return standard.Invoke(parseResult);
 
-        IEnumerable<string> groups = Groups.Select(group => $"  {group.Task,-18}{string.Join(", ", group.Commands)}");
+        IEnumerable<string> groups = Groups.Select(group => $"  {group.Task, -18}{string.Join(", ", group.Commands)}");
         string overview = $"""
             {root.Description}
 

@@ -4,6 +4,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Iridium.Actors.Tests.Activations;
 
+[Trait("Category", "Core")]
 public sealed class QuarantineTests
 {
     private static readonly DateTimeOffset Now = DateTimeOffset.UnixEpoch.AddDays(1);

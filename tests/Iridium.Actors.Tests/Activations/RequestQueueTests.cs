@@ -4,6 +4,7 @@ using Iridium.Actors.Routing;
 
 namespace Iridium.Actors.Tests.Activations;
 
+[Trait("Category", "Core")]
 public sealed class RequestQueueTests
 {
     private readonly RequestQueue _queue = new(isNew: false);

@@ -28,7 +28,10 @@ public sealed class ServiceTests : IDisposable
         string[] keys = ["ada", "a/b/c", "ä ?#%:", new string('é', 128), ""];
 
         foreach (string key in keys)
-            Assert.Equal(key.Length + 1, await tenant.Client.GetProgram("counter", key).Call<int>("add", key.Length + 1));
+            Assert.Equal(
+                key.Length + 1,
+                await tenant.Client.GetProgram("counter", key).Call<int>("add", key.Length + 1)
+            );
         Assert.Equal(10, await tenant.Client.GetProxy<ICounter>("counter", "ada").AddAsync(6));
 
         List<ProgramDescription> listed = await tenant.Client.ListProgramsAsync().ToListAsync();
@@ -118,7 +121,9 @@ public sealed class ServiceTests : IDisposable
     public async Task Only_the_functions_that_a_program_defines_can_be_called(string function)
     {
         bool wasCharged = false;
-        await using TestTenant tenant = await TestTenant.CreateAsync(host => host.Add("charge", () => wasCharged = true));
+        await using TestTenant tenant = await TestTenant.CreateAsync(host =>
+            host.Add("charge", () => wasCharged = true)
+        );
         ProgramHandle program = await tenant.DeployAsync(
             "counter",
             $"from host import charge\nfrom math import sqrt\n{Sources.Counter}\ndef pay(): charge()"
@@ -299,7 +304,9 @@ public sealed class ServiceTests : IDisposable
         await using TestTenant tenant = await TestTenant.CreateAsync();
 
         Assert.True((await tenant.Client.DeployAsync("counter", TestNode.Source(Sources.Counter, "counter.py"))).IsNew);
-        Assert.False((await tenant.Client.DeployAsync("counter", TestNode.Source(Sources.Counter, "counter.py"))).IsNew);
+        Assert.False(
+            (await tenant.Client.DeployAsync("counter", TestNode.Source(Sources.Counter, "counter.py"))).IsNew
+        );
         await Assert.ThrowsAsync<InvalidScriptException>(() => tenant.DeployAsync("broken", "def ("));
 
         await tenant.Client.GetProgram("counter", "ada").Call("add", 1);

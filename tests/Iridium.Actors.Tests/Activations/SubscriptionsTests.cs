@@ -4,6 +4,7 @@ using Iridium.Actors.Routing;
 
 namespace Iridium.Actors.Tests.Activations;
 
+[Trait("Category", "Core")]
 public sealed class SubscriptionsTests
 {
     private const long NodeId = 7;

@@ -3,6 +3,7 @@ using Iridium.Actors.Store;
 
 namespace Iridium.Actors.Tests.Jobs;
 
+[Trait("Category", "Core")]
 public sealed class DueQueueTests
 {
     private readonly DueQueue _queue = new();

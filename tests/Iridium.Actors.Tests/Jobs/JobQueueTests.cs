@@ -3,6 +3,7 @@ using Iridium.Actors.Store;
 
 namespace Iridium.Actors.Tests.Jobs;
 
+[Trait("Category", "Core")]
 public sealed class JobQueueTests
 {
     private readonly JobQueue _queue = new();

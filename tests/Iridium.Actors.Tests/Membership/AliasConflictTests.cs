@@ -4,6 +4,7 @@ using Iridium.Actors.Membership;
 
 namespace Iridium.Actors.Tests.Membership;
 
+[Trait("Category", "Core")]
 public sealed class AliasConflictTests
 {
     [Theory]

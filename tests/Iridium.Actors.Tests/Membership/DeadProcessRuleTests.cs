@@ -2,6 +2,7 @@ using Iridium.Actors.Membership;
 
 namespace Iridium.Actors.Tests.Membership;
 
+[Trait("Category", "Core")]
 public sealed class DeadProcessRuleTests
 {
     [Theory]

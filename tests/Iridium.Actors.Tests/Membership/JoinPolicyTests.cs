@@ -6,6 +6,7 @@ using Iridium.Actors.Protocol;
 
 namespace Iridium.Actors.Tests.Membership;
 
+[Trait("Category", "Core")]
 public sealed class JoinPolicyTests
 {
     private static readonly KnownMember[] Members =

@@ -7,6 +7,7 @@ namespace Iridium.Actors.Tests.Membership;
 /// <summary>
 /// The verdicts of node 1, which reads the table once a second, with the default options. A lower id is an older node.
 /// </summary>
+[Trait("Category", "Core")]
 public sealed class MembershipPolicyTests
 {
     private static readonly MembershipOptions Options = new();

@@ -2,6 +2,7 @@ using Iridium.Actors.Node;
 
 namespace Iridium.Actors.Tests.Node;
 
+[Trait("Category", "Core")]
 public sealed class AuditScheduleTests
 {
     private readonly AuditSchedule _schedule = new();

@@ -4,6 +4,7 @@ using Iridium.Actors.Routing;
 namespace Iridium.Actors.Tests.Node;
 
 /// <summary>What becomes of the requests that wait for a placement. Times are in milliseconds.</summary>
+[Trait("Category", "Core")]
 public sealed class HeldRequestsTests
 {
     private static readonly ProgramId Counter = ProgramId.Create(ProgramId.DefaultTenant, "counter");

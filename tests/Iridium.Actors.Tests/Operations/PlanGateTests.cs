@@ -174,7 +174,9 @@ public sealed class PlanGateTests : IDisposable
                     await asyncio.gather(*(host.step() for _ in range(20)))
 
             """;
-        await using TestTenant tenant = await TestTenant.CreateAsync(host => host.Add("step", () => 0, new HostFunctionOptions { IsAsync = true }));
+        await using TestTenant tenant = await TestTenant.CreateAsync(host =>
+            host.Add("step", () => 0, new HostFunctionOptions { IsAsync = true })
+        );
         ProgramHandle shop = await tenant.DeployAsync("shop", Workflow + Working);
         await shop.Call("run");
         DeploymentHandle deployment = tenant.Client.GetDeploymentHandle("shop");

@@ -44,7 +44,8 @@ public sealed class UpgradeTests : IDisposable
         params (string, string)[] modules
     ) => tenant.Client.DeployAsync("counter", TestNode.Source(source, "counter.py", modules), options);
 
-    private static ProgramHandle Instance(ITestTenant tenant, object key) => tenant.Client.GetProgram("counter", $"{key}");
+    private static ProgramHandle Instance(ITestTenant tenant, object key) =>
+        tenant.Client.GetProgram("counter", $"{key}");
 
     private static async Task<string> UsageAsync(ITestTenant tenant) =>
         string.Join(
@@ -478,7 +479,9 @@ public sealed class UpgradeTests : IDisposable
         Assert.Equal(502, await counter.CallAsync<int>("add", [1], once));
         Assert.Contains(
             "restored",
-            (await Assert.ThrowsAsync<ProgramRejectedException>(() => tenant.Client.GetResultAsync<int>(delayed))).Message
+            (
+                await Assert.ThrowsAsync<ProgramRejectedException>(() => tenant.Client.GetResultAsync<int>(delayed))
+            ).Message
         );
         Assert.Equal(new UpgradeSummary(0, 0, 1), await tenant.Client.GetDeploymentHandle("counter").UpgradeAsync());
         IProgramHistory history = await counter.OpenHistoryAsync();

@@ -7,6 +7,7 @@ using Iridium.Actors.Store;
 namespace Iridium.Actors.Tests.RateLimits;
 
 /// <summary>The test plays the nodes and the store, a millisecond at a time.</summary>
+[Trait("Category", "Core")]
 public sealed class RateLimitMachineTests : IRateLimitHost
 {
     private const string Limit = "crm";

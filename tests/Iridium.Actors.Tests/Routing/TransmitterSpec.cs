@@ -10,6 +10,7 @@ using Microsoft.Extensions.Time.Testing;
 namespace Iridium.Actors.Tests.Routing;
 
 /// <summary>What a transmitter transmits, in virtual time. The test actor stands in for the program.</summary>
+[Trait("Category", "Core")]
 public sealed class TransmitterSpec : TestKit
 {
     private const int StepMilliseconds = 25;

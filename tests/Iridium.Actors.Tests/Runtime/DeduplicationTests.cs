@@ -6,6 +6,7 @@ namespace Iridium.Actors.Tests.Runtime;
 /// What a program remembers of its senders across a snapshot. A call whose sender was dropped runs again when it is
 /// repeated.
 /// </summary>
+[Trait("Category", "Core")]
 public sealed class DeduplicationTests
 {
     private const long Day = TimeSpan.MillisecondsPerDay;

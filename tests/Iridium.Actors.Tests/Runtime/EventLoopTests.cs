@@ -2,6 +2,7 @@ using Iridium.Actors.Protocol;
 
 namespace Iridium.Actors.Tests.Runtime;
 
+[Trait("Category", "Core")]
 public sealed class EventLoopTests
 {
     private readonly RuntimeDriver _driver = new() { IsTimeFrozen = true };

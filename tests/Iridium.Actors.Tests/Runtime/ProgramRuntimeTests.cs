@@ -3,6 +3,7 @@ using Iridium.Actors.Protocol;
 namespace Iridium.Actors.Tests.Runtime;
 
 /// <summary>What only a look into a runtime shows, or takes too much virtual time for the simulator.</summary>
+[Trait("Category", "Core")]
 public sealed class ProgramRuntimeTests
 {
     private const string Order = """

@@ -65,7 +65,9 @@ public sealed class RecipeTests
 
     private static string? Recipe(string module, [CallerFilePath] string here = "")
     {
-        string page = File.ReadAllText(Path.Combine(Path.GetDirectoryName(here)!, "../../../docs/write-scripts/workflows.md"));
+        string page = File.ReadAllText(
+            Path.Combine(Path.GetDirectoryName(here)!, "../../../docs/write-scripts/workflows.md")
+        );
         Match block = Regex.Match(page, $@"```python\n(# {Regex.Escape(module)}\.py\n.*?)```", RegexOptions.Singleline);
         return block.Success ? block.Groups[1].Value : null;
     }

@@ -4,6 +4,7 @@ using Iridium.Vm.Execution;
 namespace Iridium.Actors.Tests.Runtime;
 
 /// <summary>A replay that differs from its journal stops before anything leaves the program.</summary>
+[Trait("Category", "Core")]
 public sealed class ReplayTests
 {
     private const string Source = """

@@ -1,5 +1,6 @@
 namespace Iridium.Actors.Tests.Runtime;
 
+[Trait("Category", "Core")]
 public sealed class SnapshotPolicyTests
 {
     [Fact]

@@ -5,6 +5,7 @@ using Microsoft.Extensions.Time.Testing;
 namespace Iridium.Actors.Tests.Runtime;
 
 /// <summary>Timers and schedules, in the virtual time of a <see cref="TimeProvider"/>.</summary>
+[Trait("Category", "Core")]
 public sealed class TimerTests : IDisposable
 {
     private const string Source = """

@@ -9,6 +9,7 @@ using Iridium.Actors.Store;
 
 namespace Iridium.Actors.Tests.Simulator;
 
+[Trait("Category", "Core")]
 public sealed class StateMachineTests
 {
     private const BindingFlags Declared =

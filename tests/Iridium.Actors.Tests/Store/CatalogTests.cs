@@ -3,6 +3,7 @@ using Iridium.Actors.Store;
 
 namespace Iridium.Actors.Tests.Store;
 
+[Trait("Category", "Core")]
 public sealed class CatalogTests : StoreTest
 {
     private static readonly CatalogState Completed = new() { Status = ProgramStatus.Completed, EndedAt = Now };

@@ -3,6 +3,7 @@ using Iridium.Actors.Store;
 
 namespace Iridium.Actors.Tests.Store;
 
+[Trait("Category", "Core")]
 public sealed class CommitTests : StoreTest
 {
     private const string Hostile = "nul \0, lone \ud800, pair \U0001F600";

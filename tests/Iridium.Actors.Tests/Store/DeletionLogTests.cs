@@ -3,6 +3,7 @@ using Iridium.Tests;
 
 namespace Iridium.Actors.Tests.Store;
 
+[Trait("Category", "Core")]
 public sealed class DeletionLogTests : StoreTest
 {
     [Fact]

@@ -5,6 +5,7 @@ namespace Iridium.Actors.Tests.Store;
 /// <summary>
 /// What holds between the first commit of a deletion and the end of its job, and the pruning of versions.
 /// </summary>
+[Trait("Category", "Core")]
 public sealed class DeletionTests : StoreTest
 {
     private static readonly CatalogState Sleeping = Passivated with { WakeAt = Now };

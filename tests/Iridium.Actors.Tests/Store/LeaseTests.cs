@@ -3,6 +3,7 @@ using Iridium.Actors.Store;
 
 namespace Iridium.Actors.Tests.Store;
 
+[Trait("Category", "Core")]
 public sealed class LeaseTests : StoreTest
 {
     private static readonly CatalogState Running = new() { Status = ProgramStatus.Running, Owner = 1 };

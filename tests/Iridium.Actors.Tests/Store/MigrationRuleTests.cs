@@ -6,6 +6,7 @@ using Iridium.Actors.Store.Sql;
 namespace Iridium.Actors.Tests.Store;
 
 /// <summary>The previous release goes on using a store that this one has migrated.</summary>
+[Trait("Category", "Core")]
 public sealed class MigrationRuleTests
 {
     /// <summary>No release that can share a store has an earlier schema.</summary>

@@ -2,6 +2,7 @@ using Iridium.Actors.Store;
 
 namespace Iridium.Actors.Tests.Store;
 
+[Trait("Category", "Core")]
 public sealed class TokenTests : StoreTest
 {
     private sealed class Clock(DateTimeOffset now) : TimeProvider

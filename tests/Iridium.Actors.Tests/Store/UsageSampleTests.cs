@@ -2,6 +2,7 @@ using Iridium.Actors.Store;
 
 namespace Iridium.Actors.Tests.Store;
 
+[Trait("Category", "Core")]
 public sealed class UsageSampleTests : StoreTest
 {
     private static readonly TimeSpan Minute = TimeSpan.FromMinutes(1);

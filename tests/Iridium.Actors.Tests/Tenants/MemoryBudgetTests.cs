@@ -3,6 +3,7 @@ using static Iridium.Actors.Tenants.MemoryBudget;
 
 namespace Iridium.Actors.Tests.Tenants;
 
+[Trait("Category", "Core")]
 public sealed class MemoryBudgetTests
 {
     private const long Megabyte = 1 << 20;

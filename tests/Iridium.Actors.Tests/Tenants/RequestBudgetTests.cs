@@ -4,6 +4,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Iridium.Actors.Tests.Tenants;
 
+[Trait("Category", "Core")]
 public sealed class RequestBudgetTests
 {
     private const long Megabyte = 1 << 20;

@@ -5,6 +5,7 @@ using static Iridium.Actors.Tenants.RequestTurns;
 
 namespace Iridium.Actors.Tests.Tenants;
 
+[Trait("Category", "Core")]
 public sealed class RequestTurnsTests
 {
     private const int Capacity = 64;

@@ -3,6 +3,7 @@ using Iridium.Actors.Workers;
 namespace Iridium.Actors.Tests.Workers;
 
 /// <summary>The decisions about what a worker runs next, and about when it is ended.</summary>
+[Trait("Category", "Core")]
 public sealed class SchedulingTests
 {
     private const long Heap = 256 << 20;

@@ -359,6 +359,7 @@ public abstract class ClientContractTests(TestApplication node)
     }
 }
 
+[Trait("Category", "Core")]
 public sealed class NodeClientTests(TestApplication node) : ClientContractTests(node), IClassFixture<TestApplication>
 {
     private readonly IIridiumClient _client = node.Application.Services.GetRequiredService<IIridiumClient>();
@@ -366,6 +367,7 @@ public sealed class NodeClientTests(TestApplication node) : ClientContractTests(
     protected override IIridiumClient Connect() => _client;
 }
 
+[Trait("Category", "Core")]
 public sealed class HttpClientTests(TestApplication node) : ClientContractTests(node), IClassFixture<TestApplication>
 {
     private readonly Uri _api = new(node.Api);

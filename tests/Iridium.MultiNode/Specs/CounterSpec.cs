@@ -14,6 +14,7 @@ namespace Iridium.MultiNode.Specs;
 /// Shows how to test your own program across nodes. Each node is a host in this process, with its own port, and all
 /// share one SQLite file. It uses only the public API, so you can copy it.
 /// </summary>
+[Trait("Category", "Core")]
 public sealed class CounterSpec : TestKit, IAsyncLifetime
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);

@@ -6,6 +6,7 @@ using Iridium.Actors;
 namespace Iridium.MultiNode.Specs;
 
 /// <summary>When a node fails, its durable programs resume on another.</summary>
+[Trait("Category", "Core")]
 public sealed class FailoverSpec : MultiNodeSpec
 {
     // begin-snippet: multi-node-spec

@@ -7,6 +7,7 @@ using Iridium.Actors.Protocol;
 namespace Iridium.MultiNode.Specs;
 
 /// <summary>The tutorial's handshake. A probe on one node speaks for it, over Akka.Remote.</summary>
+[Trait("Category", "Core")]
 public sealed class HelloSpec : MultiNodeSpec
 {
     [Fact]

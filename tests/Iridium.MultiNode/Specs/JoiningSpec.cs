@@ -5,6 +5,7 @@ using Akka.TestKit;
 namespace Iridium.MultiNode.Specs;
 
 /// <summary>Nodes join and leave through Akka.Cluster, and learn of each other by its gossip.</summary>
+[Trait("Category", "Core")]
 public sealed class JoiningSpec : MultiNodeSpec
 {
     [Fact]

@@ -7,6 +7,7 @@ using Iridium.Actors.Membership;
 namespace Iridium.MultiNode.Specs;
 
 /// <summary>Membership between several actor systems in one process, over real sockets.</summary>
+[Trait("Category", "Core")]
 public sealed class MembershipSpec : MultiNodeSpec
 {
     [Fact]

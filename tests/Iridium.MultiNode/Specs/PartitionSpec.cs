@@ -4,6 +4,7 @@ using Iridium.Actors;
 namespace Iridium.MultiNode.Specs;
 
 /// <summary>Broken links and lost nodes, with the store deciding, on Akka.Cluster over real sockets.</summary>
+[Trait("Category", "Core")]
 public sealed class PartitionSpec : MultiNodeSpec
 {
     private const string Faults = """akka.remote.dot-netty.tcp.applied-adapters = ["trttl"]""";

@@ -5,6 +5,7 @@ using Iridium.Actors.Routing;
 namespace Iridium.MultiNode.Specs;
 
 /// <summary>Programs on several nodes, each an actor system with its own remoting.</summary>
+[Trait("Category", "Core")]
 public sealed class PlacementSpec : MultiNodeSpec
 {
     [Trait("Category", "Long")]

@@ -5,6 +5,7 @@ using Akka.Actor;
 namespace Iridium.MultiNode.Specs;
 
 /// <summary>Nodes in one process that connect over real sockets, observed through their sessions.</summary>
+[Trait("Category", "Core")]
 public sealed class ReplSpec : MultiNodeSpec
 {
     [Fact]

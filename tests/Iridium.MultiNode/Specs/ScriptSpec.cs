@@ -5,6 +5,7 @@ using Iridium.Actors;
 namespace Iridium.MultiNode.Specs;
 
 /// <summary>Scripts on several nodes in one process, over real sockets.</summary>
+[Trait("Category", "Core")]
 public sealed class ScriptSpec : MultiNodeSpec
 {
     private static readonly TimeSpan Timeout = TestNode.Patience;

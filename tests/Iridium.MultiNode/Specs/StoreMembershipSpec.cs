@@ -5,6 +5,7 @@ using Iridium.Actors;
 namespace Iridium.MultiNode.Specs;
 
 /// <summary>Clusters that form through their store, and nodes whose store is another.</summary>
+[Trait("Category", "Core")]
 public sealed class StoreMembershipSpec : MultiNodeSpec
 {
     [Fact]

@@ -5,6 +5,7 @@ using Iridium.Actors;
 namespace Iridium.MultiNode.Specs;
 
 /// <summary>Every VM has a <c>VmActor</c>, which its node's <c>NodeActor</c> supervises.</summary>
+[Trait("Category", "Core")]
 public sealed class SupervisionSpec : MultiNodeSpec
 {
     [Fact]
@@ -28,7 +29,8 @@ public sealed class SupervisionSpec : MultiNodeSpec
 
         TestProbe probe = CreateTestProbe(nodes[0].System);
         foreach (TestNode node in nodes)
-            nodes[0].System.ActorSelection($"akka.tcp://test@127.0.0.1:{node.Port}/user/iridium/node/*")
+            nodes[0]
+                .System.ActorSelection($"akka.tcp://test@127.0.0.1:{node.Port}/user/iridium/node/*")
                 .Tell(new Identify(0), probe);
         string[] names =
         [

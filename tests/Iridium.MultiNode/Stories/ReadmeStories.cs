@@ -5,6 +5,7 @@ using Xunit.Abstractions;
 namespace Iridium.MultiNode.Stories;
 
 /// <summary>The README's script and host module, in a real application with workers.</summary>
+[Trait("Category", "Core")]
 public sealed class ReadmeStories(ITestOutputHelper output) : NodeStories(output)
 {
     private const string Message = "^message to ada: (.*)";
@@ -17,8 +18,10 @@ public sealed class ReadmeStories(ITestOutputHelper output) : NodeStories(output
         await first.Deploy("rules", File("rules.py", script));
         await first.Execute("order ada tea");
         await UntilMessages(first, 1);
-        await Wait.Until("the handler sleeps", () => first.Execute("describe rules/ada"), program =>
-            program.GetProperty("NextWakeUp").ValueKind != JsonValueKind.Null
+        await Wait.Until(
+            "the handler sleeps",
+            () => first.Execute("describe rules/ada"),
+            program => program.GetProperty("NextWakeUp").ValueKind != JsonValueKind.Null
         );
         // A query is answered from committed state, so the crash cannot lose the start of the sleep.
         Assert.Equal(1, (await first.Execute("query rules/ada orders")).GetInt32());
@@ -36,7 +39,9 @@ public sealed class ReadmeStories(ITestOutputHelper output) : NodeStories(output
     }
 
     private static Task UntilMessages(Application application, int count) =>
-        Wait.Until($"message {count} is sent", () => Task.FromResult(application.Process.Count(Message)), sent =>
-            sent >= count
+        Wait.Until(
+            $"message {count} is sent",
+            () => Task.FromResult(application.Process.Count(Message)),
+            sent => sent >= count
         );
 }

@@ -4,6 +4,7 @@ using Iridium.Node.Commands;
 
 namespace Iridium.Node.Tests.Commands;
 
+[Trait("Category", "Core")]
 public sealed class CompletionTests
 {
     [Fact]

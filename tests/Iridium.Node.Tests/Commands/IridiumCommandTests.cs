@@ -4,6 +4,7 @@ using Iridium.Node.Options;
 
 namespace Iridium.Node.Tests.Commands;
 
+[Trait("Category", "Core")]
 public sealed class IridiumCommandTests
 {
     private static Invocation Read(string words, params (string Name, string Value)[] environment) =>

@@ -5,6 +5,7 @@ using Iridium.Node.Options;
 
 namespace Iridium.Node.Tests.Commands;
 
+[Trait("Category", "Core")]
 public sealed class RootHelpTests
 {
     private readonly IridiumCommand _tool = new(_ => null);

@@ -4,6 +4,7 @@ using Iridium.Node.Shell;
 
 namespace Iridium.Node.Tests.Shell;
 
+[Trait("Category", "Core")]
 public sealed class CommandParserTests
 {
     [Theory]

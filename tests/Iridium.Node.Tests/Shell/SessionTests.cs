@@ -8,6 +8,7 @@ using Iridium.Vm.Execution;
 namespace Iridium.Node.Tests.Shell;
 
 /// <summary>Whole sessions as a user sees them, kept as golden files.</summary>
+[Trait("Category", "Core")]
 public sealed class SessionTests
 {
     private const string Hello = SamplePrograms.Hello;

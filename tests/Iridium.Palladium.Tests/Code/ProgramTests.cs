@@ -3,6 +3,7 @@ using Iridium.Palladium.Tests.Library;
 namespace Iridium.Palladium.Tests.Code;
 
 /// <summary>Golden programs for the language, each with CPython 3.13's output.</summary>
+[Trait("Category", "Core")]
 public sealed class ProgramTests
 {
     private static readonly string Folder = Path.Combine(AppContext.BaseDirectory, "Code", "Programs");

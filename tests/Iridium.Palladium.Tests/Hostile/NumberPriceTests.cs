@@ -51,8 +51,12 @@ public sealed class NumberPriceTests
         "import random\nrandom.seed(1)\ntry: random.getrandbits(2**25 + 1)\nexcept MemoryError: pass\n"
             + "else: assert False"
     )]
-    [InlineData("import decimal\ntry: decimal.DecimalTuple.sign.__get__(())\nexcept TypeError: pass\nelse: assert False")]
-    [InlineData("import time\ntry: time.struct_time.tm_isdst.__get__((1,))\nexcept TypeError: pass\nelse: assert False")]
+    [InlineData(
+        "import decimal\ntry: decimal.DecimalTuple.sign.__get__(())\nexcept TypeError: pass\nelse: assert False"
+    )]
+    [InlineData(
+        "import time\ntry: time.struct_time.tm_isdst.__get__((1,))\nexcept TypeError: pass\nelse: assert False"
+    )]
     [InlineData("assert float.fromhex('0x1.1p-2147483648') == 0")]
     [InlineData(
         """

@@ -5,6 +5,7 @@ namespace Iridium.Palladium.Tests.Library;
 /// <summary>
 /// Tables of expressions, each with CPython's result below it. <c>Expressions/generate.py</c> generates the results.
 /// </summary>
+[Trait("Category", "Core")]
 public sealed class ExpressionTests
 {
     private const string Show = """

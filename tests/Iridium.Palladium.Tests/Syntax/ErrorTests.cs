@@ -3,6 +3,7 @@ namespace Iridium.Palladium.Tests.Syntax;
 /// <summary>
 /// <c>errors.txt</c> holds sources with their rendered errors, so that a change to a message shows in its diff.
 /// </summary>
+[Trait("Category", "Core")]
 public sealed class ErrorTests
 {
     private const string Between = "\n=====\n";

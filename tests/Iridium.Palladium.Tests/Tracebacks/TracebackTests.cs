@@ -5,6 +5,7 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Tests.Tracebacks;
 
 /// <summary>The tracebacks of failed programs.</summary>
+[Trait("Category", "Core")]
 public sealed class TracebackTests
 {
     [Fact]

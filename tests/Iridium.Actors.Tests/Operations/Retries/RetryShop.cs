@@ -108,7 +108,8 @@ internal sealed class RetryShop : IAsyncDisposable
         _store?.Dispose();
     }
 
-    private static InvalidOperationException NoOwnNode() => new($"Set {nameof(NeedsOwnNode)}, and then start the shop.");
+    private static InvalidOperationException NoOwnNode() =>
+        new($"Set {nameof(NeedsOwnNode)}, and then start the shop.");
 
     private void AddFunctions(HostFunctions functions)
     {

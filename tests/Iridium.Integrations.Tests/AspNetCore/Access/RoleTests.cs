@@ -5,6 +5,7 @@ namespace Iridium.AspNetCore.Tests.Access;
 
 /// <summary>What each role allows.</summary>
 /// <remarks>It has an application of its own, because one audits only 1,000 rejected requests a minute.</remarks>
+[Trait("Category", "Core")]
 public sealed class RoleTests(SecuredApplication app) : IClassFixture<SecuredApplication>
 {
     [Theory]

@@ -1,5 +1,6 @@
 namespace Iridium.AspNetCore.Tests.Routes;
 
+[Trait("Category", "Core")]
 public sealed class CallTests(TestApplication app) : IClassFixture<TestApplication>
 {
     [Fact]

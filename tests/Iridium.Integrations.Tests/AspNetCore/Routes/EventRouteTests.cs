@@ -2,6 +2,7 @@ using Iridium.AspNetCore.Tests.Access;
 
 namespace Iridium.AspNetCore.Tests.Routes;
 
+[Trait("Category", "Core")]
 public sealed class EventRouteTests(SecuredApplication app) : IClassFixture<SecuredApplication>
 {
     private const string Stuck = """

@@ -6,6 +6,7 @@ using Microsoft.OpenApi.Reader;
 
 namespace Iridium.AspNetCore.Tests.Routes;
 
+[Trait("Category", "Core")]
 public sealed class ManagementTests(TestApplication app) : IClassFixture<TestApplication>
 {
     [Fact]

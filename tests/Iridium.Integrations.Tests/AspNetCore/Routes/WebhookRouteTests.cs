@@ -6,6 +6,7 @@ using Iridium.Actors.Tenants;
 namespace Iridium.AspNetCore.Tests.Routes;
 
 /// <summary>The application mounts the API behind its own authorization, which no sender can pass.</summary>
+[Trait("Category", "Core")]
 public sealed class WebhookRouteTests : IAsyncLifetime
 {
     private const string Key = "a-signing-key";

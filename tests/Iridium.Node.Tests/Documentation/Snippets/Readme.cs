@@ -6,6 +6,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Iridium.Node.Tests.Documentation.Snippets;
 
 /// <summary>The story of the README, with the script and the host module of the template.</summary>
+[Trait("Category", "Core")]
 public sealed class Readme
 {
     [Fact]

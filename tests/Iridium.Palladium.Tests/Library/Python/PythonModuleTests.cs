@@ -1,6 +1,7 @@
 namespace Iridium.Palladium.Tests.Library.Python;
 
 /// <summary>Each library module that is written in Python has a program here, with what CPython 3.13 prints.</summary>
+[Trait("Category", "Core")]
 public sealed class PythonModuleTests
 {
     private static readonly string Folder = Path.Combine(AppContext.BaseDirectory, "Library/Python");
