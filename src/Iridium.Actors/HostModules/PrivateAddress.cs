@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Microsoft.Security.AntiSSRF;
 
 namespace Iridium.Actors.HostModules;
 
@@ -9,34 +10,13 @@ namespace Iridium.Actors.HostModules;
 internal static class PrivateAddress
 {
     /// <summary>The networks in IANA's special-purpose address registries.</summary>
+    /// <remarks>The package's HTTP handler has one policy for all requests, so it cannot apply grants.</remarks>
     private static readonly IPNetwork[] Special =
     [
-        .. from network in (string[])
-            [
-                "0.0.0.0/8",
-                "10.0.0.0/8",
-                "100.64.0.0/10",
-                "127.0.0.0/8",
-                "169.254.0.0/16",
-                "172.16.0.0/12",
-                "192.0.0.0/24",
-                "192.0.2.0/24",
-                "192.88.99.0/24",
-                "192.168.0.0/16",
-                "198.18.0.0/15",
-                "198.51.100.0/24",
-                "203.0.113.0/24",
-                "224.0.0.0/3",
-                // Within 2000::/3: protocol assignments, tunnels that embed an IPv4 address, and documentation.
-                "2001::/23",
-                "2001:db8::/32",
-                "2002::/16",
-                "3fff::/20",
-            ]
-        select IPNetwork.Parse(network),
+        .. IPAddressRanges.recommendedLatest.Select(network => IPNetwork.Parse(network)),
     ];
 
-    /// <summary>The addresses that no grant opens.</summary>
+    /// <summary>The addresses that no grant opens. The package lacks most clouds' metadata services.</summary>
     private static readonly IPNetwork[] Closed =
     [
         .. from network in (string[])
