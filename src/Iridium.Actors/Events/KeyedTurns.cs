@@ -14,9 +14,17 @@ internal sealed class KeyedTurns(int turns)
     }
 
     /// <summary>Waits for a turn, which the caller must dispose once.</summary>
-    public async ValueTask<Turn> TakeAsync(string key)
+    public async ValueTask<Turn> TakeAsync(string key, CancellationToken cancellationToken = default)
     {
-        await AddUsers(key, 1).WaitAsync().ConfigureAwait(false);
+        try
+        {
+            await AddUsers(key, 1).WaitAsync(cancellationToken).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException)
+        {
+            AddUsers(key, -1);
+            throw;
+        }
         return new Turn(this, key);
     }
 

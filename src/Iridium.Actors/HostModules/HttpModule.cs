@@ -153,7 +153,7 @@ internal sealed class HttpModule(HttpOptions options, NodeAccessor accessor, Htt
         }
 
         private Task<IPAddress[]> FindAddressesAsync(OutgoingRequest request, GrantCheck grants) =>
-            transport.FindAddressesAsync(request.Url, grants, node.Membership.View, cancellationToken);
+            transport.FindAddressesAsync(context.Tenant, request.Url, grants, node.Membership.View, cancellationToken);
 
         private Task<HttpReply> SendAsync(OutgoingRequest request, IPAddress[] addresses) =>
             transport.SendAsync(request.WithDefault("User-Agent", "Iridium"), addresses, cancellationToken);

@@ -16,7 +16,7 @@ internal sealed record HttpNetwork
 {
     public Func<IPAddress, bool> IsPrivate { get; init; } = PrivateAddress.Is;
 
-    public Func<string, CancellationToken, Task<IPAddress[]>> Resolve { get; init; } = Dns.GetHostAddressesAsync;
+    public Func<string, IPAddress[]> Resolve { get; init; } = Dns.GetHostAddresses;
 
     public RemoteCertificateValidationCallback? Validate { get; init; }
 
@@ -39,6 +39,7 @@ internal sealed class HttpTransport(HttpOptions options, HttpNetwork network) : 
 
     private readonly string[] _defaultHosts = options.AllowedHosts.Split(' ', StringSplitOptions.RemoveEmptyEntries);
     private readonly string[] _bypass = options.ProxyBypass.Split(' ', StringSplitOptions.RemoveEmptyEntries);
+    private readonly NameLookups _lookups = new(network.Resolve);
     private readonly Lock _lock = new();
     private HttpClient? _direct;
     private HttpClient? _proxied;
@@ -46,6 +47,7 @@ internal sealed class HttpTransport(HttpOptions options, HttpNetwork network) : 
     /// <summary>Returns the addresses of a URL's host that the grants allow.</summary>
     /// <exception cref="HostException">There are none.</exception>
     public async Task<IPAddress[]> FindAddressesAsync(
+        string tenant,
         Uri url,
         GrantCheck grants,
         ClusterView cluster,
@@ -58,11 +60,11 @@ internal sealed class HttpTransport(HttpOptions options, HttpNetwork network) : 
             throw HostException.Denied(asPublic);
         List<IPAddress> allowed = [];
         string? denial = null;
-        foreach (IPAddress address in await ResolveAsync(url.IdnHost, cancellationToken).ConfigureAwait(false))
+        foreach (IPAddress address in await ResolveAsync(tenant, url.IdnHost, cancellationToken).ConfigureAwait(false))
         {
             bool isClosed =
                 PrivateAddress.IsClosed(address)
-                || await IsOfNodeAsync(address, url.Port, cluster, cancellationToken).ConfigureAwait(false);
+                || await IsOfNodeAsync(tenant, address, url.Port, cluster, cancellationToken).ConfigureAwait(false);
             string? reason =
                 isClosed
                     ? $"programs may never reach {url.Host}:{url.Port}: it is a port of a node, a cloud's "
@@ -181,25 +183,17 @@ internal sealed class HttpTransport(HttpOptions options, HttpNetwork network) : 
     }
 
     /// <returns>No address if the host is not found.</returns>
-    private async Task<IPAddress[]> ResolveAsync(string host, CancellationToken cancellationToken)
+    private async Task<IPAddress[]> ResolveAsync(string tenant, string host, CancellationToken cancellationToken)
     {
-        try
-        {
-            IPAddress[] found = IPAddress.TryParse(host, out IPAddress? literal)
-                ? [literal]
-                : await network.Resolve(host, cancellationToken).ConfigureAwait(false);
-            // An address must have one form, or a range would miss it. Copying its bytes drops an IPv6 zone.
-            return Array.ConvertAll(found, one =>
-                one.IsIPv4MappedToIPv6 ? one.MapToIPv4() : new IPAddress(one.GetAddressBytes())
-            );
-        }
-        catch (Exception missing) when (missing is SocketException or ArgumentException)
-        {
-            return [];
-        }
+        IPAddress[] found = await _lookups.FindAsync(tenant, host, cancellationToken).ConfigureAwait(false);
+        // An address must have one form, or a range would miss it. Copying its bytes drops an IPv6 zone.
+        return Array.ConvertAll(found, one =>
+            one.IsIPv4MappedToIPv6 ? one.MapToIPv4() : new IPAddress(one.GetAddressBytes())
+        );
     }
 
     private async Task<bool> IsOfNodeAsync(
+        string tenant,
         IPAddress address,
         int port,
         ClusterView cluster,
@@ -216,7 +210,7 @@ internal sealed class HttpTransport(HttpOptions options, HttpNetwork network) : 
             return true;
         foreach (string host in listening.Select(one => one.Address.Host).OfType<string>().Distinct())
         {
-            if ((await ResolveAsync(host, cancellationToken).ConfigureAwait(false)).Contains(address))
+            if ((await ResolveAsync(tenant, host, cancellationToken).ConfigureAwait(false)).Contains(address))
                 return true;
         }
         return false;
@@ -228,13 +222,13 @@ internal sealed class HttpTransport(HttpOptions options, HttpNetwork network) : 
             options.Proxy.Length == 0 || _bypass.Any(pattern => HostPattern.MatchesPrivate(pattern, url, address));
         lock (_lock)
         {
-            _direct ??= CreateClient(connect: null);
+            _direct ??= CreateClient(ConnectAsync);
             return isDirect ? _direct : _proxied ??= CreateClient(OpenTunnelAsync);
         }
     }
 
     private HttpClient CreateClient(
-        Func<SocketsHttpConnectionContext, CancellationToken, ValueTask<Stream>>? connect
+        Func<SocketsHttpConnectionContext, CancellationToken, ValueTask<Stream>> connect
     ) =>
         new(
             new SocketsHttpHandler
@@ -255,6 +249,26 @@ internal sealed class HttpTransport(HttpOptions options, HttpNetwork network) : 
             Timeout = Timeout.InfiniteTimeSpan,
             MaxResponseContentBufferSize = options.MaxBytes,
         };
+
+    /// <summary>Connects to a checked address, or to the proxy, whose name .NET would look up on the pool.</summary>
+    private async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancellationToken)
+    {
+        (string host, int port) = (context.DnsEndPoint.Host, context.DnsEndPoint.Port);
+        IPAddress[] addresses = await _lookups.FindAsync(tenant: "", host, cancellationToken).ConfigureAwait(false);
+        if (addresses.Length == 0)
+            throw new SocketException((int)SocketError.HostNotFound);
+        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        try
+        {
+            await socket.ConnectAsync(addresses, port, cancellationToken).ConfigureAwait(false);
+            return new NetworkStream(socket, ownsSocket: true);
+        }
+        catch
+        {
+            socket.Dispose();
+            throw;
+        }
+    }
 
     /// <summary>Plain HTTP is tunneled too, because a proxy that forwards it replaces Host by the address.</summary>
     private async ValueTask<Stream> OpenTunnelAsync(

@@ -227,10 +227,8 @@ public sealed class HttpModuleTests : IAsyncLifetime
     {
         HttpNetwork network = WebServer.Network with
         {
-            Resolve = (host, stop) =>
-                host == "metadata.test"
-                    ? Task.FromResult<IPAddress[]>([IPAddress.Parse("::ffff:169.254.169.254")])
-                    : WebServer.Network.Resolve(host, stop),
+            Resolve = host =>
+                host == "metadata.test" ? [IPAddress.Parse("::ffff:169.254.169.254")] : WebServer.Network.Resolve(host),
         };
         await using TestNode node = await StartAsync(network, alias: "one");
         await using TestNode peer = await StartAsync(network, alias: "two");

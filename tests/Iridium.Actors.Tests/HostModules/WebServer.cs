@@ -53,8 +53,7 @@ internal sealed class WebServer : IAsyncDisposable
     public static HttpNetwork Network { get; } =
         new()
         {
-            Resolve = (host, _) =>
-                Task.FromResult<IPAddress[]>(host.TrimEnd('.').EndsWith(".test") ? [IPAddress.Loopback] : []),
+            Resolve = host => host.TrimEnd('.').EndsWith(".test") ? [IPAddress.Loopback] : [],
             Validate = (_, certificate, _, errors) =>
                 Certificate.Equals(certificate) && !errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch),
         };
