@@ -175,8 +175,8 @@ internal sealed class HttpTransport(HttpOptions options, HttpNetwork network) : 
         {
             HostException ofProxy => ofProxy.Message,
             SocketException socket => socket.Message,
-            AuthenticationException tls => $"TLS: {tls.Message} (the node must trust the server's certificate; "
-                + "on Linux, SSL_CERT_FILE names its authorities)",
+            AuthenticationException tls => $"TLS: {tls.Message} (the server must send its intermediate "
+                + "certificates, and the node must trust their root; on Linux, SSL_CERT_FILE names its authorities)",
             _ => "the connection was closed, or the response is not valid HTTP",
         };
         return Unreachable($"the request to {host} failed: {reason}");
@@ -227,14 +227,16 @@ internal sealed class HttpTransport(HttpOptions options, HttpNetwork network) : 
         }
     }
 
-    private HttpClient CreateClient(
-        Func<SocketsHttpConnectionContext, CancellationToken, ValueTask<Stream>> connect
-    ) =>
+    private HttpClient CreateClient(Func<SocketsHttpConnectionContext, CancellationToken, ValueTask<Stream>> connect) =>
         new(
             new SocketsHttpHandler
             {
                 ConnectCallback = connect,
-                SslOptions = { RemoteCertificateValidationCallback = network.Validate },
+                SslOptions =
+                {
+                    CertificateChainPolicy = OfflineChain.CreatePolicy(),
+                    RemoteCertificateValidationCallback = network.Validate,
+                },
                 AllowAutoRedirect = false,
                 AutomaticDecompression = DecompressionMethods.All,
                 // Cookies would leak between programs, and the system's proxy would look the name up again.
@@ -251,7 +253,10 @@ internal sealed class HttpTransport(HttpOptions options, HttpNetwork network) : 
         };
 
     /// <summary>Connects to a checked address, or to the proxy, whose name .NET would look up on the pool.</summary>
-    private async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancellationToken)
+    private async ValueTask<Stream> ConnectAsync(
+        SocketsHttpConnectionContext context,
+        CancellationToken cancellationToken
+    )
     {
         (string host, int port) = (context.DnsEndPoint.Host, context.DnsEndPoint.Port);
         IPAddress[] addresses = await _lookups.FindAsync(tenant: "", host, cancellationToken).ConfigureAwait(false);

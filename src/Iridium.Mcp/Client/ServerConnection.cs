@@ -146,7 +146,7 @@ internal sealed class ServerConnection(
                 AdditionalHeaders = server.Headers.ToDictionary(),
             };
             // The host call's own timeout ends a request.
-            var client = new HttpClient(new SessionHandler()) { Timeout = Timeout.InfiniteTimeSpan };
+            var client = new HttpClient(new SessionHandler(http.Endpoint)) { Timeout = Timeout.InfiniteTimeSpan };
             return new HttpClientTransport(http, client, loggers, ownsHttpClient: true);
         }
         // The node's own environment can have the store's password and the keys of secrets.

@@ -10,7 +10,7 @@ internal sealed class SessionExpiredException(HttpStatusCode status)
 /// <remarks>
 /// After the first 404, the SDK cancels all other requests, and nobody could tell which of them have run.
 /// </remarks>
-internal sealed class SessionHandler() : DelegatingHandler(new SocketsHttpHandler())
+internal sealed class SessionHandler(Uri server) : DelegatingHandler(new OriginHandler(server))
 {
     protected override async Task<HttpResponseMessage> SendAsync(
         HttpRequestMessage request,

@@ -134,6 +134,10 @@ internal sealed class HttpSecurity
             options.Authority = authority;
             options.Audience = _settings.JwtAudience;
             options.RequireHttpsMetadata = !new Uri(authority).IsLoopback;
+            options.BackchannelHttpHandler = new SocketsHttpHandler
+            {
+                SslOptions = { CertificateChainPolicy = OfflineChain.CreatePolicy() },
+            };
             options.MapInboundClaims = false;
             options.TokenValidationParameters.NameClaimType = "sub";
             options.ForwardDefaultSelector = context =>

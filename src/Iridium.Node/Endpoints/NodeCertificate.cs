@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Akka.Remote.Transport.DotNetty;
+using Iridium.Actors;
 using Iridium.Node.Options;
 
 namespace Iridium.Node.Endpoints;
@@ -57,10 +58,8 @@ internal sealed record NodeCertificate(X509Certificate2 Certificate, X509Certifi
     {
         if (peer is null)
             return "there is no certificate";
-        using var chain = new X509Chain();
+        using var chain = new X509Chain { ChainPolicy = OfflineChain.CreatePolicy() };
         chain.ChainPolicy.TrustMode = X509ChainTrustMode.CustomRootTrust;
-        chain.ChainPolicy.RevocationMode = X509RevocationMode.NoCheck;
-        chain.ChainPolicy.DisableCertificateDownloads = true;
         chain.ChainPolicy.CustomTrustStore.AddRange(Authorities);
         return chain.Build(peer)
             ? null

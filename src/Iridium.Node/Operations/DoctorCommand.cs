@@ -223,6 +223,7 @@ internal sealed class DoctorCommand(
         var options = new SslClientAuthenticationOptions
         {
             TargetHost = peer.Host,
+            CertificateChainPolicy = OfflineChain.CreatePolicy(),
             ClientCertificates = _certificate is null ? null : [_certificate.Certificate],
             RemoteCertificateValidationCallback = (_, certificate, _, _) =>
             {

@@ -200,6 +200,10 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
         new NpgsqlSlimDataSourceBuilder(settings.ConnectionString) { Name = Location.ToString() }
             .EnableArrays()
             .EnableTransportSecurity()
+            // A policy replaces the connection string's Check Certificate Revocation, which is off by default.
+            .UseSslClientAuthenticationOptionsCallback(tls =>
+                tls.CertificateChainPolicy = OfflineChain.CreatePolicy(tls.CertificateRevocationCheckMode)
+            )
             .EnableIntegratedSecurity()
             .ConfigureTypeLoading(types => types.EnableTypeLoading(false))
             .Build();

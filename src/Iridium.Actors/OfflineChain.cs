@@ -1,0 +1,14 @@
+using System.Security.Cryptography.X509Certificates;
+
+namespace Iridium.Actors;
+
+/// <summary>Validates a peer's certificate with only what the peer has sent and what this machine has.</summary>
+/// <remarks>
+/// By default, .NET downloads a missing issuer from the URL that the certificate names, before any validation callback
+/// runs. The peer chooses that URL, which can be a cloud's metadata service.
+/// </remarks>
+internal static class OfflineChain
+{
+    public static X509ChainPolicy CreatePolicy(X509RevocationMode revocation = X509RevocationMode.NoCheck) =>
+        new() { DisableCertificateDownloads = true, RevocationMode = revocation };
+}
