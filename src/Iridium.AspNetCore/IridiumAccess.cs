@@ -153,6 +153,9 @@ public sealed record IridiumCaller
     /// <summary>Whether it has no credentials, because the API needs none yet.</summary>
     internal bool IsAnonymous { get; init; }
 
+    /// <summary>Whether its claims name neither a tenant nor all tenants. Such a caller is never admitted.</summary>
+    internal bool HasNoTenant { get; init; }
+
     internal bool IsBound => !BoundTenants.IsEmpty;
 
     internal bool HasAny(IridiumRoles roles) => (Roles & (roles | IridiumRoles.Admin)) != 0;

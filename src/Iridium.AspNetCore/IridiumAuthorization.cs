@@ -3,7 +3,7 @@ namespace Iridium.AspNetCore;
 /// <summary>The names of the claims, policies, scheme and log category that the API's access control uses.</summary>
 /// <remarks>
 /// A user has a role if the host's policy of that role succeeds. Without such a policy, the user needs a
-/// <see cref="RoleClaim"/>.
+/// <see cref="RoleClaim"/>. In both cases, it also needs a <see cref="TenantClaim"/>.
 /// </remarks>
 public static class IridiumAuthorization
 {
@@ -14,9 +14,13 @@ public static class IridiumAuthorization
     public const string RoleClaim = "iridium_role";
 
     /// <summary>
-    /// A claim that binds the user to a tenant. A user with such claims can access no other tenant, nor the cluster.
+    /// A claim that names a tenant which the user can access, or is <see cref="AllTenants"/>. A user can have several.
+    /// A user without one can access nothing, whatever its roles.
     /// </summary>
     public const string TenantClaim = "iridium_tenant";
+
+    /// <summary>The value of a <see cref="TenantClaim"/> that gives access to all tenants and to the cluster.</summary>
+    public const string AllTenants = "*";
 
     /// <summary>The name of an optional policy that decides who has <see cref="IridiumRoles.Read"/>.</summary>
     public const string ReadPolicy = "Iridium.Read";

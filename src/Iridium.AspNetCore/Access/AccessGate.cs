@@ -57,6 +57,12 @@ internal sealed class AccessGate
             caller = await IdentifyAsync(context);
             string? header = context.Request.Headers[TenantHeader];
             caller = caller with { Tenant = routeTenant ?? header ?? caller.Tenant };
+            if (caller is { HasNoTenant: true, Roles: not IridiumRoles.None })
+                throw ApiProblem.Forbidden(
+                    $"The identity has no '{IridiumAuthorization.TenantClaim}' claim, so it can access no tenant. "
+                        + "Have your login or identity provider set that claim to the name of its tenant, or to "
+                        + $"'{IridiumAuthorization.AllTenants}' for all tenants and the cluster."
+                );
             if (!caller.HasAny(roles))
                 throw ApiProblem.Forbidden(MissingRole(caller, roles));
             if (caller.IsBound && isClusterWide)
@@ -72,8 +78,8 @@ internal sealed class AccessGate
         {
             Audit.Rejected(context, caller?.Name, caller?.Tenant, problem);
             // It is forbidden also if its claim is not the name of a tenant.
-            if (caller is null or { IsBound: true })
-                await _throttle(context, caller?.BoundTenants[0])
+            if (caller is null or { IsBound: true } or { HasNoTenant: true })
+                await _throttle(context, caller?.BoundTenants.FirstOrDefault())
                     .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             throw;
         }
@@ -148,6 +154,13 @@ internal sealed class AccessGate
         string who = user.Identity?.Name
             ?? (user.FindFirst("sub") ?? user.FindFirst(ClaimTypes.NameIdentifier))?.Value
             ?? "unnamed user";
-        return NewCaller(who, roles, [.. user.FindAll(IridiumAuthorization.TenantClaim).Select(claim => claim.Value)]);
+        // For an empty attribute, identity providers omit the claim, or send null, an empty text or an empty list.
+        ImmutableArray<string> tenants =
+        [
+            .. user.FindAll(IridiumAuthorization.TenantClaim).Select(claim => claim.Value).Except([""]),
+        ];
+        if (tenants.Contains(IridiumAuthorization.AllTenants))
+            return NewCaller(who, roles, []);
+        return NewCaller(who, roles, tenants) with { HasNoTenant = tenants.IsEmpty };
     }
 }

@@ -31,8 +31,8 @@ internal sealed class TokenHandler(TokenCache tokens, AuditLog audit, IAuthentic
             identity.AddClaim(new Claim(ClaimTypes.Name, NameOf(token)));
             foreach (string role in RoleNames.Of(token.Roles))
                 identity.AddClaim(new Claim(IridiumAuthorization.RoleClaim, role));
-            if (token.Tenant is { } tenant)
-                identity.AddClaim(new Claim(IridiumAuthorization.TenantClaim, tenant));
+            string tenant = token.Tenant ?? IridiumAuthorization.AllTenants;
+            identity.AddClaim(new Claim(IridiumAuthorization.TenantClaim, tenant));
             return AuthenticateResult.Success(
                 new AuthenticationTicket(new ClaimsPrincipal(identity), IridiumAuthorization.TokenScheme)
             );

@@ -131,7 +131,12 @@ public sealed class SecuredNodeTests : IAsyncLifetime
                     Issuer = other.Urls.Single(),
                     Audience = audience,
                     SigningCredentials = new SigningCredentials(key, SecurityAlgorithms.RsaSha256),
-                    Claims = new Dictionary<string, object> { ["sub"] = "ada", ["iridium_role"] = new[] { "admin" } },
+                    Claims = new Dictionary<string, object>
+                    {
+                        ["sub"] = "ada",
+                        ["iridium_role"] = new[] { "admin" },
+                        ["iridium_tenant"] = "*",
+                    },
                 }
             );
 

@@ -243,6 +243,9 @@ public sealed class AccessTests(SecuredApplication app) : IClassFixture<SecuredA
                     Issuer = "login",
                     Audience = "shop",
                     Subject = new ClaimsIdentity(claims.Select(claim => new Claim(claim.Type, claim.Value))),
+                    Claims = claims.Any(claim => claim.Type == IridiumAuthorization.TenantClaim)
+                        ? null
+                        : new Dictionary<string, object> { [IridiumAuthorization.TenantClaim] = "*" },
                     SigningCredentials = new SigningCredentials(key, SecurityAlgorithms.HmacSha256),
                 }
             );
