@@ -76,6 +76,12 @@ public enum IridiumRoles
     /// Retry and cancel calls, dismiss failures and resume programs, also as batches. It cannot delete or export.
     /// </summary>
     Operate = 32,
+
+    /// <summary>
+    /// Read metrics, and check a release's host contract. It shows the names of tenants and deployments, but neither
+    /// their code nor their data.
+    /// </summary>
+    Monitor = 64,
 }
 
 /// <summary>An access token, without its secret.</summary>

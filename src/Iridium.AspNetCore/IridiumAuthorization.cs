@@ -8,8 +8,8 @@ namespace Iridium.AspNetCore;
 public static class IridiumAuthorization
 {
     /// <summary>
-    /// A claim that grants one role: <c>read</c>, <c>call</c>, <c>deploy</c>, <c>approve</c>, <c>operate</c> or
-    /// <c>admin</c>. A user can have several.
+    /// A claim that grants one role: <c>read</c>, <c>call</c>, <c>deploy</c>, <c>approve</c>, <c>operate</c>,
+    /// <c>monitor</c> or <c>admin</c>. A user can have several.
     /// </summary>
     public const string RoleClaim = "iridium_role";
 
@@ -36,6 +36,9 @@ public static class IridiumAuthorization
 
     /// <summary>The name of an optional policy that decides who has <see cref="IridiumRoles.Operate"/>.</summary>
     public const string OperatePolicy = "Iridium.Operate";
+
+    /// <summary>The name of an optional policy that decides who has <see cref="IridiumRoles.Monitor"/>.</summary>
+    public const string MonitorPolicy = "Iridium.Monitor";
 
     /// <summary>The name of an optional policy that decides who has <see cref="IridiumRoles.Admin"/>.</summary>
     public const string AdminPolicy = "Iridium.Admin";

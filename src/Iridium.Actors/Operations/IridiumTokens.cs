@@ -38,7 +38,7 @@ internal sealed class IridiumTokens(ProgramStore? store, TimeProvider time, Node
             Names.ValidateTenant(tenant, nameof(tenant));
         if (roles == IridiumRoles.None || (roles & ~AllRoles) != 0)
             throw new ArgumentException(
-                "A token needs at least one of the roles read, call, deploy, approve, operate and admin.",
+                "A token needs at least one of the roles read, call, deploy, approve, operate, monitor and admin.",
                 nameof(roles)
             );
         if (lifetime <= TimeSpan.Zero)

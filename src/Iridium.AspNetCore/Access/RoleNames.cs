@@ -12,6 +12,7 @@ internal static class RoleNames
         (IridiumRoles.Deploy, "deploy", IridiumAuthorization.DeployPolicy),
         (IridiumRoles.Approve, "approve", IridiumAuthorization.ApprovePolicy),
         (IridiumRoles.Operate, "operate", IridiumAuthorization.OperatePolicy),
+        (IridiumRoles.Monitor, "monitor", IridiumAuthorization.MonitorPolicy),
         (IridiumRoles.Admin, "admin", IridiumAuthorization.AdminPolicy),
     ];
 

@@ -16,7 +16,7 @@ internal sealed record ApiRoute(string Name, string Method, string Pattern, Irid
     /// <summary>The media type of a body or result whose type is <see cref="Stream"/>.</summary>
     public const string BinaryType = "application/octet-stream";
 
-    public const IridiumRoles AnyRole =
+    public const IridiumRoles AnyTenantRole =
         IridiumRoles.Read | IridiumRoles.Call | IridiumRoles.Deploy | IridiumRoles.Approve | IridiumRoles.Operate;
 
     private const string OptionalKey = "[/{key}]";

@@ -38,7 +38,7 @@ internal static class DeploymentRoutes
                     request => request.Client.ListDeploymentsAsync(request.Cancellation),
                     one => one.Name
                 ),
-            Get("describeDeployment", Deployment, AnyRole)
+            Get("describeDeployment", Deployment, AnyTenantRole)
                 .WithSummary("Describes a deployment and its functions.")
                 .Returns(DescribeAsync),
             Get("getSource", $"{Deployment}/source", IridiumRoles.Read)
@@ -46,7 +46,7 @@ internal static class DeploymentRoutes
                 .WithParameters(Version)
                 .AsCostly()
                 .Returns(GetSourceAsync),
-            Get("getDeploymentOpenApi", $"{Deployment}/openapi.json", AnyRole)
+            Get("getDeploymentOpenApi", $"{Deployment}/openapi.json", AnyTenantRole)
                 .WithSummary("Returns an OpenAPI document of a deployment's functions, for generating typed clients.")
                 .AsCostly()
                 .Writes<JsonObject>(GetOpenApiAsync),

@@ -37,10 +37,10 @@ internal sealed class RouteTable
             .. new StoreRoutes(services).All,
             .. new TokenRoutes(services).All,
             .. new ClusterRoutes(services).All,
-            Get("getOpenApi", "/openapi/v1.json", AnyRole).WithSummary("Describes this API.").Returns(Describe),
+            Get("getOpenApi", "/openapi/v1.json", AnyTenantRole).WithSummary("Describes this API.").Returns(Describe),
         ];
         Routes = [.. rows.SelectMany(row => row.Expand())];
-        Unmatched = Get("unmatched", "/{**path}", AnyRole).Runs(Reject);
+        Unmatched = Get("unmatched", "/{**path}", AnyTenantRole).Runs(Reject);
     }
 
     public ImmutableArray<ApiRoute> Routes { get; }

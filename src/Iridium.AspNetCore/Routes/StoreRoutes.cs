@@ -58,7 +58,7 @@ internal sealed class StoreRoutes(IServiceProvider services)
                 .AsClusterWide()
                 .AsCostly()
                 .Writes<StoreVerification>(VerifyAsync),
-            Post("checkHostContract", "/host/check", IridiumRoles.Deploy)
+            Post("checkHostContract", "/host/check", IridiumRoles.Deploy | IridiumRoles.Monitor)
                 .WithSummary(
                     "Compares the contract of an application's release with every version in use, in all tenants."
                 )

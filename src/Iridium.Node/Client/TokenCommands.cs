@@ -12,11 +12,12 @@ internal static class TokenCommands
         var name = new TextArgument("name", "Who or what uses the token, for the audit log");
         var roles = new Option<string[]>("--role")
         {
-            Description = "read, call, deploy, approve, operate or admin; repeat it, or separate them by commas",
+            Description =
+                "read, call, deploy, approve, operate, monitor or admin; repeat it, or separate them by commas",
             Required = true,
             HelpName = "role",
         };
-        roles.CompletionSources.Add("read", "call", "deploy", "approve", "operate", "admin");
+        roles.CompletionSources.Add("read", "call", "deploy", "approve", "operate", "monitor", "admin");
         var lifetime = new TextOption(
             "--expires-in",
             "duration",

@@ -85,7 +85,7 @@ internal sealed class EndpointServer(WebApplication application) : IAsyncDisposa
         );
         IEndpointConventionBuilder? metrics = Telemetry.IsDisabled
             ? null
-            : application.MapPrometheusScrapingEndpoint().RequireIridiumRole(IridiumRoles.Read);
+            : application.MapPrometheusScrapingEndpoint().RequireIridiumRole(IridiumRoles.Read | IridiumRoles.Monitor);
         if (security.IsOpenToNetwork)
         {
             api.AllowAnonymous();

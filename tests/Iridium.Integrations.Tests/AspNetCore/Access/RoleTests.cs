@@ -34,6 +34,7 @@ public sealed class RoleTests(SecuredApplication app) : IClassFixture<SecuredApp
             + "cancel startBatch previewBatch listJobs describeJob listJobOutcomes setJobRate cancelJob "
             + "describeDeployment getDeploymentOpenApi getOpenApi discardEvents revokeLinks"
     )]
+    [InlineData(IridiumRoles.Monitor, "checkHostContract")]
     [InlineData(IridiumRoles.Read, null)]
     public async Task Every_route_rejects_and_audits_too_weak_a_role(IridiumRoles role, string? allowed)
     {
@@ -80,7 +81,7 @@ public sealed class RoleTests(SecuredApplication app) : IClassFixture<SecuredApp
     [Fact]
     public void The_roles_keep_the_numbers_that_stored_tokens_have() =>
         Assert.Equal(
-            "None 0, Read 1, Call 2, Deploy 4, Admin 8, Approve 16, Operate 32",
+            "None 0, Read 1, Call 2, Deploy 4, Admin 8, Approve 16, Operate 32, Monitor 64",
             string.Join(", ", Enum.GetValues<IridiumRoles>().Select(role => $"{role} {(int)role}"))
         );
 }
