@@ -21,6 +21,12 @@ public sealed record RateLimit
     /// </summary>
     public IReadOnlyList<string> Hosts { get; init; } = [];
 
+    /// <summary>
+    /// Whether all tenants call the service with one API key, and so share its quota. A pause, as after status 429,
+    /// then applies to all tenants. By default, it applies only to the tenant whose call caused it.
+    /// </summary>
+    public bool SharedKey { get; init; }
+
     /// <exception cref="ArgumentException">The name or a value is invalid.</exception>
     internal void Validate(string name)
     {

@@ -96,7 +96,8 @@ public sealed record HostCallContext
 
     /// <summary>
     /// Lets no further call of the function's <see cref="HostFunctionOptions.RateLimit"/> start for a time, on any
-    /// node. This call continues. Without a rate limit, the method does nothing.
+    /// node. That applies to this call's tenant, or to all tenants if the limit has <c>SharedKey</c>. This call
+    /// continues. Without a rate limit, the method does nothing.
     /// </summary>
     /// <param name="duration">How long the service behind the function wants no calls. An hour is the most.</param>
     public Task PauseRateLimitAsync(TimeSpan duration) => Permit?.PauseAsync(duration) ?? Task.CompletedTask;

@@ -25,7 +25,7 @@ internal sealed class CallPermits(
     CancellationToken cancelled
 ) : IRateLimitPermit, IDisposable
 {
-    /// <summary>One response can ask for any pause, and it holds up every tenant.</summary>
+    /// <summary>One response can ask for any pause, and with a shared key it holds up every tenant.</summary>
     private static readonly TimeSpan MaxPause = TimeSpan.FromHours(1);
 
     /// <summary>When a call asks although nobody has summoned it, as after a return to an earlier release.</summary>
@@ -137,7 +137,8 @@ internal sealed class CallPermits(
         if (_limit is null || duration <= TimeSpan.Zero)
             return Task.CompletedTask;
         Telemetry.RecordRateLimit(_limit, Tenant, "paused");
-        return node.PauseAsync(Tenant, new PauseLimit(_limit, duration < MaxPause ? duration : MaxPause, _isAnyHost));
+        bool isOfTenant = _isAnyHost || node.Catalog.Current.Find(_limit) is not { SharedKey: true };
+        return node.PauseAsync(Tenant, new PauseLimit(_limit, duration < MaxPause ? duration : MaxPause, isOfTenant));
     }
 
     public void Dispose()

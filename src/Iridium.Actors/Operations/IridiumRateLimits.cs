@@ -8,13 +8,14 @@ namespace Iridium.Actors.Operations;
 
 /// <param name="Running">Null if the keeper has not replied.</param>
 /// <param name="Node">The alias of the keeper; null if it has not replied.</param>
-/// <param name="Tenants">The tenants that have values of their own, or calls that wait in the store.</param>
+/// <param name="Tenants">The tenants that have values or a pause of their own, or calls that wait in the store.</param>
 internal sealed record RateLimitDescription(
     string Name,
     double? PerSecond,
     int? Concurrency,
     TenantRateLimit? PerTenant,
     IReadOnlyList<string> Hosts,
+    bool SharedKey,
     int? Running,
     long Waiting,
     DateTimeOffset? PausedUntil,
@@ -23,7 +24,12 @@ internal sealed record RateLimitDescription(
 );
 
 /// <param name="Own">What replaces <see cref="RateLimit.PerTenant"/> for the tenant; null if nothing does.</param>
-internal sealed record TenantRateLimitDescription(string Tenant, TenantRateLimit? Own, long Waiting);
+internal sealed record TenantRateLimitDescription(
+    string Tenant,
+    TenantRateLimit? Own,
+    long Waiting,
+    DateTimeOffset? PausedUntil
+);
 
 /// <summary>What operators do with rate limits.</summary>
 internal sealed class IridiumRateLimits(ClientContext context)
@@ -48,16 +54,25 @@ internal sealed class IridiumRateLimits(ClientContext context)
             RateLimit limit = rules.Find(name)!;
             LimitState? state = (states as LimitStates)?.Limits.FirstOrDefault(one => one.Name == name);
             var waiting = counts.Where(one => one.Limit == name).ToDictionary(one => one.Tenant, one => one.Calls);
+            Dictionary<string, DateTimeOffset?> pauses = [];
+            foreach (TenantPause pause in state?.TenantPauses ?? [])
+                pauses[pause.Tenant] = node.Clock.Now + pause.PausedFor;
             IEnumerable<string?> own = rules.Rows.Where(row => row.Key.Name == name).Select(row => row.Key.Tenant);
             IEnumerable<TenantRateLimitDescription> tenants =
-                from tenant in own.OfType<string>().Union(waiting.Keys).Order(StringComparer.Ordinal)
-                select new TenantRateLimitDescription(tenant, OwnOf(name, tenant), waiting.GetValueOrDefault(tenant));
+                from tenant in own.OfType<string>().Union(waiting.Keys).Union(pauses.Keys).Order(StringComparer.Ordinal)
+                select new TenantRateLimitDescription(
+                    tenant,
+                    OwnOf(name, tenant),
+                    waiting.GetValueOrDefault(tenant),
+                    pauses.GetValueOrDefault(tenant)
+                );
             return new RateLimitDescription(
                 name,
                 limit.PerSecond,
                 limit.Concurrency,
                 limit.PerTenant,
                 limit.Hosts,
+                limit.SharedKey,
                 keeper is null ? null : state?.Running ?? 0,
                 waiting.Values.Sum() + (state?.InLine ?? 0),
                 state?.PausedFor > TimeSpan.Zero ? node.Clock.Now + state.PausedFor : null,
@@ -84,7 +99,21 @@ internal sealed class IridiumRateLimits(ClientContext context)
             .RateLimits.SetAsync(name, tenant, limit, deletesTenants: isGone)
             .ConfigureAwait(false);
         await RefreshAsync(cancellationToken).ConfigureAwait(false);
+        if (isGone)
+            await node.Permits.ResumeAsync(name, tenant: null).ConfigureAwait(false);
         return existed;
+    }
+
+    /// <summary>Ends a tenant's own pause or, without a tenant, all pauses of a limit.</summary>
+    /// <exception cref="NodeUnavailableException">The node that keeps the limits has not confirmed it.</exception>
+    public async Task ResumeAsync(string name, string? tenant, CancellationToken cancellationToken = default)
+    {
+        (NodeServices node, _) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        if (!await node.Permits.ResumeAsync(name, tenant).WaitAsync(cancellationToken).ConfigureAwait(false))
+            throw new NodeUnavailableException(
+                $"The rate limit '{name}' may still be paused, because the node that keeps the limits is not "
+                    + "available. Try again."
+            );
     }
 
     private Task<(Peer Node, IResponse? Response)[]> RefreshAsync(CancellationToken cancellationToken) =>

@@ -77,6 +77,7 @@ internal static class MessageTypes
             [typeof(Reply)] = "reply",
             [typeof(Request)] = "request",
             [typeof(Resend)] = "resend",
+            [typeof(ResumeLimit)] = "resume-limit",
             [typeof(ReturnPermit)] = "return-permit",
             [typeof(Returned)] = "returned",
             [typeof(Spawn)] = "spawn",

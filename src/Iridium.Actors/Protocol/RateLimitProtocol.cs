@@ -31,6 +31,9 @@ internal sealed record NoteWaiting(string Limit) : IRateLimitRequest;
 /// <param name="IsOfTenant">Whether it holds only the calls of the request's tenant.</param>
 internal sealed record PauseLimit(string Limit, TimeSpan Duration, bool IsOfTenant) : IRateLimitRequest;
 
+/// <param name="IsOfTenant">Whether it ends only the pause of the request's tenant, and not all of the limit's.</param>
+internal sealed record ResumeLimit(string Limit, bool IsOfTenant) : IRateLimitRequest;
+
 /// <summary>The keeper asks for a node's <see cref="PermitList"/>.</summary>
 /// <param name="Term">Identifies this period of being the keeper. The node then accepts no permit of another.</param>
 internal sealed record ListPermits(long Keeper, long Term) : IRateLimitRequest;
@@ -49,4 +52,9 @@ internal sealed record RefreshLimits : IRateLimitRequest;
 internal sealed record LimitStates(ImmutableArray<LimitState> Limits) : IResponse;
 
 /// <param name="InLine">The waiting calls that the store does not count.</param>
-internal sealed record LimitState(string Name, int Running, int InLine, TimeSpan PausedFor);
+internal sealed record LimitState(string Name, int Running, int InLine, TimeSpan PausedFor)
+{
+    public ImmutableArray<TenantPause> TenantPauses { get; init; } = [];
+}
+
+internal sealed record TenantPause(string Tenant, TimeSpan PausedFor);

@@ -91,6 +91,14 @@ internal sealed class NodePermits(
 
     public Task PauseAsync(string tenant, PauseLimit pause) => SendAsync(Keeper, tenant, pause);
 
+    /// <param name="tenant">Null to end all pauses of the limit.</param>
+    /// <returns>Whether the keeper has confirmed it.</returns>
+    public async Task<bool> ResumeAsync(string limit, string? tenant)
+    {
+        var resume = new ResumeLimit(limit, IsOfTenant: tenant is not null);
+        return await SendAsync(Keeper, tenant ?? ProgramId.DefaultTenant, resume).ConfigureAwait(false) is Done;
+    }
+
     public IResponse List(ListPermits request)
     {
         lock (_lock)

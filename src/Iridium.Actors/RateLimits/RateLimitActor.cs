@@ -200,6 +200,9 @@ internal sealed class RateLimitActor : ReceiveActor, IWithTimers, IRateLimitHost
             case NoteWaiting waiting:
                 _machine!.OnWaiting(waiting.Limit, request.Program.Tenant);
                 break;
+            case ResumeLimit resume:
+                _machine!.OnResume(resume.Limit, resume.IsOfTenant ? request.Program.Tenant : null);
+                break;
             case PauseLimit pause:
                 _machine!.OnPause(pause.Limit, pause.Duration, pause.IsOfTenant ? request.Program.Tenant : null);
                 break;

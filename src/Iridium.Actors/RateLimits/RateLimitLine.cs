@@ -40,7 +40,15 @@ internal sealed class RateLimitLine(
             _gate.Running,
             _lanes.Values.Sum(lane => lane.Places + lane.Standing.Count),
             _gate.PausedUntil - host.Now
-        );
+        )
+        {
+            TenantPauses =
+            [
+                .. from lane in _lanes.Values
+                where lane.Gate.PausedUntil > host.Now
+                select new TenantPause(lane.Tenant, lane.Gate.PausedUntil - host.Now),
+            ],
+        };
 
     private RateLimit? Rule => host.Rules.Find(name) ?? Declared;
 
@@ -88,6 +96,14 @@ internal sealed class RateLimitLine(
     {
         RateGate gate = tenant is null ? _gate : LaneOf(tenant).Gate;
         gate.PausedUntil = Latest(gate.PausedUntil, host.Now + duration);
+    }
+
+    /// <param name="tenant">Null to end the pause of the whole limit, and those of all tenants.</param>
+    public void Resume(string? tenant)
+    {
+        RateGate[] gates = tenant is null ? [_gate, .. _lanes.Values.Select(lane => lane.Gate)] : [LaneOf(tenant).Gate];
+        foreach (RateGate gate in gates.Where(gate => gate.PausedUntil > host.Now))
+            gate.PausedUntil = host.Now;
     }
 
     public void NoteWaiting(string tenant) => LaneOf(tenant).HasStored = true;

@@ -133,6 +133,8 @@ internal sealed class RateLimitMachine(long term, IRateLimitHost host)
     public void OnPause(string limit, TimeSpan duration, string? tenant = null) =>
         LineOf(limit).Pause(duration, tenant);
 
+    public void OnResume(string limit, string? tenant) => _lines.GetValueOrDefault(limit)?.Resume(tenant);
+
     public void OnSummoned(string limit, string tenant, Summoned summoned) =>
         _lines[limit].OnSummoned(tenant, summoned);
 

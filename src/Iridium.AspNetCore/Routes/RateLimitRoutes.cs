@@ -31,6 +31,12 @@ internal static class RateLimitRoutes
             Delete("deleteTenantRateLimit", OfTenant, IridiumRoles.Admin)
                 .WithSummary("Deletes a tenant's own values.")
                 .Runs(request => SetAsync(request, request.Client.Tenant, limit: null)),
+            Post("resumeRateLimit", $"{Limit}/resume", IridiumRoles.Operate)
+                .WithSummary("Ends all pauses of a rate limit, such as those after status 429.")
+                .Runs(request => ResumeAsync(request, tenant: null)),
+            Post("resumeTenantRateLimit", $"{OfTenant}/resume", IridiumRoles.Operate)
+                .WithSummary("Ends a tenant's own pause. A pause of the whole limit stays.")
+                .Runs(request => ResumeAsync(request, request.Client.Tenant)),
         ];
 
     private static async IAsyncEnumerable<RateLimitDescription> ListAsync(ApiRequest request)
@@ -42,6 +48,12 @@ internal static class RateLimitRoutes
     private static async Task<RateLimitDescription> GetAsync(ApiRequest request) =>
         await ListAsync(request).FirstOrDefaultAsync(limit => limit.Name == request.Segment("name"))
         ?? throw ApiProblem.NotFound($"There is no rate limit '{ApiRequest.Shorten(request.Segment("name"))}'.");
+
+    private static async Task ResumeAsync(ApiRequest request, string? tenant)
+    {
+        RateLimitDescription limit = await GetAsync(request);
+        await request.Client.RateLimits.ResumeAsync(limit.Name, tenant, request.Cancellation);
+    }
 
     private static async Task SetOfTenantAsync(ApiRequest request, TenantRateLimit own)
     {

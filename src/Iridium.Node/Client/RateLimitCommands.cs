@@ -7,7 +7,7 @@ using Iridium.Node.Options;
 
 namespace Iridium.Node.Client;
 
-/// <summary><c>rate-limits</c>, with <c>list</c>, <c>set</c> and <c>delete</c>.</summary>
+/// <summary><c>rate-limits</c>, with <c>list</c>, <c>set</c>, <c>resume</c> and <c>delete</c>.</summary>
 internal sealed class RateLimitCommands
 {
     private const string None = "none";
@@ -25,6 +25,10 @@ internal sealed class RateLimitCommands
         "host",
         $"Limit the HTTP requests to this host, such as api.example.com, or {None}; can be repeated"
     );
+    private readonly Option<bool?> _sharedKey = new("--shared-key")
+    {
+        Description = "All tenants use one API key, so a 429 pauses them all; `--shared-key false` undoes it",
+    };
 
     public Command Create() =>
         new ClientCommand("rate-limits", "List and change the cluster's rate limits", [], ListAsync)
@@ -33,8 +37,14 @@ internal sealed class RateLimitCommands
             new ClientCommand(
                 "set",
                 "Create a limit, or change the values that are given; with --tenant, for that tenant only",
-                [_name, _perSecond, _concurrency, _tenantPerSecond, _tenantConcurrency, _hosts],
+                [_name, _perSecond, _concurrency, _tenantPerSecond, _tenantConcurrency, _hosts, _sharedKey],
                 SetAsync
+            ),
+            new ClientCommand(
+                "resume",
+                "End a limit's pauses; with --tenant, only that tenant's own",
+                [_name],
+                ResumeAsync
             ),
             new ClientCommand("delete", "Undo `set`; with --tenant, for that tenant only", [_name], DeleteAsync),
         };
@@ -82,8 +92,16 @@ internal sealed class RateLimitCommands
             ("HOSTS", row => row.Hosts.Count == 0 ? null : string.Join(',', row.Hosts)),
             ("RUNNING", row => row.Running),
             ("WAITING", row => session.Tenant is null ? row.Waiting : Find(row, session.Tenant)?.Waiting ?? 0),
-            ("PAUSED UNTIL", row => row.PausedUntil)
+            ("PAUSED UNTIL", row => PauseOf(row, session.Tenant))
         );
+
+    private static object? PauseOf(RateLimitDescription limit, string? tenant)
+    {
+        if (tenant is not null || limit.PausedUntil is not null)
+            return new[] { limit.PausedUntil, Find(limit, tenant)?.PausedUntil }.Max();
+        int paused = limit.Tenants.Count(one => one.PausedUntil is not null);
+        return paused == 0 ? null : $"(for {paused} of the tenants)";
+    }
 
     private string PathOf(ClientSession session) =>
         $"/rate-limits/{ApiPath.Segment(session.Get(_name))}"
@@ -98,7 +116,7 @@ internal sealed class RateLimitCommands
             .FirstOrDefaultAsync(limit => limit.Name == name);
         if (session.Tenant is { } tenant)
         {
-            Option[] ofWholeLimit = [_tenantPerSecond, _tenantConcurrency, _hosts];
+            Option[] ofWholeLimit = [_tenantPerSecond, _tenantConcurrency, _hosts, _sharedKey];
             if (ofWholeLimit.Any(option => session.Words.GetResult(option) is { Implicit: false }))
                 throw session.Misuse(
                     "one tenant has only --per-second and --concurrency",
@@ -120,6 +138,7 @@ internal sealed class RateLimitCommands
             Concurrency = Read(session, _concurrency, current?.Concurrency),
             PerTenant = Change(current?.PerTenant, _tenantPerSecond, _tenantConcurrency),
             Hosts = session.Get(_hosts) is [_, ..] hosts ? [.. hosts.Except([None])] : current?.Hosts ?? [],
+            SharedKey = session.Get(_sharedKey) ?? current?.SharedKey ?? false,
         };
         await session.Api.SendAsync(HttpMethod.Put, PathOf(session), limit);
         string whole = Format(limit.PerSecond, limit.Concurrency);
@@ -131,6 +150,13 @@ internal sealed class RateLimitCommands
                 PerSecond = Read(session, perSecond, share?.PerSecond),
                 Concurrency = Read(session, concurrency, share?.Concurrency),
             };
+    }
+
+    private async Task ResumeAsync(ClientSession session)
+    {
+        await session.Api.SendAsync(HttpMethod.Post, $"{PathOf(session)}/resume");
+        string scope = session.Tenant is { } tenant ? $" that applied only to tenant {tenant}" : "";
+        session.Report($"Ended any pause of the rate limit {session.Get(_name)}{scope}.");
     }
 
     private async Task DeleteAsync(ClientSession session)

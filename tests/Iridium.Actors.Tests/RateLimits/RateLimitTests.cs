@@ -261,7 +261,7 @@ public sealed class RateLimitTests : IAsyncLifetime
         await StartAsync(new RateLimit());
         await App.SendAsync("blocking", ["overloaded"]);
         await AdvanceAsync(2);
-        Assert.Equal(Start.AddSeconds(60), Assert.Single(await Limits.ListAsync()).PausedUntil);
+        Assert.Equal(Start.AddSeconds(60), Assert.Single(await Limits.ListAsync()).Tenants.Single().PausedUntil);
 
         await AdvanceAsync(100);
 
@@ -348,11 +348,49 @@ public sealed class RateLimitTests : IAsyncLifetime
         Assert.False(await _node.Client.IsCompletedAsync(third));
     }
 
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task A_429_pauses_other_tenants_only_with_a_shared_key_and_until_an_operator_resumes(bool isShared)
+    {
+        await using WebServer server = await WebServer.StartAsync();
+        await StartAsync(new() { Hosts = ["api.test"], SharedKey = isShared }, options =>
+            options.Modules.Http.AllowedHosts = "*"
+        );
+        ProgramHandle other = await _node.DeployAsync("app", Source, tenant: "other");
+        await App.Call("get", $"{server.Url}/busy");
+
+        await App.SendAsync("get", [server.Url]);
+        await other.SendAsync("get", [server.Url]);
+        await Limits.ResumeAsync("crm", "other");
+        await AdvanceAsync(1);
+        Assert.Equal(isShared ? 1 : 2, server.Requests.Count);
+        Assert.Equal(isShared ? Start.AddSeconds(30) : null, Assert.Single(await Limits.ListAsync()).PausedUntil);
+        await Limits.ResumeAsync("crm", isShared ? null : ProgramId.DefaultTenant);
+        await AdvanceAsync(1);
+
+        Assert.Equal(3, server.Requests.Count);
+    }
+
+    [Fact]
+    public async Task A_pause_ends_when_its_limit_is_deleted()
+    {
+        await StartAsync(limit: null);
+        await Limits.SetAsync("crm", tenant: null, new RateLimit());
+        await App.SendAsync("blocking", ["overloaded"]);
+        await AdvanceAsync(2);
+
+        await Limits.SetAsync("crm", tenant: null, limit: null);
+        await AdvanceAsync(0);
+
+        Assert.Equal("0 overloaded,2 overloaded", Calls);
+    }
+
     [Fact]
     public async Task A_429_from_a_host_that_a_wildcard_matches_pauses_only_its_tenant()
     {
         await using WebServer server = await WebServer.StartAsync();
-        await StartAsync(new() { Hosts = ["*.test"] }, options => options.Modules.Http.AllowedHosts = "*");
+        await StartAsync(new() { Hosts = ["*.test"], SharedKey = true }, options =>
+            options.Modules.Http.AllowedHosts = "*"
+        );
         ProgramHandle other = await _node.DeployAsync("app", Source, tenant: "other");
         await App.Call("get", $"http://own.test:{server.PlainPort}/busy");
 

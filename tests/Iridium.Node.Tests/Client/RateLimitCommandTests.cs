@@ -37,6 +37,15 @@ public sealed class RateLimitCommandTests : IAsyncLifetime
         Assert.Contains("is not valid in hosts", await FailAsync("set crm --host https://a.com", ExitCode.Stopped));
         Assert.Contains("no rate limit 'cmr'", await FailAsync("set cmr --tenant acme", ExitCode.Stopped));
 
+        await RunAsync("set crm --shared-key");
+        await RunAsync("set crm --per-second 40");
+        Assert.Contains("\"sharedKey\":true", await RunAsync("list --output json"));
+        await RunAsync("set crm --shared-key false");
+        Assert.Contains("\"sharedKey\":false", await RunAsync("list --output json"));
+        await RunAsync("resume crm");
+        await RunAsync("resume crm --tenant acme");
+        Assert.Contains("no rate limit 'cmr'", await FailAsync("resume cmr", ExitCode.Stopped));
+
         await RunAsync("delete crm --tenant acme");
         await RunAsync("delete crm");
         Assert.Contains("`iridium rate-limits` lists", await FailAsync("delete crm", ExitCode.Stopped));

@@ -32,7 +32,8 @@ public sealed class RoleTests(SecuredApplication app) : IClassFixture<SecuredApp
         IridiumRoles.Operate,
         "retryCall retryCallSingleton dismissFailures dismissFailuresSingleton resumeProgram resumeProgramSingleton "
             + "cancel startBatch previewBatch listJobs describeJob listJobOutcomes setJobRate cancelJob "
-            + "describeDeployment getDeploymentOpenApi getOpenApi discardEvents revokeLinks"
+            + "describeDeployment getDeploymentOpenApi getOpenApi discardEvents revokeLinks resumeRateLimit "
+            + "resumeTenantRateLimit"
     )]
     [InlineData(IridiumRoles.Monitor, "checkHostContract")]
     [InlineData(IridiumRoles.Read, null)]
