@@ -348,7 +348,7 @@ public sealed class IsolationOptions
     public TimeSpan Deadline { get; set; } = TimeSpan.FromSeconds(30);
 
     /// <summary>
-    /// The number of workers above which the least recently used are stopped, unless they have unnamed scripts.
+    /// The number of workers that run at once, if the memory allows that many. Further tenants wait in turn.
     /// </summary>
     [Range(1, int.MaxValue)]
     public int MaxWorkers { get; set; } = 256;

@@ -16,7 +16,11 @@ internal class NodeEnvironment(TimeProvider time, Random random)
     private long _latestId;
 
     /// <summary>The environment of a real process.</summary>
-    public static NodeEnvironment Default { get; } = new(TimeProvider.System, Random.Shared);
+    public static NodeEnvironment Default { get; } =
+        new(TimeProvider.System, Random.Shared) { Cores = Environment.ProcessorCount };
+
+    /// <summary>The processors that the node may use. A simulated node has the same on every machine.</summary>
+    public int Cores { get; private init; } = 2;
 
     public TimeProvider Time => time;
 

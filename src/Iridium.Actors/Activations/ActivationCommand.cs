@@ -5,6 +5,9 @@ internal abstract record ActivationCommand
 {
     public sealed record Passivate(Passivation Reason) : ActivationCommand;
 
+    /// <inheritdoc cref="ActivationMachine.OnEvict"/>
+    public sealed record Evict : ActivationCommand;
+
     /// <inheritdoc cref="ActivationMachine.OnDiscard"/>
     public sealed record Discard(ProgramStatus Status) : ActivationCommand;
 
@@ -15,7 +18,7 @@ internal abstract record ActivationCommand
     /// <param name="IsEager">Whether an idle program tries it at once, and not only when it next has work.</param>
     public sealed record Offer(OfferedVersion Version, bool IsEager) : ActivationCommand;
 
-    /// <summary>The program's memory or limits may have changed.</summary>
+    /// <summary>The program's memory, worker or limits may have changed.</summary>
     public sealed record Continue : ActivationCommand;
 }
 

@@ -125,6 +125,8 @@ internal sealed class ActivationMachine
     private Func<CatalogState, CatalogState>? _release;
     private DateTimeOffset _callersDueAt;
     private long _usedAt;
+    private Eviction _eviction;
+    private bool _isAdmitted;
     private bool _isLoading;
     private bool _isClaimDue;
     private bool _hasExited;
@@ -160,6 +162,26 @@ internal sealed class ActivationMachine
         Retired,
         Deactivated,
     }
+
+    private enum Eviction
+    {
+        None,
+
+        /// <summary>The program leaves when it has finished its work.</summary>
+        Requested,
+
+        /// <summary>It makes no further calls, and leaves when its host functions have returned.</summary>
+        Overdue,
+    }
+
+    /// <summary>Whether the program would have to be activated again at once if it left its worker now.</summary>
+    public bool NeedsWorker =>
+        !IsLive
+        || HasWork
+        || _step is not null
+        || IsCommitting
+        || _host.HasCallsInFlight
+        || (NextWakeUp is { } due && due <= _host.Now + SchedulerMachine.ReadAhead);
 
     public bool IsCommitting => !_gate.IsOpen;
 
@@ -221,7 +243,7 @@ internal sealed class ActivationMachine
         _activation.Stall(_node.Alias, "waiting for memory");
     }
 
-    /// <summary>The program's memory, limits or version may have changed.</summary>
+    /// <summary>The program's memory, worker, limits or version may have changed.</summary>
     /// <param name="isAdmitted">Whether the node has room for it.</param>
     /// <param name="isInWrongWorker">Whether its tenant now uses another worker.</param>
     public void OnSettingsChanged(bool isAdmitted, bool isInWrongWorker)
@@ -293,6 +315,8 @@ internal sealed class ActivationMachine
         }
         if (request.Body is not Invoke)
             _ownership.Request();
+        if (_phase == Phase.Starting && _isAdmitted && request.Body is Invoke { Mode: CallMode.Call })
+            Load(isCallee: isFromDurableProgram || _activation.Id.Name == Names.KvProgram);
         Continue();
     }
 
@@ -377,6 +401,9 @@ internal sealed class ActivationMachine
             case ActivationTimer.Continue:
                 CheckProbation();
                 break;
+            case ActivationTimer.Evict when _phase <= Phase.Running:
+                EnforceEviction();
+                break;
             case ActivationTimer.Leave when IsCommitting:
                 _host.StartTimer(ActivationTimer.Leave, _node.Options.Isolation.Deadline);
                 break;
@@ -421,8 +448,20 @@ internal sealed class ActivationMachine
     /// <summary>The program's worker has ended. A step in flight has its own answer, which says more.</summary>
     public void OnWorkerLost(WorkerLost lost)
     {
-        if (!IsClosed && _step is null)
+        if (_phase == Phase.Starting)
+            Load();
+        else if (!IsClosed && _step is null)
             OnLost(lost);
+    }
+
+    /// <summary>The program's worker must make room for another.</summary>
+    public void OnEvict()
+    {
+        if (_phase > Phase.Running || _eviction != Eviction.None)
+            return;
+        _eviction = Eviction.Requested;
+        _host.StartTimer(ActivationTimer.Evict, DeliveryTime);
+        Continue();
     }
 
     public void OnCommitted(CommitOutcome outcome)
@@ -595,6 +634,8 @@ internal sealed class ActivationMachine
             FetchResults();
         if (_phase == Phase.Running && _step is null && !_gate.IsFull)
             SendStepIfDue();
+        if (_phase == Phase.Running && _eviction != Eviction.None && !NeedsWorker)
+            BeginPassivation(Passivation.Ordinary);
         if (_phase == Phase.Passivating && _step is null && _gate.IsOpen)
             Send(NextStep() with { Commit = _lastCommit });
         if (_phase != Phase.Running)
@@ -659,10 +700,18 @@ internal sealed class ActivationMachine
             _ => Failed.Ended(_activation.Id, _activation.Description.Status),
         };
 
-    private void Load()
+    private void Load(bool isCallee = false)
     {
         if (_phase != Phase.Starting || _isLoading)
             return;
+        _isAdmitted = true;
+        // A step has the time at which it was made, so one that waited for its worker would shorten the program's
+        // timeouts. A suspect would also use up its turn on probation.
+        if (!_host.TakeSeat(isCallee))
+        {
+            _activation.Description = _activation.Description with { Detail = "waiting for a worker" };
+            return;
+        }
         _isLoading = true;
         // A suspect in the death of a worker process needs no turn, because each of its steps runs alone there.
         bool mayHaveCrashedNode =
@@ -985,7 +1034,8 @@ internal sealed class ActivationMachine
                 _callers.Respond(respond);
                 return;
             // The next activation makes these calls.
-            case ProgramEffect.CallHost or ProgramEffect.Send when _phase == Phase.Passivating:
+            case ProgramEffect.CallHost
+            or ProgramEffect.Send when _phase == Phase.Passivating || _eviction == Eviction.Overdue:
                 return;
             case ProgramEffect.Print print:
                 _subscriptions!.Add(print.Chunk);
@@ -1106,6 +1156,20 @@ internal sealed class ActivationMachine
             BeginPassivation(Passivation.Ordinary);
         else
             _host.StartTimer(ActivationTimer.CheckIdle, idle < after ? after - idle : after);
+    }
+
+    /// <summary>
+    /// Passivates a program that has not finished its work in time. A host function is not interrupted, because it
+    /// would run twice. Neither is a replay, because a long one would start again in every turn.
+    /// </summary>
+    private void EnforceEviction()
+    {
+        if ((IsLive && _row.IsClaimed) || _host.FindOverrun() is not null)
+            _eviction = Eviction.Overdue;
+        if (_eviction == Eviction.Overdue && !_host.IsInHostFunction)
+            OnPassivate(Passivation.Ordinary);
+        else
+            _host.StartTimer(ActivationTimer.Evict, DeliveryTime);
     }
 
     private bool MayLeave()

@@ -50,6 +50,8 @@ internal sealed class HostCallRunner(
     /// <summary>The memory that the calls in flight hold in the node.</summary>
     public long Bytes { get; private set; }
 
+    public bool IsInHostFunction => _functions.Count > 0;
+
     private ProgramId Id => activation.Id;
 
     /// <exception cref="InvalidOperationException">The program exceeds a limit that its runtime enforces.</exception>

@@ -29,6 +29,9 @@ internal interface IActivationHost
     /// <summary>Whether a host call, or a call or send to another program, has no outcome yet.</summary>
     bool HasCallsInFlight { get; }
 
+    /// <summary>Whether a host function is running. The node knows that without its worker's word.</summary>
+    bool IsInHostFunction { get; }
+
     /// <summary>Returns which limit of its tenant keeps the program from new work now; null if none does.</summary>
     Pause? FindLimit();
 
@@ -40,6 +43,11 @@ internal interface IActivationHost
     /// applies to a tenant that is further beyond its limits than a worker which obeys can take it.
     /// </summary>
     string? FindOverrun();
+
+    /// <summary>Takes a place in the tenant's worker, unless the program has one.</summary>
+    /// <param name="isCallee">Whether another program waits for it, perhaps in a worker that has been evicted.</param>
+    /// <returns>False if the program must wait for <see cref="ActivationMachine.OnSettingsChanged"/>.</returns>
+    bool TakeSeat(bool isCallee);
 
     /// <summary>Reads the program, and calls <see cref="ActivationMachine.OnLoaded"/>.</summary>
     /// <param name="claim">
@@ -176,6 +184,9 @@ internal enum ActivationTimer
 
     /// <summary>What held the program back may be over.</summary>
     Continue,
+
+    /// <summary>The program has had its time to finish its work in an evicted worker.</summary>
+    Evict,
 
     /// <summary>The worker has had its time to hand the program over.</summary>
     Leave,

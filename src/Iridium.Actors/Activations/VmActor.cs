@@ -89,6 +89,8 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
 
     bool IActivationHost.HasCallsInFlight => Calls?.Bytes > 0;
 
+    bool IActivationHost.IsInHostFunction => Calls is { IsInHostFunction: true };
+
     public static Props Props(Activation activation, ActivationSettings settings, PartsFactory createParts) =>
         Akka.Actor.Props.CreateBy(new Producer(activation, settings, createParts));
 
@@ -112,6 +114,7 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
         }
         if (message is Committed || !_machine.IsCommitting)
             _parts.Worker.ReleaseAnswers();
+        _parts.Worker.IsBusy = _machine.NeedsWorker;
         if (_rest.Probe is not null)
             _rest.Report(_self, FindWork() is { } work ? $"'{_activation.Id}' {work}." : null, _machine.NextWakeUp);
     }
@@ -173,6 +176,9 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
             case ActivationCommand.Passivate passivate:
                 _machine.OnPassivate(passivate.Reason);
                 break;
+            case ActivationCommand.Evict:
+                _machine.OnEvict();
+                break;
             case ActivationCommand.Discard discard:
                 _machine.OnDiscard(discard.Status);
                 break;
@@ -218,6 +224,8 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
     bool IActivationHost.HasRoomToRun() => _parts.Memory.MayRun();
 
     string? IActivationHost.FindOverrun() => _parts.Effects.FindOverrun();
+
+    bool IActivationHost.TakeSeat(bool isCallee) => _parts.Worker.Take(isCallee);
 
     void IActivationHost.Load(ProgramRecord? claim) =>
         _parts.Storage.LoadAsync(claim).PipeTo(_self, success: program => new Loaded(program));

@@ -5,7 +5,7 @@ using Iridium.Actors.Workers;
 namespace Iridium.Actors.Activations;
 
 /// <summary>
-/// The place of one activation in its tenant's worker, which it takes with its first step. Whatever the worker or the
+/// The place of one activation in its tenant's worker, which it takes before it is loaded. Whatever the worker or the
 /// pool has to say reaches the activation's actor as a message.
 /// </summary>
 internal sealed class WorkerSeat(Activation activation, WorkerPool pool, IActorRef actor) : IWorkerUser, IDisposable
@@ -22,13 +22,27 @@ internal sealed class WorkerSeat(Activation activation, WorkerPool pool, IActorR
 
     public bool IsPinned => !activation.IsNamed;
 
+    public bool IsBusy { get; set; } = true;
+
     /// <summary>Whether the tenant's isolation or memory limit has changed since the activation began.</summary>
     public bool IsInWrongWorker => _worker is not null && _worker.Key != activation.Tenant.ProgramsWorker;
 
-    public void Send(Step step)
+    /// <inheritdoc cref="IActivationHost.TakeSeat"/>
+    public bool Take(bool isCallee)
     {
         _worker ??= pool.Acquire(activation.Tenant.ProgramsWorker, this);
-        activation.IsInSharedWorker = _worker.Key!.Kind == IsolationKind.Shared;
+        if (isCallee && !_worker.Ready.IsCompleted && pool.AcquireLeaving(_worker.Key!, this) is { } leaving)
+        {
+            pool.Release(_worker, this);
+            _worker = leaving;
+        }
+        // A worker that has failed to start says so in its answer to the first step.
+        return _worker.Ready.IsCompleted || _worker.Lost.IsCompleted;
+    }
+
+    public void Send(Step step)
+    {
+        activation.IsInSharedWorker = _worker!.Key!.Kind == IsolationKind.Shared;
         _handler ??= OnAnswer;
         // Nothing that runs in the node's own process can be blamed for ending a worker.
         _worker.Send(activation.Id.Tenant, step, _handler, isAlone: step.IsCautious && _worker.Key.IsProcess);
@@ -49,7 +63,9 @@ internal sealed class WorkerSeat(Activation activation, WorkerPool pool, IActorR
             room.Dispose();
     }
 
-    public void Evict() => actor.Tell(new ActivationCommand.Passivate(Passivation.Ordinary), ActorRefs.NoSender);
+    public void OnReady() => actor.Tell(new ActivationCommand.Continue(), ActorRefs.NoSender);
+
+    public void Evict() => actor.Tell(new ActivationCommand.Evict(), ActorRefs.NoSender);
 
     public void OnLost(WorkerLost lost) => actor.Tell(lost, ActorRefs.NoSender);
 

@@ -201,4 +201,20 @@ internal static partial class Log
         "Workers are not confined, because {Reason}. A program that escapes its VM has the rights of this node's user"
     )]
     public static partial void WorkersUnconfined(this ILogger logger, string reason);
+
+    [LoggerMessage(
+        82,
+        LogLevel.Warning,
+        "{Count} workers are waiting to start, the first for {Seconds} s. This node starts {Cores} at a time, and runs "
+            + "at most {MaxWorkers} (iridium.isolation.max-workers) in {Mebibytes} MiB. Add cores or memory, raise "
+            + "that setting, or let small tenants share a worker"
+    )]
+    public static partial void WorkersWaiting(
+        this ILogger logger,
+        int count,
+        long seconds,
+        int cores,
+        int maxWorkers,
+        long mebibytes
+    );
 }

@@ -114,6 +114,13 @@ internal static class Telemetry
             "The worker processes that are ready, by their confinement."
         );
 
+    public static UpDownCounter<long> WaitingWorkers { get; } =
+        Meter.CreateUpDownCounter<long>(
+            "iridium.worker.waiting",
+            "{worker}",
+            "The workers that wait for their turn to start."
+        );
+
     public static UpDownCounter<long> WorkerMemory { get; } =
         Meter.CreateUpDownCounter<long>(
             "iridium.worker.memory",

@@ -69,6 +69,15 @@ internal sealed class ProgramPlacer(
     private static Placement WaitForMemory(Tenant tenant) =>
         Wait($"programs of tenant {tenant.Name} are waiting for memory");
 
+    private static Placement WaitForWorker(Tenant tenant) => Wait($"tenant {tenant.Name} is waiting for a worker");
+
+    /// <summary>
+    /// Programs that wait for workers get half of the node's places, so that tenants with workers keep running. A
+    /// tenant that is not in the queue yet can always join it.
+    /// </summary>
+    private bool IsQueueFull(Tenant tenant) =>
+        workers.WaitingUsers > memory.Places / 2 && workers.IsWaiting(tenant.ProgramsWorker);
+
     /// <summary>
     /// Every write is followed by a new reading of the row, so no decision rests on an assumed outcome.
     /// </summary>
@@ -172,6 +181,8 @@ internal sealed class ProgramPlacer(
         request = Judge(request, needs, membership.View);
         if (FindOtherNode(request, needs, membership.View) is { } elsewhere)
             return elsewhere;
+        if (IsQueueFull(tenant))
+            return WaitForWorker(tenant);
         // A program that is behind starts its children on its own version.
         bool mayBeBehind = template.Module.Length > 0;
         if (!await TryLoadImagesAsync(tenant, template, mayBeBehind ? rollout?.For(id) : null).ConfigureAwait(false))
@@ -220,6 +231,8 @@ internal sealed class ProgramPlacer(
                 return new Placement.Overwrite(stalled);
             if (FindOtherNode(request, needs, view) is { } elsewhere)
                 return elsewhere;
+            if (IsQueueFull(tenant))
+                return WaitForWorker(tenant);
             Blob image = await catalog.GetImageAsync(tenant.Name, template.Image).ConfigureAwait(false);
             var activation = new Activation(record, IsNew: false, template, image, tenant) { Crashes = crashes };
             activation.Offer(offer);

@@ -19,11 +19,15 @@ internal static class WarmUp
         try
         {
             context.Deserialize<object>(new Returned(context.Serialize([1], null)));
-            InteractiveSession session = await new IridiumClient(Id.Tenant, context)
-                .OpenSessionAsync()
-                .ConfigureAwait(false);
-            await using (session.ConfigureAwait(false))
-                await session.ViewAsync(VmPart.Registers).ConfigureAwait(false);
+            // A node that starts with a backlog must not stay unready until every tenant has had its turn.
+            if (node.Workers.WaitingUsers == 0)
+            {
+                InteractiveSession session = await new IridiumClient(Id.Tenant, context)
+                    .OpenSessionAsync()
+                    .ConfigureAwait(false);
+                await using (session.ConfigureAwait(false))
+                    await session.ViewAsync(VmPart.Registers).ConfigureAwait(false);
+            }
             while (IridiumCluster.WhyNotReady(node) is not null && !node.HasStopped)
                 await Task.Delay(10).ConfigureAwait(false);
             if (node.Session.Store is { } store)

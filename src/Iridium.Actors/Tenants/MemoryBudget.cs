@@ -139,6 +139,9 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>
 
     public int Programs => _admitted.Count;
 
+    /// <summary>How many of the smallest programs the node has room for.</summary>
+    public long Places => Math.Min(maxPrograms, budgetBytes / BaseBytes);
+
     private long Now => milliseconds();
 
     /// <summary>Returns whether programs that cannot be passivated leave no room for another.</summary>

@@ -12,7 +12,7 @@ namespace Iridium.Actors.Workers;
 /// Owns the process of one worker: it starts it, measures it, and kills it when the worker has ended for any reason.
 /// Requests and answers do not pass through this actor.
 /// </summary>
-internal sealed class WorkerActor : ReceiveActor, IWithTimers
+internal sealed class WorkerActor : ReceiveActor
 {
     /// <summary>A worker without requests is measured at every this many inspections.</summary>
     private const int IdleInspections = 8;
@@ -39,7 +39,6 @@ internal sealed class WorkerActor : ReceiveActor, IWithTimers
         _start = start;
         _pool = pool;
         _watch = new WorkerWatch(pool.Options.Deadline);
-        Receive<Launch>(_ => OnLaunch());
         Receive<Process>(OnStarted);
         Receive<WorkerReady>(_ => Count(1));
         Receive<Inspect>(_ => OnInspect());
@@ -47,14 +46,9 @@ internal sealed class WorkerActor : ReceiveActor, IWithTimers
     }
 
     /// <summary>Asks the NodeActor for a child that owns a new worker.</summary>
-    /// <param name="Delay">How long to wait first, because earlier workers have died.</param>
-    public sealed record Start(Worker Worker, WorkerSettings Settings, TimeSpan Delay);
-
-    private sealed record Launch;
+    public sealed record Start(Worker Worker, WorkerSettings Settings);
 
     private sealed record Inspect : IDeadLetterSuppression;
-
-    public ITimerScheduler Timers { get; set; } = null!;
 
     private Worker Worker => _start.Worker;
 
@@ -62,10 +56,7 @@ internal sealed class WorkerActor : ReceiveActor, IWithTimers
     {
         Worker.Ready.PipeTo(Self);
         Worker.Lost.PipeTo(Self);
-        if (_start.Delay > TimeSpan.Zero)
-            Timers.StartSingleTimer(nameof(Launch), new Launch(), _start.Delay);
-        else
-            OnLaunch();
+        _ = RunAsync(_start, _pool, Self);
     }
 
     protected override void PostStop()
@@ -192,8 +183,6 @@ internal sealed class WorkerActor : ReceiveActor, IWithTimers
             KeyValuePair.Create("iridium.worker.confined", (object?)(Worker.Ready.Result.Unconfined is null))
         );
     }
-
-    private void OnLaunch() => _ = RunAsync(_start, _pool, Self);
 
     private void OnStarted(Process process)
     {

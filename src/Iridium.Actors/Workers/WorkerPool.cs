@@ -12,6 +12,11 @@ internal interface IWorkerUser
     /// <summary>Whether its state exists only in the worker, which is then never stopped to make room.</summary>
     bool IsPinned { get; }
 
+    /// <summary>Whether it has work for the worker, or is about to have some.</summary>
+    bool IsBusy { get; }
+
+    void OnReady();
+
     /// <summary>Asks it to release the worker.</summary>
     void Evict();
 
@@ -19,8 +24,8 @@ internal interface IWorkerUser
 }
 
 /// <summary>
-/// The workers of one node. It starts one when a key needs it, keeps a spare ready, and stops those that are idle or
-/// least recently used. A worker never serves a second key. It is thread-safe.
+/// The workers of one node. It queues one when a key needs it, starts and evicts them as the <see cref="WorkerPolicy"/>
+/// decides, keeps a spare ready, and stops idle ones. A worker never serves a second key. It is thread-safe.
 /// </summary>
 /// <param name="maxBytes">The real memory that all workers together may use.</param>
 internal sealed class WorkerPool(
@@ -43,8 +48,10 @@ internal sealed class WorkerPool(
     /// <summary>Caps the backoff, so that workers return soon after the cause of their crashes is gone.</summary>
     private static readonly TimeSpan MaxRestartDelay = TimeSpan.FromSeconds(5);
 
+    private readonly WorkerPolicy _policy = new(options.MaxWorkers, maxBytes, maxStarts: environment.Cores);
     private readonly Lock _lock = new();
     private readonly Dictionary<WorkerKey, Entry> _current = [];
+    private readonly Dictionary<WorkerKey, Entry> _leaving = [];
     private readonly Dictionary<Worker, Entry> _all = [];
     private readonly Dictionary<WorkerKey, Deaths> _deaths = [];
     private readonly TaskCompletionSource<Action<WorkerActor.Start>> _supervisor = new();
@@ -53,6 +60,8 @@ internal sealed class WorkerPool(
     private Worker? _trial;
     private WorkerSettings? _spareSettings;
     private Deaths _spareDeaths;
+    private int _waiting;
+    private long _nextWarningAt;
     private bool _hasWarned;
     private bool _isDisposed;
 
@@ -90,31 +99,60 @@ internal sealed class WorkerPool(
 
     public Action<WorkerPool>? StartProblemSet { get; init; }
 
+    /// <summary>How many programs and requests wait for workers that have not been started.</summary>
+    public int WaitingUsers { get; private set; }
+
     /// <summary>Sets who creates the <see cref="WorkerActor"/>s. Workers that were needed earlier start then.</summary>
     public void SetSupervisor(Action<WorkerActor.Start> start) => _supervisor.TrySetResult(start);
 
     /// <summary>
-    /// Returns the worker of a key, which may still be starting. It stays until the user has released it.
+    /// Returns the worker of a key, which may still be waiting or starting. It stays until the user has released it.
     /// </summary>
     public Worker Acquire(WorkerKey key, IWorkerUser user)
     {
         lock (_lock)
         {
-            if (!_current.TryGetValue(key, out Entry? entry) || entry.Worker.Lost.IsCompleted)
-            {
-                entry = Assign(key);
-                _current[key] = entry;
-            }
-            entry.Users.Add(user);
-            entry.UsedAt = environment.Milliseconds;
-            return entry.Worker;
+            if (_current.TryGetValue(key, out Entry? entry) && !entry.Worker.Lost.IsCompleted)
+                return Use(entry, user);
+            _current[key] = Assign(key);
+            Worker worker = Use(_current[key], user);
+            Schedule();
+            return worker;
+        }
+    }
+
+    /// <summary>
+    /// Lets a user into a key's evicted worker, whose programs may need it to finish their work. That ends a turn after
+    /// the eviction, so that they cannot keep the worker for ever.
+    /// </summary>
+    /// <returns>Null if there is no such worker.</returns>
+    public Worker? AcquireLeaving(WorkerKey key, IWorkerUser user)
+    {
+        lock (_lock)
+        {
+            if (!_leaving.TryGetValue(key, out Entry? entry) || entry.Worker.Lost.IsCompleted || user.IsPinned)
+                return null;
+            if (environment.Milliseconds - entry.Since >= WorkerPolicy.TurnMilliseconds)
+                return null;
+            user.Evict();
+            return Use(entry, user);
         }
     }
 
     public void Release(Worker worker, IWorkerUser user)
     {
         lock (_lock)
-            _all.GetValueOrDefault(worker)?.Users.Remove(user);
+        {
+            if (_all.TryGetValue(worker, out Entry? entry) && entry.Users.Remove(user))
+                StopIfAbandoned(entry);
+        }
+    }
+
+    /// <summary>Returns whether a key's worker is in the queue, and it has no evicted one either.</summary>
+    public bool IsWaiting(WorkerKey key)
+    {
+        lock (_lock)
+            return _current.GetValueOrDefault(key) is { Phase: WorkerPhase.Waiting } && !_leaving.ContainsKey(key);
     }
 
     /// <summary>
@@ -177,7 +215,9 @@ internal sealed class WorkerPool(
             return
             [
                 .. _all
-                    .Values.Where(entry => entry.Settings is not null)
+                    .Values.Where(entry =>
+                        entry is { Settings: not null, Phase: not WorkerPhase.Waiting, Worker.Lost.IsCompleted: false }
+                    )
                     .OrderBy(entry => entry.StartedAt)
                     .Select(Describe),
             ];
@@ -205,7 +245,7 @@ internal sealed class WorkerPool(
         return times;
     }
 
-    /// <summary>Trims and stops workers, and starts a spare. Call it regularly.</summary>
+    /// <summary>Trims, stops and starts workers. Call it regularly.</summary>
     public void Maintain()
     {
         long now = environment.Milliseconds;
@@ -217,7 +257,6 @@ internal sealed class WorkerPool(
             ];
             foreach (Entry entry in assigned)
                 Maintain(entry, now);
-            MakeRoom(assigned);
             foreach (WorkerKey key in _deaths.Keys.Where(key => now - _deaths[key].LatestAt > DeathMemoryMilliseconds))
                 _deaths.Remove(key);
             // A spare that starts beside a worker which someone waits for would slow that one down.
@@ -226,6 +265,7 @@ internal sealed class WorkerPool(
                 TryStartAgain();
             else if (options.KeepsSpare && !isAnyStarting)
                 KeepSpare(now);
+            Schedule();
         }
     }
 
@@ -270,7 +310,7 @@ internal sealed class WorkerPool(
     {
         TimeSpan delay = _deaths.GetValueOrDefault(key).DelayAt(environment.Milliseconds);
         Entry entry = key.IsProcess
-            ? (delay == TimeSpan.Zero ? TakeSpare(key) : null) ?? Start(SettingsOf(key), delay, isSpare: false)
+            ? (delay == TimeSpan.Zero ? TakeSpare(key) : null) ?? Enqueue(SettingsOf(key), delay)
             : Add(DirectTransport.Start(vm.Threads, vm.Jit), settings: null);
         Invariant.Require(entry.Worker.Key is null, "A worker never serves a second key.");
         entry.Worker.Key = key;
@@ -284,6 +324,8 @@ internal sealed class WorkerPool(
         if (_spare is not { Worker.Lost.IsCompleted: false } spare || spare.Settings != SettingsOf(key))
             return null;
         _spare = null;
+        // Its turn begins now, however long it has been ready.
+        spare.Enter(spare.Phase, environment.Milliseconds);
         return spare;
     }
 
@@ -295,7 +337,8 @@ internal sealed class WorkerPool(
         if (_spareSettings is null || _spare?.Settings == _spareSettings)
             return;
         _spare?.Worker.End("it was no longer needed");
-        _spare = Start(_spareSettings, _spareDeaths.DelayAt(now), isSpare: true);
+        if (_policy.HasRoom(Observe(now), now))
+            _spare = Enqueue(_spareSettings, _spareDeaths.DelayAt(now));
     }
 
     /// <summary>
@@ -306,27 +349,106 @@ internal sealed class WorkerPool(
         if (_spareSettings is null || _trial is { Lost.IsCompleted: false })
             return;
         TimeSpan delay = _trial is { Ready.IsCompleted: false } ? MaxRestartDelay : TimeSpan.Zero;
-        Worker trial = Start(_spareSettings, delay, isSpare: false).Worker;
+        Worker trial = Enqueue(_spareSettings, delay).Worker;
         trial.Ready.ContinueWith(_ => trial.End("it was no longer needed"), TaskScheduler.Default);
         _trial = trial;
     }
 
-    private Entry Start(WorkerSettings settings, TimeSpan delay, bool isSpare)
+    private Worker Use(Entry entry, IWorkerUser user)
+    {
+        entry.Users.Add(user);
+        entry.UsedAt = environment.Milliseconds;
+        return entry.Worker;
+    }
+
+    /// <param name="delay">How long to wait first, because earlier workers have died.</param>
+    private Entry Enqueue(WorkerSettings settings, TimeSpan delay)
     {
         Entry entry = Add(new Worker(settings.MaxFrameBytes), settings);
-        var start = new WorkerActor.Start(entry.Worker, settings with { IsSpare = isSpare }, delay);
+        entry.Enter(WorkerPhase.Waiting, environment.Milliseconds + (long)delay.TotalMilliseconds);
+        return entry;
+    }
+
+    /// <summary>Updates what the policy knows, and returns the workers that are, or will be, processes.</summary>
+    private Entry[] Observe(long now)
+    {
+        Entry[] entries = [.. _all.Values.Where(entry => entry.Settings is not null && !entry.Worker.Lost.IsCompleted)];
+        foreach (Entry entry in entries.Where(entry => entry.Phase != WorkerPhase.Waiting))
+            entry.Observe(now);
+        return entries;
+    }
+
+    private void Schedule()
+    {
+        long now = environment.Milliseconds;
+        Entry[] entries = _isDisposed ? [] : Observe(now);
+        foreach (Entry entry in _policy.Decide(entries, now).Cast<Entry>())
+        {
+            if (entry.Phase == WorkerPhase.Starting)
+                Start(entry);
+            else
+                Evict(entry);
+        }
+        Report([.. entries.Where(entry => entry.Phase == WorkerPhase.Waiting)], now);
+    }
+
+    private void Report(Entry[] waiting, long now)
+    {
+        Telemetry.WaitingWorkers.Add(waiting.Length - _waiting);
+        _waiting = waiting.Length;
+        WaitingUsers = waiting.Sum(entry => entry.Users.Count);
+        long longest = waiting.Select(entry => now - entry.Since).DefaultIfEmpty().Max();
+        if (longest < 3 * WorkerPolicy.TurnMilliseconds || now < _nextWarningAt)
+            return;
+        _nextWarningAt = now + TimeSpan.MillisecondsPerMinute;
+        logger.WorkersWaiting(waiting.Length, longest / 1000, environment.Cores, options.MaxWorkers, maxBytes >> 20);
+    }
+
+    private void Evict(Entry entry)
+    {
+        bool wasCurrent = !entry.IsRetired;
+        Retire(entry);
+        if (wasCurrent && entry.Worker.Key is { } key)
+            _leaving[key] = entry;
+        foreach (IWorkerUser user in entry.Users)
+            user.Evict();
+        StopIfAbandoned(entry);
+    }
+
+    private static void StopIfAbandoned(Entry entry)
+    {
+        if (entry.Users.Count == 0 && (entry.IsRetired || entry.Phase == WorkerPhase.Waiting))
+            entry.Worker.End("it was no longer needed");
+    }
+
+    private void Start(Entry entry)
+    {
+        entry.Worker.Ready.ContinueWith(_ => OnReady(entry), TaskScheduler.Default);
+        var start = new WorkerActor.Start(entry.Worker, entry.Settings! with { IsSpare = entry == _spare });
         _supervisor.Task.ContinueWith(
             supervisor => supervisor.Result(start),
             CancellationToken.None,
             TaskContinuationOptions.ExecuteSynchronously,
             TaskScheduler.Default
         );
-        return entry;
+    }
+
+    private void OnReady(Entry entry)
+    {
+        lock (_lock)
+        {
+            entry.Enter(WorkerPhase.Running, environment.Milliseconds);
+            foreach (IWorkerUser user in entry.Users)
+                user.OnReady();
+            Schedule();
+        }
     }
 
     private Entry Add(Worker worker, WorkerSettings? settings)
     {
         var entry = new Entry(worker, settings, environment.Milliseconds);
+        if (settings is null)
+            entry.Enter(WorkerPhase.Running, environment.Milliseconds);
         _all.Add(worker, entry);
         worker.Lost.ContinueWith(lost => Remove(entry, lost.Result), TaskScheduler.Default);
         if (_isDisposed)
@@ -344,6 +466,7 @@ internal sealed class WorkerPool(
             if (_spare == entry)
                 _spare = null;
             users = [.. entry.Users];
+            Schedule();
         }
         foreach (IWorkerUser user in users)
             user.OnLost(lost);
@@ -353,19 +476,16 @@ internal sealed class WorkerPool(
     private void Retire(Entry entry)
     {
         entry.IsRetired = true;
-        if (entry.Worker.Key is { } key && _current.GetValueOrDefault(key) == entry)
+        if (entry.Worker.Key is not { } key)
+            return;
+        if (_current.GetValueOrDefault(key) == entry)
             _current.Remove(key);
+        if (_leaving.GetValueOrDefault(key) == entry)
+            _leaving.Remove(key);
     }
 
     private void Maintain(Entry entry, long now)
     {
-        Worker.Load load = entry.Worker.ReadLoad();
-        if (load.Requests != entry.Requests || load.Oldest != 0)
-        {
-            entry.Requests = load.Requests;
-            entry.UsedAt = now;
-            entry.IsTrimmed = false;
-        }
         long idle = now - entry.UsedAt;
         double maxIdle =
             entry.Worker.Key!.Role == WorkerRole.Tools
@@ -376,55 +496,19 @@ internal sealed class WorkerPool(
             Retire(entry);
             entry.Worker.End("it was no longer needed");
         }
-        else if (!entry.IsTrimmed && idle > TrimAfterMilliseconds)
+        else if (now > entry.TrimAt)
         {
-            entry.IsTrimmed = true;
+            entry.TrimAt = null;
             entry.Worker.Notify(new WorkerNotice.Trim());
         }
     }
 
-    /// <summary>
-    /// Evicts workers while there are too many, or they take too much memory: first those that have more than a share
-    /// of the memory, and then the least recently used.
-    /// </summary>
-    /// <remarks>
-    /// Workers that cannot be evicted count for half of each limit at most. Otherwise a few tenants could make the node
-    /// evict all others without end. So does any single worker: its programs are passivated by their own budget, and
-    /// would only fill its successor again. If the machine then runs out of memory, the kernel kills the largest
-    /// worker.
-    /// </remarks>
-    private void MakeRoom(Entry[] assigned)
-    {
-        Entry[] staying = [.. assigned.Where(entry => !entry.IsRetired)];
-        if (staying.Length <= options.MaxWorkers && BytesOf(staying) <= maxBytes)
-            return;
-        Entry[] pinned = [.. staying.Where(entry => entry.Users.Any(user => user.IsPinned))];
-        Entry[] others = [.. staying.Except(pinned)];
-        int count = others.Length + Math.Min(pinned.Length, options.MaxWorkers / 2);
-        long bytes = BytesOf(others) + Math.Min(BytesOf(pinned), maxBytes / 2);
-        long share = bytes > maxBytes ? maxBytes / 4 : long.MaxValue;
-        IEnumerable<Entry> victims = others
-            .Where(entry => entry.Worker.Ready.IsCompleted)
-            .OrderByDescending(entry => entry.Worker.PrivateBytes > share)
-            .ThenBy(entry => entry.UsedAt)
-            .SkipLast(1);
-        foreach (Entry victim in victims)
-        {
-            if (count <= options.MaxWorkers && bytes <= maxBytes)
-                return;
-            Retire(victim);
-            count--;
-            bytes -= BytesOf(victim);
-            foreach (IWorkerUser user in victim.Users)
-                user.Evict();
-        }
-
-        long BytesOf(params Entry[] entries) => entries.Sum(entry => Math.Min(entry.Worker.PrivateBytes, maxBytes / 2));
-    }
-
     /// <param name="settings">Null in the node's own process.</param>
-    private sealed class Entry(Worker worker, WorkerSettings? settings, long now)
+    private sealed class Entry(Worker worker, WorkerSettings? settings, long now) : WorkerState
     {
+        private (long At, long Requests) _observed;
+        private long _restedMilliseconds;
+
         public Worker Worker => worker;
 
         public WorkerSettings? Settings => settings;
@@ -433,15 +517,28 @@ internal sealed class WorkerPool(
 
         public long StartedAt { get; } = now;
 
-        public long UsedAt { get; set; } = now;
-
-        /// <summary>The number of requests that it had had when it was last looked at.</summary>
-        public long Requests { get; set; }
-
         public TimeSpan ChargedCpuTime { get; set; }
 
-        public bool IsTrimmed { get; set; }
+        public long? TrimAt { get; set; }
 
         public bool IsRetired { get; set; }
+
+        public void Observe(long now)
+        {
+            Worker.Load load = worker.ReadLoad();
+            bool hadRequests = load.Requests != _observed.Requests || load.Oldest != 0;
+            bool isBusy = hadRequests || Users.Any(user => user.IsBusy);
+            if (hadRequests)
+                TrimAt = now + TrimAfterMilliseconds;
+            if (isBusy)
+                UsedAt = now;
+            if (load is { Requests: > 0, Oldest: 0 })
+                _restedMilliseconds += now - Math.Max(_observed.At, Since);
+            _observed = (now, load.Requests);
+            Served = _restedMilliseconds + (long)worker.CpuTime.TotalMilliseconds;
+            IsComputing = load.Oldest != 0 || (isBusy && load.Requests == 0);
+            IsPinned = Users.Any(user => user.IsPinned);
+            Bytes = worker.PrivateBytes;
+        }
     }
 }

@@ -59,7 +59,15 @@ internal static class WorkerRequests
         cancellationToken.ThrowIfCancellationRequested();
         var user = new RequestUser();
         var answered = new TaskCompletionSource<WorkerResponse>(TaskCreationOptions.RunContinuationsAsynchronously);
-        Worker worker = pool.Acquire(key, user);
+        Worker worker = pool.AcquireLeaving(key, user) ?? pool.Acquire(key, user);
+        // Until the worker is ready, a cancellation need not wait for its answer.
+        Task started = Task.WhenAny(worker.Ready, worker.Lost);
+        await started.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (cancellationToken.IsCancellationRequested)
+        {
+            pool.Release(worker, user);
+            throw new OperationCanceledException(cancellationToken);
+        }
         long id = worker.Send(tenant, request, OnAnswer, isAlone);
         WorkerResponse response;
         // The wait continues after a cancellation, so that the caller's place in any queue lasts as long as its work
@@ -122,7 +130,11 @@ internal static class WorkerRequests
     /// <summary>A request ends by itself, so there is nothing to evict.</summary>
     private sealed class RequestUser : IWorkerUser
     {
-        public bool IsPinned => true;
+        public bool IsPinned => false;
+
+        public bool IsBusy => true;
+
+        public void OnReady() { }
 
         public void Evict() { }
 

@@ -18,6 +18,7 @@ internal sealed class Settings(Random random, Fault[]? faults = null)
     private readonly int _sliceFuel = random.Pick(500, 5000, 100_000);
     private readonly TimeSpan _workerDeadline = TimeSpan.FromSeconds(random.Pick(0.2, 30));
     private readonly bool _mayLeaveNodeCutOff = random.Chance(0.2);
+    private readonly int _maxWorkers = random.Pick(1, 2, 256, 256);
 
     public int Nodes { get; init; } = random.Pick(1, 2, 2, 3, 3, 3, 3, 4, 5, 7);
 
@@ -57,6 +58,7 @@ internal sealed class Settings(Random random, Fault[]? faults = null)
         options.Vm.SliceFuel = _sliceFuel;
         options.Vm.MaxCallFuel = 200_000;
         options.Isolation.Deadline = _workerDeadline;
+        options.Isolation.MaxWorkers = _maxWorkers;
         options.Isolation.KeepsSpare = false;
         Adjust?.Invoke(options);
         return options;
@@ -64,7 +66,7 @@ internal sealed class Settings(Random random, Fault[]? faults = null)
 
     public override string ToString() =>
         $"{Nodes} nodes that join through {(JoinsThroughStore ? "the store" : "seed nodes")}, "
-        + $"{_maxActivePrograms} active programs each, passivated after "
+        + $"{_maxActivePrograms} active programs and {_maxWorkers} workers each, passivated after "
         + $"{_passivateAfter.TotalSeconds:0.##} s; {Duration.TotalSeconds:0} s of faults: {string.Join(", ", Faults)}";
 
     /// <summary>

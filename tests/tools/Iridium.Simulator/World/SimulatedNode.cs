@@ -66,7 +66,7 @@ internal sealed class SimulatedNode : ILogger
             var worker = new SimulatedWorker(start.Worker, Process, world.Timeline, world.Random);
             worker.Receiving += request => KillIfDoomed(worker, request);
             Workers.Add(worker);
-            worker.Start(start.Delay);
+            worker.Start();
         });
         world.Log.Write(_name, "starts");
         if (formation == Formation.Automatic)

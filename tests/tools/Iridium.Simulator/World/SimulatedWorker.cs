@@ -26,8 +26,8 @@ internal sealed class SimulatedWorker(Worker worker, SimulatedProcess process, T
 
     public bool IsFull => false;
 
-    public void Start(TimeSpan delay) =>
-        process.Post(delay + random.Between(0.005, 0.5), () =>
+    public void Start() =>
+        process.Post(random.Between(0.005, 0.5), () =>
             worker.Connect(this, new WorkerReady(Engine.Current.ToText(), null))
         );
 

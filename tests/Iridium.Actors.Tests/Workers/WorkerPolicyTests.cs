@@ -1,0 +1,211 @@
+using Iridium.Actors.Workers;
+
+namespace Iridium.Actors.Tests.Workers;
+
+/// <summary>The queue for workers, with simulated tenants in virtual time.</summary>
+[Trait("Category", "Core")]
+public sealed class WorkerPolicyTests
+{
+    private const long Turn = WorkerPolicy.TurnMilliseconds;
+
+    public static TheoryData<int> Seeds() => [.. Enumerable.Range(1, 25)];
+
+    [Theory, MemberData(nameof(Seeds))]
+    public void Short_work_takes_one_start_for_each_tenant(int seed)
+    {
+        var node = new Node(seed);
+        Tenant[] tenants = node.Add(40, () => new() { Work = node.Random.Next(1, 3000) });
+
+        node.RunUntil(() => tenants.All(one => one.Work <= 0));
+
+        Assert.All(tenants, one => Assert.Equal(1, one.Starts));
+    }
+
+    [Theory, MemberData(nameof(Seeds))]
+    public void Every_tenant_gets_turns_beside_others_that_are_busy_pinned_or_slow_to_leave(int seed)
+    {
+        var node = new Node(seed);
+        node.Add(node.Random.Next(8), () => new() { Work = long.MaxValue, IsPinned = true });
+        Tenant[] busy = node.Add(12, () => new() { Work = long.MaxValue, TimeToLeave = node.Random.Next(15_000) });
+
+        node.RunUntil(() => busy.All(one => one.Starts >= 3));
+    }
+
+    [Theory, MemberData(nameof(Seeds))]
+    public void Tenants_whose_host_functions_call_other_tenants_do_not_deadlock(int seed)
+    {
+        var node = new Node(seed);
+        Tenant inner = node.Add(1, () => new())[0];
+        Tenant outer = node.Add(1, () => new() { Callee = seed % 2 == 0 ? inner : null })[0];
+        Tenant[] callers = node.Add(10, () => new()
+            {
+                Work = 300,
+                Callee = outer,
+                ArrivesAt = 0,
+            });
+
+        node.RunUntil(() => callers.All(one => one.Work <= 0));
+    }
+
+    [Fact]
+    public void An_idle_worker_makes_room_before_a_busy_one()
+    {
+        WorkerState[] workers = [Running(usedAt: Turn), Running(usedAt: 2), Running(usedAt: 1), new()];
+
+        Assert.Equal([workers[2]], new WorkerPolicy(3, 1 << 30, 2).Decide(workers, Turn));
+    }
+
+    [Theory, InlineData(true, 0), InlineData(false, 1)]
+    public void A_start_lasts_while_the_worker_computes_its_first_answers(bool isComputing, int starts)
+    {
+        var fresh = new WorkerState { IsComputing = isComputing };
+        fresh.Enter(WorkerPhase.Running, 0);
+
+        Assert.Equal(starts, new WorkerPolicy(256, 1 << 30, maxStarts: 1).Decide([fresh, new()], now: 1).Count);
+    }
+
+    [Fact]
+    public void When_workers_outgrow_the_memory_a_large_one_leaves()
+    {
+        WorkerState[] workers = [Running(1, 200), Running(2, 200), Running(3, 200), Running(Turn, 500)];
+
+        Assert.Equal([workers[3]], new WorkerPolicy(256, 1 << 30, 2).Decide(workers, Turn));
+    }
+
+    private static WorkerState Running(long usedAt, long mebibytes = 0)
+    {
+        var worker = new WorkerState
+        {
+            UsedAt = usedAt,
+            Bytes = mebibytes << 20,
+            Served = Turn,
+        };
+        worker.Enter(WorkerPhase.Running, 0);
+        return worker;
+    }
+
+    private sealed class Tenant
+    {
+        /// <summary>The milliseconds for which it still needs a worker.</summary>
+        public long Work { get; set; }
+
+        public long? ArrivesAt { get; set; }
+
+        public long TimeToLeave { get; init; }
+
+        public bool IsPinned { get; init; }
+
+        /// <summary>The tenant that it calls, and waits for, at the end of its work.</summary>
+        public Tenant? Callee { get; init; }
+
+        public bool IsCalling { get; set; }
+
+        public int Starts { get; set; }
+
+        public WorkerState? Worker { get; set; }
+    }
+
+    /// <summary>A node with random limits, which checks each decision of its policy.</summary>
+    private sealed class Node
+    {
+        private const int Tick = 200;
+
+        private readonly List<Tenant> _tenants = [];
+        private readonly WorkerPolicy _policy;
+        private readonly int _room;
+        private readonly int _cores;
+        private readonly int _slowdown;
+        private long _now;
+
+        public Node(int seed)
+        {
+            Random = new Random(seed);
+            (int byCount, int byMemory) = (Random.Next(1, 8), Random.Next(2, 8));
+            _room = Math.Min(byCount, byMemory);
+            _cores = Random.Next(1, 5);
+            _slowdown = Random.Next(1, 6);
+            _policy = new WorkerPolicy(byCount, byMemory * WorkerPolicy.MinBytes, _cores);
+        }
+
+        public Random Random { get; }
+
+        public Tenant[] Add(int count, Func<Tenant> create)
+        {
+            Tenant[] added = [.. Enumerable.Range(0, count).Select(_ => create())];
+            foreach (Tenant tenant in added)
+                tenant.ArrivesAt ??= Random.Next(10_000);
+            _tenants.AddRange(added);
+            return added;
+        }
+
+        public void RunUntil(Func<bool> isDone)
+        {
+            for (; !isDone(); _now += Tick)
+            {
+                Assert.True(_now < TimeSpan.MillisecondsPerHour, "A tenant waits for ever.");
+                _tenants.ForEach(Advance);
+                Decide([.. _tenants.Select(one => one.Worker).OfType<WorkerState>()]);
+            }
+        }
+
+        private void Decide(WorkerState[] workers)
+        {
+            Dictionary<WorkerState, long> since = workers.ToDictionary(one => one, one => one.Since);
+            foreach (WorkerState changed in _policy.Decide(workers, _now))
+            {
+                Tenant tenant = _tenants.Single(one => one.Worker == changed);
+                if (changed.Phase == WorkerPhase.Leaving)
+                {
+                    Assert.False(tenant.IsPinned);
+                    Assert.True(tenant.Work <= 0 || _now - since[changed] >= Turn, "It has not had its turn.");
+                    continue;
+                }
+                tenant.Starts++;
+                if (changed.IsExtra)
+                    Assert.Contains(workers, one => one.Phase == WorkerPhase.Leaving && _now - one.Since >= Turn);
+                else
+                    Assert.DoesNotContain(workers, one =>
+                        one.Phase == WorkerPhase.Waiting && one.Since < since[changed]
+                    );
+            }
+            Assert.InRange(workers.Count(one => one.Phase == WorkerPhase.Starting), 0, _cores);
+            Assert.InRange(workers.Count(one => one.IsExtra), 0, WorkerPolicy.MaxExtra);
+            Assert.InRange(
+                workers.Count(one => one is { Phase: not WorkerPhase.Waiting, IsExtra: false, IsPinned: false }),
+                0,
+                _room
+            );
+        }
+
+        private void Advance(Tenant tenant)
+        {
+            switch (tenant.Worker)
+            {
+                case null when tenant.Work > 0 && _now >= tenant.ArrivesAt:
+                    tenant.Worker = new WorkerState { IsPinned = tenant.IsPinned };
+                    tenant.Worker.Enter(WorkerPhase.Waiting, _now);
+                    break;
+                case { Phase: WorkerPhase.Starting } when Random.Next(4) == 0:
+                    tenant.Worker.Enter(WorkerPhase.Running, _now);
+                    break;
+                case not null when tenant.IsCalling:
+                    if (tenant.Callee!.Work <= 0)
+                        (tenant.IsCalling, tenant.Work) = (false, 0);
+                    break;
+                case { Phase: WorkerPhase.Running } when tenant is { Work: > 0 and <= Tick, Callee: { } callee }:
+                    (tenant.IsCalling, callee.Work) = (true, Tick);
+                    break;
+                case { Phase: WorkerPhase.Running }:
+                    tenant.Work -= Tick / _slowdown;
+                    tenant.Worker.Served += Tick / _slowdown;
+                    tenant.Worker.IsComputing = tenant.Work > 0;
+                    break;
+                case { Phase: WorkerPhase.Leaving } when _now - tenant.Worker.Since >= tenant.TimeToLeave:
+                    tenant.Worker = null;
+                    break;
+            }
+            foreach (Tenant busy in new[] { tenant, tenant.Callee }.OfType<Tenant>().Where(one => one.Work > 0))
+                busy.Worker?.UsedAt = _now;
+        }
+    }
+}
