@@ -19,6 +19,9 @@ public interface IScreen
     /// </summary>
     bool IsInteractive { get; }
 
+    /// <summary>Whether lines can arrive at all.</summary>
+    bool HasInput => true;
+
     /// <summary>Shows these lines, in order, each followed by a line break.</summary>
     void Write(ImmutableArray<ScreenLine> lines);
 

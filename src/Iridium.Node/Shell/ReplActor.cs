@@ -43,6 +43,9 @@ internal sealed class ReplActor : ReceiveActor, IWithTimers
         _tool = tool;
         _session = new Session(options with { Node = cluster.Alias }, screen.IsInteractive);
         _prompt = new PromptEvaluator(client, options.RequestTimeout, item => self.Ask(item, _stopped.Token));
+        // A prompt's VM keeps its worker, whose place a daemon needs for tenants.
+        if (screen.HasInput)
+            _prompt.Prepare();
         _requests = new RequestHandler(client, cluster, _prompt, files, options);
 
         On<ScreenEvent.LineTyped>(typed => _session.OnLine(typed.Line));

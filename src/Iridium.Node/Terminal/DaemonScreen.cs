@@ -12,6 +12,8 @@ public sealed class DaemonScreen(TextWriter output) : ILocalScreen
 
     public bool IsInteractive => true;
 
+    public bool HasInput => false;
+
     public Task<int> Closed => _closed.Task;
 
     public void Start(Action<ScreenEvent> perform)

@@ -14,7 +14,7 @@ internal sealed class PromptEvaluator : IAsyncDisposable
     private readonly TimeSpan _lookupTimeout;
     private readonly Func<PromptEvent, Task> _publish;
     private readonly CancellationTokenSource _disposed = new();
-    private Task<PromptVm> _vm;
+    private Lazy<Task<PromptVm>> _vm;
     private Evaluation? _evaluation;
 
     /// <param name="lookupTimeout">How long to look for programs that an undefined name may refer to.</param>
@@ -24,7 +24,7 @@ internal sealed class PromptEvaluator : IAsyncDisposable
         _client = client;
         _lookupTimeout = lookupTimeout;
         _publish = publish;
-        _vm = Task.Run(OpenAsync);
+        _vm = new(() => Task.Run(OpenAsync));
     }
 
     private sealed record PromptVm(InteractiveSession Session, IAsyncEnumerator<IProgramUpdate> Updates);
@@ -36,6 +36,9 @@ internal sealed class PromptEvaluator : IAsyncDisposable
         /// <summary>Lines for the program; <see langword="null"/> is the end of input.</summary>
         public Channel<string?> Input { get; } = Channel.CreateUnbounded<string?>();
     }
+
+    /// <summary>Starts the VM, so that the first evaluation need not wait for it.</summary>
+    public void Prepare() => _ = _vm.Value;
 
     /// <summary>Starts an evaluation. The previous one must have published its final event.</summary>
     public void Evaluate(PromptSource source)
@@ -80,7 +83,8 @@ internal sealed class PromptEvaluator : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _disposed.CancelAsync();
-        await CloseAsync(_vm);
+        if (_vm.IsValueCreated)
+            await CloseAsync(_vm.Value);
     }
 
     private async Task<PromptVm> OpenAsync()
@@ -105,7 +109,7 @@ internal sealed class PromptEvaluator : IAsyncDisposable
     }
 
     private async Task<InteractiveSession> SessionAsync(CancellationToken cancellationToken) =>
-        (await _vm.WaitAsync(cancellationToken)).Session;
+        (await _vm.Value.WaitAsync(cancellationToken)).Session;
 
     private async Task<PromptEvent> EvaluateOrResetAsync(PromptSource source, Evaluation evaluation)
     {
@@ -119,8 +123,8 @@ internal sealed class PromptEvaluator : IAsyncDisposable
         }
         catch (Exception failure) when (!_disposed.IsCancellationRequested)
         {
-            _ = CloseAsync(_vm);
-            _vm = OpenAsync();
+            _ = CloseAsync(_vm.Value);
+            _vm = new(OpenAsync());
             return new PromptEvent.Failed(failure.Message);
         }
     }
@@ -128,7 +132,7 @@ internal sealed class PromptEvaluator : IAsyncDisposable
     private async Task<PromptEvent> EvaluateAsync(PromptSource source, Evaluation evaluation)
     {
         CancellationToken interrupted = evaluation.Interrupted.Token;
-        PromptVm vm = await _vm.WaitAsync(interrupted);
+        PromptVm vm = await _vm.Value.WaitAsync(interrupted);
         ImmutableArray<string> unknown = await vm.Session.FindUnknownNamesAsync(source, interrupted);
         bool[] exists = await Task.WhenAll(unknown.Select(name => IsProgramAsync(name, interrupted)));
         interrupted.ThrowIfCancellationRequested();
