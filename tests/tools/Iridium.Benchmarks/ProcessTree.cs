@@ -58,7 +58,8 @@ internal static class ProcessTree
         return peak;
     }
 
-    private static IEnumerable<int> MembersOf(Process root) =>
+    /// <summary>Returns the id of a process, followed by those of its children.</summary>
+    public static IEnumerable<int> MembersOf(Process root) =>
         Directory
             .GetDirectories($"/proc/{root.Id}/task")
             .SelectMany(thread => Read($"{thread}/children").Split(' ', StringSplitOptions.RemoveEmptyEntries))
