@@ -71,7 +71,8 @@ app.MapPost("/sign-in/{company:regex(^[a-zA-Z0-9-]+$):maxlength(64)}", async (st
     Claim[] claims =
     [
         new(ClaimTypes.Name, company),
-        new(IridiumAuthorization.TenantClaim, company),
+        // ForTenant rejects an invalid name, such as "*", which in this claim would open all tenants.
+        new(IridiumAuthorization.TenantClaim, iridium.ForTenant(company).Tenant),
         .. "read deploy operate".Split().Select(role => new Claim(IridiumAuthorization.RoleClaim, role)),
     ];
     return Results.SignIn(new ClaimsPrincipal(new ClaimsIdentity(claims, "demo")));
