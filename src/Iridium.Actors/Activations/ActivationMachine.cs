@@ -126,6 +126,7 @@ internal sealed class ActivationMachine
     private DateTimeOffset _callersDueAt;
     private long _usedAt;
     private Eviction _eviction;
+    private long _overdueAt;
     private bool _isAdmitted;
     private bool _isLoading;
     private bool _isClaimDue;
@@ -1159,14 +1160,20 @@ internal sealed class ActivationMachine
     }
 
     /// <summary>
-    /// Passivates a program that has not finished its work in time. A host function is not interrupted, because it
-    /// would run twice. Neither is a replay, because a long one would start again in every turn.
+    /// Passivates a program that has not finished its work in time. Host functions get one timeout to return, because
+    /// an interrupted one runs twice. A replay is not interrupted, because a long one would start again in every turn.
     /// </summary>
     private void EnforceEviction()
     {
-        if ((IsLive && _row.IsClaimed) || _host.FindOverrun() is not null)
+        if (_eviction == Eviction.Requested && ((IsLive && _row.IsClaimed) || _host.FindOverrun() is not null))
+        {
             _eviction = Eviction.Overdue;
-        if (_eviction == Eviction.Overdue && !_host.IsInHostFunction)
+            _overdueAt = _host.Milliseconds;
+        }
+        // Calls that queue for the tenant's limit on concurrency would otherwise keep the worker for a timeout each.
+        bool hasTimeLeft = _host.Milliseconds - _overdueAt < _node.Options.Limits.HostCallTimeout.TotalMilliseconds;
+        bool waitsForHost = _host.IsInHostFunction && hasTimeLeft;
+        if (_eviction == Eviction.Overdue && !waitsForHost)
             OnPassivate(Passivation.Ordinary);
         else
             _host.StartTimer(ActivationTimer.Evict, DeliveryTime);

@@ -100,6 +100,38 @@ public sealed class WorkerQueueTests
 
     [Fact]
     [Trait("Category", "Long")]
+    public async Task A_backlog_of_slow_host_calls_does_not_keep_an_evicted_worker()
+    {
+        const string Source = """
+            import asyncio, desk
+            from iridium import call
+            async def run():
+                await asyncio.gather(*[call(desk.hang) for _ in range(500)], return_exceptions=True)
+            """;
+        var entered = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await using TestNode node = await WorkerNode.StartAsync(
+            options => (options.Isolation.MaxWorkers, options.Limits.HostCallTimeout) = (1, TimeSpan.FromSeconds(1)),
+            iridium => iridium.AddHostFunctions(host => host.Add("desk.hang", HangAsync))
+        );
+        await node.Tenants.SetLimitsAsync(WorkerNode.Tenant, new TenantLimits { MaxConcurrentHostCalls = 1 });
+        ProgramHandle counter = await node.DeployIsolatedAsync("counter", Sources.Counter, "quiet");
+        await (await node.DeployIsolatedAsync("slow", Source)).SendAsync("run", []);
+        await entered.Task.WaitAsync(TestNode.Patience);
+        int evicted = node.WorkerOf()!.ProcessId;
+
+        Assert.Equal(1, await counter.Call<int>("add", 1));
+
+        await TestNode.Until(() => !WorkerNode.IsAlive(evicted));
+
+        Task HangAsync(CancellationToken cancellationToken)
+        {
+            entered.TrySetResult();
+            return new TaskCompletionSource().Task.WaitAsync(cancellationToken);
+        }
+    }
+
+    [Fact]
+    [Trait("Category", "Long")]
     public async Task A_tenant_that_is_always_busy_makes_room_and_continues_without_repeating_a_host_call()
     {
         const string Source = """
