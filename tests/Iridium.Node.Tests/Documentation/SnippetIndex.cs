@@ -13,6 +13,7 @@ internal sealed partial class SnippetIndex
         from file in Page.FilesIn("src/samples", "*.cs")
             .Concat(Page.FilesIn("tests/Iridium.Node.Tests/Documentation/Snippets", "*.cs"))
             .Concat(Page.FilesIn("tests/Iridium.MultiNode/Specs", "*.cs"))
+            .Append("tests/Iridium.Actors.Tests/TestTenantTests.cs")
         from Match region in Region.Matches(File.ReadAllText(Path.Combine(Page.Root, file)))
         select region
     ).ToLookup(
