@@ -40,6 +40,12 @@ internal sealed class Settings(Random random, Fault[]? faults = null)
     /// <summary>Whether one node stays without the store until the others have finished all work.</summary>
     public bool LeavesNodeCutOff => _mayLeaveNodeCutOff && Nodes > 1;
 
+    /// <summary>
+    /// How much longer work may take because tenants take turns for workers. With one or two workers, a tenant waits
+    /// for most of the time, and its clients repeat their calls meanwhile.
+    /// </summary>
+    public int Slowdown => _maxWorkers <= 2 ? 3 : 1;
+
     /// <summary>Overrides the options that the seed has chosen.</summary>
     public Action<IridiumOptions>? Adjust { get; init; }
 

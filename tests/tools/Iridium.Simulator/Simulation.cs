@@ -9,12 +9,6 @@ namespace Iridium.Simulator;
 /// </summary>
 internal sealed class Simulation : IDisposable
 {
-    /// <summary>The virtual time that each phase without faults may take.</summary>
-    private static readonly TimeSpan MaxPhase = TimeSpan.FromSeconds(150);
-
-    /// <summary>The events that each phase without faults may take, most of which are messages.</summary>
-    private const long MaxPhaseEvents = 400_000;
-
     private readonly Dictionary<Task, string> _tasks = [];
     private readonly TaskCompletionSource _faultsOver = new();
     private TimeSpan _busyUntil;
@@ -49,6 +43,12 @@ internal sealed class Simulation : IDisposable
     public Focus Focus { get; }
 
     public Settings Settings { get; }
+
+    /// <summary>The virtual time that each phase without faults may take.</summary>
+    private TimeSpan MaxPhase => TimeSpan.FromSeconds(150) * Settings.Slowdown;
+
+    /// <summary>The events that each phase without faults may take, most of which are messages.</summary>
+    private long MaxPhaseEvents => 400_000 * Settings.Slowdown;
 
     public RunLog Log { get; }
 
