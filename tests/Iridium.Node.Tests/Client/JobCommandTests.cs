@@ -54,7 +54,7 @@ public sealed class JobCommandTests(DaemonTenant node) : IClassFixture<DaemonTen
 
         Assert.Matches(@"^upgrade behind: \d+ of 61 programs", progress);
         string id = IdOf(await RunAsync("upgrade", "behind", "--rate=1", "--no-wait", "--output=json"));
-        Assert.Contains($"Job {id} continues. `iridium jobs wait {id}` follows it.", errors);
+        Assert.Contains($"Job {id} continues. `iridium jobs wait {id} --tenant {node.Name}` follows it.", errors);
         Assert.Equal($"Cancelled job {id}.", await RunAsync("jobs", "cancel", id));
         Outcome cancelled = await node.RunAsync("jobs", "wait", id);
         Assert.Equal(ExitCode.Stopped, cancelled.Code);
