@@ -1,31 +1,14 @@
-using System.Collections.Immutable;
 using Iridium.Actors.Diagnostics;
-using Iridium.Actors.Jobs;
-using Iridium.Actors.Protocol;
 using Iridium.Actors.Routing;
 using Iridium.Actors.Store;
-using Iridium.Actors.Tenants;
 using Iridium.Actors.Workers;
-using Microsoft.Extensions.Logging;
 
 namespace Iridium.Actors.Activations;
 
-/// <summary>What an activation needs to know about its node.</summary>
-/// <param name="BudgetBytes">The node's memory budget.</param>
-internal sealed record ActivationSettings(
-    long NodeId,
-    string Alias,
-    int ProcessId,
-    IridiumOptions Options,
-    RuntimeOptions RuntimeOptions,
-    long BudgetBytes,
-    ILogger Logger
-);
-
 /// <summary>
-/// The node's side of one activation of one program. It makes every decision, and has no I/O, clock or threads: its
-/// methods are its inputs, and its <see cref="IActivationHost"/> performs its effects. The program itself is in a
-/// worker.
+/// The node's side of one activation of one program. It keeps the phase, and passes each input to the parts that decide
+/// on it. Neither it nor they have I/O, a clock or threads: the <see cref="IActivationHost"/> performs their effects.
+/// No part changes the phase or calls the machine. The program itself is in a worker.
 /// </summary>
 /// <remarks>
 /// <code>
@@ -59,44 +42,6 @@ internal sealed class ActivationMachine
     /// <summary>The pause after a failure, before the program can be activated again.</summary>
     private static readonly TimeSpan Backoff = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>
-    /// How long a recovered program waits for the request that activated it, which may have been withdrawn.
-    /// </summary>
-    private static readonly TimeSpan ClaimDelay = TimeSpan.FromMilliseconds(100);
-
-    /// <summary>
-    /// How long after its acceptance a call's callee is journaled. Most calls end sooner, and cost no commit for that.
-    /// Until then only the <see cref="DeletionLog"/> protects the call.
-    /// </summary>
-    private static readonly TimeSpan CalleeDelay = TimeSpan.FromMilliseconds(100);
-
-    /// <summary>How long a program stays at least while <see cref="IsInExchange"/>.</summary>
-    private static readonly TimeSpan DeliveryTime = TimeSpan.FromSeconds(2);
-
-    /// <summary>After this time, no copy of a caller's request is still on its way.</summary>
-    private static readonly TimeSpan CallerSilence = TimeSpan.FromMinutes(10);
-
-    /// <summary>Fewer callers than this take less space than is worth a query.</summary>
-    public const int MinCheckedCallers = 32;
-
-    /// <summary>
-    /// What the tenant pays for the journal record of a timer that is due. An occurrence that is skipped runs no
-    /// instruction.
-    /// </summary>
-    private const int TimerFuel = 1000;
-
-    /// <summary>A worker handles a step's requests without a pause, and its other programs wait meanwhile.</summary>
-    private const int MaxRequestsPerStep = 256;
-
-    /// <summary>A step takes no further request once their arguments and stored results have this size.</summary>
-    private const int MaxStepBytes = 1 << 20;
-
-    /// <summary>No message says that a tenant is within its limits again, so the activation polls.</summary>
-    private static readonly TimeSpan OverrunCheck = TimeSpan.FromSeconds(1);
-
-    /// <summary>A step runs several slices, because a round trip to the worker takes about as long as one.</summary>
-    private const int SlicesPerStep = 16;
-
     private readonly Activation _activation;
     private readonly ActivationSettings _node;
     private readonly IActivationHost _host;
@@ -104,36 +49,22 @@ internal sealed class ActivationMachine
     private readonly RequestQueue _requests;
     private readonly ReplyRouter _callers;
     private readonly StepInputs _inputs;
-    private readonly ActivationTimers _timers;
-    private readonly ChangeTracker _changes;
-    private readonly Pacer _pacer;
     private readonly OwnershipCheck _ownership;
     private readonly CommitGate _gate = new();
-    private readonly Action<ProgramEffect> _perform;
-    private readonly Func<ProgramEffect, bool> _needsOwnership;
+    private readonly StepChannel _steps;
+    private readonly PendingWork _work;
+    private readonly OutputFeed _output;
+    private readonly MemoryUse _memory;
+    private readonly ProgramLoader _loader;
+    private readonly Probation _probation;
+    private readonly RequestIntake _intake;
+    private readonly RequestBatcher _batcher;
+    private readonly StepPlanner _planner;
+    private readonly StepRecorder _recorder;
+    private readonly CommitPipeline _commits;
+    private readonly Passivator _passivator;
+    private readonly RowRelease _release;
     private Phase _phase;
-    private StepCheck _check = null!;
-    private Subscriptions? _subscriptions;
-    private Probation? _probation;
-
-    /// <summary>The program after its latest step; null before the first.</summary>
-    private ProgramState? _program;
-    private Step? _step;
-    private CommitRule _lastCommit;
-
-    /// <summary>What becomes of the program's row, once the activation is releasing it.</summary>
-    private Func<CatalogState, CatalogState>? _release;
-    private DateTimeOffset _callersDueAt;
-    private long _usedAt;
-    private Eviction _eviction;
-    private long _overdueAt;
-    private bool _isAdmitted;
-    private bool _isLoading;
-    private bool _isClaimDue;
-    private bool _hasExited;
-
-    /// <summary>Whether fetched failures wait for the next commit, and keep their room until then.</summary>
-    private bool _keepsRoom;
 
     /// <param name="record">The program's row under a new epoch.</param>
     public ActivationMachine(Activation activation, ProgramRecord record, ActivationSettings node, IActivationHost host)
@@ -142,16 +73,24 @@ internal sealed class ActivationMachine
         _node = node;
         _host = host;
         _row = new CatalogRow(activation, record, node.NodeId, node.Options.Store, node.Logger);
-        _usedAt = host.Milliseconds;
-        _ownership = new OwnershipCheck(activation, _row, _gate, host);
-        _pacer = new Pacer(activation, _gate, host);
         _requests = new RequestQueue(activation.IsNew);
         _callers = new ReplyRouter(activation, host);
         _inputs = new StepInputs(activation);
-        _timers = new ActivationTimers(host);
-        _changes = new ChangeTracker(record.Instance);
-        _perform = Perform;
-        _needsOwnership = _callers.NeedsOwnership;
+        _ownership = new OwnershipCheck(activation, _row, _gate, host);
+        var timers = new ActivationTimers(host);
+        _steps = new StepChannel(activation, _row, _inputs, _gate, host);
+        _work = new PendingWork(activation, _steps, _inputs, _requests, _callers, _gate, host);
+        _output = new OutputFeed(activation, _steps, _work, _callers, host);
+        _memory = new MemoryUse(activation, _row, _steps, _work, _requests, _callers, _output, host);
+        _loader = new ProgramLoader(activation, _row, node, host);
+        _probation = new Probation(activation, _row, _steps, host);
+        _intake = new RequestIntake(activation, _row, _steps, _requests, _callers, _ownership, node, host);
+        _batcher = new(activation, _row, _steps, _inputs, _requests, _callers, _ownership, _output, node, host);
+        _planner = new StepPlanner(activation, _row, _steps, _inputs, _batcher, _gate, _output, timers, host);
+        _recorder = new StepRecorder(activation, _row, _steps, _inputs, host);
+        _commits = new CommitPipeline(activation, _row, _steps, _gate, _callers, _output, _memory, timers, host);
+        _passivator = new Passivator(activation, _row, _steps, _work, _output, node.Options, host);
+        _release = new RowRelease(activation, node, host);
     }
 
     private enum Phase
@@ -164,84 +103,25 @@ internal sealed class ActivationMachine
         Deactivated,
     }
 
-    private enum Eviction
-    {
-        None,
+    public bool NeedsWorker => _work.NeedsWorker;
 
-        /// <summary>The program leaves when it has finished its work.</summary>
-        Requested,
+    public bool IsCommitting => _work.IsCommitting;
 
-        /// <summary>It makes no further calls, and leaves when its host functions have returned.</summary>
-        Overdue,
-    }
-
-    /// <summary>Whether the program would have to be activated again at once if it left its worker now.</summary>
-    public bool NeedsWorker =>
-        !IsLive
-        || HasWork
-        || _step is not null
-        || IsCommitting
-        || _host.HasCallsInFlight
-        || (NextWakeUp is { } due && due <= _host.Now + SchedulerMachine.ReadAhead);
-
-    public bool IsCommitting => !_gate.IsOpen;
+    public DateTimeOffset? NextWakeUp => _work.NextWakeUp;
 
     /// <summary>Whether the activation has given up its program, and only turns requests away.</summary>
     public bool IsClosed => _phase >= Phase.Releasing;
-
-    /// <summary>When the program's next timer fires; null if none will.</summary>
-    public DateTimeOffset? NextWakeUp => IsClosed || _activation.Tenant.IsSuspended ? null : _program?.NextWakeUp;
-
-    private bool IsNamed => _activation.IsNamed;
-
-    /// <summary>
-    /// Whether the program's last owner did not passivate it. The record of crashes keeps that known if an earlier
-    /// attempt to recover it has been given up.
-    /// </summary>
-    private bool WasInterrupted =>
-        _activation.Record.State.Status == ProgramStatus.Running || _activation.Crashes is { Interruptions: > 0 };
-
-    /// <summary>
-    /// What the node holds for the program apart from its reservation, and can grow with one message.
-    /// </summary>
-    private long HeldBytes => _requests.ResultBytes + _callers.DeliveredResultBytes + (_check?.KeptTextBytes ?? 0);
-
-    private bool IsLive => _program is { IsLive: true };
-
-    private bool IsOnProbation => _row.State.Crashes is { IsOnProbation: true };
-
-    /// <summary>The claim waits for the request that caused the activation, so that they share one commit.</summary>
-    private bool MayGoLive => !_requests.IsEmpty || !IsNamed || _row.IsClaimed || _isClaimDue;
-
-    /// <summary>Whether everything that the program has done is committed and has been released.</summary>
-    private bool IsSettled => _program is { NeedsCommit: false } && _step is null && _gate.IsOpen && _inputs.IsEmpty;
-
-    /// <summary>
-    /// Whether the program has something to do. A queued request counts although it still waits for the store, because
-    /// its sender may have been passivated since, and would repeat it only much later.
-    /// </summary>
-    private bool HasWork =>
-        _program is not { IsIdle: true, HasQueries: false } || !_requests.IsEmpty || _callers.HasDelivered;
-
-    /// <summary>
-    /// Whether a response to the program, or a repeated request, is due soon. Passivation would make that exchange
-    /// start again, so it would never end if the program left at once each time.
-    /// </summary>
-    private bool IsInExchange => _host.HasCallsInFlight || _callers.ExpectsRepetition;
 
     /// <param name="isAdmitted">
     /// Whether the node has room for the program. Otherwise it starts with <see cref="OnSettingsChanged"/>.
     /// </param>
     public void Start(bool isAdmitted)
     {
-        _host.StartTimer(ActivationTimer.CheckIdle, _node.Options.Node.PassivateAfter);
+        _passivator.Start();
         if (isAdmitted)
-        {
             Load();
-            return;
-        }
-        Coverage.Reach(RareBranch.WaitingForMemory);
-        _activation.Stall(_node.Alias, "waiting for memory");
+        else
+            _loader.WaitForMemory();
     }
 
     /// <summary>The program's memory, worker, limits or version may have changed.</summary>
@@ -252,7 +132,7 @@ internal sealed class ActivationMachine
         if (isAdmitted)
             Load();
         // A named program follows its tenant to another worker. An unnamed one cannot.
-        if (isInWrongWorker && IsNamed)
+        if (isInWrongWorker && _activation.IsNamed)
             OnPassivate(Passivation.Ordinary);
         Continue();
     }
@@ -261,10 +141,8 @@ internal sealed class ActivationMachine
     /// <param name="group">How many suspects share the turn.</param>
     public void OnTurn(int group)
     {
-        if (_phase != Phase.Starting)
-            return;
-        _row.JoinGroup(group);
-        _host.Load(_row.Claim);
+        if (_phase == Phase.Starting)
+            _loader.LoadOnProbation(group);
     }
 
     /// <param name="stored">Null if another activation has claimed the program.</param>
@@ -278,8 +156,6 @@ internal sealed class ActivationMachine
             Deactivate(isInDoubt: true);
             return;
         }
-        if (_activation.Crashes is not null)
-            _row.NoteClaimed();
         Open(stored);
     }
 
@@ -288,36 +164,17 @@ internal sealed class ActivationMachine
         Request request = requester.Request;
         if (_phase > Phase.Running)
         {
-            _callers.TurnAway(requester, _phase == Phase.Retired ? AnswerRetired(requester) : new Resend());
+            _callers.TurnAway(requester, _phase == Phase.Retired ? _output.AnswerRetired(requester) : new Resend());
             return;
         }
-        _callers.Add(requester.Address);
-        if (request.Body is not (ReadUpdates or Query { Live: not null }))
-            _usedAt = _host.Milliseconds;
-        bool isFromDurableProgram = request.Generation is not null;
-        if (_phase == Phase.Starting && isFromDurableProgram)
-            _host.ExpediteAdmission();
-        // A repeated call may be what crashed another node. It must not run before the catalog shows that this program
-        // is active.
-        bool mayBeRepeated = request is { Attempt: > 1, Body: Invoke } or { Body: BatchRequest };
-        _pacer.MustCommitFirst |= mayBeRepeated && !_row.IsClaimed;
-        // A retry may have taken the row and left work in it. Only a commit reveals that, and ends this activation.
-        if (request.Body is Wake && IsNamed && _row.IsClaimed)
-            _row.RequireWrite();
-        _activation.HasPreferredNode |= request.Body is MoveTo;
-        if (request.Body is FailuresClosed closed)
-            _row.Note(closed);
-        if (request.Body is CheckCall check)
-            _host.AskAgain(check.Message);
-        if (FindRejection(requester) is { } rejection)
-        {
-            _callers.TurnAway(requester, rejection);
+        _passivator.NoteRequest(request);
+        _planner.NoteRequest(request);
+        if (_phase == Phase.Starting)
+            _loader.NoteRequest(request);
+        if (!_intake.TryAdd(requester, isStarting: _phase == Phase.Starting))
             return;
-        }
-        if (request.Body is not Invoke)
-            _ownership.Request();
-        if (_phase == Phase.Starting && _isAdmitted && request.Body is Invoke { Mode: CallMode.Call })
-            Load(isCallee: isFromDurableProgram || _activation.Id.Name == Names.KvProgram);
+        if (_loader.IsAdmitted && request.Body is Invoke { Mode: CallMode.Call })
+            Load(request);
         Continue();
     }
 
@@ -353,10 +210,7 @@ internal sealed class ActivationMachine
     {
         if (_phase != Phase.Running)
             return;
-        if (body is null)
-            _callers.Respond(_requests.FailTransfer(), new Busy("its arguments could not be transferred"));
-        else
-            _requests.CompleteTransfer(body);
+        _batcher.CompleteTransfer(body);
         Continue();
     }
 
@@ -374,44 +228,39 @@ internal sealed class ActivationMachine
     /// <summary>Another program has accepted a call of this one, and has no result for it yet.</summary>
     public void OnAccepted(StepInput.MessageAccepted accepted)
     {
-        if (_phase == Phase.Running && _inputs.Hold(accepted))
-            _host.StartTimer(ActivationTimer.NoteCallees, CalleeDelay);
+        if (_phase == Phase.Running)
+            _planner.NoteAccepted(accepted);
     }
 
     public void OnTimer(ActivationTimer timer)
     {
         if (timer == ActivationTimer.Release && _phase == Phase.Releasing)
-            _host.Release(_release!);
+            _release.Write();
         if (IsClosed)
             return;
-        _timers.NoteFired(timer);
+        _planner.NoteFired(timer);
         switch (timer)
         {
-            case ActivationTimer.Alarm:
-                _inputs.IsAlarmDue = _program?.NextWakeUp <= _host.Now;
-                break;
-            case ActivationTimer.CheckIdle:
-                CheckIdle();
+            case ActivationTimer.CheckIdle when _phase <= Phase.Running:
+                _recorder.Flush();
+                _loader.StopWaitingForRequest();
+                if (_passivator.CheckIdle())
+                    BeginPassivation(Passivation.Ordinary);
                 break;
             case ActivationTimer.Claim:
-                _isClaimDue = true;
-                break;
-            case ActivationTimer.NoteCallees:
-                _inputs.ReleaseAcceptances();
+                _loader.StopWaitingForRequest();
                 break;
             case ActivationTimer.Continue:
-                CheckProbation();
+                _probation.Check(_planner.IsHeldBack);
                 break;
             case ActivationTimer.Evict when _phase <= Phase.Running:
-                EnforceEviction();
-                break;
-            case ActivationTimer.Leave when IsCommitting:
-                _host.StartTimer(ActivationTimer.Leave, _node.Options.Isolation.Deadline);
+                if (_passivator.CheckEviction())
+                    OnPassivate(Passivation.Ordinary);
                 break;
             // Other programs may be waiting for its memory, and the store has all that it has committed.
             case ActivationTimer.Leave:
-                Coverage.Reach(RareBranch.PassivationTimedOut);
-                Fail(new ActivationFailure("its worker did not hand it over in time"), TimeSpan.Zero);
+                if (_passivator.CheckDeadline())
+                    Fail(new ActivationFailure("its worker did not hand it over in time"), TimeSpan.Zero);
                 break;
         }
         Continue();
@@ -422,7 +271,7 @@ internal sealed class ActivationMachine
     {
         if (IsClosed)
             return;
-        Invariant.Require(_step is not null, "A worker answers only the step that is in flight.");
+        Invariant.Require(_steps.IsInFlight, "A worker answers only the step that is in flight.");
         switch (answer)
         {
             case WorkerLost lost:
@@ -431,13 +280,13 @@ internal sealed class ActivationMachine
             case RequestFailed failed:
                 Fail(WorkerRequests.ToException(failed));
                 break;
-            case StepResult result when _check.Accept(_step, result) is { } violation:
+            case StepResult result when _steps.Accept(result) is { } violation:
                 Distrust(violation);
                 break;
             case StepResult result:
                 OnStepped(result);
                 break;
-            case CreationRefused refused when _activation.IsNew && _program is null && _callers.HasDelivered:
+            case CreationRefused refused when _activation.IsNew && _steps.Program is null && _callers.HasDelivered:
                 OnCreationRefused(refused);
                 break;
             default:
@@ -451,18 +300,15 @@ internal sealed class ActivationMachine
     {
         if (_phase == Phase.Starting)
             Load();
-        else if (!IsClosed && _step is null)
+        else if (!IsClosed && !_steps.IsInFlight)
             OnLost(lost);
     }
 
     /// <summary>The program's worker must make room for another.</summary>
     public void OnEvict()
     {
-        if (_phase > Phase.Running || _eviction != Eviction.None)
-            return;
-        _eviction = Eviction.Requested;
-        _host.StartTimer(ActivationTimer.Evict, DeliveryTime);
-        Continue();
+        if (_phase <= Phase.Running && _passivator.TryEvict())
+            Continue();
     }
 
     public void OnCommitted(CommitOutcome outcome)
@@ -474,34 +320,14 @@ internal sealed class ActivationMachine
             OnRejected(outcome);
             return;
         }
-        ProgramCommit commit = _gate.InFlight!;
         // The worker drops these results from its memory in its next step, so the lookups must know them from now on.
         _requests.ResultsStored(_gate.Results, _node.Options.Store.ResultRetention, _host.Now);
-        _gate.Complete();
-        _activation.IsCommitting = false;
-        _row.NoteClaimed();
+        ProgramCommit commit = _commits.Complete();
         _ownership.Confirm();
-        _pacer.MustCommitFirst = false;
-        _inputs.HasConfirmation = true;
-        // The next group starts only when the markers of this one are cleared.
-        if (_probation is not null && commit.State?.Crashes is { IsOnProbation: false })
-        {
-            Coverage.Reach(RareBranch.ProbationPassed);
-            _probation = null;
-            _host.EndProbation();
-        }
-        // A caller that gets its reply may describe the program at once.
-        Describe();
-        ReleaseHeldEffects();
-        if (_changes.OfCommit is { } change)
-            _host.Announce(change);
-        if (_keepsRoom)
-            _host.ReleaseRoom();
-        _keepsRoom = false;
-        if (commit.CallWatches.Any(watch => watch.IsDue))
-            _host.DeliverWatches();
-        if (commit.WakesEvents)
-            _host.DeliverEvents(hasEnded: commit.State is { Status.IsFinal: true });
+        _planner.NoteCommitted();
+        _probation.NoteCommitted(commit);
+        ReleaseEffects();
+        _commits.Announce(commit);
         if (commit.State is { Owner: null })
             Deactivate();
         else
@@ -518,16 +344,11 @@ internal sealed class ActivationMachine
     {
         if (_phase > Phase.Running)
             return;
-        bool isPinned = _phase == Phase.Running && _program is not { IsLive: true, IsCallingHost: false };
-        if (reason == Passivation.Pressure && isPinned)
-        {
-            Coverage.Reach(RareBranch.PassivationDeclined);
-            _host.DeclinePassivation();
+        if (_phase == Phase.Running && _passivator.TryDecline(reason))
             return;
-        }
-        if (!IsLive)
+        if (!_steps.IsLive)
         {
-            Release(state => ActivationFailure.Interrupted(state, _host.Now));
+            Release(failure: null, TimeSpan.Zero);
             return;
         }
         BeginPassivation(reason);
@@ -545,11 +366,9 @@ internal sealed class ActivationMachine
         Failed failure =
             status == ProgramStatus.Lost ? Failed.Ended(_activation.Id, status) : Failed.Deleted(_activation.Id);
         _callers.FailDelivered(failure);
-        var exit = new ProgramExit(status, 0, _program?.Fuel ?? 0, (_program?.Restarts ?? 0) + 1);
-        _subscriptions?.Add(new ProgramEffect.Exited(exit, IsFinal: true), replaces: false);
-        NotifySubscribers();
+        _output.Abort(status);
         _activation.Description = _activation.Description with { Status = status, Detail = null, EndedAt = _host.Now };
-        if (_subscriptions is not null && status == ProgramStatus.Lost)
+        if (_output.IsOpen && status == ProgramStatus.Lost)
             Retire();
         else
             Deactivate();
@@ -571,42 +390,28 @@ internal sealed class ActivationMachine
     {
         if (_phase != Phase.Releasing)
             return;
-        ProgramId id = _activation.Id;
-        if (state is { Status: ProgramStatus.Faulted })
-            _node.Logger.ProgramFaulted(id.Tenant, id.Name, Log.Escape(state.LastFailure!.Message));
+        _release.NoteWritten(state);
         // Without a row to fence, a creation that is still on its way to the store can succeed later.
         Deactivate(isInDoubt: state is null);
     }
 
-    /// <summary>
-    /// The row names this node as its owner, and no other node takes the program until it is released.
-    /// </summary>
     public void OnReleaseFailed()
     {
         if (_phase == Phase.Releasing)
-            _host.StartTimer(ActivationTimer.Release, StoreSession.RetryInterval);
+            _release.RetryLater();
     }
 
     /// <summary>Ends the activation after a failure of the node, the store or the runtime.</summary>
     public void Fail(Exception cause)
     {
-        if (IsClosed)
-            return;
-        var failure = ActivationFailure.Of(cause, _program?.LiveBytes ?? 0, _node.BudgetBytes);
-        if (failure.IsBug)
-            _node.Logger.ActivationCrashed(cause, _activation.Id.Tenant, _activation.Id.Name);
-        // A fault is logged once the row has it. If another activation has taken the row, the history only seemed bad.
-        else if (!failure.IsPermanent)
-            _node.Logger.ProgramStalled(_activation.Id.Tenant, _activation.Id.Name, Log.Escape(failure.Reason));
-        Fail(failure, Backoff);
+        if (!IsClosed)
+            Fail(_release.Report(cause, _steps.Program?.LiveBytes ?? 0), Backoff);
     }
 
     /// <summary>Says what the program is doing; null if only an input or a later time can make it continue.</summary>
     public string? FindWork()
     {
-        bool isBlocked = _program is { IsLive: true, CanRun: false, WantedRoom: 0 };
-        bool isWaiting = isBlocked && IsSettled && _requests.IsEmpty && !(NextWakeUp <= _host.Now);
-        if (_phase == Phase.Retired || (_phase == Phase.Running && isWaiting))
+        if (_phase == Phase.Retired || (_phase == Phase.Running && _work.IsWaiting))
             return null;
         return _activation.Published is { Status: ProgramStatus.Stalled or ProgramStatus.Throttled } held
             ? $"is held back: {held.Detail ?? "it prints too much"}"
@@ -619,141 +424,50 @@ internal sealed class ActivationMachine
     /// <summary>Does everything that can be done now. It is harmless to call it at any time.</summary>
     private void Continue()
     {
-        if (!IsClosed && !_host.TryHold(HeldBytes))
+        if (IsClosed)
+            return;
+        if (!_memory.TryHold())
         {
             Fail(new ActivationFailure("the node holds too much for its tenant (MaxMemoryBytes)"), Backoff);
             return;
         }
-        string? overrun = IsClosed ? null : _host.FindOverrun();
-        if (overrun is not null)
+        if (_planner.CheckOverrun() is { } overrun)
         {
             _activation.Stall(_node.Alias, overrun);
-            _timers.ContinueAfter(OverrunCheck);
             return;
         }
-        if (_phase == Phase.Running && _step is null && _gate.IsOpen && !_keepsRoom)
+        if (_phase == Phase.Running && !_steps.IsInFlight && _gate.IsOpen)
             FetchResults();
-        if (_phase == Phase.Running && _step is null && !_gate.IsFull)
+        if (_phase == Phase.Running && !_steps.IsInFlight && !_gate.IsFull)
             SendStepIfDue();
-        if (_phase == Phase.Running && _eviction != Eviction.None && !NeedsWorker)
+        if (_phase == Phase.Running && _passivator.IsReadyForEviction)
             BeginPassivation(Passivation.Ordinary);
-        if (_phase == Phase.Passivating && _step is null && _gate.IsOpen)
-            Send(NextStep() with { Commit = _lastCommit });
+        if (_phase == Phase.Passivating && !_steps.IsInFlight && _gate.IsOpen)
+            _passivator.SendLastStep();
         if (_phase != Phase.Running)
             return;
-        Fetch();
-        if (_program is null)
+        _batcher.Fetch();
+        if (_steps.Program is null)
             return;
         Describe();
-        Reserve();
-        SetTimers();
-        NotifySubscribers();
-        if (_hasExited && IsSettled && _program is { IsIdle: true, NextWakeUp: null })
+        _memory.Reserve();
+        _planner.SetTimers();
+        _output.NotifySubscribers();
+        if (_output.HasExited && _work.IsSettled && _steps.Program is { IsIdle: true, NextWakeUp: null })
             OnExited();
     }
 
-    private IResponse? FindRejection(Requester requester)
+    private void Load(Request? call = null)
     {
-        Request request = requester.Request;
-        if (request.Generation is { } generation && generation != _host.Generation)
-        {
-            Coverage.Reach(RareBranch.RequestFromLostHistory);
-            return new Busy("the store has gone back in time");
-        }
-        // No commit fences these, and another node may have taken the program and changed it.
-        if (request.Body is Query or Inspect or ReadVariables or ReadCells && IsNamed && !_host.HasLease)
-        {
-            Coverage.Reach(RareBranch.QueryWithoutLease);
-            return new Busy($"its node {_node.Alias} has no lease");
-        }
-        ProgramRecord record = _activation.Record;
-        if (request.Instance != 0 && request.Instance != record.Instance && request.Instance != record.Sender)
-        {
-            // Until its claim is committed, the other instance may be the one that has the name.
-            if (!_row.IsClaimed)
-                return new Busy("it is being activated");
-            Coverage.Reach(RareBranch.RequestForDeletedInstance);
-            return Failed.Deleted(_activation.Id);
-        }
-        // A follower asks only once for each change, so it must not get the state from before a restore or a move.
-        if (request.Body is Query { Live: { } live } && _row.IsClaimed && live.Sequence > _check?.SequenceNr)
-        {
-            _ownership.Request();
-            return new Busy("it has been activated elsewhere");
-        }
-        // Only a duplicate is turned away. Otherwise the program could be admitted, and passivated again, between any
-        // two attempts.
-        bool isWaiting =
-            _phase == Phase.Starting
-            && _activation.Published.Status == ProgramStatus.Stalled
-            && _requests.Contains(requester);
-        return isWaiting || !_requests.TryAdd(requester)
-            ? new Busy(_activation.Description.Detail ?? "it has too many requests")
-            : null;
-    }
-
-    private IResponse AnswerRetired(Requester requester) =>
-        requester.Request.Body switch
-        {
-            ReadUpdates cursor => _subscriptions!.Poll(requester, cursor with { Subscriber = 0 }, _host.Milliseconds),
-            Unsubscribe => new Done(),
-            Terminate when requester.Request.Attempt > 1 => new Done(),
-            _ => Failed.Ended(_activation.Id, _activation.Description.Status),
-        };
-
-    private void Load(bool isCallee = false)
-    {
-        if (_phase != Phase.Starting || _isLoading)
-            return;
-        _isAdmitted = true;
-        // A step has the time at which it was made, so one that waited for its worker would shorten the program's
-        // timeouts. A suspect would also use up its turn on probation.
-        if (!_host.TakeSeat(isCallee))
-        {
-            _activation.Description = _activation.Description with { Detail = "waiting for a worker" };
-            return;
-        }
-        _isLoading = true;
-        // A suspect in the death of a worker process needs no turn, because each of its steps runs alone there.
-        bool mayHaveCrashedNode =
-            _activation.Record.State.Status == ProgramStatus.Running || !_activation.Tenant.ProgramsWorker.IsProcess;
-        if (_activation.IsNew)
+        if (_phase == Phase.Starting && _loader.Load(call))
             Open(stored: null);
-        else if (_activation.Crashes is { IsOnProbation: true } crashes && mayHaveCrashedNode)
-            _host.TakeTurn(Quarantine.MaxGroupOf(crashes));
-        else
-            _host.Load(_activation.Crashes is null ? null : _row.Claim);
     }
 
     private void Open(StoredProgram? stored)
     {
         _phase = Phase.Running;
-        var opening = new Opening(
-            _activation.Id,
-            new StoredVersion(_activation.Template, _activation.Image),
-            _node.RuntimeOptions,
-            _activation.Tenant.ProgramLimits,
-            _node.Alias,
-            IsFailover: WasInterrupted,
-            stored,
-            _activation.Secret
-        );
-        _inputs.Open(opening);
-        long outputEnd = stored?.OutputEnd ?? 0;
-        _check = new StepCheck(IsNamed, stored?.SequenceNr ?? 0, outputEnd, _activation.Record.State.Fuel);
-        var owner = new Updates(0, [], null, 0, 0, _node.NodeId, new ProgramAttached(_node.Alias, _node.ProcessId))
-        {
-            StoredAs = IsNamed ? _activation.Record.Instance : 0,
-            Restarts = _activation.Template.ProgramKind == ProgramKind.Script,
-        };
-        _subscriptions = new Subscriptions(outputEnd, owner);
-        if (_activation.Crashes is { IsOnProbation: true })
-            _probation = new Probation(_activation.Template.ProgramKind);
-        if (stored is not null)
-        {
-            _check.NoteLoaded(stored);
-            _host.StartTimer(ActivationTimer.Claim, ClaimDelay);
-        }
+        _steps.Open(_loader.Open(stored));
+        _output.Open(stored?.OutputEnd ?? 0, _node);
         Continue();
     }
 
@@ -763,153 +477,20 @@ internal sealed class ActivationMachine
     /// </summary>
     private void FetchResults()
     {
-        if (_program is { WantedRoom: > 0 } && _host.ClaimRoom(_program.WantedRoom) is > 0 and var room)
-            Send(NextStep() with { Room = room });
+        if (_memory.ClaimRoom() is > 0 and var room)
+            _steps.Send(_steps.Next() with { Room = room });
     }
 
     private void SendStepIfDue()
     {
-        // The call for which it was placed is gone, and the others are repeated as requests for a missing program.
-        if (_program is null && _activation.IsNew && IsNamed && _requests.First is { Creation: null })
-        {
+        bool mayGoLive = _loader.MayGoLive(hasRequests: !_requests.IsEmpty);
+        // The remaining requests are repeated, as requests for a missing program.
+        if (_batcher.LacksCreation)
             Deactivate();
-            return;
-        }
-        bool mayGoLive = MayGoLive;
-        // An offer must reach the worker before the requests that arrived after it.
-        _inputs.NoteOffer(_row.State.HeldVersion);
-        ImmutableArray<DeliveredRequest> requests = _program is { IsRecovering: true } ? [] : TakeRequests();
-        if (_phase != Phase.Running)
-            return;
-        // A new program's first commit waits for the requests that are being fetched, so that it includes them.
-        bool awaitsRequests = !_row.IsClaimed && !_requests.IsEmpty && _callers.DeliveredResultBytes < MaxStepBytes;
-        bool mayCommit = _gate.IsOpen && !awaitsRequests;
-        bool wantsCommit = _row.IsChanged || (_timers.IsOutputDue && _program is { HasUnstoredOutput: true });
-        bool hasInputs = IsLive
-            ? _inputs.AreWorthStep(_program!) || (mayCommit && (wantsCommit || _program!.NeedsCommit))
-            : IsReadyToStart(mayGoLive);
-        bool hasNews = requests.Length > 0 || hasInputs;
-        bool canRun = _program is { CanRun: true };
-        _pacer.Pause = null;
-        if (!hasNews && !canRun)
-            return;
-        Pace pace = _pacer.Choose(_program, _subscriptions!);
-        if (!hasNews && pace < (IsLive ? Pace.Running : Pace.ReplayOnly))
-            return;
-        Send(
-            NextStep() with
-            {
-                MayGoLive = mayGoLive,
-                Requests = requests,
-                Pace = pace,
-                // A tenant's rate of fuel is checked between steps.
-                Slices = _activation.Tenant.FuelRate is null ? SlicesPerStep : 1,
-                FiresTimers = !_activation.Tenant.IsSuspended,
-                HoldsSchedules = pace != Pace.Running && _host.FindLimit() is not null,
-                Commit =
-                    !mayCommit ? CommitRule.Never
-                    : wantsCommit ? CommitRule.Always
-                    : CommitRule.IfNeeded,
-                IsContinuation = !hasNews,
-            }
-        );
-    }
-
-    /// <remarks>A new program waits for its first call's arguments, which decide whether it is created.</remarks>
-    private bool IsReadyToStart(bool mayGoLive) =>
-        _program is null
-            ? !_activation.IsNew || (mayGoLive && _requests.First?.Body is not LargeBody)
-            : mayGoLive && !_program.IsRecovering;
-
-    /// <summary>
-    /// Takes the requests that need nothing more fetched. It answers those that concern only the node.
-    /// </summary>
-    private ImmutableArray<DeliveredRequest> TakeRequests()
-    {
-        if (_requests.IsEmpty || _ownership.IsPending)
-            return [];
-        ImmutableArray<DeliveredRequest>.Builder batch = ImmutableArray.CreateBuilder<DeliveredRequest>();
-        long bytes = 0;
-        while (batch.Count < MaxRequestsPerStep && bytes < MaxStepBytes && _requests.First is { } first)
-        {
-            bool isForNode = first.Body is ReadUpdates or Unsubscribe || NeedsAnotherActivation(first);
-            if (isForNode && (!IsLive || batch.Count > 0))
-                break;
-            if (_requests.TryTake() is not { } next)
-                break;
-            bytes += (next.Stored?.Size ?? 0) + ((first.Body as Invoke)?.Arguments.Length ?? 0);
-            if (isForNode)
-                HandleHere(next.Requester);
-            else if (ForWorker(next.Requester.Request) is { } body)
-                batch.Add(Deliver(next, body));
-            else
-                _callers.Respond(next.Requester, Failed.CannotHandle(_activation.Id, first.Body));
-        }
-        return batch.DrainToImmutable();
-    }
-
-    private bool NeedsAnotherActivation(Request request) =>
-        (request.Body is MoveTo move && move.Node != _node.Alias && IsNamed)
-        || (
-            _program?.End is not null
-            && request.ReplacesEnded(_activation.Template.ProgramKind)
-            && !HasEndedSinceStart(request)
-        );
-
-    /// <summary>Returns whether a request repeats the <c>start()</c> of this program, which has ended.</summary>
-    private bool HasEndedSinceStart(Request request) =>
-        _program?.End is { HasFailedToInitialize: false } && _activation.Record.WasStartedBy(request.Creation);
-
-    /// <returns>Null for a request that no program handles.</returns>
-    private IRequest? ForWorker(Request request) =>
-        request.Body is MoveTo || HasEndedSinceStart(request) ? new Wake()
-        : request.Body.GetType().Assembly == typeof(Wake).Assembly ? request.Body
-        : null;
-
-    private DeliveredRequest Deliver(RequestQueue.Ready ready, IRequest body)
-    {
-        // An operator can have a program try again the version that it has rejected.
-        if (body is Upgrade && _row.State.Rejection is not null)
-            _inputs.RepeatOffer(_row.State.HeldVersion);
-        return _callers.Deliver(ready, body is BatchRequest batch ? _row.CheckFailures(batch) : body);
-    }
-
-    private void HandleHere(Requester requester)
-    {
-        switch (requester.Request.Body)
-        {
-            case ReadUpdates cursor:
-                _callers.Respond(requester, _subscriptions!.Poll(requester, cursor, _host.Milliseconds));
-                break;
-            case Unsubscribe unsubscribe:
-                _subscriptions!.Remove(unsubscribe.Subscriber);
-                _callers.Respond(requester, new Done());
-                break;
-            default:
-                // The sender repeats its request when it learns that this activation has ended.
-                BeginPassivation(Passivation.Ordinary);
-                break;
-        }
-    }
-
-    /// <summary>Returns a step with everything that the worker has not been told yet.</summary>
-    private Step NextStep() =>
-        _inputs.TakeStep(_host.Now, isLast: _phase != Phase.Running) with
-        {
-            SkipsCall = _row.State.Crashes is { SkipsCall: true },
-            IsCautious = IsOnProbation,
-            IsTracing = Telemetry.IsTracing,
-            ListsAllRuns = _activation.Tenant.Runs.Delay == TimeSpan.Zero,
-            LatestDeletion = _host.LatestDeletion,
-            ClosedFailures = _row.ClosedFailures,
-        };
-
-    private void Send(Step step)
-    {
-        Invariant.Require(_step is null && !IsClosed, "An open activation has at most one step in flight.");
-        Invariant.Require(_gate.IsOpen || step.Commit == CommitRule.Never, "No step commits during a commit.");
-        _step = step;
-        _host.Send(step);
+        else if (_batcher.Take() is { } requests)
+            _planner.SendIfDue(requests, mayGoLive);
+        else
+            BeginPassivation(Passivation.Ordinary);
     }
 
     /// <summary>Nothing has been committed. Any further request is repeated, and has a placement of its own.</summary>
@@ -922,311 +503,57 @@ internal sealed class ActivationMachine
 
     private void OnStepped(StepResult result)
     {
-        bool isLast = _step!.Commit >= CommitRule.Passivation;
-        bool hadRoom = _step.Room > 0;
-        _step = null;
-        _program = result.State;
-        if (_callers.EndStep(result.Handled) is { } unhandled && _phase == Phase.Running)
-        {
-            Coverage.Reach(RareBranch.RequestsPutBack);
-            _requests.PutBack(unhandled, mayBeStored: IsLive);
-        }
+        Step step = _steps.Complete(result.State);
+        _batcher.EndStep(result.Handled, isRunning: _phase == Phase.Running);
         foreach (StepNotice notice in result.Notices)
-            Apply(notice);
+        {
+            if (_recorder.Record(notice, isRunning: _phase == Phase.Running) is { } violation)
+                Distrust(violation);
+        }
         if (IsClosed)
             return;
-        long fuel = _row.Meter(_program, _host.Now);
-        if (IsLive)
-            _host.SpendFuel(fuel);
-        CheckProbation();
-        _row.NoteActivity(_program, _host.Now);
-        bool mayBeReplaced = IsNamed && result.Commit is null;
-        ImmutableArray<ProgramEffect> effects = mayBeReplaced
-            ? _gate.HoldForNextCommit(result.Effects, _needsOwnership)
-            : result.Effects;
-        if (_gate.NeedsCommit)
-            _row.RequireWrite();
-        if (_changes.NoteStep(result, isLast) is { } change)
-            _host.Announce(change);
-        if (result.Commit is { } commit)
-            Commit(commit, isLast);
-        _gate.Hold(effects);
+        _recorder.Meter(result.State);
+        _probation.Check(_planner.IsHeldBack);
+        _commits.Add(result, isLast: step.Commit >= CommitRule.Passivation);
         if (_gate.IsOpen)
-        {
-            Describe();
-            ReleaseHeldEffects();
-        }
-        _keepsRoom |= hadRoom && _gate.NeedsCommit;
-        if (!_keepsRoom && (hadRoom || _program.WantedRoom == 0))
-            _host.ReleaseRoom();
+            ReleaseEffects();
+        _memory.NoteStep(hadRoom: step.Room > 0, _gate.NeedsCommit);
         Continue();
     }
 
-    private void Apply(StepNotice notice)
+    private void ReleaseEffects()
     {
-        _host.Record(notice);
-        switch (notice)
-        {
-            case StepNotice.WentLive reached:
-                _row.WentLive(reached);
-                CheckCallers();
-                break;
-            case StepNotice.TimerFired:
-                _row.Bill(TimerFuel);
-                _host.SpendFuel(TimerFuel);
-                break;
-            case StepNotice.Failed failed:
-                _row.Note(failed, _host.Now);
-                break;
-            case StepNotice.Raised raised:
-                _row.Note(raised, _host.Now);
-                break;
-            case StepNotice.TasksChanged changed:
-                _row.Tasks = changed.Tasks;
-                break;
-            case StepNotice.CallersFound { Callers.Count: >= MinCheckedCallers } found when _phase == Phase.Running:
-                _host.CheckCallers(found.Callers);
-                break;
-            case StepNotice.Upgraded upgraded:
-                OnUpgraded(upgraded);
-                break;
-        }
+        // A caller that gets its reply may describe the program at once.
+        Describe();
+        _commits.ReleaseEffects(_passivator.DefersCalls);
     }
 
-    private void OnUpgraded(StepNotice.Upgraded upgraded)
-    {
-        if (_inputs.TakeSentOffer() is not { } offer)
-        {
-            Distrust("it was upgraded to a version that it had not been offered");
-            return;
-        }
-        _row.Note(upgraded, offer);
-        _activation.PublishUpgrade(offer.Version, upgraded.Rejection);
-    }
-
-    private void Commit(RuntimeCommit commit, bool isPassivated)
-    {
-        _timers.NoteCommit();
-        // A worker cannot understate what the node itself must load. An activation reserves twice this size.
-        _row.MemoryBytes = Math.Max(_program!.LiveBytes, _check.RecoveryBytes / 2);
-        ProgramCommit prepared = _row.Prepare(commit, _program, isPassivated, _host.Now, _host.Milliseconds);
-        Invariant.Require(
-            _row.IsClaimed == (prepared.Kind == CommitKind.Append),
-            "An activation's first commit takes the program's row, and every later one requires its epoch."
-        );
-        _gate.Begin(prepared, commit.Results);
-        _activation.IsCommitting = true;
-        _host.Write(prepared);
-    }
-
-    private void ReleaseHeldEffects()
-    {
-        _gate.Release(_perform);
-        NotifySubscribers();
-    }
-
-    private void Perform(ProgramEffect effect)
-    {
-        bool actsOutside = effect is ProgramEffect.CallHost or ProgramEffect.Send;
-        Invariant.Require(_row.IsClaimed || !actsOutside, "A program acts only after its activation owns its row.");
-        switch (effect)
-        {
-            case ProgramEffect.Respond respond:
-                _callers.Respond(respond);
-                return;
-            // The next activation makes these calls.
-            case ProgramEffect.CallHost
-            or ProgramEffect.Send when _phase == Phase.Passivating || _eviction == Eviction.Overdue:
-                return;
-            case ProgramEffect.Print print:
-                _subscriptions!.Add(print.Chunk);
-                break;
-            case ProgramEffect.Started started:
-                _subscriptions!.Started(started.Run);
-                break;
-            case ProgramEffect.Exited exited:
-                _subscriptions!.Add(exited);
-                _hasExited |= exited.IsFinal;
-                if (exited.IsFinal && IsNamed)
-                    _host.DeliverWatches();
-                break;
-        }
-        _host.Perform(effect);
-    }
-
-    private void NotifySubscribers()
-    {
-        if (_subscriptions is null)
-            return;
-        // A request for input must follow all the output before it.
-        _subscriptions.Update(IsSettled ? _program!.InputRequest : 0, _program?.Fuel ?? 0);
-        foreach ((Requester to, Updates updates) in _subscriptions.TakeResponses())
-            _callers.Respond(to, updates);
-    }
-
-    /// <summary>
-    /// Starts to fetch what the queued requests need. It waits for neither the step nor the commit in flight.
-    /// </summary>
-    private void Fetch()
-    {
-        // The requests of the step in flight may come back, and would then be first.
-        if (!_callers.HasDelivered && _requests.TakeTransfer() is { } large)
-            _host.Transfer(large);
-        while (_requests.TakeLookups() is { } batch)
-            _host.LookUp(batch);
-        // Until the claim is committed, the previous activation could still store a result.
-        if (_row.IsClaimed && _requests.Keys.TakeLoadRequest())
-            _host.ReadKeys();
-    }
-
-    private void Describe()
-    {
-        ProgramState program = _program!;
-        Pause? pause =
-            program.CanRun ? _pacer.Pause
-            : program.NextWakeUp <= _host.Now ? _host.FindLimit()
-            : null;
-        _activation.Publish(_node.Alias, program, pause, _row);
-    }
-
-    private void Reserve()
-    {
-        ProgramState program = _program!;
-        bool isPinned = !IsNamed || !_row.IsClaimed || !program.IsLive || program.IsCallingHost;
-        bool isIdle = !HasWork && _step is null && !IsInExchange;
-        MemoryBudget.Activity activity =
-            isPinned ? MemoryBudget.Activity.Pinned
-            : isIdle ? MemoryBudget.Activity.Idle
-            : MemoryBudget.Activity.Busy;
-        // The second copy is for a snapshot, or for the one by which a call is undone.
-        long bytes = MemoryBudget.BaseBytes + 2 * program.LiveBytes + _subscriptions!.Bytes + _requests.Keys.Bytes;
-        _host.Reserve(bytes + program.WaitingBytes, activity, isBlocked: !program.CanRun && _step is null);
-    }
-
-    private void SetTimers()
-    {
-        ProgramState program = _program!;
-        if (_step is null && !_activation.Tenant.IsSuspended && program.NextWakeUp is { } due)
-        {
-            // A schedule stays due while a limit holds it back. Limits follow the node's clock, not the programs'.
-            if (due <= _host.Now && _host.FindLimit()?.Retry is { } heldFor)
-                _timers.ContinueAfter(heldFor);
-            else
-                _timers.SetAlarm(due);
-        }
-        if (program.HasUnstoredOutput)
-            _timers.NoteUnstoredOutput();
-        if (program.CanRun && _pacer.Pause?.Retry is { } delay)
-            _timers.ContinueAfter(delay);
-        if (_step is null && IsOnProbation)
-            _timers.ContinueAfter(Probation.CheckInterval);
-    }
-
-    private void CheckProbation()
-    {
-        // A suspect has not passed while it is in a step, which may be the one that ends its worker.
-        bool canPass = _probation is not null && IsLive && _step is null;
-        if (!canPass || !IsOnProbation)
-            return;
-        bool isPaused = _pacer.Pause is not null && _program!.CanRun;
-        if (_probation!.IsPassed(_program!, isPaused, _host.Milliseconds))
-            _row.PassProbation();
-    }
-
-    private void CheckCallers()
-    {
-        if (_program!.Callers < MinCheckedCallers || _host.Now < _callersDueAt)
-            return;
-        _callersDueAt = _host.Now + CallerSilence;
-        _inputs.Add(new StepInput.FindSilentCallers((_host.Now - CallerSilence).ToUnixTimeMilliseconds()));
-    }
-
-    private void CheckIdle()
-    {
-        if (_phase == Phase.Passivating)
-            return;
-        TimeSpan after = _node.Options.Node.PassivateAfter;
-        if (IsInExchange && after < DeliveryTime)
-            after = DeliveryTime;
-        var idle = TimeSpan.FromMilliseconds(_host.Milliseconds - _usedAt);
-        _row.FlushUsage();
-        _isClaimDue = true;
-        if (IsLive)
-            CheckCallers();
-        if (idle >= after && MayLeave())
-            BeginPassivation(Passivation.Ordinary);
-        else
-            _host.StartTimer(ActivationTimer.CheckIdle, idle < after ? after - idle : after);
-    }
-
-    /// <summary>
-    /// Passivates a program that has not finished its work in time. Host functions get one timeout to return, because
-    /// an interrupted one runs twice. A replay is not interrupted, because a long one would start again in every turn.
-    /// </summary>
-    private void EnforceEviction()
-    {
-        if (_eviction == Eviction.Requested && ((IsLive && _row.IsClaimed) || _host.FindOverrun() is not null))
-        {
-            _eviction = Eviction.Overdue;
-            _overdueAt = _host.Milliseconds;
-        }
-        // Calls that queue for the tenant's limit on concurrency would otherwise keep the worker for a timeout each.
-        bool hasTimeLeft = _host.Milliseconds - _overdueAt < _node.Options.Limits.HostCallTimeout.TotalMilliseconds;
-        bool waitsForHost = _host.IsInHostFunction && hasTimeLeft;
-        if (_eviction == Eviction.Overdue && !waitsForHost)
-            OnPassivate(Passivation.Ordinary);
-        else
-            _host.StartTimer(ActivationTimer.Evict, DeliveryTime);
-    }
-
-    private bool MayLeave()
-    {
-        // A commit holds back the calls before it, and passivation would drop them. If every commit took longer than
-        // a program may stay idle, no activation would ever make its call.
-        if (!IsNamed || HasWork || IsCommitting || _program is not { IsLive: true } program)
-            return false;
-        // The scheduler would activate a program again at once for a timer that is nearly due.
-        bool isTimerNear = program.NextWakeUp <= _host.Now + 2 * SchedulerMachine.ReadAhead;
-        return !isTimerNear && !_subscriptions!.HasSubscribers(_host.Milliseconds);
-    }
+    private void Describe() =>
+        _activation.Publish(_node.Alias, _steps.Program!, _planner.FindPause(_steps.Program!), _row);
 
     private void OnExited()
     {
-        if (!IsNamed)
+        if (!_activation.IsNamed)
             Retire();
         // The name of a service that never started is free for the next call.
-        else if (_program!.End is { HasFailedToInitialize: true })
+        else if (_steps.Program!.End is { HasFailedToInitialize: true })
             OnPassivate(Passivation.Ordinary);
     }
 
     private void BeginPassivation(Passivation reason)
     {
         _phase = Phase.Passivating;
-        _lastCommit = reason == Passivation.Shutdown ? CommitRule.Shutdown : CommitRule.Passivation;
         _inputs.ReleaseAcceptances();
-        _host.StopCalls();
-        _host.StartTimer(ActivationTimer.Leave, _node.Options.Isolation.Deadline);
-        DismissCallers();
+        _passivator.Begin(reason);
+        _intake.Dismiss();
     }
 
     private void OnRejected(CommitOutcome outcome)
     {
         if (outcome == CommitOutcome.TooManyPrograms)
-        {
-            Tenant tenant = _activation.Tenant;
-            var failure = new Failed(
-                FailureKind.Quota,
-                $"Tenant {tenant.Name} has reached its limit on programs, {tenant.MaxPrograms:N0} (MaxPrograms). "
-                    + $"Delete some, or raise the limit."
-            );
-            _callers.FailDelivered(failure);
-            foreach (Requester requester in _requests.TakeAll())
-                _callers.Respond(requester, failure);
-        }
+            _intake.FailForQuota();
         else
-        {
             Coverage.Reach(RareBranch.CommitFenced);
-        }
         Deactivate(isInDoubt: outcome != CommitOutcome.TooManyPrograms || _activation.IsStored || !_activation.IsNew);
     }
 
@@ -1234,7 +561,7 @@ internal sealed class ActivationMachine
     {
         string reason = $"its answer for {_activation.Id} was impossible: {violation}";
         _host.Distrust(reason);
-        OnLost(new WorkerLost(reason, HadStarted: true, WasRunning: true, WasAlone: IsOnProbation));
+        OnLost(new WorkerLost(reason, HadStarted: true, WasRunning: true, WasAlone: _steps.IsCautious));
     }
 
     private void OnLost(WorkerLost lost)
@@ -1245,14 +572,12 @@ internal sealed class ActivationMachine
             Coverage.Reach(RareBranch.WorkerLostWhilePassivating);
             return;
         }
-        bool isAtRest =
-            IsSettled && _row.IsClaimed && _program is { IsLive: true, IsIdle: true, HasUnstoredOutput: false };
-        if (IsNamed && isAtRest && !_row.IsChanged)
+        if (_activation.IsNamed && _work.IsAtRest && _row.IsClaimed && !_row.IsChanged)
         {
             Coverage.Reach(RareBranch.WorkerLostAtRest);
             // The store has everything, so this is a passivation like any other, and the program need not be woken.
             BeginPassivation(Passivation.Ordinary);
-            Commit(new RuntimeCommit(_check.SequenceNr, null, null, [], []), isPassivated: true);
+            _commits.CommitPassivation();
             return;
         }
         Coverage.Reach(RareBranch.WorkerLostInStep);
@@ -1262,7 +587,7 @@ internal sealed class ActivationMachine
     /// <param name="delay">How long the program is shown as stalled, before it can be activated again.</param>
     private void Fail(ActivationFailure failure, TimeSpan delay)
     {
-        if (!IsNamed)
+        if (!_activation.IsNamed)
         {
             _activation.Description = _activation.Description with
             {
@@ -1273,18 +598,14 @@ internal sealed class ActivationMachine
         }
         if (delay > TimeSpan.Zero)
             _activation.Stall(_node.Alias, failure.Reason);
-        Release(state => failure.Apply(ActivationFailure.Interrupted(state, _host.Now), _host.Now), delay);
+        Release(failure, delay);
     }
 
-    private void Release(Func<CatalogState, CatalogState> change, TimeSpan delay = default)
+    private void Release(ActivationFailure? failure, TimeSpan delay)
     {
         Close(Phase.Releasing);
-        DismissCallers();
-        _release = change;
-        if (delay > TimeSpan.Zero)
-            _host.StartTimer(ActivationTimer.Release, delay);
-        else
-            _host.Release(change);
+        _intake.Dismiss();
+        _release.Begin(failure, delay);
     }
 
     private void Retire()
@@ -1299,13 +620,7 @@ internal sealed class ActivationMachine
     {
         Close(Phase.Deactivated);
         _host.End(isRetired: false, isInDoubt);
-        DismissCallers();
-    }
-
-    private void DismissCallers()
-    {
-        _callers.Dismiss();
-        _requests.TakeAll();
+        _intake.Dismiss();
     }
 
     private void Close(Phase phase)
@@ -1314,12 +629,9 @@ internal sealed class ActivationMachine
         _phase = phase;
         if (!wasOpen)
             return;
-        _activation.IsCommitting = false;
-        _step = null;
-        _inputs.Clear();
-        _gate.Clear();
+        _steps.Close();
         _callers.EndStep(handled: 0);
-        _row.Close();
+        _commits.Close();
         _host.Close();
     }
 }

@@ -151,7 +151,7 @@ internal sealed class HostCallRunner(
         );
     }
 
-    /// <inheritdoc cref="IActivationHost.AskAgain"/>
+    /// <inheritdoc cref="IIntakeHost.AskAgain"/>
     public void AskAgain(long number)
     {
         if (_messages.TryGetValue(number, out PendingRequest? request))

@@ -42,7 +42,7 @@ internal sealed class ProgramEffects(
 
     public ChangeNotices Changes => outlets.Changes;
 
-    /// <inheritdoc cref="IActivationHost.LatestDeletion"/>
+    /// <inheritdoc cref="IDeletionHost.LatestDeletion"/>
     public long? LatestDeletion => outlets.Transmitter.LatestDeletion.Value;
 
     /// <summary>
@@ -67,7 +67,7 @@ internal sealed class ProgramEffects(
         return _outputRate?.Delay is { Ticks: > 0 } output ? new Pause(ProgramStatus.Throttled, null, output) : null;
     }
 
-    /// <inheritdoc cref="IActivationHost.FindOverrun"/>
+    /// <inheritdoc cref="ILimitHost.FindOverrun"/>
     public string? FindOverrun()
     {
         string? overrun = activation.Tenant.Overrun;

@@ -77,19 +77,19 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
 
     private HostCallRunner? Calls => _parts.Effects.StartedCalls;
 
-    DateTimeOffset IActivationHost.Now => _parts.Clock.Now;
+    DateTimeOffset IActivationClock.Now => _parts.Clock.Now;
 
-    long IActivationHost.Milliseconds => _parts.Clock.Environment.Milliseconds;
+    long IActivationClock.Milliseconds => _parts.Clock.Environment.Milliseconds;
 
-    long IActivationHost.Generation => _parts.Storage.Generation;
+    long IIntakeHost.Generation => _parts.Storage.Generation;
 
-    long? IActivationHost.LatestDeletion => _parts.Effects.LatestDeletion;
+    long? IDeletionHost.LatestDeletion => _parts.Effects.LatestDeletion;
 
-    bool IActivationHost.HasLease => _parts.Storage.HasLease;
+    bool IIntakeHost.HasLease => _parts.Storage.HasLease;
 
-    bool IActivationHost.HasCallsInFlight => Calls?.Bytes > 0;
+    bool IWorkHost.HasCallsInFlight => Calls?.Bytes > 0;
 
-    bool IActivationHost.IsInHostFunction => Calls is { IsInHostFunction: true };
+    bool IPassivationHost.IsInHostFunction => Calls is { IsInHostFunction: true };
 
     public static Props Props(Activation activation, ActivationSettings settings, PartsFactory createParts) =>
         Akka.Actor.Props.CreateBy(new Producer(activation, settings, createParts));
@@ -219,18 +219,18 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
         _machine.OnSettingsChanged(_parts.Memory.IsAdmitted, _parts.Worker.IsInWrongWorker);
     }
 
-    Pause? IActivationHost.FindLimit() => _parts.Effects.FindPause();
+    Pause? ILimitHost.FindLimit() => _parts.Effects.FindPause();
 
-    bool IActivationHost.HasRoomToRun() => _parts.Memory.MayRun();
+    bool ILimitHost.HasRoomToRun() => _parts.Memory.MayRun();
 
-    string? IActivationHost.FindOverrun() => _parts.Effects.FindOverrun();
+    string? ILimitHost.FindOverrun() => _parts.Effects.FindOverrun();
 
-    bool IActivationHost.TakeSeat(bool isCallee) => _parts.Worker.Take(isCallee);
+    bool ILoaderHost.TakeSeat(bool isCallee) => _parts.Worker.Take(isCallee);
 
-    void IActivationHost.Load(ProgramRecord? claim) =>
+    void ILoaderHost.Load(ProgramRecord? claim) =>
         _parts.Storage.LoadAsync(claim).PipeTo(_self, success: program => new Loaded(program));
 
-    void IActivationHost.Send(Step step)
+    void IStepHost.Send(Step step)
     {
         Calls?.NoteStepSent();
         _parts.Worker.Send(step);
@@ -238,7 +238,7 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
 
     void IActivationHost.Distrust(string reason) => _parts.Worker.Distrust(reason);
 
-    void IActivationHost.Write(ProgramCommit commit)
+    void ICommitHost.Write(ProgramCommit commit)
     {
         _rest.NoteAction();
         _parts
@@ -246,34 +246,34 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
             .PipeTo(_self, success: outcome => new Committed(outcome), failure: cause => new CommitFailed(cause));
     }
 
-    void IActivationHost.Release(Func<CatalogState, CatalogState> change) =>
+    void IReleaseHost.Release(Func<CatalogState, CatalogState> change) =>
         _parts
             .Storage.ReleaseAsync(change)
             .PipeTo(_self, success: state => new Released(state), failure: _ => new ReleaseFailed());
 
-    void IActivationHost.LookUp(RequestQueue.Lookup[] batch) =>
+    void IFetchHost.LookUp(RequestQueue.Lookup[] batch) =>
         _parts
             .Storage.FindResultsAsync([.. batch.Select(lookup => lookup.Key.ToString())])
             .PipeTo(_self, success: results => new LookedUp(batch, results));
 
-    void IActivationHost.ReadKeys() =>
+    void IFetchHost.ReadKeys() =>
         _parts
             .Storage.HashResultKeysAsync()
             .PipeTo(_self, success: hashes => new KeysRead(hashes), failure: _ => new KeysRead(null));
 
-    void IActivationHost.CheckRow(ProgramRecord claim) =>
+    void IIntakeHost.CheckRow(ProgramRecord claim) =>
         _parts
             .Storage.IsTakenAsync(claim)
             .PipeTo(_self, success: isTaken => new RowChecked(isTaken), failure: _ => new RowChecked(false));
 
-    void IActivationHost.Transfer(LargeBody body) =>
+    void IFetchHost.Transfer(LargeBody body) =>
         LargeBodies
             .Of(Context.System)
             .FetchAsync<Request>(body)
             .PipeTo(_self, success: whole => new Transferred(whole?.Body));
 
     /// <remarks>After a failure the callers are remembered until the next check.</remarks>
-    void IActivationHost.CheckCallers(IReadOnlyList<SilentCaller> silent) =>
+    void IRecorderHost.CheckCallers(IReadOnlyList<SilentCaller> silent) =>
         _parts
             .Storage.FindFinishedAsync(silent)
             .PipeTo(
@@ -282,50 +282,50 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
                 failure: _ => new StepInput.ForgetCallers([])
             );
 
-    void IActivationHost.Tell(object address, object message) => ((IActorRef)address).Tell(message, _self);
+    void IReplyHost.Tell(object address, object message) => ((IActorRef)address).Tell(message, _self);
 
-    void IActivationHost.Perform(ProgramEffect effect)
+    void ICommitHost.Perform(ProgramEffect effect)
     {
         _rest.NoteAction();
         _parts.Effects.Perform(effect);
     }
 
-    void IActivationHost.DeliverWatches() => _parts.Effects.DeliverWatches();
+    void ICommitHost.DeliverWatches() => _parts.Effects.DeliverWatches();
 
-    void IActivationHost.DeliverEvents(bool hasEnded) => _parts.Effects.DeliverEvents(hasEnded);
+    void ICommitHost.DeliverEvents(bool hasEnded) => _parts.Effects.DeliverEvents(hasEnded);
 
-    void IActivationHost.Announce(ProgramChange change) => _parts.Effects.Changes.Announce(change);
+    void ICommitHost.Announce(ProgramChange change) => _parts.Effects.Changes.Announce(change);
 
-    void IActivationHost.AskAgain(long message) => Calls?.AskAgain(message);
+    void IIntakeHost.AskAgain(long message) => Calls?.AskAgain(message);
 
-    void IActivationHost.Record(StepNotice notice) => _parts.Effects.Record(notice);
+    void IRecorderHost.Record(StepNotice notice) => _parts.Effects.Record(notice);
 
-    void IActivationHost.SpendFuel(long fuel) => _activation.Tenant.FuelRate?.Spend(fuel);
+    void IRecorderHost.SpendFuel(long fuel) => _activation.Tenant.FuelRate?.Spend(fuel);
 
-    void IActivationHost.StopCalls() => Calls?.Dispose();
+    void IPassivationHost.StopCalls() => Calls?.Dispose();
 
-    void IActivationHost.Reserve(long bytes, MemoryBudget.Activity activity, bool isBlocked) =>
+    void IMemoryHost.Reserve(long bytes, MemoryBudget.Activity activity, bool isBlocked) =>
         _parts.Memory.Update(bytes + (Calls?.Bytes ?? 0), activity, isBlocked);
 
-    bool IActivationHost.TryHold(long bytes) => _parts.Memory.TryHold(bytes);
+    bool IMemoryHost.TryHold(long bytes) => _parts.Memory.TryHold(bytes);
 
-    long IActivationHost.ClaimRoom(long bytes) => _parts.Memory.ClaimRoom(bytes);
+    long IMemoryHost.ClaimRoom(long bytes) => _parts.Memory.ClaimRoom(bytes);
 
-    void IActivationHost.ReleaseRoom() => _parts.Memory.ReleaseRoom();
+    void IMemoryHost.ReleaseRoom() => _parts.Memory.ReleaseRoom();
 
-    void IActivationHost.ExpediteAdmission() => _parts.Memory.Expedite();
+    void ILoaderHost.ExpediteAdmission() => _parts.Memory.Expedite();
 
-    void IActivationHost.DeclinePassivation() => _parts.Memory.Decline();
+    void IPassivationHost.DeclinePassivation() => _parts.Memory.Decline();
 
-    void IActivationHost.TakeTurn(int maxGroup) =>
+    void ILoaderHost.TakeTurn(int maxGroup) =>
         _parts.Storage.TakeTurnAsync(maxGroup).PipeTo(_self, success: group => new TurnTaken(group));
 
-    void IActivationHost.EndProbation() => _parts.Storage.EndProbation();
+    void IProbationHost.EndProbation() => _parts.Storage.EndProbation();
 
-    void IActivationHost.StartTimer(ActivationTimer timer, TimeSpan delay) =>
+    void IActivationClock.StartTimer(ActivationTimer timer, TimeSpan delay) =>
         Timers.StartSingleTimer(timer, timer, delay);
 
-    void IActivationHost.SetAlarm(DateTimeOffset time) => _parts.Alarm.Set(time);
+    void IActivationClock.SetAlarm(DateTimeOffset time) => _parts.Alarm.Set(time);
 
     void IActivationHost.Close()
     {

@@ -27,7 +27,7 @@ internal sealed class WorkerSeat(Activation activation, WorkerPool pool, IActorR
     /// <summary>Whether the tenant's isolation or memory limit has changed since the activation began.</summary>
     public bool IsInWrongWorker => _worker is not null && _worker.Key != activation.Tenant.ProgramsWorker;
 
-    /// <inheritdoc cref="IActivationHost.TakeSeat"/>
+    /// <inheritdoc cref="ILoaderHost.TakeSeat"/>
     public bool Take(bool isCallee)
     {
         _worker ??= pool.Acquire(activation.Tenant.ProgramsWorker, this);

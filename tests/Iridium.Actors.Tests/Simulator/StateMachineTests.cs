@@ -17,6 +17,19 @@ public sealed class StateMachineTests
 
     [Theory]
     [InlineData(typeof(ActivationMachine))]
+    [InlineData(typeof(ProgramLoader))]
+    [InlineData(typeof(Probation))]
+    [InlineData(typeof(RequestIntake))]
+    [InlineData(typeof(RequestBatcher))]
+    [InlineData(typeof(StepPlanner))]
+    [InlineData(typeof(StepChannel))]
+    [InlineData(typeof(StepRecorder))]
+    [InlineData(typeof(CommitPipeline))]
+    [InlineData(typeof(OutputFeed))]
+    [InlineData(typeof(MemoryUse))]
+    [InlineData(typeof(PendingWork))]
+    [InlineData(typeof(Passivator))]
+    [InlineData(typeof(RowRelease))]
     [InlineData(typeof(TransmitterMachine))]
     [InlineData(typeof(PlacementMachine))]
     [InlineData(typeof(LeaseMachine))]
@@ -34,8 +47,9 @@ public sealed class StateMachineTests
             .GetParameters()
             .Single(parameter => parameter.Name == "host")
             .ParameterType;
+        Type[] types = [machine, host, .. host.GetInterfaces()];
 
-        Assert.DoesNotContain(TypesUsedBy(machine).Concat(TypesUsedBy(host)), IsImpure);
+        Assert.DoesNotContain(types.SelectMany(TypesUsedBy), IsImpure);
     }
 
     [Fact]
