@@ -136,10 +136,17 @@ public sealed record TenantLimits
     public long? MaxPrograms { get; init; }
 
     /// <summary>
-    /// Bytes of all the tenant's rows in the store. Above it, calls and deploys are rejected, and durable programs
-    /// pause. The default is <see cref="LimitOptions.MaxStoredBytesPerTenant"/>, and no limit for the default tenant.
+    /// Bytes of the tenant's code, state, results and unfinished work. Above it, calls and events are rejected, and a
+    /// reserve lets the tenant finish its work and deploy a fix. The default is
+    /// <see cref="LimitOptions.MaxStoredBytesPerTenant"/>, and no limit for the default tenant.
     /// </summary>
     public long? MaxStoredBytes { get; init; }
+
+    /// <summary>
+    /// Bytes of the tenant's history: finished runs, ended programs, output and old journals. Above it, the oldest
+    /// history is removed, and nothing is rejected. The default is the tenant's <see cref="MaxStoredBytes"/>.
+    /// </summary>
+    public long? MaxHistoryBytes { get; init; }
 
     /// <summary>Bytes that one program's heap may hold. The default is <see cref="VmOptions.MaxHeapBytes"/>.</summary>
     public int? MaxProgramMemoryBytes { get; init; }
@@ -190,8 +197,11 @@ public sealed record TenantUsage
     /// <summary>The fuel that its programs have used.</summary>
     public long Fuel { get; init; }
 
-    /// <summary>The size of its rows in the store, as of each program's latest checkpoint.</summary>
+    /// <summary>The bytes that count toward <see cref="TenantLimits.MaxStoredBytes"/>, as of the last count.</summary>
     public long StoredBytes { get; init; }
+
+    /// <summary>The bytes that count toward <see cref="TenantLimits.MaxHistoryBytes"/>, as of the last count.</summary>
+    public long HistoryBytes { get; init; }
 }
 
 /// <summary>

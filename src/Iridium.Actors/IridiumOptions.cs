@@ -195,7 +195,7 @@ public sealed class LimitOptions
     public long MaxProgramsPerTenant { get; set; } = 100_000;
 
     /// <summary>
-    /// The size of one tenant's rows in the store: code, history, output, results, watches, jobs, tokens and secrets. A
+    /// The size of one tenant's code, state, results and unfinished work. Its history can take as many bytes as that. A
     /// tenant can have another limit, and the default tenant has none.
     /// </summary>
     [Range(1, long.MaxValue)]

@@ -63,10 +63,9 @@ public sealed class SecretUse
         : Query is not null ? $"query {Query}"
         : $"oauth {OAuth?.ClientId} at {OAuth?.TokenUrl}";
 
-    /// <summary>Reads the result of <see cref="ToStored"/>, or the name of a header.</summary>
+    /// <summary>Reads the result of <see cref="ToStored"/>.</summary>
     /// <remarks>
-    /// Earlier builds stored only that name, so their secrets are now the whole header. Damaged JSON is listed in the
-    /// same way, and such a secret is never sent, because it cannot be decrypted.
+    /// Damaged JSON is listed as the name of a header. Such a secret is never sent, because it cannot be decrypted.
     /// </remarks>
     internal static SecretUse FromStored(string host, string stored)
     {

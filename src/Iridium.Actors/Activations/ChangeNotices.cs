@@ -10,7 +10,7 @@ namespace Iridium.Actors.Activations;
 /// activate the program next. So it survives passivation and moves, and holds no program. It is thread-safe.
 /// </summary>
 /// <remarks>
-/// Notices only save time. One can be lost, and an older release sends none, so subscribers also read the store.
+/// Notices only save time. One can be lost, so subscribers also read the store.
 /// </remarks>
 internal sealed class ChangeNotices(ClusterMembership membership, Transmitter transmitter, NodeEnvironment environment)
 {

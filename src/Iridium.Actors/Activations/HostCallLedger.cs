@@ -269,7 +269,7 @@ internal sealed class HostCallLedger(
         try
         {
             StoredPendingCall stored = await table
-                .OpenAsync(call, node.Owner, activation.Tenant.Limits.MaxStoredBytes)
+                .OpenAsync(activation.Id.Tenant, call, node.Owner, activation.Tenant.Limits.MaxStoredBytes)
                 .ConfigureAwait(false);
             return await ConfirmExpiryAsync(stored, table).ConfigureAwait(false);
         }

@@ -1,6 +1,7 @@
 using Iridium.Actors.Diagnostics;
 using Iridium.Actors.Events;
 using Iridium.Actors.Routing;
+using Iridium.Actors.Store;
 using Iridium.Actors.Tenants;
 using Microsoft.Extensions.Logging;
 
@@ -51,16 +52,25 @@ internal sealed class ProgramEffects(
     public Pause? FindPause()
     {
         Tenant tenant = activation.Tenant;
-        if (tenant.Limits.MaxStoredBytes is { } maxStored && activation.IsNamed)
+        if (tenant.Limits.MaxStoredBytes is not null && activation.IsNamed)
         {
             // Timers and sends need no client, whose calls would keep the tenant's usage current.
             tenants.Refresh(tenant);
-            if (tenant.StoredBytes > maxStored)
-                return new Pause(
-                    ProgramStatus.Stalled,
-                    "its tenant is over its limit of stored bytes (MaxStoredBytes)",
-                    StorageCheck
-                );
+            if (tenant.MayBeFull(StorageNeed.Progress))
+            {
+                tenant.Storage!.Refresh();
+                return tenant.IsFull(StorageNeed.Progress)
+                    ? new Pause(
+                        ProgramStatus.Stalled,
+                        "its tenant is over its limit of stored bytes (MaxStoredBytes)",
+                        StorageCheck
+                    )
+                    : new Pause(
+                        ProgramStatus.Throttled,
+                        "its tenant's stored bytes are being counted",
+                        StorageCheck / 10
+                    );
+            }
         }
         if (tenant.FuelDelay is { Ticks: > 0 } fuel)
             return new Pause(ProgramStatus.Throttled, "its tenant is at its limit of fuel per second", fuel);
@@ -73,6 +83,8 @@ internal sealed class ProgramEffects(
         string? overrun = activation.Tenant.Overrun;
         if (overrun is not null)
             tenants.Refresh(activation.Tenant);
+        if (overrun is not null && activation.Tenant.IsFull(StorageNeed.Progress))
+            activation.Tenant.Storage!.Refresh();
         return overrun;
     }
 

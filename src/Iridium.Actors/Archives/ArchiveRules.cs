@@ -156,6 +156,11 @@ internal sealed class ArchiveRules
 
     private void CheckHeader(ArchiveHeader header)
     {
+        if (header.Format == 1)
+            throw new InvalidArchiveException(
+                "The archive was exported by a pre-release version of Iridium (1.0.0-rc.2 or earlier), which alone can "
+                    + "read it. Nothing was changed. Deploy its sources again instead."
+            );
         if (header.Format != ArchiveFormat.Version)
             throw new InvalidArchiveException(
                 $"The archive has format {header.Format}, and this release of Iridium reads format "

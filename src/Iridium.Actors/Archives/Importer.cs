@@ -223,7 +223,6 @@ internal sealed class Importer(ProgramStore store, string tenant, TenantLimits q
         _historyBytes = 0;
         _batch.AddProgram(_program, program.CalculateSize());
 
-        // A trigger bills these rows.
         foreach ((string id, long number) in program.StartedHostCalls)
             _batch.AddRow(0, write => PendingCallTable.InsertStart(write, new(record.Instance, number, id)));
     }
@@ -275,7 +274,9 @@ internal sealed class Importer(ProgramStore store, string tenant, TenantLimits q
         Action<SqlTransaction> insert = isSnapshot
             ? write => HistoryTables.InsertSnapshot(write, instance, row, $"{bytesBefore}")
             : write => HistoryTables.Insert(write, instance, row);
-        _batch.AddData(_program, StoredBytes.Of(row.Data.Length), insert, canExpire: isSnapshot);
+        _batch.AddData(_program, row.Data.Length, insert, canExpire: isSnapshot);
+        if (isSnapshot)
+            _batch.Inserts.Add(write => HistoryRetention.MarkImported(write, instance));
         _historyBytes += row.Data.Length;
     }
 
@@ -285,7 +286,7 @@ internal sealed class Importer(ProgramStore store, string tenant, TenantLimits q
         var chunk = new OutputChunk(output.Offset, ArchiveFormat.ToTime(output.At), text, output.IsError);
         long instance = _program!.Record.Instance;
         var row = OutputRow.Of(instance, chunk);
-        int bytes = StoredBytes.Of(row.Data.Length);
+        int bytes = row.Data.Length;
         _batch.AddData(_program, bytes, write => OutputTable.Insert(write, instance, row), canExpire: true);
     }
 
@@ -294,7 +295,7 @@ internal sealed class Importer(ProgramStore store, string tenant, TenantLimits q
         (long instance, byte[] key) = (_program!.Record.Instance, result.Key.ToArrayWithoutCopy());
         var row = ResultRow.Of(instance, key, ArchiveFormat.ToTime(result.ExpiresAt), result.Data.Memory);
         SqlText insert = ResultTable.Insert(instance, row, $"{_program.LastSequence}");
-        _batch.AddData(_program, StoredBytes.Of(row.Data.Length, key), write => write.Add(insert));
+        _batch.AddData(_program, row.Data.Length + key.Length, write => write.Add(insert));
     }
 
     private void AddDelivery(ArchivedDelivery delivery)

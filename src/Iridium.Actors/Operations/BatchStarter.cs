@@ -29,7 +29,9 @@ internal sealed class BatchStarter(string tenant, ClientContext context, Cancell
         (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         Tenant owner = await node.Tenants.GetAsync(tenant).ConfigureAwait(false);
         if (batch.Action is JobAction.Call or JobAction.Retry)
-            CallAdmission.Check(owner);
+            await CallAdmission
+                .CheckAsync(owner, batch.Action == JobAction.Retry ? StorageNeed.Repair : StorageNeed.NewWork)
+                .ConfigureAwait(false);
         string deployment = batch.Query.Deployment!;
         ListedProgram? newest = await FindNewestAsync(definition).ConfigureAwait(false);
         long total = await new BatchSelector(tenant, context, definition)

@@ -29,7 +29,9 @@ internal sealed class BatchStep(JobRecord job, ClientContext context, NodeServic
         Tenant tenant = await node.Tenants.GetAsync(Tenant).ConfigureAwait(false);
         bool runsPrograms = batch.Action is JobAction.Call or JobAction.Retry;
         if (runsPrograms || (tenant.IsSuspended && batch.Action == JobAction.Cancel))
-            CallAdmission.Check(tenant);
+            await CallAdmission
+                .CheckAsync(tenant, batch.Action == JobAction.Retry ? StorageNeed.Repair : StorageNeed.NewWork)
+                .ConfigureAwait(false);
         if (batch.Action == JobAction.Delete)
             await store.Deletions.PurgeTenantAsync(job.TenantId).ConfigureAwait(false);
         var selector = new BatchSelector(Tenant, context, batch, isExact: true);

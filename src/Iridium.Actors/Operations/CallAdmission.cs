@@ -1,6 +1,7 @@
 using System.Threading.RateLimiting;
 using Iridium.Actors.Node;
 using Iridium.Actors.Routing;
+using Iridium.Actors.Store;
 using Iridium.Actors.Tenants;
 
 namespace Iridium.Actors.Operations;
@@ -36,18 +37,17 @@ internal sealed class CallAdmission(string name, ClientContext context)
 
     /// <exception cref="TenantSuspendedException">The tenant is suspended.</exception>
     /// <exception cref="QuotaExceededException">The tenant has too much stored.</exception>
-    public static void Check(Tenant tenant)
+    public static async Task CheckAsync(Tenant tenant, StorageNeed need)
+    {
+        await tenant.RefreshStorageAsync(need).ConfigureAwait(false);
+        Check(tenant, need);
+    }
+
+    private static void Check(Tenant tenant, StorageNeed need)
     {
         ThrowIfSuspended(tenant);
-        if (tenant.StoredBytes > tenant.Limits.MaxStoredBytes)
-        {
-            throw new QuotaExceededException(
-                nameof(TenantLimits.MaxStoredBytes),
-                $"Tenant {tenant.Name} stores {tenant.StoredBytes:N0} bytes; its limit is "
-                    + $"{tenant.Limits.MaxStoredBytes:N0} (MaxStoredBytes). Delete programs, wait until stored results "
-                    + "expire, or raise the limit."
-            );
-        }
+        if (tenant is { Limits.MaxStoredBytes: { } limit, Storage.Count: var count } && !count.HasRoom(need, 0, limit))
+            throw count.Refuse($"Tenant {tenant.Name} stores {count.Stored:N0} bytes", limit);
     }
 
     /// <exception cref="QuotaExceededException">The tenant makes calls, or publishes events, too fast.</exception>
@@ -86,7 +86,11 @@ internal sealed class CallAdmission(string name, ClientContext context)
         bool mustQueue = cancellationToken.IsCancellationRequested || HasBacklog(request.Program);
         if (mustQueue || context.Node.Current is not { HasStopped: false, Session.Store: not null } node)
             return new(SubmitInOrderAsync(request, permits, timeout, cancellationToken));
-        if (node.Tenants.FindCurrent(name) is not { } tenant || _shared.TryAcquire(permits) is not { } lease)
+        if (
+            node.Tenants.FindCurrent(name) is not { } tenant
+            || tenant.MayBeFull(StorageNeed.NewWork)
+            || _shared.TryAcquire(permits) is not { } lease
+        )
             return new(SubmitInOrderAsync(request, permits, timeout, cancellationToken));
         request.Permit = lease;
         Submit(request, node, tenant);
@@ -180,7 +184,8 @@ internal sealed class CallAdmission(string name, ClientContext context)
         {
             if (node.Session is { Store: null, Problem: null })
                 await node.Session.RefreshAsync().ConfigureAwait(false);
-            await node.Tenants.GetAsync(name).ConfigureAwait(false);
+            Tenant tenant = await node.Tenants.GetAsync(name).ConfigureAwait(false);
+            await tenant.RefreshStorageAsync(StorageNeed.NewWork).ConfigureAwait(false);
         }
     }
 
@@ -190,7 +195,7 @@ internal sealed class CallAdmission(string name, ClientContext context)
         {
             // A tenant that stores too much must still be able to look at its programs.
             if (request.IsOrdered || tenant.IsSuspended)
-                Check(tenant);
+                Check(tenant, StorageNeed.NewWork);
             TakeCall(tenant);
         }
         catch (IridiumException)

@@ -260,7 +260,9 @@ internal sealed class Deployer(
             throw new ArgumentException(mistake, nameof(options));
         if (Names.FindInternalUse(name) is { } reserved)
             throw new DeploymentRejectedException(reserved);
-        CallAdmission.Check(await node.Tenants.GetAsync(tenant).ConfigureAwait(false));
+        await CallAdmission
+            .CheckAsync(await node.Tenants.GetAsync(tenant).ConfigureAwait(false), StorageNeed.Repair)
+            .ConfigureAwait(false);
         int version = current?.Latest.Version ?? 0;
         if (options.ExpectedVersion is { } expected && expected != version)
             throw Overtaken();

@@ -237,7 +237,9 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
     {
         IridiumJobs.ValidateRate(instancesPerSecond, nameof(instancesPerSecond));
         (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        CallAdmission.Check(await node.Tenants.GetAsync(tenant).ConfigureAwait(false));
+        await CallAdmission
+            .CheckAsync(await node.Tenants.GetAsync(tenant).ConfigureAwait(false), StorageNeed.Repair)
+            .ConfigureAwait(false);
         Deployer deployer = await OpenAsync(options: null, cancellationToken).ConfigureAwait(false);
         DeploymentRecord latest = (await deployer.ReadAsync().ConfigureAwait(false)).Latest;
         // Active instances that try again need the watches that they have now.

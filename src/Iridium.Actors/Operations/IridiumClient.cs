@@ -261,7 +261,9 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
             return durable;
         }
         context.CheckSize("The image is", image.Bytes.Length);
-        CallAdmission.Check(await node.Tenants.GetAsync(tenant).ConfigureAwait(false));
+        await CallAdmission
+            .CheckAsync(await node.Tenants.GetAsync(tenant).ConfigureAwait(false), StorageNeed.NewWork)
+            .ConfigureAwait(false);
         var host = new ProgramId(tenant, "", options.Node ?? node.Alias);
         var spawn = new Spawn(settings.ToByteArray(), image.Bytes.ToArray());
         var spawned = await context.RequestAsync<Spawned>(host, spawn, cancellationToken).ConfigureAwait(false);

@@ -17,6 +17,7 @@ internal sealed class IridiumTenants(ClientContext context) : IIridiumTenants
     {
         Names.ValidateTenant(tenant, nameof(tenant));
         (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        await CountIfSmallAsync(store, tenant).WaitAsync(cancellationToken).ConfigureAwait(false);
         return await store.Tenants.FindAsync(tenant).WaitAsync(cancellationToken).ConfigureAwait(false) is { } stored
             ? await WithLiveUsageAsync(stored, cancellationToken).ConfigureAwait(false)
             : null;
@@ -42,7 +43,10 @@ internal sealed class IridiumTenants(ClientContext context) : IIridiumTenants
                 nameof(interval)
             );
         if (tenant is not null)
+        {
             await store.FailureInbox.DrainAsync(tenant).WaitAsync(cancellationToken).ConfigureAwait(false);
+            await CountIfSmallAsync(store, tenant).WaitAsync(cancellationToken).ConfigureAwait(false);
+        }
         UsageHistory stored = await store
             .Usage.ReadAsync(tenant, since < now ? since : now, interval, now)
             .WaitAsync(cancellationToken)
@@ -175,6 +179,12 @@ internal sealed class IridiumTenants(ClientContext context) : IIridiumTenants
                 .ConfigureAwait(false);
             return job.Description;
         }
+    }
+
+    private static async Task CountIfSmallAsync(ProgramStore store, string tenant)
+    {
+        if (await store.Tenants.FindAsync(tenant).ConfigureAwait(false) is { } found)
+            await store.Database.Storage[tenant].CountIfSmallAsync(found.Usage).ConfigureAwait(false);
     }
 
     private async Task UpdateAsync(string tenant, TenantChange change, CancellationToken cancellationToken)

@@ -324,7 +324,9 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
             throw RetryRules.Reject(id, RetryRejection.NotRetryable, "it is an unnamed script, and has no calls");
         ProgramRecord record = await FindAsync(cancellationToken).ConfigureAwait(false);
         (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        CallAdmission.Check(await node.Tenants.GetAsync(id.Tenant).ConfigureAwait(false));
+        await CallAdmission
+            .CheckAsync(await node.Tenants.GetAsync(id.Tenant).ConfigureAwait(false), StorageNeed.Repair)
+            .ConfigureAwait(false);
         var retrier = new Retrier(context, node, store, cancellationToken);
         if (!options.Again)
             return (await retrier.RetryAsync(record, options, where: null).ConfigureAwait(false))!;

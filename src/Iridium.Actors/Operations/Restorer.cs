@@ -24,7 +24,7 @@ internal sealed class Restorer(
     public async Task RestoreAsync(ProgramRecord program, RestorePoint point)
     {
         Tenant tenant = await node.Tenants.GetAsync(id.Tenant).ConfigureAwait(false);
-        CallAdmission.Check(tenant);
+        await CallAdmission.CheckAsync(tenant, StorageNeed.Repair).ConfigureAwait(false);
         var tools = new TenantTools(node.Workers, tenant);
         RecordedHistory? history = null;
         try

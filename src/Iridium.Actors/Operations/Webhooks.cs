@@ -16,7 +16,7 @@ internal sealed class Webhook(StoredSecret stored)
 {
     public string Tenant => stored.Tenant;
 
-    public string Name => stored.Name[WebhookTable.NamePrefix.Length..];
+    public string Name => stored.Name;
 
     /// <summary>The last segment of its URL, with the slash. Nobody can guess it.</summary>
     public string Path => stored.Host;
@@ -90,7 +90,7 @@ internal sealed class Webhooks(ClientContext context)
         StoredSecret Make(string? path)
         {
             path ??= $"/{UrlSecret.Prefix}{Convert.ToHexStringLower(context.Node.Environment.NewSecret(20))}";
-            var row = new StoredSecret(tenant, WebhookTable.NamePrefix + name, path, use, node.Clock.Now);
+            var row = new StoredSecret(tenant, name, path, use, node.Clock.Now);
             return cipher?.Encrypt(row, string.Join('\n', keys)) ?? row;
         }
     }

@@ -12,12 +12,7 @@ internal static class MessageTypes
     /// The <see cref="Compatibility.Level"/> that has added each later request. A new response needs no entry, because
     /// it may only answer a new request.
     /// </summary>
-    private static readonly Dictionary<Type, int> Levels = new()
-    {
-        [typeof(FailuresClosed)] = Compatibility.Events,
-        [typeof(FollowPrograms)] = Compatibility.LiveQueries,
-        [typeof(ProgramsChanged)] = Compatibility.LiveQueries,
-    };
+    private static readonly Dictionary<Type, int> Levels = new() { [typeof(FailuresClosed)] = Compatibility.Events };
 
     public static IReadOnlyDictionary<Type, string> Names { get; } =
         new Dictionary<Type, string>
@@ -100,7 +95,7 @@ internal static class MessageTypes
 
     /// <summary>Returns the oldest compatibility level that knows a request.</summary>
     public static int LevelOf(IRequest request) =>
-        request is Invoke { Event: not null } or Invoke { Link: not null } ? Compatibility.Events
-        : request is IRateLimitRequest ? Compatibility.RateLimits
-        : Levels.GetValueOrDefault(request.GetType(), 1);
+        request is Invoke { Event: not null } or Invoke { Link: not null }
+            ? Compatibility.Events
+            : Levels.GetValueOrDefault(request.GetType(), 1);
 }

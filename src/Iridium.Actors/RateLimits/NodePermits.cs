@@ -31,9 +31,9 @@ internal sealed class NodePermits(
 
     private Peer? Keeper => KeeperOf(membership.View);
 
-    /// <summary>Returns the oldest node that knows rate limits, and has a lease if any node has one.</summary>
+    /// <summary>Returns the oldest node that has a lease, if any node has one.</summary>
     public static Peer? KeeperOf(ClusterView view) =>
-        view.Nodes.FirstOrDefault(node => KnowsLimits(node) && (view.HasLease(node) || view.Leases.IsEmpty));
+        view.Nodes.FirstOrDefault(node => view.HasLease(node) || view.Leases.IsEmpty);
 
     /// <summary>
     /// Returns the nodes that can hold permits. A lease holder that has not said Hello is one, because it may be in
@@ -43,7 +43,7 @@ internal sealed class NodePermits(
         [
             .. view.Leases.Where(id => view.Find(id) is null),
             .. from node in view.Nodes
-            where KnowsLimits(node) && (view.HasLease(node) || view.Leases.IsEmpty || !node.Profile.HasStore)
+            where view.HasLease(node) || view.Leases.IsEmpty || !node.Profile.HasStore
             select node.Profile.Id,
         ];
 
@@ -152,6 +152,4 @@ internal sealed class NodePermits(
             return null;
         }
     }
-
-    private static bool KnowsLimits(Peer node) => node.Profile.Level >= Compatibility.RateLimits;
 }

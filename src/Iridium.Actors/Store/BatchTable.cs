@@ -31,12 +31,6 @@ internal sealed record BatchSelection(IReadOnlyList<ProgramRecord> Programs, str
 /// </remarks>
 internal sealed class BatchTable(SqlDatabase database)
 {
-    /// <summary>The status of a row that has no outcome yet.</summary>
-    private const long Selected = -1;
-
-    /// <summary>The step of a batch whose deployment was deleted. No step in flight can be recorded after it.</summary>
-    private const long Erased = -1;
-
     /// <summary>Keeps each transaction short when the outcomes of a large batch are deleted.</summary>
     private const int MaxPurgedRows = 4096;
 
@@ -65,11 +59,11 @@ internal sealed class BatchTable(SqlDatabase database)
                 return null;
             await JobTable.RequireRoomAsync(transaction, job, maxRunning);
             JobRecord started = job with { TenantId = tenant };
-            JobTable.Insert(transaction, started, key is null ? "" : key + fingerprint);
+            JobTable.Insert(transaction, started, key is null ? "" : fingerprint);
             transaction.Add(
                 $"""
                 UPDATE iridium_job SET filter_text = {batch.Filter:encoded}, function = {batch.Function:encoded},
-                    definition = {definition} WHERE id = {job.Id}
+                    definition = {definition}, idempotency_key = {key} WHERE id = {job.Id}
                 """
             );
             return started;
@@ -83,7 +77,7 @@ internal sealed class BatchTable(SqlDatabase database)
         database.QueryAsync(
             $"""
             SELECT name, instance, attempts, selected_at FROM iridium_outcome {Db.Index("iridium_outcome_status")}
-            WHERE job = {job.Id} AND status = {Selected:literal} ORDER BY name
+            WHERE tenant = {job.TenantId} AND job = {job.Id} AND status = 'selected' ORDER BY name
             """,
             row => new SelectedProgram(
                 row.Text("name"),
@@ -103,13 +97,14 @@ internal sealed class BatchTable(SqlDatabase database)
     ) =>
         database.QueryAsync(
             $"""
-            SELECT name, status, detail FROM iridium_outcome WHERE job = {job.Id} AND name > {after}
-                AND {SqlText.If(status is null, $"+status <> {Selected}", $"status = {(long?)status}")}
+            SELECT name, status, detail FROM iridium_outcome WHERE tenant = {job.TenantId} AND job = {job.Id}
+                AND name > {after}
+                AND {SqlText.If(status is null, $"status <> 'selected'", $"status = {status}")}
             ORDER BY name LIMIT {limit}
             """,
             row => new JobOutcome(
                 row.Text("name"),
-                (JobOutcomeStatus)row.Int("status"),
+                row.Named<JobOutcomeStatus>("status"),
                 row.DecodedOrNull("detail") ?? ""
             )
         );
@@ -152,9 +147,10 @@ internal sealed class BatchTable(SqlDatabase database)
     public static void Erase(SqlTransaction transaction, string tenant, string deployment) =>
         transaction.Add(
             $"""
-            UPDATE iridium_job SET step = {Erased:literal}, goal = '', filter_text = NULL, function = NULL,
+            UPDATE iridium_job SET is_erased = TRUE, idempotency_key = NULL, goal = '', filter_text = NULL,
+                function = NULL,
                 definition = NULL
-            WHERE owner = {tenant} AND deployment = {deployment} AND {JobTable.IsBatch}
+            WHERE {JobTable.IsOwnedBy(tenant)} AND deployment = {deployment} AND {JobTable.IsBatch}
             """
         );
 
@@ -162,9 +158,9 @@ internal sealed class BatchTable(SqlDatabase database)
     /// <returns>Whether there may be more.</returns>
     public static ValueTask<bool> PurgeAsync(SqlTransaction transaction, JobRecord deletion)
     {
-        SqlText erased = $"SELECT id FROM iridium_job WHERE owner = {deletion.Owner} AND step = {Erased:literal}";
-        SqlText condition = SqlText.If(deletion.Owner is null, $"tenant = {deletion.TenantId}", $"job IN ({erased})");
-        return DeletePageAsync(transaction, condition);
+        SqlText erased = $"SELECT id FROM iridium_job WHERE {JobTable.IsOwnedBy(deletion.Owner)} AND is_erased";
+        SqlText ofJobs = SqlText.If(deletion.Owner is not null, $"AND job IN ({erased})");
+        return DeletePageAsync(transaction, $"tenant = {deletion.TenantId} {ofJobs}");
     }
 
     /// <summary>Deletes a page of the outcomes that meet a condition.</summary>
@@ -182,13 +178,15 @@ internal sealed class BatchTable(SqlDatabase database)
         List<(JobRecord Job, string Goal)> found = await transaction.QueryAsync(
             $"""
             SELECT {JobTable.Columns}, goal FROM iridium_job
-            WHERE owner = {job.Owner} AND {JobTable.IsBatch} AND {JobTable.IsKept} AND goal LIKE {key + "%"}
+            WHERE {JobTable.IsOwnedBy(
+                job.Owner
+            )} AND {JobTable.IsBatch} AND {JobTable.IsKept} AND idempotency_key = {key}
             """,
             row => (JobTable.Read(row), row.Text("goal"))
         );
         if (found is not [var first, ..])
             return null;
-        return first.Goal == key + fingerprint
+        return first.Goal == fingerprint
             ? first.Job
             : throw new IdempotencyKeyConflictException(
                 $"The idempotency key was already used for job {first.Job.Description.Id}, which does something else. "
@@ -249,14 +247,14 @@ internal sealed class BatchTable(SqlDatabase database)
     {
         // An outcome is purged with the program that it refers to, but the record of a deletion must remain.
         bool isDeleted = hasOutcome && decision.Row is not null && job.Description.Action == JobAction.Delete;
-        long status = hasOutcome ? (long)decision.Status!.Value : Selected;
+        string status = hasOutcome ? StoredName.Of(decision.Status!.Value) : "selected";
         string detail = hasOutcome ? decision.Detail : "";
         long? instance = isDeleted ? null : decision.Program.Instance;
         transaction.Add(
             $"""
             UPDATE iridium_outcome SET status = {status}, detail = {detail:encoded}, instance = {instance},
                 attempts = attempts + 1
-            WHERE job = {job.Id} AND name = {decision.Program.Name}
+            WHERE tenant = {job.TenantId} AND job = {job.Id} AND name = {decision.Program.Name}
             """
         );
     }
@@ -267,7 +265,7 @@ internal sealed class BatchTable(SqlDatabase database)
         transaction.Add(
             $"""
             INSERT INTO iridium_outcome (job, name, tenant, instance, status, selected_at)
-            SELECT j.id, p.name, p.tenant, p.instance, {Selected:literal}, {now}
+            SELECT j.id, p.name, p.tenant, p.instance, 'selected', {now}
             FROM iridium_job j CROSS JOIN iridium_program p
             WHERE j.id = {job.Id} AND j.ended_at IS NULL AND p.instance IN {instances}
             ON CONFLICT DO NOTHING

@@ -7,32 +7,22 @@ namespace Iridium.Actors.Store;
 /// and billed once, and the node never has to parse an image.
 /// </summary>
 /// <remarks>
-/// The row of such a blob has no data. Holds and references apply to that row, and a piece lives as long as any blob
-/// that has it. Callers hold the lock of the blobs.
+/// The row of such a blob has no data. Each piece is a blob too, which lives as long as any blob that has it.
+/// Callers hold the lock of the blobs.
 /// </remarks>
 internal static class BlobPieces
 {
-    /// <summary>What a tenant pays for the row that links a blob to a piece.</summary>
-    private const int LinkBytes = 400;
-
     private static SqlText OfBlob(string hash) => $"SELECT piece FROM iridium_blob_piece WHERE whole = {hash}";
 
     public static bool AreUsedFor(ReadOnlyMemory<byte> blob) => blob.Length > ContentChunker.MaxBytes;
 
-    /// <returns>The bytes that the blob costs apart from its pieces.</returns>
-    public static int Put(SqlTransaction transaction, BlobHash hash, ReadOnlyMemory<byte> blob, string tenant)
+    public static void Put(SqlTransaction transaction, BlobHash hash, ReadOnlyMemory<byte> blob)
     {
         int count = 0;
         foreach (ReadOnlyMemory<byte> piece in ContentChunker.Split(blob))
         {
-            // The prefix keeps the use of a piece apart from that of a blob with the same bytes.
-            string name = $"p{BlobHash.Of(piece.Span).Hex}";
-            transaction.Add(
-                $"""
-                INSERT INTO iridium_piece (hash, data) VALUES ({name}, {piece})
-                ON CONFLICT (hash) DO UPDATE SET data = excluded.data WHERE iridium_piece.data <> excluded.data
-                """
-            );
+            string name = BlobHash.Of(piece.Span).Hex;
+            BlobTable.Write(transaction, name, piece);
             transaction.Add(
                 $"""
                 INSERT INTO iridium_blob_piece (whole, place, piece) VALUES ({hash.Hex}, {count}, {name})
@@ -41,9 +31,7 @@ internal static class BlobPieces
                 """
             );
             count++;
-            BlobTable.AddUse(transaction, tenant, name, piece.Length);
         }
-        return count * LinkBytes;
     }
 
     /// <summary>Joins the pieces that the store has. The caller checks the result's hash.</summary>
@@ -52,7 +40,7 @@ internal static class BlobPieces
         IReadOnlyList<byte[]> pieces = await database
             .QueryAsync<byte[]>(
                 $"""
-                SELECT p.data FROM iridium_blob_piece l JOIN iridium_piece p ON p.hash = l.piece
+                SELECT p.data FROM iridium_blob_piece l JOIN iridium_blob p ON p.hash = l.piece AND p.data IS NOT NULL
                 WHERE l.whole = {hash.Hex} ORDER BY l.place
                 """
             )
@@ -64,22 +52,16 @@ internal static class BlobPieces
     }
 
     /// <summary>
-    /// Drops the uses and the pieces that were needed only for a blob that the sweep has just checked.
+    /// Drops the pieces that were needed only for a blob that the sweep has just checked.
     /// </summary>
-    public static void Sweep(SqlTransaction transaction, string hash, long tenant)
+    public static void Sweep(SqlTransaction transaction, string hash)
     {
-        transaction.Add(
-            $"""
-            DELETE FROM iridium_blob_use WHERE tenant = {tenant} AND hash IN ({OfBlob(hash)}) AND NOT EXISTS (
-                SELECT 1 FROM iridium_blob_piece l JOIN iridium_blob_use u ON u.tenant = {tenant} AND u.hash = l.whole
-                WHERE l.piece = iridium_blob_use.hash)
-            """
-        );
         SqlText isDeleted = $"NOT EXISTS (SELECT 1 FROM iridium_blob WHERE hash = {hash})";
         transaction.Add(
             $"""
-            DELETE FROM iridium_piece WHERE hash IN ({OfBlob(hash)}) AND {isDeleted} AND NOT EXISTS (
-                SELECT 1 FROM iridium_blob_piece WHERE piece = iridium_piece.hash AND whole <> {hash})
+            DELETE FROM iridium_blob WHERE hash IN ({OfBlob(hash)}) AND {isDeleted}
+                AND {BlobTable.IsUnused($"iridium_blob.hash", SqlText.Empty)}
+                AND NOT EXISTS (SELECT 1 FROM iridium_blob_piece WHERE piece = iridium_blob.hash AND whole <> {hash})
             """
         );
         transaction.Add($"DELETE FROM iridium_blob_piece WHERE whole = {hash} AND {isDeleted}");

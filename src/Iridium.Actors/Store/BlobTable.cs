@@ -20,13 +20,13 @@ internal readonly record struct BlobOwner(string Tenant, string Deployment)
 /// </summary>
 internal sealed class BlobTable(SqlDatabase database)
 {
-    /// <summary>The owner of the holds of tenants that no longer exist.</summary>
-    public const long NoTenant = 0;
+    /// <summary>About what the rows take that hold a blob and refer to it.</summary>
+    private const int RowBytes = 1000;
 
     /// <summary>Keeps each transaction of the sweep short when many holds end together.</summary>
     private const int PageSize = 256;
 
-    private static readonly SqlText Release = $"UPDATE iridium_blob_hold SET held_at = 0, deployment = NULL";
+    private static readonly SqlText Release = $"UPDATE iridium_blob_hold SET held_since = NULL";
 
     /// <summary>Protects a new blob from the sweep until a version or a program refers to it.</summary>
     private static readonly TimeSpan Hold = TimeSpan.FromDays(1);
@@ -50,7 +50,17 @@ internal sealed class BlobTable(SqlDatabase database)
     {
         BlobHash[] hashes = await Task.Run(() => Array.ConvertAll(blobs, blob => BlobHash.Of(blob.Span)))
             .ConfigureAwait(false);
-        return await database
+        long bytes = 0;
+        foreach ((BlobHash hash, ReadOnlyMemory<byte> blob) in hashes.Zip(blobs))
+        {
+            if (maxStoredBytes is null || await IsNewAsync(owner.Tenant, hash).ConfigureAwait(false))
+                bytes += RowBytes + blob.Length;
+        }
+        if (bytes > 0)
+            await database
+                .Storage.RequireRoomAsync(owner.Tenant, bytes, maxStoredBytes, "The code", StorageNeed.Repair)
+                .ConfigureAwait(false);
+        await database
             .WriteAsync("blob", async transaction =>
             {
                 if (!owner.RequiresTenant)
@@ -58,52 +68,45 @@ internal sealed class BlobTable(SqlDatabase database)
                 SqlText exists = $"SELECT 1 FROM iridium_tenant WHERE name = {owner.Tenant} {Db.Share}";
                 if (!await transaction.FindAsync<bool>(exists))
                     throw new ProgramNotFoundException($"The tenant {owner.Tenant} has been deleted.");
-                SqlStatement[] uses = [.. hashes.Zip(blobs, (hash, blob) => Put(transaction, hash, blob, owner))];
-                await transaction.FlushAsync();
-                if (uses.Any(use => use.Changes > 0))
-                    await TenantTable.RequireRoomAsync(transaction, owner.Tenant, maxStoredBytes, "The code");
-                return hashes;
+                foreach ((BlobHash hash, ReadOnlyMemory<byte> blob) in hashes.Zip(blobs))
+                    Put(transaction, hash, blob, owner);
+                return true;
             })
             .ConfigureAwait(false);
+        database.Storage.Add(owner.Tenant, Math.Max(bytes, RowBytes));
+        return hashes;
     }
 
+    private Task<bool> IsNewAsync(string tenant, BlobHash hash) =>
+        database.FindAsync<bool>($"SELECT {IsUnused($"{hash.Hex}", $"AND tenant = {TenantTable.IdOf(tenant)}")}");
+
     /// <summary>Stores a blob for a tenant that exists.</summary>
-    /// <returns>A statement that changes a row if the blob is new to the tenant.</returns>
-    public static SqlStatement Put(
-        SqlTransaction transaction,
-        BlobHash hash,
-        ReadOnlyMemory<byte> blob,
-        BlobOwner owner
-    )
+    public static void Put(SqlTransaction transaction, BlobHash hash, ReadOnlyMemory<byte> blob, BlobOwner owner)
     {
         // Otherwise a sweep that cannot see the new hold yet could delete the blob that the insert has just found.
         transaction.Lock(AdvisoryLock.Blobs);
-        bool isSplit = BlobPieces.AreUsedFor(blob);
-        int size = isSplit ? BlobPieces.Put(transaction, hash, blob, owner.Tenant) : blob.Length;
-        ReadOnlyMemory<byte> data = isSplit ? blob[..0] : blob;
-        // A stored blob that differs from one of the same hash is corrupt, and is replaced.
+        if (BlobPieces.AreUsedFor(blob))
+        {
+            BlobPieces.Put(transaction, hash, blob);
+            Write(transaction, hash.Hex, (byte[]?)null);
+        }
+        else
+            Write(transaction, hash.Hex, blob);
         transaction.Add(
             $"""
-            INSERT INTO iridium_blob (hash, data) VALUES ({hash.Hex}, {data})
-            ON CONFLICT (hash) DO UPDATE SET data = excluded.data WHERE iridium_blob.data <> excluded.data
+            INSERT INTO iridium_blob_hold (tenant, holder, id, hash, held_since)
+            SELECT id, {owner.Deployment}, {Db.Random}, {hash.Hex}, {Db.Now}
+            FROM iridium_tenant WHERE name = {owner.Tenant}
             """
         );
-        transaction.Add(
-            $"""
-            INSERT INTO iridium_blob_hold (hash, held_at, tenant, deployment)
-            SELECT {hash.Hex}, {Db.Now}, id, {owner.Deployment} FROM iridium_tenant WHERE name = {owner.Tenant}
-            """
-        );
-        return AddUse(transaction, owner.Tenant, hash.Hex, size);
     }
 
-    /// <summary>Makes a tenant pay for a blob or a piece, unless it already does.</summary>
-    public static SqlStatement AddUse(SqlTransaction transaction, string tenant, string hash, int size) =>
+    /// <summary>Writes a blob's row. A stored one that differs from it is corrupt, and is replaced.</summary>
+    public static void Write(SqlTransaction transaction, string hash, SqlValue data) =>
         transaction.Add(
             $"""
-            INSERT INTO iridium_blob_use (tenant, hash, size) SELECT id, {hash}, {size} FROM iridium_tenant
-            WHERE name = {tenant}
-            ON CONFLICT DO NOTHING
+            INSERT INTO iridium_blob (hash, data) VALUES ({hash}, {data})
+            ON CONFLICT (hash) DO UPDATE SET data = excluded.data WHERE iridium_blob.data IS DISTINCT FROM excluded.data
             """
         );
 
@@ -123,16 +126,16 @@ internal sealed class BlobTable(SqlDatabase database)
     public async Task<Dictionary<BlobHash, byte[]>> FindAllAsync(BlobHash[] hashes)
     {
         SqlText list = SqlText.Join(", ", hashes.Select(SqlText (hash) => $"{hash.Hex}"));
-        IReadOnlyList<(BlobHash, byte[])> rows = await database
+        IReadOnlyList<(BlobHash, byte[]?)> rows = await database
             .QueryAsync($"SELECT hash, data FROM iridium_blob WHERE hash IN ({list})", row =>
-                (new BlobHash(row.Text("hash")), row.Bytes("data"))
+                (new BlobHash(row.Text("hash")), row.BytesOrNull("data"))
             )
             .ConfigureAwait(false);
         Dictionary<BlobHash, byte[]> intact = [];
-        foreach ((BlobHash hash, byte[] data) in rows)
+        foreach ((BlobHash hash, byte[]? data) in rows)
         {
-            byte[]? blob = data is [] ? await BlobPieces.GetAsync(database, hash).ConfigureAwait(false) : data;
-            if (blob is not null && BlobHash.Of(blob) == hash)
+            byte[] blob = data ?? await BlobPieces.GetAsync(database, hash).ConfigureAwait(false);
+            if (BlobHash.Of(blob) == hash)
                 intact[hash] = blob;
         }
         return intact;
@@ -163,10 +166,10 @@ internal sealed class BlobTable(SqlDatabase database)
 
     private async Task<byte[]?> ReadAsync(BlobHash hash)
     {
-        byte[]? data = await database
-            .FindAsync<byte[]>($"SELECT data FROM iridium_blob WHERE hash = {hash.Hex}")
+        IReadOnlyList<byte[]?> rows = await database
+            .QueryAsync<byte[]?>($"SELECT data FROM iridium_blob WHERE hash = {hash.Hex}")
             .ConfigureAwait(false);
-        return data is [] ? await BlobPieces.GetAsync(database, hash).ConfigureAwait(false) : data;
+        return rows is [var data] ? data ?? await BlobPieces.GetAsync(database, hash).ConfigureAwait(false) : null;
     }
 
     /// <summary>
@@ -192,8 +195,9 @@ internal sealed class BlobTable(SqlDatabase database)
         SqlText rows = $"FROM {SqlText.Raw(table)} WHERE {condition}";
         transaction.Add(
             $"""
-            INSERT INTO iridium_blob_hold (hash, held_at, tenant)
-            SELECT template, 0, tenant {rows} UNION SELECT image, 0, tenant {rows}
+            INSERT INTO iridium_blob_hold (tenant, holder, id, hash)
+            SELECT tenant, '', {Db.Random}, hash
+            FROM (SELECT tenant, template AS hash {rows} UNION SELECT tenant, image {rows}) released
             """
         );
         return transaction.Add($"DELETE {rows}");
@@ -203,24 +207,20 @@ internal sealed class BlobTable(SqlDatabase database)
     public Task ReleaseAsync(BlobOwner owner) =>
         database.ExecuteAsync(
             "blob",
-            $"{Release} WHERE tenant = {TenantTable.IdOf(owner.Tenant)} AND deployment = {owner.Deployment}"
+            $"{Release} WHERE tenant = {TenantTable.IdOf(owner.Tenant)} AND holder = {owner.Deployment}"
         );
 
     public static void ReleaseTenant(SqlTransaction transaction, long tenant) =>
         transaction.Add($"{Release} WHERE tenant = {tenant}");
 
-    /// <summary>
-    /// Detaches the holds of a tenant whose row has been deleted, because a later tenant can get the same id.
-    /// </summary>
-    public static void ForgetTenant(SqlTransaction transaction, long tenant)
-    {
-        SqlText isGone = $"tenant = {tenant} AND NOT EXISTS (SELECT 1 FROM iridium_tenant WHERE id = {tenant})";
-        transaction.Add($"DELETE FROM iridium_blob_use WHERE {isGone}");
-        transaction.Add($"{Release}, tenant = {NoTenant:literal} WHERE {isGone}");
-    }
+    /// <summary>Releases the holds of a tenant, if its row has been deleted.</summary>
+    public static void ForgetTenant(SqlTransaction transaction, long tenant) =>
+        transaction.Add(
+            $"{Release} WHERE tenant = {tenant} AND NOT EXISTS (SELECT 1 FROM iridium_tenant t WHERE t.id = {tenant})"
+        );
 
     public static void ReleaseDeployment(SqlTransaction transaction, long tenant, string deployment) =>
-        transaction.Add($"{Release} WHERE tenant = {tenant} AND deployment = {deployment}");
+        transaction.Add($"{Release} WHERE tenant = {tenant} AND holder = {deployment}");
 
     /// <summary>
     /// Has the holds on the blobs of a version that is being pruned end soon. They cannot end at once, because a deploy
@@ -238,8 +238,8 @@ internal sealed class BlobTable(SqlDatabase database)
         SqlText ofVersion = $"tenant = {tenant} AND version = {version}";
         transaction.Add(
             $"""
-            UPDATE iridium_blob_hold SET held_at = {heldAt}
-            WHERE +tenant = {tenant} AND deployment = {deployment} AND held_at > {heldAt} AND hash IN (
+            UPDATE iridium_blob_hold SET held_since = {heldAt}
+            WHERE +tenant = {tenant} AND holder = {deployment} AND held_since > {heldAt} AND hash IN (
                 SELECT template FROM iridium_origin WHERE {ofVersion} AND deployment = {deployment}
                 UNION SELECT template FROM iridium_deployment WHERE {ofVersion} AND name = {deployment}
                 UNION SELECT image FROM iridium_deployment WHERE {ofVersion} AND name = {deployment})
@@ -249,13 +249,16 @@ internal sealed class BlobTable(SqlDatabase database)
 
     /// <summary>Removes one page of expired or released holds, and their blobs unless those are still needed.</summary>
     /// <returns>Whether the page was full.</returns>
-    public Task<bool> SweepAsync(DateTimeOffset now) =>
-        SweepAsync(HistoryRetention.Cutoff(now, Hold), $"ORDER BY held_at");
+    public async Task<bool> SweepAsync(DateTimeOffset now)
+    {
+        bool hasReleased = await SweepAsync($"held_since IS NULL").ConfigureAwait(false);
+        bool hasExpired = await SweepAsync($"held_since <= {HistoryRetention.Cutoff(now, Hold)}").ConfigureAwait(false);
+        return hasReleased || hasExpired;
+    }
 
     /// <summary>Removes one page of a tenant's released holds, and their blobs unless those are still needed.</summary>
     /// <returns>Whether the page was full.</returns>
-    public Task<bool> SweepReleasedAsync(long tenant) =>
-        SweepAsync(DateTimeOffset.UnixEpoch, $"AND tenant = {tenant} AND deployment IS NULL");
+    public Task<bool> SweepReleasedAsync(long tenant) => SweepAsync($"held_since IS NULL AND tenant = {tenant}");
 
     /// <summary>Removes all of a tenant's released holds, and their blobs unless those are still needed.</summary>
     public async Task SweepAllReleasedAsync(long tenant)
@@ -264,9 +267,9 @@ internal sealed class BlobTable(SqlDatabase database)
             continue;
     }
 
-    private async Task<bool> SweepAsync(DateTimeOffset cutoff, SqlText selection)
+    private async Task<bool> SweepAsync(SqlText hasEnded)
     {
-        SqlText ended = $"FROM iridium_blob_hold WHERE held_at <= {cutoff} {selection} LIMIT {PageSize}";
+        SqlText ended = $"FROM iridium_blob_hold WHERE {hasEnded} LIMIT {PageSize}";
         var holds = await database.QueryAsync<EndedHold>($"SELECT hash, tenant {ended}").ConfigureAwait(false);
         return holds.Count > 0 && await database.DeleteAsync(Remove).ConfigureAwait(false);
 
@@ -275,12 +278,16 @@ internal sealed class BlobTable(SqlDatabase database)
             transaction.Lock(AdvisoryLock.Blobs);
             foreach ((string hash, long tenant) in holds.Distinct())
             {
-                SqlText ofTenant = $"AND tenant = {tenant}";
-                SqlText isOwn = $"hash = {hash} {ofTenant}";
-                transaction.Add($"DELETE FROM iridium_blob_hold WHERE {isOwn} AND held_at <= {cutoff}");
-                transaction.Add($"DELETE FROM iridium_blob_use WHERE {isOwn} AND {IsUnused(hash, ofTenant)}");
-                transaction.Add($"DELETE FROM iridium_blob WHERE hash = {hash} AND {IsUnused(hash, SqlText.Empty)}");
-                BlobPieces.Sweep(transaction, hash, tenant);
+                transaction.Add(
+                    $"DELETE FROM iridium_blob_hold WHERE hash = {hash} AND tenant = {tenant} AND {hasEnded}"
+                );
+                transaction.Add(
+                    $"""
+                    DELETE FROM iridium_blob WHERE hash = {hash} AND {IsUnused($"{hash}", SqlText.Empty)}
+                        AND NOT EXISTS (SELECT 1 FROM iridium_blob_piece WHERE piece = {hash})
+                    """
+                );
+                BlobPieces.Sweep(transaction, hash);
             }
             return ValueTask.FromResult(holds.Count == PageSize);
         }
@@ -288,7 +295,7 @@ internal sealed class BlobTable(SqlDatabase database)
 
     /// <summary>Returns a condition: no row holds a blob or refers to it.</summary>
     /// <param name="filter">A further condition on those rows, with its AND.</param>
-    private static SqlText IsUnused(string hash, SqlText filter) =>
+    public static SqlText IsUnused(SqlText hash, SqlText filter) =>
         $"""
             NOT EXISTS (SELECT 1 FROM iridium_blob_hold WHERE hash = {hash} {filter})
             AND NOT EXISTS (SELECT 1 FROM iridium_deployment WHERE template = {hash} {filter})

@@ -96,12 +96,19 @@ internal sealed class CatalogFilter
         {
             SqlText label = $"l.instance = p.instance AND l.key = {key:encoded} AND l.value = {value:encoded}";
             bool isJoined = index == LabelIndex && position == 0;
-            Where(SqlText.If(isJoined, label, $"EXISTS (SELECT 1 FROM iridium_label l WHERE {label})"));
+            Where(
+                SqlText.If(
+                    isJoined,
+                    label,
+                    $"EXISTS (SELECT 1 FROM iridium_label l WHERE l.tenant = p.tenant AND {label})"
+                )
+            );
         }
         SqlText tables = index switch
         {
             LabelIndex => (SqlText)$"iridium_label l {Db.Index("iridium_label_value")} CROSS JOIN iridium_program p",
             KeyIndex => (SqlText)$"iridium_program p {Db.ByKey}",
+            "name" => (SqlText)$"iridium_program p {Db.ByName}",
             _ => (SqlText)$"iridium_program p {Db.Index("iridium_program_" + index)}",
         };
         return $"FROM {tables} WHERE {SqlText.Join(" AND ", _conditions)}";

@@ -61,7 +61,7 @@ internal sealed class CatalogQueries(SqlDatabase database)
     {
         if (!CatalogFilter.IsPossible(query))
             return [];
-        long[] codes = StoredStatus.CodesOf(query);
+        ProgramStatus[] statuses = StoredStatus.Matching(query);
         bool hasStatus = query.IsAlive || query.Status is not (null or ProgramStatus.Suspended);
         List<long>? origins = query.Deployment is null
             ? null
@@ -82,27 +82,29 @@ internal sealed class CatalogQueries(SqlDatabase database)
                 : origins is null ? [OfTenant()]
                 : [OfTenant().Where($"+p.origin IN {origins.ToArray()}")];
             foreach (CatalogFilter range in ranges)
-                AddPage(hasStatus ? range.Where($"+p.status IN {codes}") : range, narrow);
+                AddPage(
+                    hasStatus ? range.Where($"{Db.Unindexed("p.status")} IN {StoredName.List(statuses)}") : range,
+                    narrow
+                );
         }
         else if (origins is not null)
         {
             foreach (long origin in origins)
             {
-                foreach (long code in codes)
-                    AddPage(OfOrigin(origin).Where($"p.status = {code}"), "origin");
+                foreach (ProgramStatus status in statuses)
+                    AddPage(OfOrigin(origin).Where($"p.status = {status}"), "origin");
             }
         }
         else if (hasStatus)
         {
             // Idle programs are most of the catalog, so the index of statuses omits them: they are found by their
             // names.
-            const long Idle = (long)StoredStatus.Passivated;
-            foreach (long code in codes)
+            foreach (ProgramStatus status in statuses)
             {
-                CatalogFilter range = OfTenant().Where($"p.status = {code}");
+                CatalogFilter range = OfTenant().Where($"p.status = {status}");
                 AddPage(
-                    code == Idle ? range : range.Where($"p.status <> {Idle:literal}"),
-                    code == Idle ? "name" : "status"
+                    status == ProgramStatus.Idle ? range : range.Where($"p.status <> 'idle'"),
+                    status == ProgramStatus.Idle ? "name" : "status"
                 );
             }
         }
@@ -141,9 +143,9 @@ internal sealed class CatalogQueries(SqlDatabase database)
             return 0;
         SqlText wrong = $"NOT {ImportTable.IsPublished("p")}";
         if (query.Status == ProgramStatus.Suspended)
-            wrong = $"{wrong} OR p.status >= {StoredStatus.FirstStopped:literal}";
+            wrong = $"{wrong} OR NOT {StoredStatus.CanRun("p")}";
         else if (query.Status is not null)
-            wrong = $"{wrong} OR p.status < {StoredStatus.FirstStopped:literal}";
+            wrong = $"{wrong} OR {StoredStatus.CanRun("p")}";
         SqlQuery<long> all = Count(new CatalogFilter(query), new CatalogFilter(query).NarrowIndex ?? "origin");
         SqlQuery<long> hidden = Count(
             new CatalogFilter(query).Where($"p.suspension IS NOT NULL AND ({wrong})"),
@@ -154,10 +156,10 @@ internal sealed class CatalogQueries(SqlDatabase database)
 
         SqlQuery<long> Count(CatalogFilter filter, string index)
         {
-            bool isByOrigin = IsByOrigin(index);
+            SqlText status = SqlText.If(IsByOrigin(index), $"p.status", Db.Unindexed("p.status"));
             RestrictToOrigins(filter, tenant, query, index);
             if (query.Status is not null || query.IsAlive || index == "origin")
-                filter.Where($"{SqlText.If(!isByOrigin, $"+")}p.status IN {StoredStatus.CodesOf(query)}");
+                filter.Where($"{status} IN {StoredName.List(StoredStatus.Matching(query))}");
             return transaction.Add<long>($"SELECT COUNT(*) {filter.Rows(index)}");
         }
     }
@@ -208,7 +210,7 @@ internal sealed class CatalogQueries(SqlDatabase database)
                 UNION ALL SELECT (SELECT MIN(p.tenant) {waiting} AND p.tenant > waiting.id) FROM waiting
                     WHERE waiting.id IS NOT NULL)
             SELECT t.name FROM waiting JOIN iridium_tenant t ON t.id = waiting.id
-            WHERE t.is_suspended = 0 AND (SELECT MIN(p.wake_at) {waiting} AND p.tenant = t.id) <= {until}
+            WHERE t.is_suspended = FALSE AND (SELECT MIN(p.wake_at) {waiting} AND p.tenant = t.id) <= {until}
             """
         );
     }
@@ -232,7 +234,7 @@ internal sealed class CatalogQueries(SqlDatabase database)
         );
         SqlText due = $"""
             SELECT (SELECT t.name FROM iridium_tenant t WHERE t.id = p.tenant) AS tenant, p.name, p.instance, p.wake_at
-            FROM iridium_program p {rows} (SELECT t.is_suspended FROM iridium_tenant t WHERE t.id = p.tenant) = 0
+            FROM iridium_program p {rows} (SELECT t.is_suspended FROM iridium_tenant t WHERE t.id = p.tenant) = FALSE
                 AND p.wake_at <= {until} AND p.suspension IS NULL AND {CatalogTable.IsVisible}
             """;
         SqlText page = $"ORDER BY p.wake_at, p.instance LIMIT {limit}";
@@ -266,8 +268,9 @@ internal sealed class CatalogQueries(SqlDatabase database)
         // A snapshot has the number of an entry, and is only needed if all entries have been pruned.
         SqlText query = $"""
             SELECT p.instance, COALESCE(
-                (SELECT MAX(j.sequence) FROM iridium_journal j WHERE j.instance = p.instance),
-                (SELECT MAX(s.sequence) FROM iridium_snapshot s WHERE s.instance = p.instance), 0) AS sequence
+                (SELECT MAX(j.sequence) FROM iridium_journal j WHERE j.tenant = p.tenant AND j.instance = p.instance),
+                (SELECT MAX(s.sequence) FROM iridium_snapshot s WHERE s.tenant = p.tenant
+                    AND s.instance = p.instance), 0) AS sequence
             FROM iridium_program p WHERE p.instance IN {instances} AND {CatalogTable.IsVisible}
             """;
         var ends = database.QueryAsync(query, row => (row.Long("instance"), row.Long("sequence")));
@@ -281,8 +284,8 @@ internal sealed class CatalogQueries(SqlDatabase database)
         // A program that is passivated with a message outstanding gets a wake-up time. One that was ended in the
         // catalog has a detail instead, and would send its messages after a restore.
         SqlText isAtRest = $"""
-            owner IS NULL AND wake_at IS NULL AND (status IN {StoredStatus.PassivatedCodes}
-                OR (status >= {StoredStatus.FirstFinal:literal} AND detail IS NULL))
+            owner IS NULL AND wake_at IS NULL AND (status IN ('idle', 'waiting', 'failing')
+                OR (NOT {StoredStatus.IsAlive("iridium_program")} AND detail IS NULL AND tasks IS NULL))
             """;
         return database.QueryAsync<long>(
             $"""

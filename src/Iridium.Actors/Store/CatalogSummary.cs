@@ -5,7 +5,7 @@ namespace Iridium.Actors.Store;
 /// <summary>Counts the programs that are not in memory by their status, and by the line at which they wait.</summary>
 internal static class CatalogSummary
 {
-    private const long Active = (long)ProgramStatus.Running;
+    private const ProgramStatus Active = ProgramStatus.Running;
 
     /// <param name="query">Its status must not be set.</param>
     /// <returns>Counts that are to be added up. A status or a line can occur several times, and be negative.</returns>
@@ -20,28 +20,32 @@ internal static class CatalogSummary
         string? narrow = new CatalogFilter(query).NarrowIndex;
         SqlQuery<Group> placed = GroupRows(new CatalogFilter(query), narrow ?? "waiting");
         // Counting a range of an index is several times faster than grouping its rows.
-        (long Code, SqlQuery<long> Rows)[] ranges = narrow is null
-            ? [.. StoredStatus.CodesOf(query).Where(code => code != Active).Select(code => (code, Count(code)))]
+        (ProgramStatus Status, SqlQuery<long> Rows)[] ranges = narrow is null
+            ?
+            [
+                .. StoredStatus
+                    .Matching(query)
+                    .Where(stored => stored != Active)
+                    .Select(stored => (stored, Count(stored))),
+            ]
             : [];
         SqlQuery<Group> unpublished = Suspended($"NOT {ImportTable.IsPublished("p")}");
-        SqlQuery<Group> suspended = Suspended(
-            $"{ImportTable.IsPublished("p")} AND p.status < {StoredStatus.FirstStopped:literal}"
-        );
+        SqlQuery<Group> suspended = Suspended($"{ImportTable.IsPublished("p")} AND {StoredStatus.CanRun("p")}");
         await transaction.FlushAsync();
         IEnumerable<Group> all = narrow is null
-            ? ranges.Select(range => new Group(null, range.Code, range.Rows.Rows[0]))
+            ? ranges.Select(range => new Group(null, range.Status, range.Rows.Rows[0]))
             : placed.Rows;
         IEnumerable<Group> hidden = unpublished.Rows.Select(Negate);
         IEnumerable<StatusCount> statuses = all.Concat(hidden)
             .Concat(suspended.Rows.Select(Negate))
-            .Select(group => new StatusCount(StatusOf(group.Code), group.Count))
+            .Select(group => new StatusCount(StatusOf(group.Status), group.Count))
             .Concat(suspended.Rows.Select(group => new StatusCount(ProgramStatus.Suspended, group.Count)));
         IEnumerable<Group> atLines = placed.Rows.Concat(hidden).Where(group => group.Place is { Line: > 0 });
         return ([.. statuses], [.. atLines.Select(group => new LineCount(group.Place!, group.Count))]);
 
-        SqlQuery<long> Count(long code)
+        SqlQuery<long> Count(ProgramStatus stored)
         {
-            CatalogFilter filter = Restrict(new CatalogFilter(query), "origin").Where($"p.status = {code}");
+            CatalogFilter filter = Restrict(new CatalogFilter(query), "origin").Where($"p.status = {stored}");
             return transaction.Add<long>($"SELECT COUNT(*) {filter.Rows("origin")}");
         }
 
@@ -56,12 +60,12 @@ internal static class CatalogSummary
             bool isByLine = narrow is null && index == "waiting";
             SqlText status = SqlText.Raw(isByLine ? "MIN(p.status)" : "p.status");
             SqlText groups = SqlText.Raw(isByLine ? "1" : "1, 2");
-            SqlText rows = Restrict(filter, index).Where($"+p.status <> {Active:literal}").Rows(index);
+            SqlText rows = Restrict(filter, index).Where($"{Db.Unindexed("p.status")} <> 'running'").Rows(index);
             return transaction.Add(
                 $"SELECT p.waits_at, {status} AS status, COUNT(*) AS programs {rows} GROUP BY {groups}",
                 row => new Group(
                     StoredStatus.ReadPlace(row.BytesOrNull("waits_at")),
-                    row.Long("status"),
+                    row.Named<ProgramStatus>("status"),
                     row.Long("programs")
                 )
             );
@@ -73,8 +77,8 @@ internal static class CatalogSummary
 
     private static Group Negate(Group group) => group with { Count = -group.Count };
 
-    private static ProgramStatus StatusOf(long code) =>
-        code == StoredStatus.FailedService ? ProgramStatus.Failed : (ProgramStatus)code;
+    private static ProgramStatus StatusOf(ProgramStatus stored) =>
+        stored == ProgramStatus.Failing ? ProgramStatus.Failed : stored;
 
-    private sealed record Group(SourceLocation? Place, long Code, long Count);
+    private sealed record Group(SourceLocation? Place, ProgramStatus Status, long Count);
 }

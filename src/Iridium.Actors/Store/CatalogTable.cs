@@ -3,7 +3,7 @@ using Iridium.Actors.Store.Sql;
 namespace Iridium.Actors.Store;
 
 /// <summary>A catalog row that this transaction has locked.</summary>
-internal sealed record LockedProgram(long Instance, long Tenant, long Origin, long BilledBytes, ProgramRecord Record);
+internal sealed record LockedProgram(long Instance, long Tenant, long Origin, ProgramRecord Record);
 
 /// <summary>Reads and writes single rows of the catalog.</summary>
 internal static class CatalogTable
@@ -12,7 +12,8 @@ internal static class CatalogTable
     public static readonly SqlText Columns = $"""
         p.instance, p.name, o.deployment, o.version, o.template, o.image, o.kind, p.created_at, p.epoch, p.status,
         p.owner, p.wake_at, p.ended_at, p.exit_code, p.restarts, p.calls, p.fuel, p.memory_bytes, p.failures, p.crashes,
-        p.detail, p.last_failure, p.held_version, p.rejection, p.reserved_until, p.unobserved_failures, p.waits_at,
+        p.detail, p.tasks, p.last_failure, p.held_version, p.rejection, p.reserved_until, p.unobserved_failures,
+            p.waits_at,
         p.labels, p.preferred_node, p.dismissed_failures, p.sender, p.previous_deletion, p.started_by, p.parent,
         p.parent_sender, p.suspension, p.old_calls,
         CASE WHEN p.suspension IS NOT NULL THEN (SELECT i.id FROM iridium_import i WHERE i.id = p.suspension) END
@@ -29,7 +30,7 @@ internal static class CatalogTable
     /// <summary>Returns a query for the row that has a name, even if its import has not been published.</summary>
     public static SqlText ByName(ProgramId id) =>
         $"""
-            SELECT {Columns} FROM iridium_program p {Db.Index("iridium_program_name")}
+            SELECT {Columns} FROM iridium_program p {Db.ByName}
             JOIN iridium_origin o ON o.id = p.origin
             WHERE p.tenant = {TenantTable.IdOf(id.Tenant)} AND p.name = {id.Name} AND o.deleted_by IS NULL
             """;
@@ -37,7 +38,7 @@ internal static class CatalogTable
     public static SqlQuery<ProgramRecord> Find(SqlTransaction transaction, ProgramId id) =>
         transaction.Add(ByName(id), row => Read(row, id.Tenant));
 
-    /// <summary>Inserts the row unless its name or instance is taken. The first entry is billed at once.</summary>
+    /// <summary>Inserts the row unless its name or instance is taken.</summary>
     /// <remarks>
     /// Since the placement, a namesake may have been created, have run the same request, and have been deleted. If that
     /// deletion is still in flight, the statement cannot see it, and the unique index would only wait for it. So the
@@ -50,8 +51,7 @@ internal static class CatalogTable
         [
             .. ColumnsOfNew(program, commit.State!),
             ("preferred_node", program.PreferredNode),
-            ("billed_bytes", StoredBytes.Of(commit.Entry?.Data.Length)),
-            ("billed_sequence", commit.Entry?.SequenceNr ?? 0),
+            ("proven_sequence", commit.Entry?.SequenceNr ?? 0),
             ("previous_deletion", program.PreviousDeletion),
         ];
         string name = program.Id.Name;
@@ -74,21 +74,21 @@ internal static class CatalogTable
     }
 
     /// <summary>
-    /// Writes the commit's epoch and state. The program's unbilled bytes must have been added to its tenant. Only the
-    /// row knows of the latest dismissal, so the statement decides whether the program is failed.
+    /// Writes the commit's epoch and state. Only the row knows of the latest dismissal, so the statement decides
+    /// whether the program is failed.
     /// </summary>
     public static void Checkpoint(SqlTransaction transaction, ProgramCommit commit)
     {
         CatalogState state = commit.State!;
-        long status = StoredStatus.CodeOf(state, dismissed: long.MaxValue);
+        ProgramStatus status = StoredStatus.Of(state, dismissed: long.MaxValue);
         transaction.Add(
             $"""
             UPDATE iridium_program SET epoch = {commit.Program.Epoch}, {ColumnsOf(state):assignments},
                 reserved_until = {state.ReservedUntil},
-                status = CASE WHEN {status} IN {StoredStatus.PassivatedCodes}
-                    AND {state.UnobservedFailures} > dismissed_failures THEN {StoredStatus.FailedService:literal}
+                status = CASE WHEN {state.Status == StoredStatus.Passivated}
+                    AND {state.UnobservedFailures} > dismissed_failures THEN 'failing'
                     ELSE {status} END,
-                {StoredBytes.MarkBilled}
+                {HistoryTables.ProveJournal}
             WHERE instance = {commit.Program.Instance}
             """
         );
@@ -129,9 +129,9 @@ internal static class CatalogTable
         transaction.Add(
             $"""
             UPDATE iridium_program SET dismissed_failures = {failures}, status = CASE
-                WHEN status <> {StoredStatus.FailedService:literal} OR unobserved_failures > {failures} THEN status
-                WHEN waits_at IS NULL THEN {(int)ProgramStatus.Idle:literal}
-                ELSE {(int)ProgramStatus.Waiting:literal} END
+                WHEN status <> 'failing' OR unobserved_failures > {failures} THEN status
+                WHEN waits_at IS NULL THEN 'idle'
+                ELSE 'waiting' END
             WHERE instance = {program.Instance} AND dismissed_failures < {failures}
                 AND unobserved_failures >= {failures}
             """
@@ -150,7 +150,7 @@ internal static class CatalogTable
         );
         return await transaction.QueryAsync(
             $"""
-            SELECT p.tenant, p.origin, p.billed_bytes, t.name AS tenant_name, {Columns}
+            SELECT p.tenant, p.origin, COALESCE(t.name, '') AS tenant_name, {Columns}
             FROM iridium_program p JOIN iridium_origin o ON o.id = p.origin JOIN iridium_tenant t ON t.id = p.tenant
                 WHERE p.instance IN {instances}
             """,
@@ -158,7 +158,6 @@ internal static class CatalogTable
                 row.Long("instance"),
                 row.Long("tenant"),
                 row.Long("origin"),
-                row.Long("billed_bytes"),
                 Read(row, row.Text("tenant_name"))
             )
         );
@@ -169,17 +168,17 @@ internal static class CatalogTable
             row.Long("instance"),
             new ProgramId(tenant, row.Text("name")),
             new ProgramOrigin(
-                row.Text("deployment"),
+                row.TextOrNull("deployment") ?? "",
                 row.Int("version"),
                 new BlobHash(row.Text("template")),
                 new BlobHash(row.Text("image")),
-                (ProgramKind)row.Int("kind"),
+                row.Named<ProgramKind>("kind"),
                 row.Time("created_at")
             ),
             row.Long("epoch"),
             new CatalogState
             {
-                Status = StoredStatus.FromCode(row.Long("status")),
+                Status = StoredStatus.ToState(row.Named<ProgramStatus>("status")),
                 Owner = row.LongOrNull("owner"),
                 WakeAt = row.TimeOrNull("wake_at"),
                 EndedAt = row.TimeOrNull("ended_at"),
@@ -190,8 +189,8 @@ internal static class CatalogTable
                 MemoryBytes = row.Long("memory_bytes"),
                 Failures = row.Long("failures"),
                 Crashes = ColumnCodec.DecodeCrashes(row.BytesOrNull("crashes")),
-                Detail = ColumnCodec.DecodeDetail(row.BytesOrNull("detail"), out var tasks),
-                Tasks = tasks,
+                Detail = row.DecodedOrNull("detail"),
+                Tasks = ColumnCodec.DecodeTasks(row.BytesOrNull("tasks")),
                 LastFailure = ColumnCodec.DecodeFailure(row.BytesOrNull("last_failure")),
                 HeldVersion = row.Int("held_version"),
                 Rejection = row.DecodedOrNull("rejection"),
@@ -207,7 +206,7 @@ internal static class CatalogTable
             DismissedFailures = row.Long("dismissed_failures"),
             ImportedSender = row.LongOrNull("sender"),
             PreviousDeletion = row.Long("previous_deletion"),
-            StartedBy = row.Long("started_by"),
+            StartedBy = row.LongOrNull("started_by") ?? 0,
             Parent = (row.LongOrNull("parent"), row.LongOrNull("parent_sender")) is (long name, var sender)
                 ? new Parentage(name, sender)
                 : null,
@@ -222,8 +221,8 @@ internal static class CatalogTable
             ("name", program.Id.Name),
             ("created_at", program.Origin.CreatedAt),
             ("epoch", program.Epoch),
-            ("started_by", program.StartedBy),
-            ("status", StoredStatus.CodeOf(state, dismissed: 0)),
+            ("started_by", program.StartedBy == 0 ? null : (long?)program.StartedBy),
+            ("status", StoredStatus.Of(state, dismissed: 0)),
             .. ColumnsOf(state),
         ];
 
@@ -239,7 +238,8 @@ internal static class CatalogTable
             ("memory_bytes", state.MemoryBytes),
             ("failures", state.Failures),
             ("crashes", ColumnCodec.Encode(state.Crashes)),
-            ("detail", ColumnCodec.EncodeDetail(state.Detail, state.Tasks)),
+            ("detail", state.Detail is null ? null : ColumnCodec.Encode(state.Detail)),
+            ("tasks", state.Detail is null ? ColumnCodec.EncodeTasks(state.Tasks) : null),
             ("last_failure", ColumnCodec.Encode(state.LastFailure)),
             ("held_version", state.HeldVersion),
             ("rejection", state.Rejection is null ? null : ColumnCodec.Encode(state.Rejection)),

@@ -1,3 +1,5 @@
+using Iridium.Actors.Store.Sql;
+
 namespace Iridium.Actors.Store;
 
 /// <summary>
@@ -28,7 +30,7 @@ internal sealed class ClusterClock(TimeProvider? provider, NodeEnvironment envir
     {
         get
         {
-            DateTimeOffset local = Provider.GetUtcNow();
+            DateTimeOffset local = ReadLocal();
             if (_reading is not { } reading)
                 return local;
             TimeSpan elapsed = Provider.GetElapsedTime(reading.Timestamp);
@@ -50,12 +52,19 @@ internal sealed class ClusterClock(TimeProvider? provider, NodeEnvironment envir
         if (Provider != environment.Time)
             return;
         TimeSpan tolerance = Tolerance + roundTrip;
-        DateTimeOffset local = Provider.GetUtcNow();
+        DateTimeOffset local = ReadLocal();
         TimeSpan offset = _reading?.Offset ?? TimeSpan.Zero;
         if ((databaseTime - local - offset).Duration() > tolerance)
             offset = (databaseTime - local).Duration() > tolerance ? databaseTime - local : TimeSpan.Zero;
         _reading = new Reading(offset, local + offset, Provider.GetTimestamp());
     }
+
+    /// <summary>
+    /// The system clock gets the store's precision, so that a time which an operation returns equals the one read later.
+    /// A virtual clock is exact, because it stops at the very tick that an alarm waits for.
+    /// </summary>
+    private DateTimeOffset ReadLocal() =>
+        Provider == TimeProvider.System ? StoredTime.Truncate(Provider.GetUtcNow()) : Provider.GetUtcNow();
 
     /// <summary>The latest comparison with the database's clock.</summary>
     /// <param name="Offset">What is added to the system clock.</param>

@@ -8,9 +8,8 @@ namespace Iridium.Actors.Store;
 /// <summary>Encodes the values that are stored in binary columns.</summary>
 internal static class ColumnCodec
 {
-    // No UTF-8 contains these bytes.
+    // No UTF-8 contains this byte.
     private const byte Utf16Marker = 0xFF;
-    private const byte TasksMarker = 0xFE;
 
     /// <summary>Encodes any string without loss: as UTF-8, or as UTF-16 if it has an unpaired surrogate.</summary>
     public static byte[] Encode(string text)
@@ -26,19 +25,11 @@ internal static class ColumnCodec
             ? new string(MemoryMarshal.Cast<byte, char>(bytes.AsSpan(1)))
             : Encoding.UTF8.GetString(bytes);
 
-    /// <summary>Encodes why a program is stalled, or else what its tasks wait for.</summary>
-    public static byte[]? EncodeDetail(string? detail, ImmutableArray<ProgramTask>? tasks) =>
-        detail is not null ? Encode(detail)
-        : tasks is { } waiting ? [TasksMarker, .. JsonSerializer.SerializeToUtf8Bytes(waiting)]
-        : null;
+    public static byte[]? EncodeTasks(ImmutableArray<ProgramTask>? tasks) =>
+        tasks is { } waiting ? JsonSerializer.SerializeToUtf8Bytes(waiting) : null;
 
-    public static string? DecodeDetail(byte[]? bytes, out ImmutableArray<ProgramTask>? tasks)
-    {
-        tasks = bytes is [TasksMarker, ..]
-            ? JsonSerializer.Deserialize<ImmutableArray<ProgramTask>>(bytes.AsSpan(1))
-            : null;
-        return bytes is null || tasks is not null ? null : DecodeText(bytes);
-    }
+    public static ImmutableArray<ProgramTask>? DecodeTasks(byte[]? bytes) =>
+        bytes is null ? null : JsonSerializer.Deserialize<ImmutableArray<ProgramTask>>(bytes);
 
     public static byte[]? Encode(ProgramFailure? failure) => Write(failure, static (writer, failure) =>
         {
@@ -72,24 +63,17 @@ internal static class ColumnCodec
             writer.Write(crashes.NeededLevel);
         });
 
-    public static CrashRecord? DecodeCrashes(byte[]? bytes) => Read(bytes, static reader =>
+    public static CrashRecord? DecodeCrashes(byte[]? bytes) => Read(bytes, static reader => new CrashRecord(
+            reader.ReadInt32(),
+            ReadTime(reader),
+            reader.ReadInt32(),
+            reader.ReadBoolean(),
+            reader.ReadBoolean()
+        )
         {
-            var crashes = new CrashRecord(
-                reader.ReadInt32(),
-                ReadTime(reader),
-                reader.ReadInt32(),
-                reader.ReadBoolean(),
-                reader.ReadBoolean()
-            );
-            // Earlier builds wrote no more.
-            return reader.BaseStream.Position == reader.BaseStream.Length
-                ? crashes
-                : crashes with
-                {
-                    Group = reader.ReadInt32(),
-                    IsAtRest = reader.ReadBoolean(),
-                    NeededLevel = reader.BaseStream.Position < reader.BaseStream.Length ? reader.ReadInt32() : 0,
-                };
+            Group = reader.ReadInt32(),
+            IsAtRest = reader.ReadBoolean(),
+            NeededLevel = reader.ReadInt32(),
         });
 
     private static DateTimeOffset ReadTime(BinaryReader reader) => new(reader.ReadInt64(), TimeSpan.Zero);

@@ -186,6 +186,9 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
             ResultTable.Delete(transaction, pending.Instance, reopened);
         foreach (StoredResult result in commit.Results)
             ResultTable.Put(transaction, pending.Instance, result);
+        // A new row, a checkpoint and output have the proof already.
+        if (commit is { Results.Count: > 0, State: null, Output.Count: 0 })
+            HistoryTables.Prove(transaction, pending.Instance);
         if (commit.Labels is { } labels)
             LabelTable.Replace(transaction, pending.Instance, labels.Before, labels.After);
         if (commit is { Labels: not null, State: null })
@@ -249,23 +252,15 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
     private void WriteCatalog(PendingCommit[] commits)
     {
         string tenant = commits[0].Tenant;
-        PendingCommit[] creations = [.. commits.Where(commit => commit.Commit.Kind == CommitKind.Create)];
         var usage = new TenantUsage
         {
-            Programs = creations.Length,
+            Programs = commits.Count(commit => commit.Commit.Kind == CommitKind.Create),
             Calls = commits.Sum(commit => commit.Commit.UsedCalls),
             Fuel = commits.Sum(commit => commit.Commit.UsedFuel),
-            StoredBytes =
-                creations.Sum(creation => (long)StoredBytes.Of(creation.Entry?.Data.Length))
-                + commits.Sum(commit => commit.RunBytes),
         };
-        long[] checkpoints = [.. commits.Where(commit => commit.IsCheckpoint).Select(commit => commit.Instance)];
-        long[] large = [.. commits.Where(commit => commit.IsLargeAppend).Select(commit => commit.Instance)];
-        long[] created = [.. creations.Select(creation => creation.Instance)];
         transaction.Subject = commits;
-        TenantTable.AddUsage(transaction, $"name = {tenant}", usage, [.. checkpoints, .. large], created);
-        if (large.Length > 0)
-            StoredBytes.MarkAsBilled(transaction, large);
+        if (usage is not { Programs: 0, Calls: 0, Fuel: 0 })
+            TenantTable.AddUsage(transaction, $"name = {tenant}", usage);
         foreach (PendingCommit pending in commits)
         {
             transaction.Subject = pending.Alone;

@@ -120,8 +120,15 @@ internal sealed class CommitWriter(SqlDatabase database, StoreOptions options, I
         StartBatches();
     }
 
-    private Task<bool> RunTransactionAsync(List<PendingCommit> commits, CommitMode mode) =>
-        database.WriteAsync("commit", write => new CommitBatch(write, options).WriteAsync(commits, mode), commits);
+    private async Task<bool> RunTransactionAsync(List<PendingCommit> commits, CommitMode mode)
+    {
+        await database
+            .WriteAsync("commit", write => new CommitBatch(write, options).WriteAsync(commits, mode), commits)
+            .ConfigureAwait(false);
+        foreach (PendingCommit commit in commits.Where(commit => commit.Outcome == CommitOutcome.Committed))
+            database.Storage.Add(commit.Tenant, commit.StoredBytes, commit.HistoryBytes);
+        return true;
+    }
 
     private async Task WriteAsync(List<PendingCommit> commits, CommitMode mode)
     {

@@ -5,7 +5,7 @@ namespace Iridium.Actors.Store;
 /// <summary>Deletes deployments and tenants: one transaction hides them, and a job then removes their rows.</summary>
 /// <remarks>
 /// The first transaction does not depend on the number of programs. It marks their origins with the job's id, which
-/// hides the programs and fences their commits, and it renames the origins and the tenant, which frees their names.
+/// hides the programs and fences their commits, and it takes their names from the origins and the tenant.
 /// From then on the job finds its rows only by ids, so it never touches a successor. Every step can be repeated, and
 /// counts the rows that it deletes in the same transaction.
 /// </remarks>
@@ -14,15 +14,13 @@ internal sealed class DeletionJobs(SqlDatabase database)
     /// <summary>Keeps each transaction short, however large the deployment or tenant is.</summary>
     private const int PageSize = 256;
 
-    /// <summary>No tenant's name contains a number sign.</summary>
-    private static readonly SqlText HideTenant =
-        $"UPDATE iridium_tenant SET name = '#' || CAST(id AS TEXT), is_suspended = 1";
+    private static SqlText HideTenant(long job) =>
+        $"UPDATE iridium_tenant SET deleted_by = {job}, name = NULL, is_suspended = TRUE";
 
-    /// <summary>No deployment's name contains a slash.</summary>
-    private static SqlText HideOrigins(long job) =>
-        $"UPDATE iridium_origin SET deleted_by = {job}, deployment = '/' || CAST(id AS TEXT)";
+    private static SqlText HideOrigins(long job) => $"UPDATE iridium_origin SET deleted_by = {job}, deployment = NULL";
 
-    private static SqlText HiddenOrigins(JobRecord job) => $"SELECT id FROM iridium_origin WHERE deleted_by = {job.Id}";
+    private static SqlText HiddenOrigins(JobRecord job) =>
+        $"SELECT id FROM iridium_origin WHERE tenant = {job.TenantId} AND deployment IS NULL AND deleted_by = {job.Id}";
 
     private readonly Deletions _deletions = new(database);
     private readonly BlobTable _blobs = new(database);
@@ -72,7 +70,7 @@ internal sealed class DeletionJobs(SqlDatabase database)
     public async Task<int> StepAsync(JobRecord job, int maxPrograms, DateTimeOffset now)
     {
         // Those who wait for the programs must not wait for the job, which has a rate and can take hours.
-        bool isFirstPage = job.Description is { Action: JobAction.DeleteDeployment, Succeeded: 0 };
+        bool isFirstPage = job is { Description.Action: JobAction.DeleteDeployment, Step: 0 };
         if (isFirstPage && await new WatchTable(database).MakeDueForDeletionAsync(job).ConfigureAwait(false))
             return 0;
         int deleted = await database
@@ -88,6 +86,7 @@ internal sealed class DeletionJobs(SqlDatabase database)
         // On a full disk the node may have no lease, and then nothing sweeps.
         await database.ReclaimSpaceAsync().ConfigureAwait(false);
         await database.DeleteAsync(transaction => CompleteAsync(transaction, job, now)).ConfigureAwait(false);
+        database.Storage.NoteChange(job.Description.Tenant);
         return deleted;
     }
 
@@ -127,7 +126,9 @@ internal sealed class DeletionJobs(SqlDatabase database)
         DeletionLog.Hold(transaction, isAlone: true);
 
         // The suspension keeps the scheduler from the tenant's timers and watches.
-        List<long> hidden = await transaction.QueryAsync<long>($"{HideTenant} WHERE name = {tenant} RETURNING id");
+        List<long> hidden = await transaction.QueryAsync<long>(
+            $"{HideTenant(job.Id)} WHERE name = {tenant} RETURNING id"
+        );
         if (hidden is not [long id])
             return await JobTable.JoinAsync(transaction, job);
 
@@ -138,6 +139,7 @@ internal sealed class DeletionJobs(SqlDatabase database)
         BlobTable.ReleaseTenant(transaction, id);
         FailureTable.HideTenant(transaction, id);
         SecretTable.DeleteAll(transaction, id);
+        WebhookTable.DeleteAll(transaction, id);
         return Start(transaction, job with { TenantId = id });
     }
 
@@ -159,6 +161,7 @@ internal sealed class DeletionJobs(SqlDatabase database)
         List<LockedProgram> programs = await Deletions.LockAsync(transaction, page);
         Deletions.Delete(transaction, programs);
         JobTable.Count(transaction, job, new JobCounts(Succeeded: programs.Count));
+        transaction.Add($"UPDATE iridium_job SET step = step + 1 WHERE id = {job.Id}");
         return page.Count;
     }
 

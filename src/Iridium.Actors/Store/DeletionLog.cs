@@ -50,7 +50,7 @@ internal static class DeletionLog
     private static readonly SqlText Latest = $"(SELECT COALESCE(MAX(number), 0) FROM iridium_deletion)";
 
     private static readonly SqlText Next =
-        $"(SELECT MAX(n) FROM (SELECT {Latest} + 1 AS n UNION ALL SELECT {Db.Now}) later)";
+        $"(SELECT MAX(n) FROM (SELECT {Latest} + 1 AS n UNION ALL SELECT {Db.Ticks(Db.Now)}) later)";
 
     private static readonly SqlText Insert = $"INSERT INTO iridium_deletion (tenant, subject, is_replacement, number)";
 
@@ -80,14 +80,14 @@ internal static class DeletionLog
     public static SqlQuery<(NameDeletions OfName, long Latest)> Find(SqlTransaction transaction, ProgramId id) =>
         transaction.Add(
             $"""
-            SELECT MAX(number) AS of_name, MAX(number * (1 - is_replacement)) AS except_replacement,
+            SELECT MAX(number) AS of_name, MAX(CASE WHEN NOT is_replacement THEN number END) AS except_replacement,
                 {Latest} AS latest FROM (
                 SELECT number, is_replacement FROM iridium_deletion
                 WHERE tenant = {id.Tenant} AND subject IN ({SubjectOf(id.Name)}, {WholeTenant}, (
-                    SELECT o.deleted_by FROM iridium_program p {Db.Index("iridium_program_name")}
+                    SELECT o.deleted_by FROM iridium_program p {Db.ByName}
                         JOIN iridium_origin o ON o.id = p.origin
                     WHERE p.tenant = {TenantTable.IdOf(id.Tenant)} AND p.name = {id.Name}))
-                UNION ALL SELECT expired_deletion, 0 FROM iridium_tenant WHERE name = {id.Tenant}) found
+                UNION ALL SELECT expired_deletion, FALSE FROM iridium_tenant WHERE name = {id.Tenant}) found
             """,
             row =>
                 (
@@ -137,7 +137,7 @@ internal static class DeletionLog
     /// <summary>Records the deletion of a deployment or a tenant.</summary>
     public static void Add(SqlTransaction transaction, string tenant, long subject)
     {
-        transaction.Add($"{Insert} VALUES ({tenant}, {subject}, 0, {Next}) {KeepLater}");
+        transaction.Add($"{Insert} VALUES ({tenant}, {subject}, FALSE, {Next}) {KeepLater}");
         ReadLatest(transaction);
     }
 
@@ -148,9 +148,12 @@ internal static class DeletionLog
     public static async Task<List<Deletion>> ExportAsync(SqlDatabase database, string tenant)
     {
         SqlText query = $"""
-            SELECT CASE WHEN EXISTS (SELECT 1 FROM iridium_origin WHERE deleted_by = subject) THEN {WholeTenant}
+            SELECT CASE WHEN EXISTS (SELECT 1 FROM iridium_origin o
+                WHERE o.tenant = {TenantTable.IdOf(
+                tenant
+            )} AND o.deployment IS NULL AND o.deleted_by = subject) THEN {WholeTenant}
                 ELSE subject END AS subject, number, is_replacement FROM iridium_deletion WHERE tenant = {tenant}
-            UNION ALL SELECT {WholeTenant}, expired_deletion, 0 FROM iridium_tenant WHERE name = {tenant}
+            UNION ALL SELECT {WholeTenant}, expired_deletion, FALSE FROM iridium_tenant WHERE name = {tenant}
             ORDER BY number DESC LIMIT {MaxExported}
             """;
         IReadOnlyList<Deletion> latest = await database.QueryAsync<Deletion>(query).ConfigureAwait(false);
@@ -182,13 +185,13 @@ internal static class DeletionLog
     /// be below that of any deletion that has yet to be committed.
     /// </summary>
     public static SqlText Imported(long number) =>
-        $"(SELECT MIN(n) FROM (SELECT CAST({number} AS BIGINT) AS n UNION ALL SELECT {Db.Now} - 1) earlier)";
+        $"(SELECT MIN(n) FROM (SELECT CAST({number} AS BIGINT) AS n UNION ALL SELECT {Db.Ticks(Db.Now)} - 1) earlier)";
 
     /// <summary>Removes a page of the rows before a time. The latest stays, so that numbers never go back.</summary>
     /// <returns>Whether there may be more.</returns>
     public static async Task<bool> SweepAsync(SqlDatabase database, DateTimeOffset cutoff)
     {
-        SqlText old = $"FROM iridium_deletion WHERE number < {cutoff} AND number < {Latest}";
+        SqlText old = $"FROM iridium_deletion WHERE number < {StoredTime.TicksOf(cutoff)} AND number < {Latest}";
         SqlText query = $"SELECT tenant, subject, number {old} ORDER BY number LIMIT {PageSize}";
         IReadOnlyList<Expired> page = await database.QueryAsync<Expired>(query).ConfigureAwait(false);
         // One transaction for each tenant, and no waiting for a row, because deletions lock both in other orders.
@@ -218,10 +221,8 @@ internal static class DeletionLog
     }
 
     /// <summary>
-    /// An import that was not published and a service that never started have run none. A row that has given up its
-    /// name was recorded then.
+    /// An import that was not published and a service that never started have run none.
     /// </summary>
     private static bool MayHaveRunRequests(ProgramRecord program) =>
-        program is not ({ IsStaged: true } or { Origin.Kind: ProgramKind.Service, State.Status: ProgramStatus.Failed })
-        && !program.Id.Name.StartsWith('/');
+        program is not ({ IsStaged: true } or { Origin.Kind: ProgramKind.Service, State.Status: ProgramStatus.Failed });
 }

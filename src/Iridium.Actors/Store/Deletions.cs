@@ -41,7 +41,10 @@ internal sealed class Deletions(SqlDatabase database)
         " AND ",
         DataTables.Select(
             SqlText (table) =>
-                $"NOT EXISTS (SELECT 1 FROM {SqlText.Raw(table)} d WHERE d.instance = iridium_tombstone.instance)"
+                $"""
+                    NOT EXISTS (SELECT 1 FROM {SqlText.Raw(table)} d
+                        WHERE d.tenant = iridium_tombstone.tenant AND d.instance = iridium_tombstone.instance)
+                    """
         )
     );
 
@@ -61,6 +64,7 @@ internal sealed class Deletions(SqlDatabase database)
         List<LockedProgram> programs = [];
         while (!await database.DeleteAsync(TryDeleteAsync).ConfigureAwait(false))
             continue;
+        programs.ForEach(program => database.Storage.NoteChange(program.Record.Id.Tenant));
         return programs.SingleOrDefault()?.Record;
 
         async ValueTask<bool> TryDeleteAsync(SqlTransaction transaction)
@@ -113,7 +117,7 @@ internal sealed class Deletions(SqlDatabase database)
     public Task<bool> PurgeAnyPageAsync() => PurgePageAsync($"instance >= {long.MinValue}");
 
     /// <summary>
-    /// Takes a name from a program that waits for the job of its deleted deployment, so that a new program can have it.
+    /// Deletes a program that waits for the job of its deleted deployment, so that a new program can have its name.
     /// </summary>
     /// <returns>Whether such a program had the name.</returns>
     public Task<bool> FreeNameAsync(ProgramId id)
@@ -125,14 +129,13 @@ internal sealed class Deletions(SqlDatabase database)
         return database.WriteIfAnyAsync("delete", holder, async (transaction, holders) =>
         {
             List<LockedProgram> locked = await LockAsync(transaction, holders);
-            DeletionLog.Add(transaction, locked);
-            foreach (LockedProgram program in locked)
-            {
-                // No program's name starts with a slash.
-                string name = $"/{program.Instance:x}";
-                transaction.Add($"UPDATE iridium_program SET name = {name} WHERE instance = {program.Instance}");
-                EndWatches(transaction, program);
-            }
+            if (locked is not [var program])
+                return true;
+            long job = await transaction.FindAsync<long>(
+                $"SELECT deleted_by FROM iridium_origin WHERE id = {program.Origin}"
+            );
+            Delete(transaction, locked);
+            transaction.Add($"UPDATE iridium_job SET succeeded = succeeded + 1 WHERE id = {job}");
             return true;
         });
     }
@@ -200,11 +203,7 @@ internal sealed class Deletions(SqlDatabase database)
         OriginTable.DeleteUnused(transaction, [.. programs.Select(program => program.Origin).Distinct()]);
         foreach (IGrouping<long, LockedProgram> tenant in programs.GroupBy(program => program.Tenant))
         {
-            var freed = new TenantUsage
-            {
-                Programs = -tenant.Count(),
-                StoredBytes = -tenant.Sum(one => one.BilledBytes),
-            };
+            var freed = new TenantUsage { Programs = -tenant.Count() };
             TenantTable.AddUsage(transaction, $"id = {tenant.Key}", freed);
         }
         foreach (LockedProgram program in programs)
@@ -243,17 +242,25 @@ internal sealed class Deletions(SqlDatabase database)
         transaction.AllowReserve();
         DeletionLog.Hold(transaction);
         // A job and the sweep can purge the same program. The lock makes them take turns instead of deadlocking.
-        transaction.Add<long>(
-            $"SELECT instance FROM iridium_tombstone WHERE instance IN {page} ORDER BY instance {Db.Lock}"
+        SqlQuery<(long Tenant, long Instance)> locked = transaction.Add(
+            $"SELECT tenant, instance FROM iridium_tombstone WHERE instance IN {page} ORDER BY instance {Db.Lock}",
+            row => (row.Long("tenant"), row.Long("instance"))
         );
         bool hadOrphans = await DeleteOrphansAsync(transaction, page);
-        List<SqlStatement> deletions =
-        [
-            .. DataTables.Select(table => transaction.Add(Db.DeletePage(table, $"instance IN {page}", MaxPurgedRows))),
-        ];
+        List<SqlStatement> deletions = [];
+        foreach (IGrouping<long, long> tenant in locked.Rows.GroupBy(one => one.Tenant, one => one.Instance))
+        {
+            SqlText areOwned = $"tenant = {tenant.Key} AND instance IN {tenant.ToArray()}";
+            deletions.AddRange(
+                DataTables.Select(table => transaction.Add(Db.DeletePage(table, areOwned, MaxPurgedRows)))
+            );
+            await transaction.FlushAsync();
+            if (deletions.Sum(deletion => deletion.Changes) >= MaxPurgedRows)
+                break;
+        }
         transaction.Add($"DELETE FROM iridium_tombstone WHERE instance IN {page} AND {HasNoData} AND NOT {HasOrphans}");
         await transaction.FlushAsync();
-        return hadOrphans || page.Length == PageSize || deletions.Exists(deletion => deletion.Changes == MaxPurgedRows);
+        return hadOrphans || page.Length == PageSize || deletions.Sum(deletion => deletion.Changes) >= MaxPurgedRows;
     }
 
     /// <returns>Whether there were any.</returns>

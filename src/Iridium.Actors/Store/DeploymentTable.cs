@@ -33,7 +33,7 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
 
     private static readonly SqlText NotEnded = $"""
         FROM iridium_program p {Db.Index("iridium_program_origin")}
-        WHERE p.origin = o.id AND p.status < {StoredStatus.FirstFinal}
+        WHERE p.origin = o.id AND {StoredStatus.IsAlive("p")}
         """;
 
     /// <summary>Adds a version if it directly follows the latest one, and creates the tenant if necessary.</summary>
@@ -139,13 +139,13 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
             FROM (
                 SELECT o.tenant, o.deployment, o.version, o.template, COUNT(*) AS instances, 0 AS old_calls
                 FROM iridium_origin o CROSS JOIN iridium_program p {Db.Index("iridium_program_origin")}
-                WHERE p.origin = o.id AND p.status < {(long)ProgramStatus.Completed} AND o.deleted_by IS NULL
-                GROUP BY o.id
+                WHERE p.origin = o.id AND {StoredStatus.IsAlive("p")} AND o.deleted_by IS NULL
+                GROUP BY o.tenant, o.id
                 UNION ALL
                 SELECT o.tenant, o.deployment, o.version, o.template, p.instances, p.old_calls
                 FROM (SELECT origin, old_calls, COUNT(*) AS instances
-                    FROM iridium_program {Db.Index("iridium_program_old_calls")}
-                    WHERE old_calls <> 0 AND status < {(long)ProgramStatus.Completed} GROUP BY origin, old_calls) p
+                    FROM iridium_program p {Db.Index("iridium_program_origin")}
+                    WHERE old_calls <> 0 AND {StoredStatus.IsAlive("p")} GROUP BY origin, old_calls) p
                 JOIN iridium_origin o ON o.id = p.origin WHERE o.deleted_by IS NULL
                 UNION ALL
                 SELECT d.tenant, d.name, d.version, d.template, 0, 0
@@ -155,7 +155,7 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
                 WHERE NOT EXISTS (SELECT 1 FROM iridium_deployment later
                     WHERE later.tenant = latest.tenant AND later.name = latest.name AND later.version > latest.version)
             ) u JOIN iridium_tenant t ON t.id = u.tenant
-            WHERE t.name NOT LIKE '#%' GROUP BY t.name, u.deployment, u.version, u.template, u.old_calls
+            WHERE t.deleted_by IS NULL GROUP BY t.name, u.deployment, u.version, u.template, u.old_calls
             """
         );
 
@@ -169,7 +169,7 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
                 SELECT o.version, (SELECT COUNT(*) {NotEnded}) AS instances,
                     (SELECT COUNT(*) FROM iridium_program p {Db.Index("iridium_program_rejection")}
                         WHERE p.origin = o.id AND p.rejection IS NOT NULL AND p.held_version = {rejectedVersion}
-                        AND p.status < {StoredStatus.FirstFinal}) AS rejected
+                        AND {StoredStatus.IsAlive("p")}) AS rejected
                 {Origins(tenant, name)} AND EXISTS (SELECT 1 {NotEnded})) origins
             GROUP BY version ORDER BY version
             """

@@ -72,12 +72,12 @@ internal sealed class EventTable(SqlDatabase database)
     private static readonly TimeSpan IdRetention = TimeSpan.FromDays(7);
 
     /// <summary>The scheduler leaves a row to the node that has written it for a second.</summary>
-    private static readonly SqlText Soon = $"({Db.Now} + {TimeSpan.TicksPerSecond:literal})";
+    private static readonly SqlText Soon = $"({Db.Ticks(Db.Now)} + {TimeSpan.TicksPerSecond:literal})";
 
     /// <summary>A due time in the past that the row has not had, so that no earlier refusal can postpone it.</summary>
     private static readonly SqlText Woken = $"-ABS(COALESCE(due_at, 0)) - 1";
 
-    private static readonly SqlText Size = SqlText.Raw(StoreTable.Deliveries.SizeOf("iridium_delivery"));
+    private static readonly SqlText Size = $"300 + length(event)";
 
     private static readonly SqlText IsPublished = ImportTable.IsPublished("d");
 
@@ -118,11 +118,31 @@ internal sealed class EventTable(SqlDatabase database)
     /// <summary>Stores those of some events whose ids are new, in their order.</summary>
     /// <exception cref="ProgramSuspendedException">The tenant has been moved.</exception>
     /// <exception cref="QuotaExceededException">The tenant would store more than it may.</exception>
-    public Task<List<AddedRow>> AddAsync(
+    public async Task<List<AddedRow>> AddAsync(
         (long Id, string Name) tenant,
         IReadOnlyList<(StoredEvent Event, EventRoute[] Routes)> events,
         DateTimeOffset now,
         long? maxStoredBytes
+    )
+    {
+        long bytes = events.Sum(one => 150 + one.Routes.Length * (500L + one.Event.CalculateSize()));
+        await database.Storage.RequireRoomAsync(tenant.Name, bytes, maxStoredBytes, "The event").ConfigureAwait(false);
+        List<AddedRow> rows = await InsertAsync(tenant, events, now).ConfigureAwait(false);
+        database.Storage.Add(tenant.Name, bytes);
+        return rows;
+    }
+
+    /// <summary>Deletes a page of a tenant's history from before a time.</summary>
+    /// <returns>Whether there may be more.</returns>
+    public async Task<bool> PruneAsync(long tenant, DateTimeOffset before) =>
+        await database
+            .DeleteAsync(Db.DeletePage("iridium_run", $"tenant = {tenant} AND ended_at < {before}", Page))
+            .ConfigureAwait(false) == Page;
+
+    private Task<List<AddedRow>> InsertAsync(
+        (long Id, string Name) tenant,
+        IReadOnlyList<(StoredEvent Event, EventRoute[] Routes)> events,
+        DateTimeOffset now
     ) => database.WriteAsync("publish", async transaction =>
         {
             HashSet<string> deployments = await HoldDeploymentsAsync(transaction, tenant, events).ConfigureAwait(false);
@@ -153,13 +173,6 @@ internal sealed class EventTable(SqlDatabase database)
                 """;
             List<AddedRow> rows = await transaction.QueryAsync(later, ReadAdded).ConfigureAwait(false);
             rows.RemoveAll(one => !added.ContainsKey(one.Row.Route));
-            long bytes = rows.Sum(one => one.Bytes) + claims.Sum(claim => claim.Changes * StoreTable.EventIdBytes);
-            if (bytes == 0)
-                return rows;
-            TenantTable.AddUsage(transaction, $"id = {tenant.Id}", new TenantUsage { StoredBytes = bytes });
-            await TenantTable
-                .RequireRoomAsync(transaction, tenant.Name, maxStoredBytes, "The event")
-                .ConfigureAwait(false);
             return rows;
 
             AddedRow ReadAdded(SqlRow row)
@@ -237,7 +250,7 @@ internal sealed class EventTable(SqlDatabase database)
             UPDATE iridium_delivery SET due_at = {Woken}, refusals = 1 WHERE number IN (
                 SELECT number FROM iridium_delivery {Db.Index("iridium_delivery_obstacle")}
                 WHERE tenant = {TenantTable.IdOf(tenant)} AND obstacle > 0 AND obstacle IN (1, 2)
-                    AND due_at > (SELECT {Db.Now} - {5 * TimeSpan.TicksPerSecond:literal})
+                    AND due_at > (SELECT {Db.Ticks(Db.Now)} - {5 * TimeSpan.TicksPerSecond:literal})
                 LIMIT {2 * Page} {Db.SkipLocked})
             """
         );
@@ -273,7 +286,9 @@ internal sealed class EventTable(SqlDatabase database)
     public async Task<bool> HoldAsync(DeliveryRow first, EventObstacle obstacle, string reason, TimeSpan delay)
     {
         SqlText update = $"""
-            UPDATE iridium_delivery SET due_at = {Db.Now} + {delay.Ticks}, refusals = refusals + 1, lane = lane | 1,
+            UPDATE iridium_delivery SET due_at = {Db.Ticks(
+                Db.Now
+            )} + {delay.Ticks}, refusals = refusals + 1, lane = lane | 1,
                 obstacle = {(int)obstacle}, reason = {reason:encoded}
             WHERE number = {first.Number} AND key = {first.Route.Key} AND COALESCE(due_at, 0) = {first.DueAt}
             """;
@@ -302,9 +317,9 @@ internal sealed class EventTable(SqlDatabase database)
                 UNION ALL
                 SELECT (SELECT MIN(d.lane) {timed} AND d.lane > lanes.id) FROM lanes WHERE lanes.id IS NOT NULL)
             SELECT lanes.id, t.name FROM lanes JOIN iridium_tenant t ON t.id = (
-                SELECT d.tenant {timed} AND d.lane = lanes.id AND d.due_at <= {Db.Now} + {ahead.Ticks}
+                SELECT d.tenant {timed} AND d.lane = lanes.id AND d.due_at <= {Db.Ticks(Db.Now)} + {ahead.Ticks}
                 ORDER BY d.due_at LIMIT 1)
-            WHERE t.name NOT LIKE '#%'
+            WHERE t.deleted_by IS NULL
             """,
             row => new DueLane(row.Long("id"), row.Text("name"))
         );
@@ -321,7 +336,9 @@ internal sealed class EventTable(SqlDatabase database)
                 $"""
                 SELECT number, target, COALESCE((SELECT 1 {Earlier}), 0) AS follows
                 FROM iridium_delivery {Db.Index("iridium_delivery_due")}
-                WHERE lane = {lane.Id} AND due_at <= (SELECT {Db.Now} + {ahead.Ticks}) ORDER BY due_at LIMIT {limit}
+                WHERE lane = {lane.Id} AND due_at <= (SELECT {Db.Ticks(
+                    Db.Now
+                )} + {ahead.Ticks}) ORDER BY due_at LIMIT {limit}
                 """,
                 row => (row.Long("number"), row.Text("target"), row.Bool("follows"))
             )
@@ -485,7 +502,7 @@ internal sealed class EventTable(SqlDatabase database)
     private static SqlText Columns(int maxBytes) =>
         $"""
             d.number, d.target, d.function, d.is_serial, d.key, COALESCE(d.due_at, 0) AS due_at, d.refusals,
-            CASE WHEN d.refusals > 0 AND d.due_at > {Db.Now} THEN 1 ELSE 0 END AS is_postponed,
+            CASE WHEN d.refusals > 0 AND d.due_at > {Db.Ticks(Db.Now)} THEN 1 ELSE 0 END AS is_postponed,
             CASE WHEN length(d.event) <= {maxBytes} THEN d.event END AS event
             """;
 

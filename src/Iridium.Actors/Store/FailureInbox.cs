@@ -52,12 +52,19 @@ internal sealed class FailureInbox(SqlDatabase database)
     /// <returns>Whether more work is waiting.</returns>
     public async Task<bool> SweepAsync()
     {
-        IReadOnlyList<long> oldest = await database
-            .QueryAsync<long>($"SELECT tenant FROM iridium_occurrence ORDER BY id LIMIT {PageSize}")
-            .ConfigureAwait(false);
-        foreach (long tenant in oldest.Distinct())
-            await GroupPageAsync(tenant).ConfigureAwait(false);
-        return oldest.Count == PageSize;
+        // It steps from one tenant to the next in the key, so it does not read a backlog.
+        SqlText tenants = $"""
+            WITH RECURSIVE failing (id) AS (
+                SELECT MIN(tenant) FROM iridium_occurrence
+                UNION ALL
+                SELECT (SELECT MIN(tenant) FROM iridium_occurrence WHERE tenant > failing.id)
+                FROM failing WHERE failing.id IS NOT NULL)
+            SELECT id FROM failing WHERE id IS NOT NULL
+            """;
+        bool hasMore = false;
+        foreach (long tenant in await database.QueryAsync<long>(tenants).ConfigureAwait(false))
+            hasMore |= await GroupPageAsync(tenant).ConfigureAwait(false);
+        return hasMore;
     }
 
     private Task<bool> GroupPageAsync(long tenant) =>
@@ -78,7 +85,7 @@ internal sealed class FailureInbox(SqlDatabase database)
             ReadEntry
         );
         List<(string Id, string Deployment)> existing = await transaction.QueryAsync(
-            $"SELECT id, deployment FROM iridium_failure WHERE tenant = {tenant} AND last_at > 0",
+            $"SELECT id, deployment FROM iridium_failure WHERE tenant = {tenant} AND NOT is_deleted",
             row => (row.Text("id"), row.Text("deployment"))
         );
         Dictionary<string, string> groups = existing.ToDictionary(group => group.Id, group => group.Deployment);
@@ -86,7 +93,7 @@ internal sealed class FailureInbox(SqlDatabase database)
         foreach (IGrouping<string, Entry> same in admitted.GroupBy(entry => entry.Group))
             Add(transaction, tenant, same.Key, [.. same]);
         long[] ids = [.. entries.Rows.Select(entry => entry.Id)];
-        transaction.Add($"DELETE FROM iridium_occurrence WHERE id IN {ids}");
+        transaction.Add($"DELETE FROM iridium_occurrence WHERE tenant = {tenant} AND id IN {ids}");
         return ids.Length == PageSize;
 
         // No group ever makes room for another, so a flood of new kinds cannot hide an earlier failure.

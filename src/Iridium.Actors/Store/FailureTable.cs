@@ -3,7 +3,7 @@ using Iridium.Actors.Store.Sql;
 namespace Iridium.Actors.Store;
 
 /// <summary>Reads the groups of failures, and removes them. <see cref="FailureInbox"/> fills them.</summary>
-/// <remarks>A group whose <c>last_at</c> is 0 is invisible, and waits for its rows to be purged.</remarks>
+/// <remarks>A deleted group is invisible, and waits for its rows to be purged.</remarks>
 internal sealed class FailureTable(SqlDatabase database)
 {
     /// <summary>Bounds how long a purge of failures holds a tenant's lock.</summary>
@@ -11,9 +11,8 @@ internal sealed class FailureTable(SqlDatabase database)
 
     private const int Hour = 60;
 
-    /// <summary>No id contains a slash, so the group's successor does not meet it.</summary>
-    private static readonly SqlText Hide =
-        $"UPDATE iridium_failure SET last_at = 0, id = id || '/' || CAST(number AS TEXT)";
+    /// <summary>The group gives up its id, which a successor may need.</summary>
+    private static readonly SqlText Hide = $"UPDATE iridium_failure SET is_deleted = TRUE, id = NULL";
 
     /// <summary>Bounds the stored counts, and lets a group that no longer occurs make room for a new one.</summary>
     private static readonly TimeSpan Retention = TimeSpan.FromDays(30);
@@ -42,7 +41,7 @@ internal sealed class FailureTable(SqlDatabase database)
             INSERT INTO iridium_failure_count (tenant, failure, ends_at, minutes, version, times)
             SELECT tenant, number, {end}, {minutes}, {version}, {times} FROM iridium_failure
             WHERE tenant = {tenant} AND id = {group}
-            ON CONFLICT (failure, ends_at, minutes, version)
+            ON CONFLICT (tenant, failure, ends_at, minutes, version)
                 DO UPDATE SET times = iridium_failure_count.times + excluded.times
             """
         );
@@ -65,7 +64,8 @@ internal sealed class FailureTable(SqlDatabase database)
             List<FailureCount> counts = await transaction.QueryAsync(
                 $"""
                 SELECT ends_at, minutes, CAST(SUM(times) AS BIGINT) AS times FROM iridium_failure_count
-                WHERE failure = {group.Number} AND ends_at > {since ?? DateTimeOffset.UnixEpoch}
+                WHERE tenant = {TenantTable.IdOf(tenant)} AND failure = {group.Number} AND ends_at > {since
+                    ?? DateTimeOffset.UnixEpoch}
                 GROUP BY ends_at, minutes ORDER BY ends_at
                 """,
                 row => new FailureCount(
@@ -99,10 +99,10 @@ internal sealed class FailureTable(SqlDatabase database)
 
     /// <summary>The transaction must hold the tenant's lock.</summary>
     public static void HideDeployment(SqlTransaction transaction, long tenant, string deployment) =>
-        transaction.Add($"{Hide} WHERE tenant = {tenant} AND deployment = {deployment} AND last_at > 0");
+        transaction.Add($"{Hide} WHERE tenant = {tenant} AND deployment = {deployment} AND NOT is_deleted");
 
     public static void HideTenant(SqlTransaction transaction, long tenant) =>
-        transaction.Add($"{Hide} WHERE tenant = {tenant} AND last_at > 0");
+        transaction.Add($"{Hide} WHERE tenant = {tenant} AND NOT is_deleted");
 
     /// <summary>Deletes a page of a tenant's hidden groups, and of the failures of its deleted deployments.</summary>
     /// <returns>Whether there may be more.</returns>
@@ -113,13 +113,16 @@ internal sealed class FailureTable(SqlDatabase database)
             tenant = {tenant} AND NOT EXISTS (
                 SELECT 1 FROM iridium_origin o WHERE o.id = iridium_occurrence.origin AND o.deleted_by IS NULL)
             """;
-        SqlText isHidden = $"failure IN (SELECT number FROM iridium_failure WHERE tenant = {tenant} AND last_at = 0)";
+        SqlText isHidden = $"failure IN (SELECT number FROM iridium_failure WHERE tenant = {tenant} AND is_deleted)";
         SqlStatement occurrences = transaction.Add(Db.DeletePage("iridium_occurrence", isOfDeletedOrigin, PageSize));
-        SqlStatement counts = transaction.Add(Db.DeletePage("iridium_failure_count", isHidden, PageSize));
+        SqlStatement counts = transaction.Add(
+            Db.DeletePage("iridium_failure_count", $"tenant = {tenant} AND {isHidden}", PageSize)
+        );
         transaction.Add(
             $"""
-            DELETE FROM iridium_failure WHERE tenant = {tenant} AND last_at = 0
-                AND NOT EXISTS (SELECT 1 FROM iridium_failure_count c WHERE c.failure = iridium_failure.number)
+            DELETE FROM iridium_failure WHERE tenant = {tenant} AND is_deleted
+                AND NOT EXISTS (SELECT 1 FROM iridium_failure_count c WHERE c.tenant = {tenant}
+                    AND c.failure = iridium_failure.number)
             """
         );
         await transaction.FlushAsync();
@@ -161,7 +164,8 @@ internal sealed class FailureTable(SqlDatabase database)
         List<(string Group, DateTimeOffset End, int Version, long Times)> minutes = await transaction.QueryAsync(
             $"""
             {DeleteCounts(tenant, minutes: 1, before)}
-            RETURNING COALESCE((SELECT f.id FROM iridium_failure f WHERE f.number = failure), '') AS id,
+            RETURNING COALESCE((SELECT f.id FROM iridium_failure f WHERE f.tenant = {tenant}
+                AND f.number = failure), '') AS id,
                 ends_at, version, times
             """,
             row => (row.Text("id"), row.Time("ends_at"), row.Int("version"), row.Long("times"))
@@ -174,7 +178,7 @@ internal sealed class FailureTable(SqlDatabase database)
     {
         transaction.Add(DeleteCounts(tenant, Hour, before));
         List<string> expired = await transaction.QueryAsync<string>(
-            $"SELECT id FROM iridium_failure WHERE tenant = {tenant} AND last_at > 0 AND last_at < {before} LIMIT 1"
+            $"SELECT id FROM iridium_failure WHERE tenant = {tenant} AND NOT is_deleted AND last_at < {before} LIMIT 1"
         );
         if (expired is not [var id])
             return;
@@ -205,10 +209,10 @@ internal sealed class FailureTable(SqlDatabase database)
             $"""
             SELECT f.place, f.id, f.deployment, f.type, f.number, f.first_at, f.last_at, f.program, f.message,
                 c.version, CAST(COALESCE(SUM(c.times), 0) AS BIGINT) AS times
-            FROM iridium_failure f LEFT JOIN iridium_failure_count c ON c.failure = f.number
+            FROM iridium_failure f LEFT JOIN iridium_failure_count c ON c.tenant = f.tenant AND c.failure = f.number
                 AND c.ends_at > {since ?? DateTimeOffset.UnixEpoch}
-            WHERE f.tenant = {TenantTable.IdOf(tenant)} AND f.last_at > 0 AND {condition}
-            GROUP BY f.number, c.version ORDER BY f.number, c.version
+            WHERE f.tenant = {TenantTable.IdOf(tenant)} AND NOT f.is_deleted AND {condition}
+            GROUP BY f.tenant, f.number, c.version ORDER BY f.number, c.version
             """,
             ReadVersion
         );

@@ -26,7 +26,7 @@ internal sealed class HistoryReader(SqlDatabase database, ILogger logger)
         while (true)
         {
             SqlText earlier = $"AND sequence < {corrupt ?? long.MaxValue}";
-            SqlText latest = $"SELECT MAX(sequence) FROM iridium_snapshot WHERE instance = {instance} {earlier}";
+            SqlText latest = $"SELECT MAX(sequence) FROM iridium_snapshot WHERE {Owned.By(instance)} {earlier}";
             SqlText isLatest = $"AND sequence = ({latest})";
             SqlText followsLatest = $"AND sequence > COALESCE(({latest}), 0)";
             var found = await ReadAsync(instance, isLatest, followsLatest, corrupt ?? 0).ConfigureAwait(false);
@@ -89,7 +89,8 @@ internal sealed class HistoryReader(SqlDatabase database, ILogger logger)
         database.ExecuteAsync(
             "repair",
             $"""
-            {HistoryTables.InsertEntry} SELECT instance, {sequenceNr}, 0, {long.MaxValue}, {Array.Empty<byte>()}
+            {HistoryTables.InsertEntry} SELECT tenant, instance, {sequenceNr}, created_at, {long.MaxValue},
+                {Array.Empty<byte>()}
             FROM iridium_program WHERE instance = {instance} ON CONFLICT DO NOTHING
             """
         );
@@ -105,9 +106,9 @@ internal sealed class HistoryReader(SqlDatabase database, ILogger logger)
         [CallerMemberName] string operation = ""
     )
     {
-        SqlText ofProgram = $"WHERE instance = {instance}";
+        SqlText ofProgram = $"WHERE {Owned.By(instance)}";
         SqlText program =
-            $"SELECT {HistoryTables.ProvenSequence} AS proven, output_end FROM iridium_program {ofProgram}";
+            $"SELECT proven_sequence AS proven, output_end FROM iridium_program WHERE instance = {instance}";
         SqlText snapshots = $"{HistoryTables.SelectSnapshots} {ofProgram} {ofSnapshots} ORDER BY sequence";
         SqlText entries = $"{HistoryTables.SelectEntries} {ofProgram} {ofEntries} ORDER BY sequence";
         Rows rows = await database

@@ -32,7 +32,7 @@ internal static class HistoryRetention
     /// <summary>The pins of a program that have not passed the age limit.</summary>
     private static SqlText Pins(long instance, DateTimeOffset cutoff) =>
         $"""
-            FROM iridium_snapshot pin WHERE pin.instance = {instance} AND pin.written_at >= {cutoff}
+            FROM iridium_snapshot pin WHERE {Owned.By(instance)} AND pin.written_at >= {cutoff}
                 AND pin.pinned_after IS NOT NULL
             """;
 
@@ -55,9 +55,9 @@ internal static class HistoryRetention
         transaction.Add(
             $"""
             UPDATE iridium_snapshot SET pinned_after = {after}
-            WHERE instance = {instance} AND sequence = {snapshot} AND {maxBytes} > (
+            WHERE {Owned.By(instance)} AND sequence = {snapshot} AND {maxBytes} > (
                 SELECT COALESCE(SUM(pin.bytes_before + length(pin.data) - COALESCE((SELECT s.bytes_before
-                    FROM iridium_snapshot s WHERE s.instance = {instance} AND s.sequence = pin.pinned_after), 0)), 0)
+                    FROM iridium_snapshot s WHERE {Owned.By(instance)} AND s.sequence = pin.pinned_after), 0)), 0)
                 {Pins(instance, cutoff)})
             """
         );
@@ -70,7 +70,7 @@ internal static class HistoryRetention
         DateTimeOffset cutoff
     )
     {
-        SqlText earlier = $"FROM iridium_snapshot s WHERE s.instance = {instance} AND s.sequence < latest.sequence";
+        SqlText earlier = $"FROM iridium_snapshot s WHERE {Owned.By(instance)} AND s.sequence < latest.sequence";
         SqlText firstRecent = $"{earlier} AND s.written_at >= {cutoff} ORDER BY s.sequence LIMIT 1";
         return transaction.Add(
             $"""
@@ -79,11 +79,11 @@ internal static class HistoryRetention
                     ELSE (SELECT s.sequence {earlier} AND s.bytes_before >= latest.total - {maxBytes}
                     ORDER BY s.sequence LIMIT 1) END AS by_size,
                 COALESCE((SELECT MAX(a.sequence) FROM iridium_snapshot a
-                    WHERE a.instance = {instance} AND a.sequence < COALESCE((SELECT s.sequence {firstRecent}),
+                    WHERE {Owned.By(instance)} AND a.sequence < COALESCE((SELECT s.sequence {firstRecent}),
                         latest.sequence)), 0) AS by_age,
                 (SELECT s.written_at {firstRecent}) AS next_at
             FROM (SELECT sequence, bytes_before + length(data) AS total FROM iridium_snapshot
-                WHERE instance = {instance}
+                WHERE {Owned.By(instance)}
                 ORDER BY sequence DESC LIMIT 1) latest
             """,
             row => new HistoryBounds(
@@ -95,6 +95,46 @@ internal static class HistoryRetention
             )
         );
     }
+
+    /// <summary>
+    /// Deletes the segments that begin before a time, even pinned ones, unless recovery or a waiting call needs them.
+    /// </summary>
+    public static async ValueTask DropBeforeAsync(SqlTransaction transaction, long instance, DateTimeOffset cutoff)
+    {
+        SqlText isOld = $"{Owned.ByOuter} AND written_at < {cutoff}";
+        long start = await transaction.FindAsync<long>(
+            $"""
+            SELECT (SELECT MIN(sequence) FROM iridium_snapshot WHERE {Owned.ByOuter}
+                AND sequence <= history_end AND (written_at >= {cutoff} OR sequence = history_end))
+            FROM iridium_program WHERE instance = {instance}
+                AND (EXISTS (SELECT 1 FROM iridium_snapshot WHERE {isOld})
+                    OR EXISTS (SELECT 1 FROM iridium_journal WHERE {isOld}))
+            """
+        );
+        if (start == 0)
+            return;
+        transaction.Add($"DELETE FROM iridium_journal WHERE {Owned.By(instance)} AND sequence <= {start}");
+        transaction.Add($"DELETE FROM iridium_snapshot WHERE {Owned.By(instance)} AND sequence < {start}");
+        transaction.Add(
+            $"""
+            UPDATE iridium_snapshot SET pinned_after = CASE WHEN sequence > {start} THEN {start} END
+            WHERE {Owned.By(instance)} AND pinned_after < {start}
+            """
+        );
+    }
+
+    /// <summary>
+    /// Makes all before the previous snapshot of an imported program history, unless one of its calls may wait.
+    /// </summary>
+    public static void MarkImported(SqlTransaction transaction, long instance) =>
+        transaction.Add(
+            $"""
+            UPDATE iridium_program SET history_end = COALESCE(
+                (SELECT sequence FROM iridium_snapshot WHERE {Owned.ByOuter} ORDER BY sequence DESC
+                    LIMIT 1 OFFSET 1), 0)
+            WHERE instance = {instance} AND waits_at IS NULL AND (wake_at IS NULL OR wake_at > {Db.Now})
+            """
+        );
 
     /// <summary>Deletes what precedes the history's new start, and tells the sweep when to look again.</summary>
     /// <param name="waiting">
@@ -114,11 +154,11 @@ internal static class HistoryRetention
         DateTimeOffset? nextAt = start < bounds.Start ? waiting!.NextAt : bounds.NextAt;
         SqlText pins = Pins(instance, bounds.Cutoff);
         SqlText oldSnapshots = $"""
-            FROM iridium_snapshot WHERE instance = {instance} AND sequence < {start}
+            FROM iridium_snapshot WHERE {Owned.By(instance)} AND sequence < {start}
             AND NOT EXISTS (SELECT 1 {pins} AND iridium_snapshot.sequence BETWEEN pin.pinned_after AND pin.sequence)
             """;
         SqlText oldEntries = $"""
-            FROM iridium_journal WHERE instance = {instance} AND sequence <= {start}
+            FROM iridium_journal WHERE {Owned.By(instance)} AND sequence <= {start}
             AND NOT EXISTS (SELECT 1 {pins} AND pin.sequence >= iridium_journal.sequence
                 AND pin.pinned_after < iridium_journal.sequence)
             """;
@@ -127,9 +167,7 @@ internal static class HistoryRetention
             UPDATE iridium_program SET oldest_at = COALESCE(
                 CASE WHEN oldest_at IS NULL OR {nextAt} < oldest_at THEN {nextAt} ELSE oldest_at END,
                 (SELECT MIN(pin.written_at) {pins})),
-                unbilled_bytes = unbilled_bytes
-                - (SELECT COALESCE(SUM({StoredBytes.OfRow}), 0) {oldSnapshots})
-                - (SELECT COALESCE(SUM({StoredBytes.OfRow}), 0) {oldEntries} AND +sequence <= billed_sequence)
+                history_end = {Math.Min(bounds.Previous, waiting?.WholeStart ?? long.MaxValue)}
             WHERE instance = {instance}
             """
         );

@@ -6,27 +6,32 @@ namespace Iridium.Actors.Store;
 internal static class HistoryTables
 {
     /// <summary>
-    /// An expression over a row of <c>iridium_program</c>: a sequence number that its journal is known to have reached.
+    /// An assignment to a row of <c>iridium_program</c> that records how far its journal has reached.
     /// </summary>
-    public static readonly SqlText ProvenSequence =
-        $"CASE WHEN proven_sequence > billed_sequence THEN proven_sequence ELSE billed_sequence END";
+    public static readonly SqlText ProveJournal = $"""
+        proven_sequence = COALESCE(
+            (SELECT MAX(sequence) FROM iridium_journal WHERE {Owned.ByOuter} AND sequence > proven_sequence),
+            proven_sequence)
+        """;
+
+    /// <summary>Records the journal's end, so that a result cannot outlive the loss of its entry unnoticed.</summary>
+    public static void Prove(SqlTransaction transaction, long instance) =>
+        transaction.Add($"UPDATE iridium_program SET {ProveJournal} WHERE instance = {instance}");
 
     /// <summary>The sequence number of the latest entry of a program.</summary>
     public static SqlText LatestSequence(long instance) =>
-        $"COALESCE((SELECT MAX(sequence) FROM iridium_journal WHERE instance = {instance}), 0)";
+        $"COALESCE((SELECT MAX(sequence) FROM iridium_journal WHERE {Owned.By(instance)}), 0)";
 
     public static readonly SqlText InsertEntry =
-        $"INSERT INTO iridium_journal (instance, sequence, written_at, checksum, data)";
+        $"INSERT INTO iridium_journal (tenant, instance, sequence, written_at, checksum, data)";
 
     // A store that has gone back in time lacks the predecessor, and must not get a journal with a hole.
     private static SqlText InsertIfEpoch(long instance, long epoch, PackedEntry entry) =>
         $"""
-            {InsertEntry} SELECT instance, {entry.SequenceNr}, {entry.Timestamp}, {entry.Checksum}, {entry.Data}
+            {InsertEntry} SELECT tenant, instance, {entry.SequenceNr}, {entry.Timestamp}, {entry.Checksum}, {entry.Data}
             FROM iridium_program WHERE instance = {instance} AND epoch = {epoch} AND ({entry.SequenceNr} = 1
-                OR EXISTS (SELECT 1 FROM iridium_journal WHERE instance = {instance}
-                    AND sequence = {entry.SequenceNr - 1})
-                OR EXISTS (SELECT 1 FROM iridium_snapshot WHERE instance = {instance}
-                    AND sequence = {entry.SequenceNr - 1}))
+                OR EXISTS (SELECT 1 FROM iridium_journal WHERE {Owned.ByOuter} AND sequence = {entry.SequenceNr - 1})
+                OR EXISTS (SELECT 1 FROM iridium_snapshot WHERE {Owned.ByOuter} AND sequence = {entry.SequenceNr - 1}))
                 AND {CatalogTable.IsVisible}
             """;
 
@@ -41,7 +46,9 @@ internal static class HistoryTables
     public static void Insert(SqlTransaction transaction, long instance, PackedEntry entry) =>
         transaction.Add(
             $"""
-            {InsertEntry} VALUES ({instance}, {entry.SequenceNr}, {entry.Timestamp}, {entry.Checksum}, {entry.Data})
+            {InsertEntry} VALUES ({Owned.TenantOf(
+                instance
+            )}, {instance}, {entry.SequenceNr}, {entry.Timestamp}, {entry.Checksum}, {entry.Data})
             """
         );
 
@@ -63,7 +70,7 @@ internal static class HistoryTables
             $"""
             {InsertIfEpoch(commit.Program.Instance, commit.PreviousEpoch, entry)}
                 AND {commit.PreviousFuel} IN (-1, fuel)
-                AND NOT EXISTS (SELECT 1 FROM iridium_snapshot WHERE instance = {commit.Program.Instance}
+                AND NOT EXISTS (SELECT 1 FROM iridium_snapshot WHERE {Owned.ByOuter}
                     AND sequence >= {entry.SequenceNr})
             {Db.Lock} ON CONFLICT DO NOTHING
             """
@@ -79,8 +86,8 @@ internal static class HistoryTables
             UPDATE iridium_program SET epoch = epoch WHERE instance = {instance} AND epoch = {epoch}
                 AND ({end} = 0 OR {end} = (
                 SELECT MAX(sequence) FROM (
-                    SELECT MAX(sequence) AS sequence FROM iridium_journal WHERE instance = {instance}
-                    UNION ALL SELECT MAX(sequence) FROM iridium_snapshot WHERE instance = {instance}) latest))
+                    SELECT MAX(sequence) AS sequence FROM iridium_journal WHERE {Owned.By(instance)}
+                    UNION ALL SELECT MAX(sequence) FROM iridium_snapshot WHERE {Owned.By(instance)}) latest))
                 AND {fuel} IN (-1, fuel) AND {CatalogTable.IsVisible}
             """
         );
@@ -88,19 +95,12 @@ internal static class HistoryTables
     public static void PutSnapshot(SqlTransaction transaction, long instance, PackedEntry snapshot)
     {
         long sequence = snapshot.SequenceNr;
-        SqlText snapshots = $"FROM iridium_snapshot WHERE instance = {instance}";
+        SqlText snapshots = $"FROM iridium_snapshot WHERE {Owned.By(instance)}";
         SqlText previous = $"{snapshots} AND sequence < {sequence} ORDER BY sequence DESC LIMIT 1";
-        transaction.Add(
-            $"""
-            UPDATE iridium_program SET unbilled_bytes = unbilled_bytes + {StoredBytes.Of(snapshot.Data.Length)}
-                - COALESCE((SELECT {StoredBytes.OfRow} {snapshots} AND sequence = {sequence}), 0)
-            WHERE instance = {instance}
-            """
-        );
         transaction.Add($"DELETE {snapshots} AND sequence = {sequence}");
         SqlText bytesBefore = $"""
             COALESCE((SELECT bytes_before + length(data) {previous}), 0)
-            + (SELECT COALESCE(SUM(length(data)), 0) FROM iridium_journal WHERE instance = {instance}
+            + (SELECT COALESCE(SUM(length(data)), 0) FROM iridium_journal WHERE {Owned.By(instance)}
                 AND sequence > COALESCE((SELECT sequence {previous}), 0) AND sequence <= {sequence})
             """;
         InsertSnapshot(transaction, instance, snapshot, bytesBefore);
@@ -115,9 +115,11 @@ internal static class HistoryTables
     ) =>
         transaction.Add(
             $"""
-            INSERT INTO iridium_snapshot (instance, sequence, written_at, checksum, size, pinned_after, data,
+            INSERT INTO iridium_snapshot (tenant, instance, sequence, written_at, checksum, size, pinned_after, data,
                 bytes_before)
-            VALUES ({instance}, {snapshot.SequenceNr}, {snapshot.Timestamp}, {snapshot.Checksum}, {snapshot.Size},
+            VALUES ({Owned.TenantOf(
+                instance
+            )}, {instance}, {snapshot.SequenceNr}, {snapshot.Timestamp}, {snapshot.Checksum}, {snapshot.Size},
                 {snapshot.PinnedAfter}, {snapshot.Data}, {bytesBefore})
             """
         );

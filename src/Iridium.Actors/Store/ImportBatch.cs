@@ -25,13 +25,14 @@ internal sealed class ImportBatch
         /// <summary>Whether this batch inserts the catalog row.</summary>
         public bool IsFirst => isFirst;
 
-        public long StoredBytes { get; set; }
-
         /// <summary>Whether it has a snapshot or output, which the age limit can remove.</summary>
         public bool CanExpire { get; set; }
     }
 
     public bool IsFull => _rows >= MaxRows || _bytes >= MaxBytes;
+
+    /// <summary>About how much it adds to the store, including keys and index entries.</summary>
+    public long StoredBytes => _bytes + 500 * _rows;
 
     public bool IsEmpty => _rows == 0;
 
@@ -81,13 +82,12 @@ internal sealed class ImportBatch
         Parts.Add(new Part(program, isFirst: true));
     }
 
-    /// <summary>Adds a row of the latest program, and bills it to that program.</summary>
+    /// <summary>Adds a row of the latest program.</summary>
     public void AddData(StagedProgram program, int bytes, Action<SqlTransaction> insert, bool canExpire = false)
     {
         AddRow(bytes, insert);
         if (Parts.Count == 0)
             Parts.Add(new Part(program, isFirst: false));
-        Parts[^1].StoredBytes += bytes;
         Parts[^1].CanExpire |= canExpire;
     }
 

@@ -17,6 +17,7 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
     private Task? _renewing;
     private long _stagedVersions;
     private long _stagedBatches;
+    private bool _hasFilledTenant;
     private DeploymentRecord? _joined;
 
     public long Id { get; } = Suspensions.NewId();
@@ -47,6 +48,8 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
         _stagedVersions += versions;
         _stagedBatches++;
         _joined ??= joined;
+        database.Storage.Add(tenant, batch.StoredBytes);
+        await RequireRoomAsync().ConfigureAwait(false);
     }
 
     public async Task PublishAsync()
@@ -75,6 +78,10 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
         try
         {
             await _imports.AbandonAsync(Id, TenantId).ConfigureAwait(false);
+            database.Storage.NoteChange(tenant);
+            // The count that has refused the archive would refuse the tenant's calls too.
+            if (_hasFilledTenant)
+                await database.Storage[tenant].CountAsync().ConfigureAwait(false);
         }
         catch (StoreUnavailableException)
         {
@@ -86,7 +93,7 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
     {
         await LockAsync(transaction);
         long staged = await transaction.FindAsync<long>(
-            $"SELECT COUNT(*) FROM iridium_deployment WHERE suspension = {Id}"
+            $"SELECT COUNT(*) FROM iridium_deployment WHERE tenant = {TenantId} AND suspension = {Id}"
         );
         bool hasLostVersions = staged != _stagedVersions;
         if (_joined is not null)
@@ -217,8 +224,7 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
             ("origin", origin),
             ("sender", program.Sender),
             ("suspension", Id),
-            ("billed_bytes", part.StoredBytes),
-            ("billed_sequence", part.Program.LastSequence),
+            ("proven_sequence", part.Program.LastSequence),
             ("output_end", part.Program.OutputEnd),
             ("oldest_at", OldestOf(part)),
             ("parent", program.Parent?.NameHash),
@@ -239,8 +245,7 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
     private static SqlStatement Extend(SqlTransaction transaction, ImportBatch.Part part) =>
         transaction.Add(
             $"""
-            UPDATE iridium_program SET billed_bytes = billed_bytes + {part.StoredBytes},
-                oldest_at = COALESCE(oldest_at, {OldestOf(part)})
+            UPDATE iridium_program SET oldest_at = COALESCE(oldest_at, {OldestOf(part)})
             WHERE instance = {part.Program.Record.Instance}
             """
         );
@@ -279,19 +284,33 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
 
     private async ValueTask AddUsageAsync(SqlTransaction transaction, ImportBatch batch)
     {
-        var added = new TenantUsage
-        {
-            Programs = batch.Parts.Count(part => part.IsFirst),
-            StoredBytes = batch.Parts.Sum(part => part.StoredBytes),
-        };
-        long[] created = [.. batch.Parts.Where(part => part.IsFirst).Select(part => part.Program.Record.Instance)];
-        TenantTable.AddUsage(transaction, $"id = {TenantId}", added, billed: [], created);
+        var added = new TenantUsage { Programs = batch.Parts.Count(part => part.IsFirst) };
+        TenantTable.AddUsage(transaction, $"id = {TenantId}", added);
         if (quotas.MaxPrograms is { } limit && await TenantTable.LockQuotaAsync(transaction, tenant, limit) > limit)
             throw Exceeded($"{limit:N0} programs (max-programs)");
-        TenantUsage usage = await TenantTable.ReadUsageAsync(transaction, TenantId);
-        if (usage.StoredBytes > quotas.MaxStoredBytes)
-            throw Exceeded($"{quotas.MaxStoredBytes:N0} stored bytes (max-stored-bytes)");
     }
+
+    /// <summary>Only a count can tell how much of what has been staged is history.</summary>
+    private async Task RequireRoomAsync()
+    {
+        StorageAccount account = database.Storage[tenant];
+        if (FindExcess(account.Estimate) is null)
+            return;
+        if (FindExcess(await account.CountAsync().ConfigureAwait(false)) is not { } limit)
+            return;
+        _hasFilledTenant = true;
+        throw Exceeded(limit);
+    }
+
+    /// <remarks>
+    /// The history of suspended programs is not removed, so it needs a bound here. That is twice the budget, because a
+    /// busy tenant is somewhat over its budget when it is exported.
+    /// </remarks>
+    private string? FindExcess(StorageCount count) =>
+        count.Stored > quotas.MaxStoredBytes ? $"{quotas.MaxStoredBytes:N0} stored bytes (max-stored-bytes)"
+        : count.History / 2 > quotas.MaxHistoryBytes
+            ? $"{quotas.MaxHistoryBytes:N0} bytes of history (max-history-bytes)"
+        : null;
 
     private QuotaExceededException Exceeded(string limit) =>
         new(

@@ -20,6 +20,8 @@ internal sealed class ImportTable(SqlDatabase database)
     /// <summary>Trades how soon a waiting import starts against its transactions on the store.</summary>
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
 
+    private static readonly SqlText HasExpired = $"(is_abandoned OR renewed_at < {Db.NowPlus(-Expiry)})";
+
     /// <summary>Returns a condition that is false for the staged rows of a table that has suspensions.</summary>
     public static SqlText IsPublished(string table)
     {
@@ -53,14 +55,14 @@ internal sealed class ImportTable(SqlDatabase database)
     public static void Delete(SqlTransaction transaction, long id, long tenant)
     {
         transaction.Add($"DELETE FROM iridium_import WHERE id = {id}");
-        transaction.Add($"UPDATE iridium_tenant SET is_provisional = 0 WHERE id = {tenant}");
+        transaction.Add($"UPDATE iridium_tenant SET is_provisional = FALSE WHERE id = {tenant}");
         BlobTable.ReleaseDeployment(transaction, tenant, HoldName(id));
     }
 
     /// <summary>Locks the import's row, unless it has been abandoned.</summary>
     public static async ValueTask<bool> TryRenewAsync(SqlTransaction transaction, long id) =>
         await transaction.ExecuteAsync(
-            $"UPDATE iridium_import SET renewed_at = {Db.Now} WHERE id = {id} AND renewed_at > 0"
+            $"UPDATE iridium_import SET renewed_at = {Db.Now} WHERE id = {id} AND NOT is_abandoned"
         ) > 0;
 
     /// <summary>Keeps an import alive while its archive arrives slowly.</summary>
@@ -77,11 +79,10 @@ internal sealed class ImportTable(SqlDatabase database)
     /// <summary>Removes the rows of an import, unless it has been published.</summary>
     public async Task AbandonAsync(long id, long tenant)
     {
-        while (await RemovePageAsync(id, TimeSpan.MinValue).ConfigureAwait(false))
+        while (await RemovePageAsync(id, $"TRUE").ConfigureAwait(false))
             continue;
         // Until they are swept, the archive's blobs would count against the tenant's next attempt.
-        foreach (long owner in (long[])[tenant, BlobTable.NoTenant])
-            await new BlobTable(database).SweepAllReleasedAsync(owner).ConfigureAwait(false);
+        await new BlobTable(database).SweepAllReleasedAsync(tenant).ConfigureAwait(false);
     }
 
     /// <summary>Removes a page of the rows of an import that has expired.</summary>
@@ -89,10 +90,10 @@ internal sealed class ImportTable(SqlDatabase database)
     public async Task<bool> SweepAsync()
     {
         IReadOnlyList<long> expired = await database
-            .QueryAsync<long>($"SELECT id FROM iridium_import WHERE {Db.Now} - renewed_at > {Expiry.Ticks} LIMIT 1")
+            .QueryAsync<long>($"SELECT id FROM iridium_import WHERE {HasExpired} LIMIT 1")
             .ConfigureAwait(false);
         foreach (long id in expired)
-            await RemovePageAsync(id, Expiry).ConfigureAwait(false);
+            await RemovePageAsync(id, HasExpired).ConfigureAwait(false);
         return expired.Count > 0;
     }
 
@@ -103,7 +104,7 @@ internal sealed class ImportTable(SqlDatabase database)
     private static async ValueTask<long?> TryInsertAsync(SqlTransaction transaction, long id, string tenant)
     {
         SqlText upsert = $"""
-            INSERT INTO iridium_tenant (name, is_provisional) VALUES ({tenant}, 1)
+            INSERT INTO iridium_tenant (name, is_provisional) VALUES ({tenant}, TRUE)
             ON CONFLICT (name) DO UPDATE SET is_provisional = iridium_tenant.is_provisional RETURNING id
             """;
         long locked = await transaction.FindAsync<long>(upsert);
@@ -120,7 +121,7 @@ internal sealed class ImportTable(SqlDatabase database)
         TenantTable.ExcludeCreations(transaction, tenant);
         transaction.Add(
             $"""
-            DELETE FROM iridium_tenant WHERE id = {tenant} AND name NOT LIKE '#%'
+            DELETE FROM iridium_tenant WHERE id = {tenant} AND deleted_by IS NULL
                 AND NOT EXISTS (SELECT 1 FROM iridium_origin WHERE tenant = {tenant})
                 AND NOT EXISTS (SELECT 1 FROM iridium_watch WHERE tenant = {tenant})
                 AND NOT EXISTS (SELECT 1 FROM iridium_usage WHERE tenant = {tenant} AND fuel > 0)
@@ -135,9 +136,9 @@ internal sealed class ImportTable(SqlDatabase database)
         BlobTable.ForgetTenant(transaction, tenant);
     }
 
-    /// <param name="silence">How long the import must have gone without a renewal.</param>
+    /// <param name="condition">What must still hold for the import once it is locked.</param>
     /// <returns>Whether the import has more rows.</returns>
-    private Task<bool> RemovePageAsync(long id, TimeSpan silence) =>
+    private Task<bool> RemovePageAsync(long id, SqlText condition) =>
         database.DeleteAsync(async transaction =>
         {
             // The locks are in the same order as in a transaction of the import itself.
@@ -149,7 +150,7 @@ internal sealed class ImportTable(SqlDatabase database)
             );
             List<long> tenants = await transaction.QueryAsync<long>(
                 $"""
-                UPDATE iridium_import SET renewed_at = 0 WHERE id = {id} AND {Db.Now} - renewed_at > {silence.Ticks}
+                UPDATE iridium_import SET is_abandoned = TRUE WHERE id = {id} AND {condition}
                 RETURNING tenant
                 """
             );
@@ -175,7 +176,10 @@ internal sealed class ImportTable(SqlDatabase database)
             .. tables.Select(table => transaction.Add(Db.DeletePage(table, $"suspension = {id}", PageSize))),
         ];
         List<long> programs = await transaction.QueryAsync<long>(
-            $"SELECT instance FROM iridium_program WHERE suspension = {id} LIMIT {PageSize}"
+            $"""
+            SELECT instance FROM iridium_program {Db.Index("iridium_program_suspended")}
+            WHERE tenant = {tenant} AND suspension = {id} LIMIT {PageSize}
+            """
         );
         if (programs.Count > 0)
         {
@@ -183,7 +187,7 @@ internal sealed class ImportTable(SqlDatabase database)
             return true;
         }
         List<string> deployments = await transaction.QueryAsync<string>(
-            $"SELECT name FROM iridium_deployment WHERE suspension = {id} LIMIT {PageSize}"
+            $"SELECT name FROM iridium_deployment WHERE tenant = {tenant} AND suspension = {id} LIMIT {PageSize}"
         );
         foreach (string name in deployments.Distinct())
         {

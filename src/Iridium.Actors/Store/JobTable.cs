@@ -8,17 +8,15 @@ internal sealed class JobTable(SqlDatabase database)
     /// <summary>The ended jobs that are kept for each owner.</summary>
     public const int MaxEnded = 100;
 
-    /// <summary>The condition of the index <c>iridium_job_running</c>.</summary>
-    private static readonly SqlText IsRunning = $"status = 0";
+    private static readonly SqlText IsRunning = $"status = 'running'";
 
-    /// <summary>The condition that the kind is <see cref="JobAction.Call"/> or a later one.</summary>
-    public static readonly SqlText IsBatch = $"kind >= 3";
+    public static readonly SqlText IsBatch = $"kind IN {StoredName.List<JobAction>(Batch.Actions)}";
 
     /// <summary>
-    /// A batch that is dropped can have more outcomes than one transaction may delete. It is hidden by an end at the
-    /// time 0, so the sweep removes it next.
+    /// A batch that is dropped can have more outcomes than one transaction may delete, so it is hidden until the sweep
+    /// has removed them.
     /// </summary>
-    public static readonly SqlText IsKept = $"COALESCE(ended_at, 1) <> 0";
+    public static readonly SqlText IsKept = $"NOT is_dropped";
 
     /// <summary>What <see cref="Read"/> needs.</summary>
     public static readonly SqlText Columns = $"""
@@ -28,14 +26,21 @@ internal sealed class JobTable(SqlDatabase database)
 
     private static readonly SqlText Select = $"SELECT {Columns} FROM iridium_job";
 
+    /// <summary>Returns the condition that a job has a <see cref="JobRecord.Owner"/>.</summary>
+    public static SqlText IsOwnedBy(string? owner) =>
+        SqlText.If(owner is null, $"kind = 'delete_tenant'", $"tenant = {owner} AND kind <> 'delete_tenant'");
+
     public Task<JobRecord?> FindAsync(long id) => database.FindAsync($"{Select} WHERE id = {id} AND {IsKept}", Read);
 
     /// <summary>Reads the jobs of one <see cref="JobRecord.Owner"/>, the newest first.</summary>
     public Task<IReadOnlyList<JobRecord>> ListAsync(string? owner) =>
-        database.QueryAsync($"{Select} WHERE owner = {owner ?? ""} AND {IsKept} ORDER BY id DESC", Read);
+        database.QueryAsync($"{Select} WHERE {IsOwnedBy(owner)} AND {IsKept} ORDER BY id DESC", Read);
 
     public Task<IReadOnlyList<JobRecord>> ListRunningAsync() =>
-        database.QueryAsync($"{Select} {Db.Index("iridium_job_running")} WHERE {IsRunning} ORDER BY id", Read);
+        database.QueryAsync(
+            $"{Select} {Db.Index("iridium_job_ended")} WHERE is_dropped = FALSE AND ended_at IS NULL ORDER BY id",
+            Read
+        );
 
     /// <summary>Adds a job, unless one with the same goal is running.</summary>
     /// <param name="goal">What distinguishes the job from others of its action and deployment.</param>
@@ -92,7 +97,7 @@ internal sealed class JobTable(SqlDatabase database)
     /// <returns>False if another node has recorded that step.</returns>
     public static async ValueTask<bool> TryTakeStepAsync(SqlTransaction transaction, JobRecord job) =>
         await transaction.ExecuteAsync(
-            $"UPDATE iridium_job SET step = step + 1 WHERE id = {job.Id} AND step = {job.Step}"
+            $"UPDATE iridium_job SET step = step + 1 WHERE id = {job.Id} AND step = {job.Step} AND NOT is_erased"
         ) == 1;
 
     public Task SetRateAsync(JobRecord job, int? rate) =>
@@ -109,11 +114,16 @@ internal sealed class JobTable(SqlDatabase database)
     /// <returns>Whether there may be more.</returns>
     public Task<bool> SweepAsync(DateTimeOffset cutoff, int limit)
     {
-        cutoff = cutoff < DateTimeOffset.UnixEpoch ? DateTimeOffset.UnixEpoch : cutoff;
-        SqlText ended = $"SELECT id FROM iridium_job WHERE ended_at <= {cutoff} LIMIT {limit}";
+        SqlText ended = $"""
+            SELECT id FROM iridium_job WHERE is_dropped = TRUE
+            UNION ALL SELECT id FROM iridium_job WHERE is_dropped = FALSE AND ended_at <= {cutoff} LIMIT {limit}
+            """;
         return database.WriteIfAnyAsync("sweep", ended, async (transaction, page) =>
         {
-            if (await BatchTable.DeletePageAsync(transaction, $"job IN {page}"))
+            List<long> tenants = await transaction.QueryAsync<long>(
+                $"SELECT DISTINCT tenant_id FROM iridium_job WHERE id IN {page} AND {IsBatch}"
+            );
+            if (await BatchTable.DeletePageAsync(transaction, $"tenant IN {tenants.ToArray()} AND job IN {page}"))
                 return true;
             transaction.Add($"DELETE FROM iridium_job WHERE id IN {page}");
             return page.Length == limit;
@@ -127,7 +137,7 @@ internal sealed class JobTable(SqlDatabase database)
         if (maxRunning is null)
             return;
         long count = await transaction.FindAsync<long>(
-            $"SELECT COUNT(*) FROM iridium_job WHERE owner = {job.Owner} AND {IsRunning}"
+            $"SELECT COUNT(*) FROM iridium_job WHERE {IsOwnedBy(job.Owner)} AND {IsRunning}"
         );
         if (count >= maxRunning)
             throw new QuotaExceededException(
@@ -142,9 +152,9 @@ internal sealed class JobTable(SqlDatabase database)
         JobDescription added = job.Description;
         transaction.Add(
             $"""
-            INSERT INTO iridium_job (id, owner, kind, tenant, tenant_id, deployment, goal, total, rate, created_at)
-            VALUES ({job.Id}, {job.Owner ?? ""}, {(long)added.Action}, {added.Tenant}, {job.TenantId},
-                {added.Deployment ?? ""}, {goal}, {added.Total}, {(long?)added.Rate}, {added.CreatedAt})
+            INSERT INTO iridium_job (id, kind, tenant, tenant_id, deployment, goal, total, rate, created_at)
+            VALUES ({job.Id}, {added.Action}, {added.Tenant}, NULLIF({job.TenantId}, 0),
+                {added.Deployment}, {goal}, {added.Total}, {(long?)added.Rate}, {added.CreatedAt})
             """
         );
     }
@@ -155,8 +165,8 @@ internal sealed class JobTable(SqlDatabase database)
         JobDescription wanted = job.Description;
         List<JobRecord> found = await transaction.QueryAsync(
             $"""
-            {Select} WHERE owner = {job.Owner ?? ""} AND {IsRunning} AND kind = {(long)wanted.Action}
-                AND tenant = {wanted.Tenant} AND deployment = {wanted.Deployment ?? ""}
+            {Select} WHERE {IsOwnedBy(job.Owner)} AND {IsRunning} AND kind = {wanted.Action}
+                AND tenant = {wanted.Tenant} AND deployment IS NOT DISTINCT FROM {wanted.Deployment}
                 AND goal = {goal} ORDER BY id DESC LIMIT 1
             """,
             Read
@@ -184,19 +194,19 @@ internal sealed class JobTable(SqlDatabase database)
         // The name of a program must not outlive the program in a job that has ended.
         SqlStatement update = transaction.Add(
             $"""
-            UPDATE iridium_job SET status = {(long)status}, error = {error}, ended_at = {now}, after_name = NULL,
+            UPDATE iridium_job SET status = {status}, error = {error}, ended_at = {now}, after_name = NULL,
                 selected = '', definition = NULL,
-                total = CASE WHEN {(long)status} = {(int)JobStatus.Completed:literal} THEN succeeded + failed + skipped
+                total = CASE WHEN {status} = 'completed' THEN succeeded + failed + skipped
                 ELSE total END
             WHERE id = {job.Id} AND {IsRunning}
             """
         );
         SqlText isSurplus = $"""
-            owner = {job.Owner ?? ""} AND ended_at > 0 AND id NOT IN (
-                SELECT id FROM iridium_job WHERE owner = {job.Owner ?? ""} AND ended_at IS NOT NULL
+            {IsOwnedBy(job.Owner)} AND NOT {IsRunning} AND {IsKept} AND id NOT IN (
+                SELECT id FROM iridium_job WHERE {IsOwnedBy(job.Owner)} AND NOT {IsRunning} AND {IsKept}
                 ORDER BY ended_at DESC, id DESC LIMIT {MaxEnded})
             """;
-        transaction.Add($"UPDATE iridium_job SET ended_at = 0 WHERE {IsBatch} AND {isSurplus}");
+        transaction.Add($"UPDATE iridium_job SET is_dropped = TRUE WHERE {IsBatch} AND {isSurplus}");
         transaction.Add($"DELETE FROM iridium_job WHERE {isSurplus}");
         return update;
     }
@@ -206,7 +216,7 @@ internal sealed class JobTable(SqlDatabase database)
     {
         JobDescription deleted = deletion.Description;
         List<JobRecord> running = await transaction.QueryAsync(
-            $"{Select} WHERE owner = {deleted.Tenant} AND deployment = {deleted.Deployment} AND {IsRunning}",
+            $"{Select} WHERE {IsOwnedBy(deleted.Tenant)} AND deployment = {deleted.Deployment} AND {IsRunning}",
             Read
         );
         foreach (JobRecord job in running.Where(job => !job.IsDeletion))
@@ -214,7 +224,7 @@ internal sealed class JobTable(SqlDatabase database)
     }
 
     public static void DeleteOwned(SqlTransaction transaction, string tenant) =>
-        transaction.Add($"DELETE FROM iridium_job WHERE owner = {tenant}");
+        transaction.Add($"DELETE FROM iridium_job WHERE {IsOwnedBy(tenant)}");
 
     public static JobRecord Read(SqlRow row)
     {
@@ -222,10 +232,10 @@ internal sealed class JobTable(SqlDatabase database)
         var description = new JobDescription
         {
             Id = JobRecord.FormatId(id),
-            Action = (JobAction)row.Int("kind"),
+            Action = row.Named<JobAction>("kind"),
             Tenant = row.Text("tenant"),
-            Deployment = row.Text("deployment") is { Length: > 0 } deployment ? deployment : null,
-            Status = (JobStatus)row.Int("status"),
+            Deployment = row.TextOrNull("deployment"),
+            Status = row.Named<JobStatus>("status"),
             Total = row.Long("total"),
             Succeeded = row.Long("succeeded"),
             Failed = row.Long("failed"),
@@ -239,7 +249,7 @@ internal sealed class JobTable(SqlDatabase database)
         };
         return new JobRecord(id, JobRecord.Judge(description))
         {
-            TenantId = row.Long("tenant_id"),
+            TenantId = row.LongOrNull("tenant_id") ?? 0,
             Step = row.Long("step"),
             After = row.TextOrNull("after_name"),
             Selected = [.. row.Text("selected").Split(' ').Select(JobRecord.ParseId).OfType<long>()],

@@ -17,11 +17,11 @@ internal static class LabelTable
         SortedDictionary<string, string> old = ProgramLabels.Parse(before) ?? [];
         SortedDictionary<string, string> current = ProgramLabels.Parse(after) ?? [];
         foreach (string key in old.Keys.Except(current.Keys))
-            transaction.Add($"DELETE FROM iridium_label WHERE instance = {instance} AND key = {key:encoded}");
+            transaction.Add($"DELETE FROM iridium_label WHERE {Owned.By(instance)} AND key = {key:encoded}");
         foreach ((string key, string value) in current.Except(old))
         {
             SqlText update =
-                $"UPDATE iridium_label SET value = {value:encoded} WHERE instance = {instance} AND key = {key:encoded}";
+                $"UPDATE iridium_label SET value = {value:encoded} WHERE {Owned.By(instance)} AND key = {key:encoded}";
             SqlText insert = $"""
                 INSERT INTO iridium_label (instance, tenant, name, key, value)
                 SELECT instance, tenant, name, {key:encoded}, {value:encoded} FROM iridium_program

@@ -21,7 +21,7 @@ internal sealed class LeaseTable(SqlDatabase database)
     /// <summary>Large enough to need new pages, which a full disk cannot provide.</summary>
     private const int ProbeBytes = 64 << 10;
 
-    /// <summary>The version of the package, such as <c>1.0.0-rc.1</c>.</summary>
+    /// <summary>The version of the package, such as <c>1.0.0-rc.3</c>.</summary>
     private static readonly string Release = typeof(LeaseTable)
         .Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!
         .InformationalVersion;
@@ -33,15 +33,15 @@ internal sealed class LeaseTable(SqlDatabase database)
     public static ValueTask<List<RegisteredNode>> DescribeAsync(SqlTransaction transaction) =>
         transaction.QueryAsync(
             $"""
-            SELECT alias, address, ABS({Db.Now} - renewed_at) AS silence,
-                CASE WHEN uid = 0 AND is_revoked = 1 AND has_crashed = 0 THEN 1 ELSE 0 END AS is_joining,
+            SELECT alias, address, renewed_at, {Db.Now} AS now,
+                (uid IS NULL AND is_revoked AND NOT has_crashed) AS is_joining,
                 problem, iridium_version, host_functions
-            FROM iridium_node WHERE is_removed = 0 AND (is_stopping = 0 OR is_revoked = 0) ORDER BY alias
+            FROM iridium_node WHERE is_removed = FALSE AND (is_stopping = FALSE OR is_revoked = FALSE) ORDER BY alias
             """,
             row => new RegisteredNode(
                 row.Text("alias"),
                 row.Text("address"),
-                TimeSpan.FromTicks(row.Long("silence")),
+                (row.Time("now") - row.Time("renewed_at")).Duration(),
                 row.Bool("is_joining"),
                 row.TextOrNull("problem"),
                 row.Text("iridium_version"),
@@ -76,7 +76,7 @@ internal sealed class LeaseTable(SqlDatabase database)
                 return before;
             Register(transaction, node);
             transaction.Add(
-                $"UPDATE iridium_node SET is_revoked = 0, has_crashed = 0, is_removed = 0 WHERE id = {node.Id}"
+                $"UPDATE iridium_node SET is_revoked = FALSE, has_crashed = FALSE, is_removed = FALSE WHERE id = {node.Id}"
             );
             Renew(transaction, node);
             return new Reading(transaction, _revisions);
@@ -89,7 +89,8 @@ internal sealed class LeaseTable(SqlDatabase database)
         database.ExecuteAsync(
             Operation,
             $"""
-            UPDATE iridium_node SET has_crashed = 1 - is_removed, is_revoked = 1, is_stopping = 1 WHERE id = {node}
+            UPDATE iridium_node SET has_crashed = NOT is_removed, is_revoked = TRUE, is_stopping = TRUE
+                WHERE id = {node}
             """
         );
 
@@ -122,11 +123,13 @@ internal sealed class LeaseTable(SqlDatabase database)
     /// </remarks>
     public Task ProbeAsync(long node)
     {
-        var entry = new StoredEntry(1, DateTimeOffset.UnixEpoch, RandomNumberGenerator.GetBytes(ProbeBytes));
+        byte[] data = RandomNumberGenerator.GetBytes(ProbeBytes);
         return database.WriteAsync("probe", transaction =>
         {
-            HistoryTables.Insert(transaction, -node, PackedEntry.Pack(-node, entry, compress: false));
-            return ValueTask.FromResult(transaction.Add($"DELETE FROM iridium_journal WHERE instance = {-node}"));
+            transaction.Add($"{HistoryTables.InsertEntry} VALUES (0, {-node}, 1, {Db.Now}, 0, {data})");
+            return ValueTask.FromResult(
+                transaction.Add($"DELETE FROM iridium_journal WHERE tenant = 0 AND instance = {-node}")
+            );
         });
     }
 
@@ -168,7 +171,7 @@ internal sealed class LeaseTable(SqlDatabase database)
                 CatalogState state = program.Record.State;
                 if (owner is [OwnerStatus.Revoked] && state.Status == ProgramStatus.Running)
                     state = state with { Status = StoredStatus.Passivated };
-                long status = StoredStatus.CodeOf(state, program.Record.DismissedFailures);
+                ProgramStatus status = StoredStatus.Of(state, program.Record.DismissedFailures);
                 transaction.Add(
                     $"""
                     UPDATE iridium_program SET epoch = epoch + 1, owner = NULL, status = {status}, wake_at = {now}
@@ -197,8 +200,8 @@ internal sealed class LeaseTable(SqlDatabase database)
             $"""
             INSERT INTO iridium_node
                 (id, alias, address, uid, iridium_version, host_functions, registered_at, renewed_at, is_revoked)
-            VALUES ({node.Id}, {node.Alias}, {node.Member.Address}, {node.Member.Uid}, {Release},
-                {string.Join(' ', node.HostFunctions)}, {Db.Now}, {Db.Now}, 1) ON CONFLICT (id) DO NOTHING
+            VALUES ({node.Id}, {node.Alias}, {node.Member.Address}, NULLIF({node.Member.Uid}, 0), {Release},
+                {string.Join(' ', node.HostFunctions)}, {Db.Now}, {Db.Now}, TRUE) ON CONFLICT (id) DO NOTHING
             """
         );
 
@@ -207,9 +210,10 @@ internal sealed class LeaseTable(SqlDatabase database)
         DeletionLog.ReadLatest(transaction);
         transaction.Add(
             $"""
-            UPDATE iridium_node SET renewed_at = {Db.Now}, uid = {node.Member.Uid}, is_stopping = {node.IsStopping},
+            UPDATE iridium_node SET renewed_at = {Db.Now}, uid = NULLIF({node.Member.Uid}, 0),
+                is_stopping = {node.IsStopping},
                 unreachable = {string.Join(' ', node.Unreachable)}, problem = {node.Problem}
-            WHERE id = {node.Id} AND is_removed = 0
+            WHERE id = {node.Id} AND is_removed = FALSE
             """
         );
     }
@@ -221,7 +225,7 @@ internal sealed class LeaseTable(SqlDatabase database)
         {
             return transaction.Add(
                 $"""
-                UPDATE iridium_node SET is_revoked = 1, has_crashed = {revocation.HasCrashed}
+                UPDATE iridium_node SET is_revoked = TRUE, has_crashed = {revocation.HasCrashed}
                 WHERE id = {node.Id} AND renewed_at = {node.RenewedAt}
                 """
             );
@@ -229,7 +233,9 @@ internal sealed class LeaseTable(SqlDatabase database)
         if (verdict is Verdict.Forget)
             return transaction.Add($"DELETE FROM iridium_node WHERE id = {node.Id} AND renewed_at = {node.RenewedAt}");
         Register(transaction, node);
-        return transaction.Add($"UPDATE iridium_node SET is_removed = 1, renewed_at = {Db.Now} WHERE id = {node.Id}");
+        return transaction.Add(
+            $"UPDATE iridium_node SET is_removed = TRUE, renewed_at = {Db.Now} WHERE id = {node.Id}"
+        );
     }
 
     private async Task<NodeReading> WriteAsync(Func<SqlTransaction, ValueTask<Reading>> body) =>
@@ -258,10 +264,10 @@ internal sealed class LeaseTable(SqlDatabase database)
                 FROM owners WHERE id IS NOT NULL
             )
             SELECT n.id AS id, alias, address, uid, is_revoked, has_crashed, is_stopping, is_removed,
-                CASE WHEN o.id IS NULL THEN 0 ELSE 1 END AS owns_programs, registered_at, renewed_at, unreachable
+                o.id IS NOT NULL AS owns_programs, registered_at, renewed_at, unreachable
             FROM iridium_node n LEFT JOIN owners o ON o.id = n.id
             UNION ALL
-            SELECT id, '', '', 0, 1, 1, 0, 0, 1, 0, 0, ''
+            SELECT id, '', '', NULL, TRUE, TRUE, FALSE, FALSE, TRUE, NULL, NULL, ''
             FROM owners WHERE id IS NOT NULL AND id NOT IN (SELECT id FROM iridium_node)
             ORDER BY 1
             """;
@@ -292,15 +298,15 @@ internal sealed class LeaseTable(SqlDatabase database)
         }
 
         private static NodeRecord ToNode(SqlRow row) =>
-            new(row.Long("id"), row.Text("alias"), new MemberId(row.Text("address"), row.Long("uid")))
+            new(row.Long("id"), row.Text("alias"), new MemberId(row.Text("address"), row.LongOrNull("uid") ?? 0))
             {
                 HasLease = !row.Bool("is_revoked"),
                 HasCrashed = row.Bool("has_crashed"),
                 IsStopping = row.Bool("is_stopping"),
                 IsRemoved = row.Bool("is_removed"),
                 OwnsPrograms = row.Bool("owns_programs"),
-                RegisteredAt = row.Time("registered_at"),
-                RenewedAt = row.Time("renewed_at"),
+                RegisteredAt = row.TimeOrNull("registered_at") ?? DateTimeOffset.UnixEpoch,
+                RenewedAt = row.TimeOrNull("renewed_at") ?? DateTimeOffset.UnixEpoch,
                 Unreachable =
                 [
                     .. row.Text("unreachable")

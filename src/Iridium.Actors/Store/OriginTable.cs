@@ -24,14 +24,13 @@ internal sealed record OriginKey(string Tenant, ProgramOrigin Origin)
 /// </summary>
 internal static class OriginTable
 {
-    /// <summary>Selects the origin <c>o</c> that has a key. The column <c>is_durable</c> is no longer used.</summary>
+    /// <summary>Selects the origin <c>o</c> that has a key.</summary>
     public static SqlText ByKey(OriginKey key) =>
         $"""
             FROM iridium_tenant t JOIN iridium_origin o ON o.tenant = t.id
             WHERE t.name = {key.Tenant} AND o.deployment = {key.Deployment} AND o.version = {key.Version}
                 AND o.template = {key.Origin.Template.Hex} AND o.image = {key.Origin.Image.Hex}
-                AND o.kind = {(long)key.Origin.Kind}
-                AND o.is_durable = 1
+                AND o.kind = {key.Origin.Kind}
             """;
 
     private static readonly SqlText HasPrograms =
@@ -103,9 +102,9 @@ internal static class OriginTable
 
     private static SqlText Insert(OriginKey key) =>
         $"""
-            INSERT INTO iridium_origin (tenant, deployment, version, template, image, kind, is_durable)
+            INSERT INTO iridium_origin (tenant, deployment, version, template, image, kind)
             SELECT t.id, {key.Deployment}, {key.Version}, {key.Origin.Template.Hex}, {key.Origin.Image.Hex},
-                {(long)key.Origin.Kind}, 1
+                {key.Origin.Kind}
             FROM iridium_tenant t WHERE t.name = {key.Tenant}
             """;
 

@@ -5,9 +5,6 @@ namespace Iridium.Actors.Store;
 /// <summary>What programs printed. The catalog keeps the end offset, so that it outlives the chunks.</summary>
 internal sealed class OutputTable(SqlDatabase database)
 {
-    private static SqlText Before(long instance, long offset) =>
-        $"FROM iridium_output WHERE instance = {instance} AND end_offset <= {offset}";
-
     public static void Append(
         SqlTransaction transaction,
         long instance,
@@ -15,19 +12,14 @@ internal sealed class OutputTable(SqlDatabase database)
         int maxCharacters
     )
     {
-        long bytes = 0;
         foreach (OutputChunk chunk in chunks.Where(chunk => chunk.Text.Length > 0))
-        {
-            var row = OutputRow.Of(instance, chunk);
-            bytes += StoredBytes.Of(row.Data.Length);
-            Insert(transaction, instance, row);
-        }
+            Insert(transaction, instance, OutputRow.Of(instance, chunk));
         long end = chunks[^1].End;
         transaction.Add(
             $"""
-            UPDATE iridium_program SET output_end = {end}, unbilled_bytes = unbilled_bytes + {bytes},
+            UPDATE iridium_program SET output_end = {end},
                 oldest_at = COALESCE(oldest_at, {chunks[0].Timestamp}),
-                proven_sequence = {HistoryTables.LatestSequence(instance)} WHERE instance = {instance}
+                {HistoryTables.ProveJournal} WHERE instance = {instance}
             """
         );
         if (end > maxCharacters)
@@ -37,8 +29,10 @@ internal sealed class OutputTable(SqlDatabase database)
     public static void Insert(SqlTransaction transaction, long instance, OutputRow row) =>
         transaction.Add(
             $"""
-            INSERT INTO iridium_output (instance, {OutputRow.Columns})
-            VALUES ({instance}, {row.StartOffset}, {row.EndOffset}, {row.WrittenAt}, {row.IsError}, {row.Checksum},
+            INSERT INTO iridium_output (tenant, instance, {OutputRow.Columns})
+            VALUES ({Owned.TenantOf(
+                instance
+            )}, {instance}, {row.StartOffset}, {row.EndOffset}, {row.WrittenAt}, {row.IsError}, {row.Checksum},
                 {row.Data}) ON CONFLICT DO NOTHING
             """
         );
@@ -53,23 +47,14 @@ internal sealed class OutputTable(SqlDatabase database)
     ) =>
         transaction.Add(
             $"""
-            SELECT start_offset, written_at FROM iridium_output WHERE instance = {instance} AND written_at >= {time}
+            SELECT start_offset, written_at FROM iridium_output WHERE {Owned.By(instance)} AND written_at >= {time}
             ORDER BY end_offset LIMIT 1
             """,
             row => (row.Long("start_offset"), row.Time("written_at"))
         );
 
-    public static void DeleteUpTo(SqlTransaction transaction, long instance, long offset)
-    {
-        transaction.Add(
-            $"""
-            UPDATE iridium_program SET unbilled_bytes = unbilled_bytes
-                - (SELECT COALESCE(SUM({StoredBytes.OfRow}), 0) {Before(instance, offset)})
-            WHERE instance = {instance}
-            """
-        );
-        transaction.Add($"DELETE {Before(instance, offset)}");
-    }
+    public static void DeleteUpTo(SqlTransaction transaction, long instance, long offset) =>
+        transaction.Add($"DELETE FROM iridium_output WHERE {Owned.By(instance)} AND end_offset <= {offset}");
 
     /// <summary>
     /// Reads the chunks that end after an offset, in order, until about <paramref name="maxCharacters"/> are reached.
@@ -77,7 +62,7 @@ internal sealed class OutputTable(SqlDatabase database)
     public Task<IReadOnlyList<OutputChunk>> ReadAsync(long instance, long offset, int maxCharacters)
     {
         // The page is measured from the first chunk that is left, and ends with the chunk that crosses the limit.
-        SqlText following = $"FROM iridium_output WHERE instance = {instance} AND end_offset";
+        SqlText following = $"FROM iridium_output WHERE {Owned.By(instance)} AND end_offset";
         return database.QueryAsync(
             $"""
             SELECT start_offset, written_at, data, is_error {following} > {offset} AND end_offset <= COALESCE(

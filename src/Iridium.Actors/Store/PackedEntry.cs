@@ -1,5 +1,6 @@
 using System.IO.Compression;
 using System.IO.Hashing;
+using Iridium.Actors.Store.Sql;
 
 namespace Iridium.Actors.Store;
 
@@ -54,7 +55,8 @@ internal sealed record PackedEntry(
     {
         // The 64-bit FNV prime. Stored checksums depend on it, so it cannot change.
         const long Prime = 1_099_511_628_211;
-        long seed = unchecked((((((instance * Prime) + sequenceNr) * Prime) + timestamp.UtcTicks) * Prime) + size);
+        long ticks = StoredTime.TicksOf(timestamp);
+        long seed = unchecked((((((instance * Prime) + sequenceNr) * Prime) + ticks) * Prime) + size);
         return unchecked((int)XxHash3.HashToUInt64(data, seed));
     }
 

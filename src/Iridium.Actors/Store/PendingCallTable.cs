@@ -22,14 +22,17 @@ internal sealed record PendingCallDecision(PendingCallStatus Status, string Deci
 /// </remarks>
 internal sealed class PendingCallTable(SqlDatabase database)
 {
-    /// <summary>The kind and the status of a row that marks a start. Such a row is never shown.</summary>
-    public const int Started = 2;
+    /// <summary>About what a row takes besides its arguments and its result.</summary>
+    private const int RowBytes = 500;
 
     /// <summary>A result up to this size is stored even if the tenant is over its limit.</summary>
     private const int SmallResultBytes = 4 << 10;
 
     private static SqlText OfRow(HostCallRow row) =>
-        $"instance = {row.Instance} AND number = {row.Number} AND id = {row.Id}";
+        $"{Owned.By(row.Instance)} AND number = {row.Number} AND id = {row.Id}";
+
+    private static SqlText OfProgram(long instance) =>
+        $"c.tenant = {Owned.TenantOf(instance)} AND c.instance = {instance}";
 
     private static readonly SqlText Select = $"""
         SELECT c.instance, c.number, c.id, c.is_settled, c.kind, c.status, c.function, c.arguments, c.description,
@@ -51,30 +54,33 @@ internal sealed class PendingCallTable(SqlDatabase database)
         long[] answered = [.. commit.AnsweredHostCalls];
         transaction.Add(
             $"""
-            DELETE FROM iridium_pending WHERE instance = {instance} AND number IN {answered}
-                AND kind = {Started:literal}
+            DELETE FROM iridium_pending WHERE {Owned.By(instance)} AND number IN {answered}
+                AND kind = 'start'
             """
         );
         transaction.Add(
             $"""
-            UPDATE iridium_pending SET is_settled = 1, purge_at = {PurgeTime(commit.SettledAt, options)}, result = NULL,
-                status = CASE WHEN status <> 0 THEN status
-                    WHEN expires_at <= {commit.SettledAt} THEN {(int)PendingCallStatus.Expired:literal}
-                    ELSE {(int)PendingCallStatus.Cancelled:literal} END
-            WHERE instance = {instance} AND number IN {numbers} AND is_settled = 0 AND kind <> {Started:literal}
+            UPDATE iridium_pending SET is_settled = TRUE, purge_at = {PurgeTime(
+                commit.SettledAt,
+                options
+            )}, result = NULL,
+                status = CASE WHEN status <> 'pending' THEN status
+                    WHEN expires_at <= {commit.SettledAt} THEN 'expired'
+                    ELSE 'cancelled' END
+            WHERE {Owned.By(instance)} AND number IN {numbers} AND is_settled = FALSE AND kind <> 'start'
             """
         );
     }
 
     public static void DeleteAll(SqlTransaction transaction, long instance) =>
-        transaction.Add($"DELETE FROM iridium_pending WHERE instance = {instance}");
+        transaction.Add($"DELETE FROM iridium_pending WHERE {Owned.By(instance)}");
 
     /// <summary>Adds the mark that a host call has started, unless it exists under any number.</summary>
     public static SqlStatement InsertStart(SqlTransaction transaction, HostCallRow row) =>
         transaction.Add(
             $"""
-            INSERT INTO iridium_pending (instance, number, id, tenant, kind, status)
-            SELECT p.instance, {row.Number}, {row.Id}, p.tenant, {Started:literal}, {Started:literal}
+            INSERT INTO iridium_pending (instance, number, id, tenant, kind)
+            SELECT p.instance, {row.Number}, {row.Id}, p.tenant, 'start'
             FROM iridium_program p
             WHERE p.instance = {row.Instance} AND NOT EXISTS (
                 SELECT 1 FROM iridium_pending c {Db.Index("iridium_pending_id")}
@@ -107,20 +113,18 @@ internal sealed class PendingCallTable(SqlDatabase database)
 
     /// <summary>Returns the numbers of all such calls of a program.</summary>
     public Task<IReadOnlyList<long>> ListStartedAsync(long instance) =>
-        database.QueryAsync<long>(
-            $"SELECT number FROM iridium_pending WHERE instance = {instance} AND kind = {Started:literal}"
-        );
+        database.QueryAsync<long>($"SELECT number FROM iridium_pending WHERE {Owned.By(instance)} AND kind = 'start'");
 
     /// <summary>Returns whether a program has an approved call that has neither ended nor a callback.</summary>
     public Task<bool> HasApprovedCallAsync(long instance) =>
         database.FindAsync<bool>(
             $"""
-            SELECT 1 FROM iridium_pending a WHERE a.instance = {instance} AND a.is_settled = 0
-                AND a.kind = {(int)PendingCallKind.Approval:literal}
-                AND a.status = {(int)PendingCallStatus.Completed:literal}
+            SELECT 1 FROM iridium_pending a WHERE {Owned.By(instance)} AND a.is_settled = FALSE
+                AND a.kind = 'approval'
+                AND a.status = 'completed'
                 AND NOT EXISTS (SELECT 1 FROM iridium_pending c
-                    WHERE c.instance = {instance} AND c.number = a.number
-                    AND c.kind = {(int)PendingCallKind.Callback:literal})
+                    WHERE {Owned.By(instance)} AND c.number = a.number
+                    AND c.kind = 'callback')
             LIMIT 1
             """
         );
@@ -129,16 +133,40 @@ internal sealed class PendingCallTable(SqlDatabase database)
     /// <returns>The row, which may have been decided already.</returns>
     /// <exception cref="QuotaExceededException">The tenant would store more than it may.</exception>
     /// <exception cref="StoreUnavailableException">The node does not own the program, or the store fails.</exception>
-    public Task<StoredPendingCall> OpenAsync(NewPendingCall call, long owner, long? maxStoredBytes) =>
+    public async Task<StoredPendingCall> OpenAsync(string tenant, NewPendingCall call, long owner, long? maxStoredBytes)
+    {
+        byte[] arguments = Encoding.UTF8.GetBytes(call.Draft.Arguments.GetRawText());
+        long bytes = RowBytes + arguments.Length;
+        try
+        {
+            await database
+                .Storage.RequireRoomAsync(tenant, bytes, maxStoredBytes, "The pending call", StorageNeed.Progress)
+                .ConfigureAwait(false);
+        }
+        catch (QuotaExceededException)
+        {
+            // A call that is opened again after a recovery needs no room.
+            if (
+                !await database
+                    .FindAsync<bool>($"SELECT 1 FROM iridium_pending WHERE {OfRow(call.Row)}")
+                    .ConfigureAwait(false)
+            )
+                throw;
+        }
+        StoredPendingCall opened = await InsertAsync(call, arguments, owner).ConfigureAwait(false);
+        database.Storage.Add(tenant, bytes);
+        return opened;
+    }
+
+    private Task<StoredPendingCall> InsertAsync(NewPendingCall call, byte[] arguments, long owner) =>
         database.WriteAsync("pending", async transaction =>
         {
-            byte[] arguments = Encoding.UTF8.GetBytes(call.Draft.Arguments.GetRawText());
             SqlStatement owned = LockIfOwned(transaction, call.Row, owner);
-            SqlStatement insert = transaction.Add(
+            transaction.Add(
                 $"""
                 INSERT INTO iridium_pending (instance, number, id, tenant, kind, status, created_at, expires_at,
                     purge_at, call_key, function, description, arguments)
-                SELECT instance, {call.Row.Number}, {call.Row.Id}, tenant, {(long)call.Kind}, 0, {call.CreatedAt},
+                SELECT instance, {call.Row.Number}, {call.Row.Id}, tenant, {call.Kind}, 'pending', {call.CreatedAt},
                     {call.ExpiresAt}, {call.PurgeAt}, {call.CallKey:encoded}, {call.Draft.Function:encoded},
                     {call.Draft.Description:encoded}, {arguments}
                 FROM iridium_program WHERE instance = {call.Row.Instance} ON CONFLICT DO NOTHING
@@ -148,21 +176,18 @@ internal sealed class PendingCallTable(SqlDatabase database)
             await transaction.FlushAsync();
             if (owned.Count == 0 || stored.Rows is not [var found])
                 throw NotOwned();
-            if (insert.Changes > 0)
-                await TenantTable.RequireRoomAsync(transaction, found.Call.Tenant, maxStoredBytes, "The pending call");
             return found;
         });
 
     /// <summary>Returns the pending calls of one host call.</summary>
     public Task<IReadOnlyList<StoredPendingCall>> FindAsync(long instance, long number, DateTimeOffset now) =>
-        database.QueryAsync(
-            $"{Select} AND c.instance = {instance} AND c.number = {number} AND c.kind <> {Started:literal}",
-            row => Read(row, now)
+        database.QueryAsync($"{Select} AND {OfProgram(instance)} AND c.number = {number} AND c.kind <> 'start'", row =>
+            Read(row, now)
         );
 
     public Task<StoredPendingCall?> FindAsync(string tenant, string id, DateTimeOffset now) =>
         database.FindAsync(
-            $"{Select} AND c.tenant = {TenantTable.IdOf(tenant)} AND c.id = {id} AND c.kind <> {Started:literal}",
+            $"{Select} AND c.tenant = {TenantTable.IdOf(tenant)} AND c.id = {id} AND c.kind <> 'start'",
             row => Read(row, now)
         );
 
@@ -178,22 +203,22 @@ internal sealed class PendingCallTable(SqlDatabase database)
         int limit
     )
     {
-        // The unary plus keeps SQLite from reading all of the tenant's calls in order to find those of one program.
+        // The index of open calls would read all of the tenant's calls in order to find those of one program.
         SqlText ofTenant = $"tenant = {TenantTable.IdOf(tenant)}";
         SqlText program = $"(SELECT instance FROM iridium_program WHERE {ofTenant} AND name = {query.Program})";
         SqlText scope = SqlText.If(
             query.Program is null,
-            $"c.status = 0 AND c.{ofTenant}",
-            $"+c.status = 0 AND c.instance = {program}"
+            $"c.status = 'pending' AND c.{ofTenant}",
+            $"{Db.Unindexed("c.status")} = 'pending' AND c.{ofTenant} AND c.instance = {program}"
         );
         SqlText follows = $"""
             AND (c.created_at, c.id) > ((SELECT MIN(created_at) FROM iridium_pending
-                WHERE {ofTenant} AND id = {query.After} AND kind <> {Started:literal}), {query.After})
+                WHERE {ofTenant} AND id = {query.After} AND kind <> 'start'), {query.After})
             """;
         return database.QueryAsync(
             $"""
             {Select} AND {scope} {SqlText.If(query.After is not null, follows)} AND c.expires_at > {now}
-                AND p.suspension IS NULL AND p.status < {StoredStatus.FirstFinal:literal}
+                AND p.suspension IS NULL AND {StoredStatus.IsAlive("p")}
             ORDER BY c.created_at, c.id LIMIT {limit}
             """,
             row => Read(row, now)
@@ -207,8 +232,8 @@ internal sealed class PendingCallTable(SqlDatabase database)
         {
             transaction.Add(
                 $"""
-                UPDATE iridium_pending SET status = {(int)PendingCallStatus.Expired:literal}
-                WHERE {OfRow(row)} AND status = 0
+                UPDATE iridium_pending SET status = 'expired'
+                WHERE {OfRow(row)} AND status = 'pending'
                 """
             );
             SqlQuery<StoredPendingCall> stored = Find(transaction, row, now);
@@ -219,26 +244,40 @@ internal sealed class PendingCallTable(SqlDatabase database)
     /// <summary>Stores a decision, together with the due watch that tells the program about it.</summary>
     /// <returns>False if the call no longer waits for one.</returns>
     /// <exception cref="QuotaExceededException">The tenant has no room for a large result.</exception>
-    public Task<bool> DecideAsync(
+    public async Task<bool> DecideAsync(
         StoredPendingCall pending,
         PendingCallDecision decision,
         DateTimeOffset now,
         long? maxStoredBytes
+    )
+    {
+        int bytes = decision.Result?.Length ?? 0;
+        if (bytes > SmallResultBytes)
+            await database
+                .Storage.RequireRoomAsync(pending.Call.Tenant, bytes, maxStoredBytes, "The result")
+                .ConfigureAwait(false);
+        bool isDecided = await WriteDecisionAsync(pending, decision, now).ConfigureAwait(false);
+        database.Storage.Add(pending.Call.Tenant, bytes);
+        return isDecided;
+    }
+
+    private Task<bool> WriteDecisionAsync(
+        StoredPendingCall pending,
+        PendingCallDecision decision,
+        DateTimeOffset now
     ) => database.WriteAsync("pending", async transaction =>
         {
             // A decision is kept until the program has received it, however long that takes.
             SqlText update = $"""
-                UPDATE iridium_pending SET status = {(long)decision.Status}, decided_at = {now}, purge_at = NULL,
+                UPDATE iridium_pending SET status = {decision.Status}, decided_at = {now}, purge_at = NULL,
                     decided_by = {decision.DecidedBy:encoded}, message = {decision.Message:encoded},
                     result = {decision.Result}
-                WHERE {OfRow(pending.Row)} AND status = 0 AND expires_at > {now}
+                WHERE {OfRow(pending.Row)} AND status = 'pending' AND expires_at > {now}
                 """;
             if (await transaction.ExecuteAsync(update) == 0)
                 return false;
             var program = new ProgramId(pending.Call.Tenant, pending.Call.Program);
             WatchTable.Put(transaction, WatchRecord.OfDecision(program, pending.Row), isDue: true);
-            if (decision.Result?.Length > SmallResultBytes)
-                await TenantTable.RequireRoomAsync(transaction, program.Tenant, maxStoredBytes, "The result");
             return true;
         });
 
@@ -253,7 +292,7 @@ internal sealed class PendingCallTable(SqlDatabase database)
 
     private static SqlQuery<StoredPendingCall> Find(SqlTransaction transaction, HostCallRow row, DateTimeOffset now) =>
         transaction.Add(
-            $"{Select} AND c.instance = {row.Instance} AND c.number = {row.Number} AND c.id = {row.Id}",
+            $"{Select} AND {OfProgram(row.Instance)} AND c.number = {row.Number} AND c.id = {row.Id}",
             found => Read(found, now)
         );
 
@@ -262,11 +301,11 @@ internal sealed class PendingCallTable(SqlDatabase database)
         var key = new HostCallRow(row.Long("instance"), row.Long("number"), row.Text("id"));
         bool isSettled = row.Bool("is_settled");
         bool isSuspended = row.LongOrNull("suspension") is not null;
-        bool hasProgramEnded = ((ProgramStatus)row.Int("program_status")).IsFinal;
+        bool hasProgramEnded = row.Named<ProgramStatus>("program_status").IsFinal;
         string tenant = row.Text("tenant");
         string program = row.Text("program");
-        var kind = (PendingCallKind)row.Int("kind");
-        var status = (PendingCallStatus)row.Int("status");
+        var kind = row.Named<PendingCallKind>("kind");
+        var status = row.Named<PendingCallStatus>("status");
         var call = new PendingCall
         {
             Id = key.Id,

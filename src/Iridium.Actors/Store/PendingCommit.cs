@@ -26,13 +26,13 @@ internal sealed class PendingCommit : TaskCompletionSource<CommitOutcome>
             Snapshot = PackedEntry.Pack(Instance, snapshot, compress: true);
         Bytes = (long)(Entry?.Data.Length ?? 0) + (Snapshot?.Data.Length ?? 0);
         if (commit.Output.Count > 0)
-            Bytes += commit.Output.Sum(chunk => RowBytes + chunk.Text.Length);
+            HistoryBytes = commit.Output.Sum(chunk => RowBytes + chunk.Text.Length);
         if (commit.Results.Count > 0)
             Bytes += commit.Results.Sum(result => RowBytes + result.Key.Length + result.Data.Length);
         Bytes += RowBytes * (commit.SettledHostCalls.Count + commit.AnsweredHostCalls.Count);
         Bytes += 2 * RowBytes * (commit.Failures.Count + commit.CallWatches.Count + commit.AcceptedEvents.Count);
-        Bytes += 3 * RowBytes * commit.Runs.Count;
-        RunBytes = commit.Runs.Count == 0 ? 0 : RunTable.BytesOf(commit);
+        HistoryBytes += 3 * RowBytes * commit.Runs.Count;
+        Bytes += HistoryBytes;
         if (commit.OriginBlobs is { } blobs)
             Bytes += blobs.Sum(blob => (long)blob.Length);
     }
@@ -49,8 +49,11 @@ internal sealed class PendingCommit : TaskCompletionSource<CommitOutcome>
     /// <summary>About how much it writes.</summary>
     public long Bytes { get; }
 
-    /// <inheritdoc cref="RunTable.BytesOf"/>
-    public long RunBytes { get; }
+    /// <summary>The part of <see cref="Bytes"/> that does not count toward its tenant's limit.</summary>
+    public long HistoryBytes { get; }
+
+    /// <summary>About what it adds outside history, including the rows of its entry and of a new program.</summary>
+    public long StoredBytes => Bytes - HistoryBytes + (Commit.Kind == CommitKind.Create ? 3 * RowBytes : RowBytes / 3);
 
     /// <summary>When it was queued, on the node's monotonic clock.</summary>
     public TimeSpan QueuedAt { get; init; }
@@ -70,14 +73,7 @@ internal sealed class PendingCommit : TaskCompletionSource<CommitOutcome>
         || Commit.WakesEvents
         || Commit.DeletesPendingCalls;
 
-    /// <summary>
-    /// Whether it is billed without waiting for the next checkpoint, by which time such commits could have written far
-    /// more than their tenant may store.
-    /// </summary>
-    public bool IsLargeAppend => Commit.State is null && Bytes >= 64 << 10;
-
-    public bool ChangesTenant =>
-        Commit.State is not null || IsLargeAppend || Commit.UsedCalls != 0 || Commit.UsedFuel != 0 || RunBytes != 0;
+    public bool ChangesTenant => Commit.State is not null || Commit.UsedCalls != 0 || Commit.UsedFuel != 0;
 
     /// <summary>Whether its guard is all that it writes, so that nothing depends on the guard's success.</summary>
     public bool IsOnlyGuard => !HasAttachments && !ChangesTenant && Commit is { Labels: null, Runs.Count: 0 };
@@ -90,9 +86,9 @@ internal sealed class PendingCommit : TaskCompletionSource<CommitOutcome>
     public bool HasEnded => Commit.State is { Status.IsFinal: true };
 
     /// <summary>
-    /// Whether it updates the catalog row. A new row already has its state and its first entry's size.
+    /// Whether it updates the catalog row. A new row already has its state.
     /// </summary>
-    public bool IsCheckpoint => Commit.State is not null && (Commit.Kind != CommitKind.Create || HasAttachments);
+    public bool IsCheckpoint => Commit.State is not null && Commit.Kind != CommitKind.Create;
 
     /// <summary>A list of only this commit.</summary>
     public PendingCommit[] Alone => field ??= [this];

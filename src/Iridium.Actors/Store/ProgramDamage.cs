@@ -46,15 +46,6 @@ internal sealed class ProgramDamage(ProgramRows rows, List<ResultRow> corruptRes
                 "Repeating those calls fails, and does not run them again. A repair keeps that, and discards the data."
             );
         }
-        // Until a restore has replaced a missing entry, the count of what has been billed refers to it.
-        if (rows.CountedBytes != rows.Bytes && _history.IsRecoverable)
-        {
-            yield return Repairable(
-                StoreFindingKind.Usage,
-                $"It is counted with {rows.CountedBytes:N0} stored bytes, and has {rows.Bytes:N0}.",
-                "A repair corrects the count."
-            );
-        }
     }
 
     /// <remarks>
@@ -62,7 +53,7 @@ internal sealed class ProgramDamage(ProgramRows rows, List<ResultRow> corruptRes
     /// </remarks>
     public async ValueTask<bool> RepairAsync(SqlTransaction transaction)
     {
-        List<LockedProgram> locked = await CatalogTable.LockAsync(transaction, [_instance]);
+        await CatalogTable.LockAsync(transaction, [_instance]);
         if (_history.IsRecoverable)
             DiscardDamagedHistory(transaction);
         if (_lastCorruptOutput is not null)
@@ -73,24 +64,16 @@ internal sealed class ProgramDamage(ProgramRows rows, List<ResultRow> corruptRes
             transaction.Add(
                 $"""
                 UPDATE iridium_call SET checksum = {failure.Checksum}, data = {failure.Data}
-                WHERE instance = {_instance} AND key = {result.Key} AND checksum = {result.Checksum}
+                WHERE {Owned.By(_instance)} AND key = {result.Key} AND checksum = {result.Checksum}
                 """
             );
         }
-        transaction.Add(
-            $"""
-            UPDATE iridium_program
-            SET unbilled_bytes = unbilled_bytes + {ProgramScanner.ActualBytes} - billed_bytes - {StoredBytes.Unbilled}
-            WHERE instance = {_instance}
-            """
-        );
-        StoredBytes.Bill(transaction, locked);
         return true;
     }
 
     private void DiscardDamagedHistory(SqlTransaction transaction)
     {
-        SqlText ofProgram = $"WHERE instance = {_instance}";
+        SqlText ofProgram = $"WHERE {Owned.By(_instance)}";
         foreach ((long after, long upTo) in _history.BrokenSegments)
             transaction.Add($"DELETE FROM iridium_journal {ofProgram} AND sequence > {after} AND sequence <= {upTo}");
         foreach (PackedEntry snapshot in rows.Snapshots.Except(_history.Snapshots))

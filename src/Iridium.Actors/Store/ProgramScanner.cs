@@ -5,15 +5,7 @@ namespace Iridium.Actors.Store;
 
 /// <summary>All rows of a program as one transaction saw them. None has been verified.</summary>
 /// <param name="ProvenSequence">A sequence number that the catalog proves to have been written.</param>
-/// <param name="CountedBytes">The size of its data according to its catalog row.</param>
-/// <param name="Bytes">The actual size of its data.</param>
-internal sealed record ProgramRows(
-    ProgramRecord Program,
-    long ProvenSequence,
-    long OutputEnd,
-    long CountedBytes,
-    long Bytes
-)
+internal sealed record ProgramRows(ProgramRecord Program, long ProvenSequence, long OutputEnd)
 {
     public List<PackedEntry> Entries { get; } = [];
 
@@ -43,16 +35,18 @@ internal sealed record ProgramRows(
 internal sealed class ProgramScanner(SqlDatabase database)
 {
     /// <summary>An expression over a row of <c>iridium_program</c>: the actual size of its data.</summary>
-    public static readonly SqlText ActualBytes = $"""
-        CAST((SELECT COALESCE(SUM({StoredBytes.OfRow}), 0) FROM iridium_journal d
-                WHERE d.instance = iridium_program.instance)
-            + (SELECT COALESCE(SUM({StoredBytes.OfRow}), 0) FROM iridium_snapshot d
-                WHERE d.instance = iridium_program.instance)
-            + (SELECT COALESCE(SUM({StoredBytes.OfRow}), 0) FROM iridium_output d
-                WHERE d.instance = iridium_program.instance)
-            + (SELECT COALESCE(SUM({StoredBytes.OfResult}), 0) FROM iridium_call d
-                WHERE d.instance = iridium_program.instance) AS BIGINT)
-        """;
+    private static readonly SqlText ActualBytes = SqlText.Join(
+        " + ",
+        StoreTable
+            .All.Where(table => table.IsPartOfProgram)
+            .Select(
+                SqlText (table) =>
+                    $"""
+                        (SELECT CAST(COALESCE(SUM({StoreTable.Expand(table.Size)}), 0) AS BIGINT)
+                            FROM {SqlText.Raw(table.Name)} r WHERE {Owned.ByOuter})
+                        """
+            )
+    );
 
     /// <summary>Bounds the memory of programs that are read together. A larger program is read alone.</summary>
     private const long MaxBatchBytes = 2 << 20;
@@ -60,7 +54,7 @@ internal sealed class ProgramScanner(SqlDatabase database)
     /// <summary>Bounds the sizes that are read to decide how many results fit into the next batch.</summary>
     private const int ResultPage = 2000;
 
-    /// <summary>Reads the programs that still exist, in the order given.</summary>
+    /// <summary>Reads those of one tenant's programs that still exist, in the order given.</summary>
     public async IAsyncEnumerable<ProgramRows> ReadAsync(
         long[] instances,
         [EnumeratorCancellation] CancellationToken cancellationToken
@@ -137,7 +131,7 @@ internal sealed class ProgramScanner(SqlDatabase database)
         byte[] after
     )
     {
-        SqlText following = $"FROM iridium_call WHERE instance = {instance} AND key > {after} ORDER BY key";
+        SqlText following = $"FROM iridium_call WHERE {Owned.By(instance)} AND key > {after} ORDER BY key";
         List<long> sizes = await transaction.QueryAsync<long>($"SELECT length(data) {following} LIMIT {ResultPage}");
         return await transaction.QueryAsync(
             $"SELECT sequence, {ResultRow.Columns} {following} LIMIT {CountFitting(sizes)}",
@@ -153,7 +147,10 @@ internal sealed class ProgramScanner(SqlDatabase database)
     {
         var programs = (await ReadCatalogAsync(transaction, instances)).ToDictionary(rows => rows.Program.Instance);
         long[] found = [.. programs.Keys];
-        SqlText ordered = $"WHERE instance IN {found} ORDER BY instance";
+        if (found.Length == 0)
+            return programs;
+        SqlText areOwned = $"tenant = {Owned.TenantOf(found[0])} AND instance IN {found}";
+        SqlText ordered = $"WHERE {areOwned} ORDER BY instance";
         Collect($"{HistoryTables.SelectEntries} {ordered}, sequence", (rows, row) =>
             rows.Entries.Add(HistoryTables.Read(row))
         );
@@ -173,12 +170,12 @@ internal sealed class ProgramScanner(SqlDatabase database)
             """,
             (rows, row) => rows.Watches.Add((WatchTable.Read(row), row.Bool("is_due")))
         );
-        SqlText pending = $"FROM iridium_pending WHERE instance IN {found}";
-        Collect($"SELECT instance, number, id {pending} AND kind = {PendingCallTable.Started:literal}", (rows, row) =>
+        SqlText pending = $"FROM iridium_pending WHERE {areOwned}";
+        Collect($"SELECT instance, number, id {pending} AND kind = 'start'", (rows, row) =>
             rows.StartedHostCalls.Add(new HostCallRow(rows.Program.Instance, row.Long("number"), row.Text("id")))
         );
         SqlText limited = $"SELECT instance FROM iridium_waiting WHERE instance IN {found}";
-        Collect($"SELECT instance {pending} AND is_settled = 0 UNION {limited}", (rows, _) =>
+        Collect($"SELECT instance {pending} AND is_settled = FALSE UNION {limited}", (rows, _) =>
             rows.HasPendingCalls = true
         );
         if (readsResults)
@@ -201,19 +198,15 @@ internal sealed class ProgramScanner(SqlDatabase database)
     private static ValueTask<List<ProgramRows>> ReadCatalogAsync(SqlTransaction transaction, long[] instances) =>
         transaction.QueryAsync(
             $"""
-            SELECT t.name AS tenant, {CatalogTable.Columns}, p.proven, p.output_end, p.counted_bytes, p.actual_bytes
-            FROM (SELECT *, {HistoryTables.ProvenSequence} AS proven, {ActualBytes} AS actual_bytes,
-                    CAST(billed_bytes + {StoredBytes.Unbilled} AS BIGINT) AS counted_bytes
-                FROM iridium_program WHERE instance IN {instances}) p
+            SELECT t.name AS tenant, {CatalogTable.Columns}, p.proven_sequence, p.output_end
+            FROM iridium_program p
             JOIN iridium_origin o ON o.id = p.origin JOIN iridium_tenant t ON t.id = p.tenant
-            WHERE o.deleted_by IS NULL
+            WHERE p.instance IN {instances} AND o.deleted_by IS NULL
             """,
             row => new ProgramRows(
                 CatalogTable.Read(row, row.Text("tenant")),
-                row.Long("proven"),
-                row.Long("output_end"),
-                row.Long("counted_bytes"),
-                row.Long("actual_bytes")
+                row.Long("proven_sequence"),
+                row.Long("output_end")
             )
         );
 }

@@ -94,8 +94,7 @@ internal sealed class ProgramStore(SqlDatabase database, StoreOptions options, I
     /// <summary>Writes one commit, in one transaction with the commits of other programs that are waiting.</summary>
     /// <remarks>
     /// A commit with a snapshot also applies the history's retention, and one with output the output's. A commit with a
-    /// <see cref="ProgramCommit.State"/> updates the tenant's stored bytes, and makes the program's watches due if it
-    /// has ended.
+    /// <see cref="ProgramCommit.State"/> makes the program's watches due if it has ended.
     /// </remarks>
     public Task<CommitOutcome> CommitAsync(ProgramCommit commit) =>
         commit.Kind == CommitKind.Create ? CreateAsync(commit) : Writer.CommitAsync(commit);

@@ -51,7 +51,7 @@ internal sealed class RateLimitTable(SqlDatabase database)
         database.QueryAsync(
             $"""
             SELECT l.name, t.name AS tenant, l.definition
-            FROM iridium_rate_limit l LEFT JOIN iridium_tenant t ON t.id = l.tenant
+            FROM iridium_rate_limit l LEFT JOIN iridium_tenant t ON t.id = l.tenant WHERE t.deleted_by IS NULL
             """,
             row => new StoredRateLimit(
                 row.Text("name"),
@@ -96,14 +96,14 @@ internal sealed class RateLimitTable(SqlDatabase database)
 
     public Task<bool> HasSummonedCallAsync(long instance) =>
         database.FindAsync<bool>(
-            $"SELECT 1 FROM iridium_waiting WHERE instance = {instance} AND expires_at > 0 LIMIT 1"
+            $"SELECT 1 FROM iridium_waiting WHERE instance = {instance} AND expires_at IS NOT NULL LIMIT 1"
         );
 
     /// <summary>Summons the calls that have waited longest. Those of a suspended tenant keep their places.</summary>
     public Task<Summoned> SummonAsync(string limit, string tenant, int count, DateTimeOffset now) =>
         database.WriteAsync(Operation, async transaction =>
         {
-            SqlText canRun = $"p.status < {StoredStatus.FirstFinal:literal}";
+            SqlText canRun = $"{StoredStatus.IsAlive("p")}";
             SqlText ofProgram = $"FROM iridium_program p WHERE p.instance = w.instance AND {canRun}";
             List<Row> first = await transaction.QueryAsync<Row>(
                 $"""
@@ -111,7 +111,7 @@ internal sealed class RateLimitTable(SqlDatabase database)
                     (SELECT p.suspension {ofProgram}) AS suspension
                 FROM iridium_waiting w {Db.Index("iridium_waiting_queue")}
                 WHERE w.name = {limit} AND w.expires_at IS NULL
-                    AND w.tenant = (SELECT id FROM iridium_tenant WHERE name = {tenant} AND is_suspended = 0)
+                    AND w.tenant = (SELECT id FROM iridium_tenant WHERE name = {tenant} AND is_suspended = FALSE)
                 ORDER BY w.id LIMIT {count + 1} {Db.SkipLocked}
                 """
             );
@@ -144,7 +144,7 @@ internal sealed class RateLimitTable(SqlDatabase database)
             SELECT w.name AS "limit", t.name AS tenant, w.calls FROM (
                 SELECT name, tenant, COUNT(*) AS calls FROM iridium_waiting {Db.Index("iridium_waiting_queue")}
                 WHERE expires_at IS NULL GROUP BY name, tenant) w
-            JOIN iridium_tenant t ON t.id = w.tenant
+            JOIN iridium_tenant t ON t.id = w.tenant AND t.deleted_by IS NULL
             """
         );
 
@@ -176,7 +176,7 @@ internal sealed class RateLimitTable(SqlDatabase database)
             $"""
             SELECT name, expires_at FROM iridium_waiting WHERE instance = {call.Instance} AND number = {call.Number}
             """,
-            row => new QueuePlace(row.Text("name"), row.LongOrNull("expires_at") is not null)
+            row => new QueuePlace(row.Text("name"), row.TimeOrNull("expires_at") is not null)
         );
 
     /// <param name="Program">Null if it has ended, or has been deleted.</param>

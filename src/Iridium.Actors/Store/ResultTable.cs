@@ -27,16 +27,9 @@ internal sealed class ResultTable(SqlDatabase database)
         SqlText sequence = HistoryTables.LatestSequence(instance);
         transaction.Add(
             $"""
-            UPDATE iridium_program SET proven_sequence = {sequence},
-                unbilled_bytes = unbilled_bytes + {StoredBytes.Of(row.Data.Length, row.Key)}
-                    - {SizeOf(instance, row.Key)}
-            WHERE instance = {instance}
-            """
-        );
-        transaction.Add(
-            $"""
             {Insert(instance, row, sequence)}
-            ON CONFLICT (instance, key) DO UPDATE SET expires_at = excluded.expires_at, checksum = excluded.checksum,
+            ON CONFLICT (tenant, instance, key) DO UPDATE SET expires_at = excluded.expires_at,
+                checksum = excluded.checksum,
                 data = excluded.data, sequence = excluded.sequence
             """
         );
@@ -45,20 +38,16 @@ internal sealed class ResultTable(SqlDatabase database)
     /// <param name="sequence">That of the program's latest entry.</param>
     public static SqlText Insert(long instance, ResultRow row, SqlText sequence) =>
         $"""
-            INSERT INTO iridium_call (instance, key, expires_at, checksum, data, sequence)
-            VALUES ({instance}, {row.Key}, {row.ExpiresAt}, {row.Checksum}, {row.Data}, {sequence})
+            INSERT INTO iridium_call (tenant, instance, key, expires_at, checksum, data, sequence)
+            VALUES ({Owned.TenantOf(
+                instance
+            )}, {instance}, {row.Key}, {row.ExpiresAt}, {row.Checksum}, {row.Data}, {sequence})
             """;
 
     public static void Delete(SqlTransaction transaction, long instance, string key)
     {
         byte[] encoded = EncodeKey(key);
-        transaction.Add(
-            $"""
-            UPDATE iridium_program SET unbilled_bytes = unbilled_bytes - {SizeOf(instance, encoded)}
-            WHERE instance = {instance}
-            """
-        );
-        transaction.Add($"DELETE FROM iridium_call WHERE instance = {instance} AND key = {encoded}");
+        transaction.Add($"DELETE FROM iridium_call WHERE {Owned.By(instance)} AND key = {encoded}");
     }
 
     /// <summary>
@@ -95,7 +84,7 @@ internal sealed class ResultTable(SqlDatabase database)
         }
 
         SqlText Retained(string key) =>
-            $"FROM iridium_call WHERE instance = {instance} AND key = {EncodeKey(key)} AND expires_at > {now}";
+            $"FROM iridium_call WHERE {Owned.By(instance)} AND key = {EncodeKey(key)} AND expires_at > {now}";
 
         SqlQuery<StoredResult> Find(SqlTransaction transaction, string key) =>
             transaction.Add($"SELECT {ResultRow.Columns} {Retained(key)}", row =>
@@ -111,7 +100,7 @@ internal sealed class ResultTable(SqlDatabase database)
 
     /// <summary>Returns the <see cref="ResultTable.HashOf"/> of the keys of a program's retained results.</summary>
     public Task<IReadOnlyList<ulong>> HashKeysAsync(long instance, int limit) =>
-        database.QueryAsync($"SELECT key FROM iridium_call WHERE instance = {instance} LIMIT {limit}", row =>
+        database.QueryAsync($"SELECT key FROM iridium_call WHERE {Owned.By(instance)} LIMIT {limit}", row =>
             XxHash3.HashToUInt64(row.Bytes("key"))
         );
 
@@ -120,60 +109,27 @@ internal sealed class ResultTable(SqlDatabase database)
     public async Task<bool> SweepAsync(DateTimeOffset now)
     {
         int limit = SweepPage * database.Lanes;
-        IReadOnlyList<(long Instance, DateTimeOffset ExpiresAt)> expired = await database
+        SqlText expired = $"FROM iridium_call WHERE expires_at <= {now} ORDER BY expires_at";
+        IReadOnlyList<(string? Name, int Results)> tenants = await database
             .QueryAsync(
                 $"""
-                SELECT instance, expires_at FROM iridium_call WHERE expires_at <= {now}
-                ORDER BY expires_at LIMIT {limit}
+                SELECT (SELECT name FROM iridium_tenant WHERE id = page.tenant) AS name, COUNT(*) AS results
+                FROM (SELECT tenant {expired} LIMIT {limit}) page GROUP BY page.tenant
                 """,
-                row => (row.Long("instance"), row.Time("expires_at"))
+                row => (row.TextOrNull("name"), row.Int("results"))
             )
             .ConfigureAwait(false);
-        if (expired.Count == 0)
-            return false;
-        // Each program is in one lane, so that the lanes do not wait for each other's locks.
-        long[] programs = [.. expired.Select(result => result.Instance).Distinct()];
-        int lanes = (expired.Count + SweepPage - 1) / SweepPage;
-        IEnumerable<long[]> byLane = programs.Chunk((programs.Length + lanes - 1) / lanes);
-        bool[] areFull = await Task.WhenAll(byLane.Select(DeleteAsync)).ConfigureAwait(false);
-        return expired.Count == limit || areFull.Contains(true);
-
-        Task<bool> DeleteAsync(long[] lane) =>
-            database.WriteAsync("sweep", transaction => DeleteExpiredAsync(transaction, lane, expired[^1].ExpiresAt));
+        // The lanes skip each other's rows, and those that a commit is replacing.
+        SqlText delete = $"DELETE FROM iridium_call WHERE {Db.Rows($"{expired} LIMIT {SweepPage} {Db.SkipLocked}")}";
+        int lanes = (tenants.Sum(tenant => tenant.Results) + SweepPage - 1) / SweepPage;
+        int[] deleted = await Task.WhenAll(
+                Enumerable.Range(0, lanes).Select(_ => database.ExecuteAsync("sweep", delete))
+            )
+            .ConfigureAwait(false);
+        foreach (string tenant in tenants.Select(tenant => tenant.Name).OfType<string>())
+            database.Storage.NoteChange(tenant);
+        return deleted.Contains(SweepPage);
     }
-
-    /// <returns>Whether it has deleted a full page.</returns>
-    private static async ValueTask<bool> DeleteExpiredAsync(
-        SqlTransaction transaction,
-        long[] instances,
-        DateTimeOffset until
-    )
-    {
-        List<LockedProgram> programs = await CatalogTable.LockAsync(transaction, instances);
-        // The unary plus keeps the search off the primary key, where it would read all results of each program.
-        SqlText page = Db.DeletePage(
-            "iridium_call",
-            $"expires_at <= {until} AND +instance IN {instances} ORDER BY expires_at",
-            SweepPage
-        );
-        List<(long Instance, long Bytes)> deleted = await transaction.QueryAsync(
-            $"{page} RETURNING instance, CAST({StoredBytes.OfResult} AS BIGINT) AS bytes",
-            row => (row.Long("instance"), row.Long("bytes"))
-        );
-        foreach (var ofProgram in deleted.GroupBy(result => result.Instance))
-        {
-            long bytes = ofProgram.Sum(result => result.Bytes);
-            transaction.Add(
-                $"UPDATE iridium_program SET unbilled_bytes = unbilled_bytes - {bytes} WHERE instance = {ofProgram.Key}"
-            );
-        }
-        StoredBytes.Bill(transaction, programs);
-        return deleted.Count == SweepPage;
-    }
-
-    /// <summary>Returns an expression for the size of a stored result; 0 if there is none.</summary>
-    private static SqlText SizeOf(long instance, byte[] key) =>
-        $"COALESCE((SELECT {StoredBytes.OfResult} FROM iridium_call WHERE instance = {instance} AND key = {key}), 0)";
 
     // PostgreSQL limits the size of an index entry.
     private static byte[] EncodeKey(string key) =>

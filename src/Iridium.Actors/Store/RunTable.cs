@@ -67,14 +67,6 @@ internal sealed class RunTable(SqlDatabase database)
         );
     }
 
-    /// <summary>Returns what <see cref="Write"/> adds to the sizes of rows, and no trigger bills.</summary>
-    /// <remarks>
-    /// A trigger doubles the cost of a row, and most runs end in the commit that starts them. No commit knows whether a
-    /// run has a row already, so an end always adds a whole row's size, and a run that has waited counts twice.
-    /// </remarks>
-    public static long BytesOf(ProgramCommit commit) =>
-        commit.Runs.Where(run => run.Status != RunStatus.Retried).Sum(run => EndBytesOf(commit, run));
-
     /// <summary>Follows a dismissal. A failure that has happened since then keeps them all as they are.</summary>
     public static void Dismiss(SqlTransaction transaction, long instance) =>
         transaction.Add(
@@ -113,16 +105,6 @@ internal sealed class RunTable(SqlDatabase database)
         );
     }
 
-    private static long SizeOf(ProgramCommit commit, ProgramRun run) =>
-        250
-        + 2 * Encoding.UTF8.GetByteCount(commit.Program.Origin.Deployment)
-        + run.Cause.CalculateSize()
-        + Encoding.UTF8.GetByteCount(run.Outcome)
-        + Encoding.UTF8.GetByteCount(run.Traceback);
-
-    private static long EndBytesOf(ProgramCommit commit, ProgramRun run) =>
-        run.EndedAt is null ? 0 : SizeOf(commit, run);
-
     private static DateTimeOffset? After(DateTimeOffset? end, TimeSpan retention) =>
         DateTimeOffset.MaxValue - end > retention ? end + retention : null;
 
@@ -136,14 +118,14 @@ internal sealed class RunTable(SqlDatabase database)
     private static SqlText Put(PendingCommit pending, ProgramRun run, TimeSpan retention) =>
         $"""
             INSERT INTO iridium_run (tenant, deployment, instance, key, started_at, output_start, cause,
-                status, ended_at, expires_at, output_end, outcome, traceback, size)
+                status, ended_at, expires_at, output_end, outcome, traceback)
             VALUES ({TenantTable.IdOf(pending.Tenant)}, {pending.Commit.Program.Origin.Deployment}, {pending.Instance},
                 {run.Key}, {run.StartedAt}, {run.OutputStart}, {run.Cause.ToByteArray()}, {(long)run.Status},
                 {run.EndedAt}, {After(run.EndedAt, retention)}, {run.OutputEnd}, {run.Outcome:encoded},
-                {run.Traceback:encoded}, {SizeOf(pending.Commit, run)})
+                {run.Traceback:encoded})
             ON CONFLICT (instance, key) DO UPDATE SET status = excluded.status, ended_at = excluded.ended_at,
                 expires_at = excluded.expires_at, output_end = excluded.output_end, outcome = excluded.outcome,
-                traceback = excluded.traceback, size = iridium_run.size + {EndBytesOf(pending.Commit, run)}
+                traceback = excluded.traceback
             """;
 
     private static ProgramRun Read(SqlRow row) =>

@@ -5,7 +5,7 @@ using System.Text;
 namespace Iridium.Actors.Store;
 
 /// <summary>A secret as the store keeps it.</summary>
-/// <param name="Use">What <see cref="SecretUse.FromStored"/> reads. Its column is named <c>header</c>.</param>
+/// <param name="Use">What <see cref="SecretUse.FromStored"/> reads, or a webhook's scheme.</param>
 internal sealed record StoredSecret(string Tenant, string Name, string Host, string Use, DateTimeOffset UpdatedAt)
 {
     /// <summary>Identifies the key that has encrypted it.</summary>

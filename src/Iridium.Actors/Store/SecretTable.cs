@@ -5,7 +5,7 @@ namespace Iridium.Actors.Store;
 /// <summary>Tenants' encrypted secrets.</summary>
 /// <remarks>
 /// Setting a secret and changing the isolation both lock the tenant's row, so a tenant that is set to a shared worker
-/// never has a secret. It can have rows of the <see cref="WebhookTable"/>, which no worker can have the node use.
+/// never has a secret.
 /// </remarks>
 internal sealed class SecretTable(SqlDatabase database)
 {
@@ -22,8 +22,8 @@ internal sealed class SecretTable(SqlDatabase database)
     private static SqlText IsOfHost(string host) =>
         $"substr(lower(s.host) || ':', 1, length({host}) + 1) = {host + ":"}";
 
-    public static readonly SqlText Select = $"""
-        SELECT t.name AS tenant, s.name, s.host, s.header, s.updated_at, s.key_id, s.ciphertext, s.activity
+    private static readonly SqlText Select = $"""
+        SELECT t.name AS tenant, s.name, s.host, s.placement, s.updated_at, s.key_id, s.ciphertext
         FROM iridium_secret s JOIN iridium_tenant t ON t.id = s.tenant
         """;
 
@@ -48,26 +48,34 @@ internal sealed class SecretTable(SqlDatabase database)
     public static void DeleteAll(SqlTransaction transaction, long tenant) =>
         transaction.Add($"DELETE FROM iridium_secret WHERE tenant = {tenant}");
 
-    public static void Put(SqlTransaction transaction, long tenant, StoredSecret secret) =>
+    private static void Put(SqlTransaction transaction, long tenant, StoredSecret secret) =>
         transaction.Add(
             $"""
-            INSERT INTO iridium_secret (tenant, name, host, header, updated_at, key_id, ciphertext)
+            INSERT INTO iridium_secret (tenant, name, host, placement, updated_at, key_id, ciphertext)
             VALUES ({tenant}, {secret.Name}, {secret.Host}, {secret.Use}, {secret.UpdatedAt}, {secret.KeyId},
                 {secret.Ciphertext})
-            ON CONFLICT (tenant, name) DO UPDATE SET host = excluded.host, header = excluded.header,
+            ON CONFLICT (tenant, name) DO UPDATE SET host = excluded.host, placement = excluded.placement,
                 updated_at = excluded.updated_at, key_id = excluded.key_id, ciphertext = excluded.ciphertext
             """
         );
 
-    public Task SetAsync(StoredSecret secret, long? maxStoredBytes) =>
-        database.WriteAsync("secret", async transaction =>
+    public async Task SetAsync(StoredSecret secret, long? maxStoredBytes)
+    {
+        long bytes = secret.Ciphertext.Length + secret.Use.Length;
+        // A credential that has leaked must be replaceable even when the tenant is over its limit.
+        if (await FindAsync(secret.Tenant, secret.Name).ConfigureAwait(false) is null)
+            await database
+                .Storage.RequireRoomAsync(secret.Tenant, bytes, maxStoredBytes, "The secret")
+                .ConfigureAwait(false);
+        await WriteAsync(secret).ConfigureAwait(false);
+        database.Storage.Add(secret.Tenant, bytes);
+    }
+
+    private Task<bool> WriteAsync(StoredSecret secret) => database.WriteAsync("secret", async transaction =>
         {
             long tenant = await TenantTable.CreateAndLockAsync(transaction, secret.Tenant);
             SqlStatement shared = transaction.Add<long>(
                 $"SELECT id FROM iridium_tenant WHERE id = {tenant} AND isolation LIKE 'shared:%'"
-            );
-            SqlStatement replaced = transaction.Add<long>(
-                $"SELECT 1 FROM iridium_secret WHERE tenant = {tenant} AND name = {secret.Name}"
             );
             Put(transaction, tenant, secret);
             string host = secret.Host.Split(':')[0].ToLowerInvariant();
@@ -91,9 +99,6 @@ internal sealed class SecretTable(SqlDatabase database)
                     $"Tenant {secret.Tenant} has {MaxSecretsOfHost} other secrets for that host, which is the limit. "
                         + "Delete one first."
                 );
-            // A credential that has leaked must be replaceable even when the tenant is over its limit.
-            if (replaced.Count == 0)
-                await TenantTable.RequireRoomAsync(transaction, secret.Tenant, maxStoredBytes, "The secret");
             return true;
         });
 
@@ -107,15 +112,16 @@ internal sealed class SecretTable(SqlDatabase database)
     public Task<IReadOnlyList<SecretDescription>> ListAsync(string tenant) =>
         database.QueryAsync(
             $"""
-            SELECT name, host, header, updated_at FROM iridium_secret WHERE tenant = {TenantTable.IdOf(tenant)}
-                AND NOT {WebhookTable.IsWebhook} ORDER BY name
+            SELECT name, host, placement, updated_at FROM iridium_secret WHERE tenant = {TenantTable.IdOf(
+                tenant
+            )} ORDER BY name
             """,
             row =>
                 new StoredSecret(
                     tenant,
                     row.Text("name"),
                     row.Text("host"),
-                    row.Text("header"),
+                    row.Text("placement"),
                     row.Time("updated_at")
                 ).Describe()
         );
@@ -126,8 +132,26 @@ internal sealed class SecretTable(SqlDatabase database)
         return await database.DeleteAsync(delete).ConfigureAwait(false) > 0;
     }
 
-    /// <summary>Encrypts the secrets that have another key with the current one, a page at a time.</summary>
+    /// <summary>Encrypts the secrets and webhooks that have another key with the current one.</summary>
     public async Task<SecretRotation> RotateAsync(SecretKeys keys, CancellationToken cancellationToken)
+    {
+        SecretRotation secrets = await RotateAsync($"iridium_secret", Select, keys, cancellationToken)
+            .ConfigureAwait(false);
+        SecretRotation webhooks = await RotateAsync($"iridium_webhook", WebhookTable.Select, keys, cancellationToken)
+            .ConfigureAwait(false);
+        return new SecretRotation
+        {
+            Rotated = secrets.Rotated + webhooks.Rotated,
+            Unreadable = secrets.Unreadable + webhooks.Unreadable,
+        };
+    }
+
+    private async Task<SecretRotation> RotateAsync(
+        SqlText table,
+        SqlText select,
+        SecretKeys keys,
+        CancellationToken cancellationToken
+    )
     {
         long rotated = 0;
         long unreadable = 0;
@@ -142,7 +166,9 @@ internal sealed class SecretTable(SqlDatabase database)
             }
             List<SqlStatement> updates = await database
                 .WriteAsync("secret", transaction =>
-                    ValueTask.FromResult(changes.ConvertAll(change => Replace(transaction, change.Old, change.New)))
+                    ValueTask.FromResult(
+                        changes.ConvertAll(change => Replace(transaction, table, change.Old, change.New))
+                    )
                 )
                 .ConfigureAwait(false);
             rotated += updates.Sum(update => update.Changes);
@@ -153,8 +179,8 @@ internal sealed class SecretTable(SqlDatabase database)
         Task<IReadOnlyList<StoredSecret>> ReadAfter(StoredSecret? last) =>
             database.QueryAsync(
                 $"""
-                {Select} WHERE (t.name, s.name) > ({last?.Tenant ?? ""}, {last?.Name ?? ""})
-                    AND s.key_id <> {keys.CurrentId} AND length(s.ciphertext) > 0
+                {select} WHERE (t.name, s.name) > ({last?.Tenant ?? ""}, {last?.Name ?? ""})
+                    AND s.key_id <> {keys.CurrentId}
                 ORDER BY t.name, s.name LIMIT {PageSize}
                 """,
                 Read
@@ -162,23 +188,26 @@ internal sealed class SecretTable(SqlDatabase database)
     }
 
     /// <remarks>A secret that has been set again since it was read keeps its new value.</remarks>
-    private static SqlStatement Replace(SqlTransaction transaction, StoredSecret old, StoredSecret rotated) =>
+    private static SqlStatement Replace(
+        SqlTransaction transaction,
+        SqlText table,
+        StoredSecret old,
+        StoredSecret rotated
+    ) =>
         transaction.Add(
             $"""
-            UPDATE iridium_secret SET key_id = {rotated.KeyId}, ciphertext = {rotated.Ciphertext}
+            UPDATE {table} SET key_id = {rotated.KeyId}, ciphertext = {rotated.Ciphertext}
             WHERE tenant = {TenantTable.IdOf(old.Tenant)} AND name = {old.Name} AND ciphertext = {old.Ciphertext}
             """
         );
 
     private static ValueTask<long> CountAsync(SqlTransaction transaction, long tenant) =>
-        transaction.FindAsync<long>(
-            $"SELECT COUNT(*) FROM iridium_secret WHERE tenant = {tenant} AND NOT {WebhookTable.IsWebhook}"
-        );
+        transaction.FindAsync<long>($"SELECT COUNT(*) FROM iridium_secret WHERE tenant = {tenant}");
 
     public static StoredSecret Read(SqlRow row) =>
-        new(row.Text("tenant"), row.Text("name"), row.Text("host"), row.Text("header"), row.Time("updated_at"))
+        new(row.Text("tenant"), row.Text("name"), row.Text("host"), row.Text("placement"), row.Time("updated_at"))
         {
-            KeyId = row.Long("key_id"),
-            Ciphertext = row.Bytes("ciphertext"),
+            KeyId = row.LongOrNull("key_id") ?? 0,
+            Ciphertext = row.BytesOrNull("ciphertext") ?? [],
         };
 }

@@ -47,7 +47,7 @@ internal sealed class StoreVerifier(SqlDatabase database, VerifyOptions options,
             await foreach (TenantDescription tenant in tenants.ConfigureAwait(false))
                 await VerifyTenantAsync(tenant.Name).ConfigureAwait(false);
             await VerifyTenantReferencesAsync().ConfigureAwait(false);
-            foreach (StoreTable table in StoreTable.All.Except(StoreTable.Billed))
+            foreach (StoreTable table in StoreTable.All.Where(table => table.IsPartOfProgram))
                 await VerifyOwnersAsync(table.Name).ConfigureAwait(false);
         }
         return new StoreVerification(_programs, _unrepaired, _repaired, [.. _findings]);
@@ -81,7 +81,7 @@ internal sealed class StoreVerifier(SqlDatabase database, VerifyOptions options,
                             WHERE d.tenant = o.tenant AND d.name = o.deployment AND d.version = o.version)
                     THEN 'The row of its version ' || CAST(o.version AS TEXT) || ' is missing from iridium_deployment.'
                     END AS problem
-            FROM iridium_program p {Db.Index("iridium_program_name")} LEFT JOIN iridium_origin o ON o.id = p.origin
+            FROM iridium_program p {Db.ByName} LEFT JOIN iridium_origin o ON o.id = p.origin
             WHERE p.tenant = {TenantTable.IdOf(tenant)} AND p.name > {after} ORDER BY p.name LIMIT {Page}
             """
         );
@@ -132,7 +132,7 @@ internal sealed class StoreVerifier(SqlDatabase database, VerifyOptions options,
         SqlText versions = $"""
             (SELECT name, version, template, image FROM iridium_deployment WHERE tenant = {TenantTable.IdOf(tenant)}
             UNION SELECT deployment, version, template, image FROM iridium_origin
-            WHERE tenant = {TenantTable.IdOf(tenant)}) code
+            WHERE tenant = {TenantTable.IdOf(tenant)} AND deleted_by IS NULL) code
             """;
         HashSet<BlobHash> intact = [];
         await foreach (Code code in Paging.ReadAllAsync<Code>(Page, ReadAfter, cancellationToken).ConfigureAwait(false))
@@ -169,10 +169,8 @@ internal sealed class StoreVerifier(SqlDatabase database, VerifyOptions options,
             return;
         if (options.Repair)
             await recount.RepairAsync(database).ConfigureAwait(false);
-        string problem =
-            $"The tenant is counted with {counted.Programs:N0} programs and {counted.StoredBytes:N0} stored bytes, and "
-            + $"has {actual.Programs:N0} and {actual.StoredBytes:N0}.";
-        Add(new(StoreFindingKind.Usage, tenant, "", problem, "A repair corrects the counts.") { IsRepairable = true });
+        string problem = $"The tenant is counted with {counted:N0} programs, and has {actual:N0}.";
+        Add(new(StoreFindingKind.Usage, tenant, "", problem, "A repair corrects the count.") { IsRepairable = true });
     }
 
     /// <summary>Finds the programs and deployments that the passes by tenant cannot reach.</summary>
@@ -193,30 +191,35 @@ internal sealed class StoreVerifier(SqlDatabase database, VerifyOptions options,
     /// <summary>Finds rows that belong neither to a program nor to a deleted one that is still being purged.</summary>
     private async Task VerifyOwnersAsync(string table)
     {
-        long after = long.MinValue;
+        (long Tenant, long Instance) after = (long.MinValue, long.MinValue);
         while (true)
         {
-            IReadOnlyList<(long Instance, bool HasOwner)> page = await database
+            IReadOnlyList<(long Tenant, long Instance, bool HasOwner)> page = await database
                 .QueryAsync(
                     $"""
-                    SELECT instance, CASE WHEN EXISTS (SELECT 1 FROM iridium_program p WHERE p.instance = page.instance)
+                    SELECT tenant, instance, CASE WHEN EXISTS (SELECT 1 FROM iridium_program p
+                        WHERE p.instance = page.instance)
                         OR EXISTS (SELECT 1 FROM iridium_tombstone t WHERE t.instance = page.instance)
                         THEN 1 ELSE 0 END AS has_owner
-                    FROM (SELECT DISTINCT instance FROM (SELECT instance FROM {SqlText.Raw(table)}
-                        WHERE instance > {after} ORDER BY instance LIMIT {10 * Page}) following) page
-                    ORDER BY instance
+                    FROM (SELECT DISTINCT tenant, instance FROM (SELECT tenant, instance FROM {SqlText.Raw(table)}
+                        WHERE (tenant, instance) > ({after.Tenant}, {after.Instance}) ORDER BY tenant, instance
+                            LIMIT {10
+                        * Page}) following) page
+                    ORDER BY tenant, instance
                     """,
-                    row => (row.Long("instance"), row.Bool("has_owner"))
+                    row => (row.Long("tenant"), row.Long("instance"), row.Bool("has_owner"))
                 )
                 .ConfigureAwait(false);
             if (page is not [.., var last])
                 return;
-            foreach ((long instance, _) in page.Where(one => !one.HasOwner))
+            foreach ((long tenant, long instance, _) in page.Where(one => !one.HasOwner))
             {
                 if (options.Repair)
                 {
-                    SqlText bury =
-                        $"INSERT INTO iridium_tombstone (instance) VALUES ({instance}) ON CONFLICT DO NOTHING";
+                    SqlText bury = $"""
+                        INSERT INTO iridium_tombstone (tenant, instance) VALUES ({tenant}, {instance})
+                        ON CONFLICT DO NOTHING
+                        """;
                     await database.ExecuteAsync("repair", bury).ConfigureAwait(false);
                 }
                 string problem = $"{table} has rows of the program instance {instance}, which is not in the catalog.";
@@ -226,7 +229,7 @@ internal sealed class StoreVerifier(SqlDatabase database, VerifyOptions options,
                 Add(new(StoreFindingKind.Reference, Tenant: null, "", problem, advice) { IsRepairable = true });
             }
             ReportProgress();
-            after = last.Instance;
+            after = (last.Tenant, last.Instance);
         }
     }
 

@@ -13,43 +13,54 @@ internal static class StoredStatus
     /// <summary>The program has not ended, and is not in memory.</summary>
     public const ProgramStatus Passivated = ProgramStatus.Idle;
 
-    /// <summary>The codes of passivated programs, as a list in SQL.</summary>
-    public static readonly SqlText PassivatedCodes = $"(2, 3, 6)";
+    private static readonly ProgramStatus[] Runnable =
+    [
+        ProgramStatus.Running,
+        ProgramStatus.Waiting,
+        ProgramStatus.Failing,
+        ProgramStatus.Stalled,
+        ProgramStatus.Idle,
+    ];
 
-    /// <summary>The code of a passivated program that is <see cref="ProgramStatus.Failing"/>.</summary>
-    public const long FailedService = 3;
+    private static readonly ProgramStatus[] Alive = [.. Runnable, ProgramStatus.Faulted];
 
-    /// <summary>The stored codes are ordered, for ranges of an index: those from this one cannot run.</summary>
-    public const long FirstStopped = 7;
+    /// <summary>Throttled, Restarting and Suspended are never stored.</summary>
+    private static readonly ProgramStatus[] All =
+    [
+        .. Alive,
+        ProgramStatus.Completed,
+        ProgramStatus.Failed,
+        ProgramStatus.Terminated,
+        ProgramStatus.Lost,
+    ];
 
-    /// <summary>The stored codes from this one have ended.</summary>
-    public const long FirstFinal = 8;
+    private static readonly SqlText RunnableNames = StoredName.List(Runnable);
+    private static readonly SqlText AliveNames = StoredName.List(Alive);
 
-    private const long Waiting = (long)ProgramStatus.Waiting;
+    /// <summary>Returns the condition that the program with an alias has not ended.</summary>
+    public static SqlText IsAlive(string program) => $"({SqlText.Raw(program)}.status IN {AliveNames})";
 
-    /// <summary>All codes, in ascending order. Throttled, Restarting and Suspended are never stored.</summary>
-    private static readonly long[] Codes = [1, Waiting, FailedService, 5, 6, 7, 8, 9, 10, 11];
+    /// <summary>Returns the condition that the program with an alias has neither ended nor faulted.</summary>
+    public static SqlText CanRun(string program) => $"({SqlText.Raw(program)}.status IN {RunnableNames})";
 
+    /// <summary>Returns the value of the column <c>status</c>.</summary>
     /// <param name="dismissed">See <see cref="ProgramRecord.DismissedFailures"/>.</param>
-    public static long CodeOf(CatalogState state, long dismissed) =>
-        state.Status != Passivated ? (long)state.Status
-        : state.UnobservedFailures > dismissed ? FailedService
-        : state.WaitsAt is null ? (long)Passivated
-        : Waiting;
+    public static ProgramStatus Of(CatalogState state, long dismissed) =>
+        state.Status != Passivated ? state.Status
+        : state.UnobservedFailures > dismissed ? ProgramStatus.Failing
+        : state.WaitsAt is null ? Passivated
+        : ProgramStatus.Waiting;
 
-    public static ProgramStatus FromCode(long code) =>
-        code is Waiting or FailedService ? Passivated : (ProgramStatus)code;
+    public static ProgramStatus ToState(ProgramStatus stored) =>
+        stored is ProgramStatus.Waiting or ProgramStatus.Failing ? Passivated : stored;
 
-    /// <summary>Returns the codes of the rows that a query asks for.</summary>
-    public static long[] CodesOf(ProgramQuery query) =>
+    /// <summary>Returns the statuses of the rows that a query asks for.</summary>
+    public static ProgramStatus[] Matching(ProgramQuery query) =>
         query.Status switch
         {
-            null or ProgramStatus.Suspended when query.IsAlive => [.. Codes.Where(code => code < FirstFinal)],
-            null or ProgramStatus.Suspended => Codes,
-            ProgramStatus.Failed when query.IsShownStatus => [FailedService, (long)ProgramStatus.Failed],
-            ProgramStatus.Failing => [FailedService],
-            ProgramStatus.Throttled or ProgramStatus.Restarting => [],
-            { } status => [(long)status],
+            null or ProgramStatus.Suspended => query.IsAlive ? Alive : All,
+            ProgramStatus.Failed when query.IsShownStatus => [ProgramStatus.Failing, ProgramStatus.Failed],
+            { } status => All.Contains(status) ? [status] : [],
         };
 
     /// <summary>Returns the value of the column <c>waits_at</c>, which only a passivated program has.</summary>

@@ -37,9 +37,9 @@ internal sealed class Suspensions(SqlDatabase database)
                 $"""
                 UPDATE iridium_program SET suspension = {suspension}, epoch = {suspension}, owner = NULL,
                     wake_at = CASE WHEN owner IS NULL THEN wake_at ELSE {now} END,
-                    status = CASE WHEN status <> {(long)ProgramStatus.Running} THEN status
-                        WHEN unobserved_failures > dismissed_failures THEN {StoredStatus.FailedService}
-                        ELSE {(long)StoredStatus.Passivated} END
+                    status = CASE WHEN status <> 'running' THEN status
+                        WHEN unobserved_failures > dismissed_failures THEN 'failing'
+                        ELSE 'idle' END
                 WHERE instance IN {instances} AND suspension IS NULL
                 """
             );
@@ -68,8 +68,8 @@ internal sealed class Suspensions(SqlDatabase database)
             """;
         transaction.Add(
             $"""
-            UPDATE iridium_watch SET suspension = NULL, is_due = CASE WHEN {StoredStatus.FirstFinal:literal} > (
-                SELECT p.status FROM iridium_program p
+            UPDATE iridium_watch SET suspension = NULL, is_due = CASE WHEN (
+                SELECT {StoredStatus.IsAlive("p")} FROM iridium_program p
                 WHERE p.tenant = iridium_watch.tenant AND p.name = iridium_watch.watched) THEN is_due ELSE 1 END
             WHERE {Db.Rows(suspended)}
             """

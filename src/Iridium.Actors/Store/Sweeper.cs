@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Runtime.ExceptionServices;
 using Iridium.Actors.Store.Sql;
 
@@ -19,6 +20,8 @@ internal sealed class Sweeper(ProgramStore store, StoreOptions options)
     /// the first would be due again, and the sweep would never pause.
     /// </summary>
     private static readonly TimeSpan MinPostponement = TimeSpan.FromMinutes(1);
+
+    private readonly ConcurrentQueue<string> _changedTenants = [];
 
     /// <summary>
     /// Does a bounded amount of housekeeping: purges deleted programs' data and expired results; deletes programs that
@@ -71,6 +74,8 @@ internal sealed class Sweeper(ProgramStore store, StoreOptions options)
                 failure ??= ExceptionDispatchInfo.Capture(error);
             }
         }
+        while (_changedTenants.TryDequeue(out string? tenant))
+            store.Database.Storage.NoteChange(tenant);
         failure?.Throw();
         return hasMore;
     }
@@ -84,6 +89,9 @@ internal sealed class Sweeper(ProgramStore store, StoreOptions options)
         }
         return true;
     }
+
+    private void NoteChanges(List<LockedProgram> programs) =>
+        programs.ForEach(program => _changedTenants.Enqueue(program.Record.Id.Tenant));
 
     private Task<bool> DeleteExpiredAsync(StoreTable table, DateTimeOffset now)
     {
@@ -109,6 +117,7 @@ internal sealed class Sweeper(ProgramStore store, StoreOptions options)
         {
             List<LockedProgram> programs = await Deletions.LockAsync(transaction, page);
             Deletions.Delete(transaction, programs.FindAll(program => HasExpired(program.Record.State)));
+            NoteChanges(programs);
             return page.Length == PageSize;
         });
 
@@ -158,7 +167,7 @@ internal sealed class Sweeper(ProgramStore store, StoreOptions options)
                 if (!mayWait)
                     HistoryRetention.Prune(transaction, instance, history.Rows);
             }
-            StoredBytes.Bill(transaction, programs);
+            NoteChanges(programs);
             return page.Length == Programs;
         });
     }

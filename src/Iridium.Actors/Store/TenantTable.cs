@@ -32,8 +32,8 @@ internal sealed class TenantTable(SqlDatabase database)
     /// <summary>The programs of deleted deployments that their jobs have not removed yet.</summary>
     private static readonly SqlText Deleted = $"""
         (SELECT CAST(COALESCE(SUM(j.total - j.succeeded), 0) AS BIGINT) FROM iridium_job j
-            WHERE j.owner = iridium_tenant.name AND j.status = {(int)JobStatus.Running:literal}
-                AND j.kind = {(int)JobAction.DeleteDeployment:literal} AND j.total > j.succeeded)
+            WHERE j.tenant = iridium_tenant.name AND j.status = 'running'
+                AND j.kind = 'delete_deployment' AND j.total > j.succeeded)
         """;
 
     /// <summary>
@@ -45,12 +45,9 @@ internal sealed class TenantTable(SqlDatabase database)
         $"""
             ((SELECT COUNT(*) FROM iridium_origin o CROSS JOIN iridium_program p {Db.Index("iridium_program_origin")}
                 WHERE o.tenant = iridium_tenant.id AND o.deleted_by IS NULL
-                    AND p.origin = o.id AND p.status < {StoredStatus.FirstFinal:literal})
+                    AND p.origin = o.id AND {StoredStatus.IsAlive("p")})
                 + CASE WHEN {Deleted} > {limit} THEN {Deleted} - {limit} ELSE 0 END)
             """;
-
-    private static readonly SqlText StoredBytesOfTenant =
-        $"(SELECT CAST(COALESCE(SUM(u.stored_bytes), 0) AS BIGINT) {OfTenant})";
 
     private static readonly SqlText Select = $"""
         SELECT name, max_programs, max_stored_bytes, max_program_memory_bytes, max_memory_bytes, max_fuel_per_call,
@@ -58,18 +55,16 @@ internal sealed class TenantTable(SqlDatabase database)
             {Programs} AS programs,
             (SELECT CAST(COALESCE(SUM(u.calls), 0) AS BIGINT) {OfTenant}) AS calls,
             (SELECT CAST(COALESCE(SUM(u.fuel), 0) AS BIGINT) {OfTenant}) AS fuel,
-            {StoredBytesOfTenant} AS stored_bytes, is_suspended, grants, isolation, link_epoch
+            stored_bytes, history_bytes, max_history_bytes, is_suspended, grants, isolation, link_epoch
         FROM iridium_tenant
         """;
-
-    private static readonly SqlText ProgramSize = SqlText.Raw(StoreTable.Programs.SizeOf("p"));
 
     public Task<TenantDescription?> FindAsync(string tenant) =>
         database.FindAsync($"{Select} WHERE name = {tenant}", Read);
 
     public Task<IReadOnlyList<TenantDescription>> ListAsync(string? after, int limit) =>
         database.QueryAsync(
-            $"{Select} WHERE name > {after ?? ""} AND name NOT LIKE '#%' ORDER BY name LIMIT {limit}",
+            $"{Select} WHERE name > {after ?? ""} AND deleted_by IS NULL ORDER BY name LIMIT {limit}",
             Read
         );
 
@@ -109,7 +104,7 @@ internal sealed class TenantTable(SqlDatabase database)
         transaction.FindAsync<long>(
             $"""
             INSERT INTO iridium_tenant (name) VALUES ({tenant})
-            ON CONFLICT (name) DO UPDATE SET is_provisional = 0 RETURNING id
+            ON CONFLICT (name) DO UPDATE SET is_provisional = FALSE RETURNING id
             """
         );
 
@@ -139,56 +134,18 @@ internal sealed class TenantTable(SqlDatabase database)
         );
     }
 
-    /// <summary>Fails a transaction that has added rows, if the tenant now stores more than it may.</summary>
-    /// <param name="subject">What was added, as the start of a sentence.</param>
-    /// <exception cref="QuotaExceededException">The tenant has no room.</exception>
-    public static async ValueTask RequireRoomAsync(
-        SqlTransaction transaction,
-        string tenant,
-        long? maxBytes,
-        string subject
-    )
-    {
-        if (maxBytes is null)
-            return;
-        long stored = await transaction.FindAsync<long>(
-            $"SELECT {StoredBytesOfTenant} FROM iridium_tenant WHERE name = {tenant}"
-        );
-        if (stored > maxBytes)
-            throw new QuotaExceededException(
-                nameof(TenantLimits.MaxStoredBytes),
-                $"{subject} was not stored: tenant {tenant} would store {stored:N0} bytes, and its limit is "
-                    + $"{maxBytes:N0} (MaxStoredBytes). Delete programs or deployments, or raise the limit."
-            );
-    }
-
     /// <summary>Adds to a tenant's usage, without waiting for any other transaction.</summary>
     /// <remarks>It takes a row that no other transaction holds, or else a new slot.</remarks>
     /// <param name="tenant">A condition on the tenant's row.</param>
-    /// <param name="billed">
-    /// Programs whose <see cref="StoredBytes.Unbilled"/> are added too. The caller must then mark them as billed.
-    /// </param>
-    /// <param name="created">Programs whose new catalog rows are added too.</param>
-    public static void AddUsage(
-        SqlTransaction transaction,
-        SqlText tenant,
-        TenantUsage usage,
-        long[]? billed = null,
-        long[]? created = null
-    ) =>
+    public static void AddUsage(SqlTransaction transaction, SqlText tenant, TenantUsage usage) =>
         transaction.Add(
             $"""
-            INSERT INTO iridium_usage (tenant, slot, programs, calls, fuel, stored_bytes)
+            INSERT INTO iridium_usage (tenant, slot, programs, calls, fuel)
             SELECT id, COALESCE((SELECT u.slot {OfTenant} LIMIT 1 {Db.SkipLocked}), {Random.Shared.NextInt64()}),
-                {usage.Programs}, {usage.Calls}, {usage.Fuel}, {usage.StoredBytes}
-                + (SELECT COALESCE(SUM({StoredBytes.Unbilled}), 0) FROM iridium_program
-                WHERE instance IN {billed ?? []})
-                + (SELECT COALESCE(SUM({ProgramSize}), 0) FROM iridium_program p
-                WHERE p.instance IN {created ?? []})
+                {usage.Programs}, {usage.Calls}, {usage.Fuel}
             FROM iridium_tenant WHERE {tenant}
             ON CONFLICT (tenant, slot) DO UPDATE SET programs = iridium_usage.programs + excluded.programs,
-                calls = iridium_usage.calls + excluded.calls, fuel = iridium_usage.fuel + excluded.fuel,
-                stored_bytes = iridium_usage.stored_bytes + excluded.stored_bytes
+                calls = iridium_usage.calls + excluded.calls, fuel = iridium_usage.fuel + excluded.fuel
             """
         );
 
@@ -223,6 +180,7 @@ internal sealed class TenantTable(SqlDatabase database)
                     UPDATE iridium_tenant SET max_programs = {limits.MaxPrograms},
                         max_stored_bytes = {limits.MaxStoredBytes},
                         max_program_memory_bytes = {(long?)limits.MaxProgramMemoryBytes},
+                        max_history_bytes = {limits.MaxHistoryBytes},
                         max_memory_bytes = {limits.MaxMemoryBytes}, max_fuel_per_call = {limits.MaxFuelPerCall},
                         max_fuel_per_second = {limits.MaxFuelPerSecond},
                         max_calls_per_second = {(long?)limits.MaxCallsPerSecond},
@@ -243,6 +201,7 @@ internal sealed class TenantTable(SqlDatabase database)
             {
                 MaxPrograms = row.LongOrNull("max_programs"),
                 MaxStoredBytes = row.LongOrNull("max_stored_bytes"),
+                MaxHistoryBytes = row.LongOrNull("max_history_bytes"),
                 MaxProgramMemoryBytes = (int?)row.LongOrNull("max_program_memory_bytes"),
                 MaxMemoryBytes = row.LongOrNull("max_memory_bytes"),
                 MaxFuelPerCall = row.LongOrNull("max_fuel_per_call"),
@@ -257,6 +216,7 @@ internal sealed class TenantTable(SqlDatabase database)
                 Calls = row.Long("calls"),
                 Fuel = row.Long("fuel"),
                 StoredBytes = row.Long("stored_bytes"),
+                HistoryBytes = row.Long("history_bytes"),
             },
             IsSuspended = row.Bool("is_suspended"),
             LinkEpoch = row.Long("link_epoch"),

@@ -38,10 +38,10 @@ internal sealed class TokenTable(SqlDatabase database)
         );
 
     public Task RevokeAsync(string id) =>
-        database.ExecuteAsync("token", $"UPDATE iridium_token SET is_revoked = 1 WHERE id = {id}");
+        database.ExecuteAsync("token", $"UPDATE iridium_token SET is_revoked = TRUE WHERE id = {id}");
 
     public static void RevokeTenant(SqlTransaction transaction, string tenant) =>
-        transaction.Add($"UPDATE iridium_token SET is_revoked = 1 WHERE tenant = {tenant}");
+        transaction.Add($"UPDATE iridium_token SET is_revoked = TRUE WHERE tenant = {tenant}");
 
     private static TokenRecord Read(SqlRow row) =>
         new(

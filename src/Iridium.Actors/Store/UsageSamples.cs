@@ -19,15 +19,16 @@ internal sealed class UsageSamples(SqlDatabase database)
     private const int Hour = 60;
 
     private static readonly SqlText Gains =
-        $"{Gain("calls")} AS calls, {Gain("fuel")} AS fuel, {Gain("stored_bytes")} AS stored_bytes";
+        $"{Gain("calls")} AS calls, {Gain("fuel")} AS fuel, t.stored_bytes - t.sampled_stored_bytes AS stored_bytes";
 
-    /// <summary>A name with this prefix is that of a tenant that is being deleted.</summary>
-    private static readonly SqlText IsVisible = $"t.name NOT LIKE '#%' AND t.is_provisional = 0";
+    private static readonly SqlText IsVisible = $"t.deleted_by IS NULL AND t.is_provisional = FALSE";
 
     private static SqlText Changed(long after) =>
         $"""
             FROM iridium_tenant t WHERE t.id > {after} AND {IsVisible}
-                AND ({Gain("calls")} <> 0 OR {Gain("fuel")} <> 0 OR {Gain("stored_bytes")} <> 0) ORDER BY t.id
+                AND ({Gain("calls")} <> 0 OR {Gain(
+                "fuel"
+            )} <> 0 OR t.stored_bytes - t.sampled_stored_bytes <> 0) ORDER BY t.id
             """;
 
     /// <summary>The end of the minute that is sampled next; null before the first sweep.</summary>
@@ -48,22 +49,22 @@ internal sealed class UsageSamples(SqlDatabase database)
             int minutes = interval.Ticks % TimeSpan.TicksPerHour == 0 ? Hour : 1;
             long current = IndexOf(now, interval);
             SqlText query = $"""
-                SELECT t.name AS tenant, (s.ends_at - 1) / {interval.Ticks} AS "index",
+                SELECT t.name AS tenant, ({Db.Ticks($"s.ends_at")} - 1) / {interval.Ticks} AS "index",
                     CAST(SUM(s.calls) AS BIGINT) AS calls, CAST(SUM(s.fuel) AS BIGINT) AS fuel,
                     CAST(SUM(s.stored_bytes) AS BIGINT) AS stored_bytes, 0 AS failures
                 FROM iridium_tenant t JOIN iridium_usage_sample s ON s.tenant = t.id
                 WHERE {owned} AND s.minutes = {minutes:literal} AND s.ends_at > {since} GROUP BY 1, 2
-                UNION ALL SELECT t.name, (c.ends_at - 1) / {interval.Ticks}, 0, 0, 0, CAST(SUM(c.times) AS BIGINT)
+                UNION ALL SELECT t.name, ({Db.Ticks(
+                    $"c.ends_at"
+                )} - 1) / {interval.Ticks}, 0, 0, 0, CAST(SUM(c.times) AS BIGINT)
                 FROM iridium_tenant t CROSS JOIN iridium_failure f CROSS JOIN iridium_failure_count c
-                WHERE {owned} AND f.tenant = t.id AND f.last_at > 0 AND c.failure = f.number AND c.ends_at > {since}
+                WHERE {owned} AND f.tenant = t.id AND NOT f.is_deleted AND c.tenant = t.id AND c.failure = f.number
+                    AND c.ends_at > {since}
                 GROUP BY 1, 2
                 UNION ALL SELECT t.name, {current}, {Gains}, 0 FROM iridium_tenant t WHERE {owned}
                 """;
             List<Gained> gains = transaction.Add<Gained>(query).Rows;
-            SqlText stored = $"""
-                SELECT CAST(SUM(u.stored_bytes) AS BIGINT) FROM iridium_tenant t JOIN iridium_usage u ON u.tenant = t.id
-                WHERE {owned}
-                """;
+            SqlText stored = $"SELECT CAST(SUM(t.stored_bytes) AS BIGINT) FROM iridium_tenant t WHERE {owned}";
             long storedBytes = await transaction.FindAsync<long>(stored);
             return new UsageHistory
             {

@@ -32,7 +32,7 @@ internal sealed class VersionPruning(SqlDatabase database, DateTimeOffset now, T
     public static void Schedule(SqlTransaction transaction, long tenant, DeploymentRecord added, int keptVersions) =>
         transaction.Add(
             $"""
-            UPDATE iridium_deployment SET check_at = 0 WHERE tenant = {tenant} AND name = {added.Name}
+            UPDATE iridium_deployment SET check_at = {added.DeployedAt} WHERE tenant = {tenant} AND name = {added.Name}
                 AND version <= {added.Version - keptVersions} AND check_at IS NULL
             """
         );
@@ -63,7 +63,7 @@ internal sealed class VersionPruning(SqlDatabase database, DateTimeOffset now, T
             SELECT 1 WHERE EXISTS (SELECT 1 FROM iridium_program p {Db.Index("iridium_program_waiting")}
                     WHERE p.tenant = {version.Tenant} AND p.waits_at IS NOT NULL AND {mayHaveRun})
                 OR EXISTS (SELECT 1 FROM iridium_program p {Db.Index("iridium_program_origin")}
-                    WHERE p.status IN ({(long)ProgramStatus.Stalled}, {(long)ProgramStatus.Faulted}) AND {mayHaveRun})
+                    WHERE p.status IN ('stalled', 'faulted') AND {mayHaveRun})
                 OR EXISTS (SELECT 1 FROM iridium_program p {Db.Index("iridium_program_suspended")}
                     WHERE p.tenant = {version.Tenant} AND p.suspension IS NOT NULL AND {mayHaveRun})
             """

@@ -15,7 +15,7 @@ internal sealed class WatchTable(SqlDatabase database)
 
     private static readonly SqlText Select = $"""
         SELECT w.key, t.name AS tenant, w.watched, w.target, w.function, w.arguments
-        FROM iridium_watch w JOIN iridium_tenant t ON t.id = w.tenant
+        FROM iridium_watch w JOIN iridium_tenant t ON t.id = w.tenant AND t.deleted_by IS NULL
         """;
 
     /// <summary>
@@ -23,8 +23,17 @@ internal sealed class WatchTable(SqlDatabase database)
     /// </summary>
     /// <param name="caller">The named program that asks for it. If that has been deleted, nothing is added.</param>
     /// <exception cref="QuotaExceededException">The tenant would store more than it may.</exception>
-    public Task AddAsync(WatchRecord watch, long? caller = null, long? maxStoredBytes = null) =>
-        database.WriteAsync("watch", async transaction =>
+    public async Task AddAsync(WatchRecord watch, long? caller = null, long? maxStoredBytes = null)
+    {
+        long bytes = 300 + watch.Arguments.Length;
+        await database
+            .Storage.RequireRoomAsync(watch.Watched.Tenant, bytes, maxStoredBytes, "The watch")
+            .ConfigureAwait(false);
+        await InsertAsync(watch, caller).ConfigureAwait(false);
+        database.Storage.Add(watch.Watched.Tenant, bytes);
+    }
+
+    private Task<bool> InsertAsync(WatchRecord watch, long? caller) => database.WriteAsync("watch", async transaction =>
         {
             if (caller is null)
                 TenantTable.Create(transaction, watch.Watched.Tenant);
@@ -33,16 +42,16 @@ internal sealed class WatchTable(SqlDatabase database)
                 $"AND EXISTS (SELECT 1 FROM iridium_program WHERE instance = {caller} AND {CatalogTable.IsVisible})";
             SqlText insert = $"""
                 INSERT INTO iridium_watch ({columns:names}, tenant, is_due)
-                SELECT {columns:values}, t.id, CASE WHEN {StoredStatus.FirstFinal} > (
-                    SELECT status FROM iridium_program WHERE tenant = t.id AND name = {watch.Watched.Name} {Db.Lock})
+                SELECT {columns:values}, t.id, CASE WHEN (
+                    SELECT {StoredStatus.IsAlive(
+                    "iridium_program"
+                )} FROM iridium_program WHERE tenant = t.id AND name = {watch.Watched.Name} {Db.Lock})
                     THEN 0 ELSE 1 END
                 FROM iridium_tenant t WHERE t.name = {watch.Watched.Tenant}
                     {SqlText.If(caller is not null, callerExists)} {Db.Share}
                 ON CONFLICT DO NOTHING
                 """;
-            if (await transaction.ExecuteAsync(insert) > 0)
-                await TenantTable.RequireRoomAsync(transaction, watch.Watched.Tenant, maxStoredBytes, "The watch");
-            return true;
+            return await transaction.ExecuteAsync(insert) > 0;
         });
 
     /// <summary>Makes the watches of a program's calls due. That of a call which continues is put back.</summary>
@@ -64,7 +73,7 @@ internal sealed class WatchTable(SqlDatabase database)
         SqlText update = $"""
             UPDATE iridium_watch SET is_due = 1 WHERE key IN (
                 SELECT w.key FROM iridium_watch w WHERE w.tenant = {job.TenantId} AND w.is_due = 0 AND EXISTS (
-                    SELECT 1 FROM iridium_program p {Db.Index("iridium_program_name")}
+                    SELECT 1 FROM iridium_program p {Db.ByName}
                         JOIN iridium_origin o ON o.id = p.origin
                     WHERE p.tenant = {job.TenantId} AND p.name = w.watched AND o.deleted_by = {job.Id})
                 LIMIT {PageSize})
@@ -80,7 +89,7 @@ internal sealed class WatchTable(SqlDatabase database)
         transaction.Add(
             $"""
             INSERT INTO iridium_watch ({columns:names}, tenant, is_due)
-            SELECT {columns:values}, id, {isDue} FROM iridium_tenant WHERE name = {watch.Watched.Tenant}
+            SELECT {columns:values}, id, {(isDue ? 1 : 0)} FROM iridium_tenant WHERE name = {watch.Watched.Tenant}
                 {condition ?? SqlText.Empty} {Db.Share}
             ON CONFLICT (key) DO UPDATE SET is_due = excluded.is_due
             """
@@ -100,7 +109,7 @@ internal sealed class WatchTable(SqlDatabase database)
         transaction.Add(
             $"""
             INSERT INTO iridium_watch ({columns:names}, tenant, is_due, suspension)
-            VALUES ({columns:values}, {tenant}, {isDue}, {import}) ON CONFLICT DO NOTHING
+            VALUES ({columns:values}, {tenant}, {(isDue ? 1 : 0)}, {import}) ON CONFLICT DO NOTHING
             """
         );
     }
@@ -125,7 +134,7 @@ internal sealed class WatchTable(SqlDatabase database)
             WITH RECURSIVE due (id) AS (
                 SELECT ({first})
                 UNION ALL SELECT ({first} AND w.tenant > due.id) FROM due WHERE due.id IS NOT NULL)
-            SELECT t.name FROM due JOIN iridium_tenant t ON t.id = due.id WHERE t.is_suspended = 0
+            SELECT t.name FROM due JOIN iridium_tenant t ON t.id = due.id WHERE t.is_suspended = FALSE
             """
         );
     }
@@ -137,7 +146,7 @@ internal sealed class WatchTable(SqlDatabase database)
             SELECT length(w.arguments) AS size, w.key, CAST({tenant} AS TEXT) AS tenant, w.watched, w.target,
                 w.function, CASE WHEN length(w.arguments) <= {MaxSmallBytes} THEN w.arguments END AS arguments
             FROM iridium_watch w {Db.Index("iridium_watch_due")}
-            WHERE w.tenant = (SELECT id FROM iridium_tenant WHERE name = {tenant} AND is_suspended = 0)
+            WHERE w.tenant = (SELECT id FROM iridium_tenant WHERE name = {tenant} AND is_suspended = FALSE)
                 AND {IsDue} AND w.key > {after ?? "":encoded} ORDER BY w.key LIMIT {limit}
             """,
             ReadDue

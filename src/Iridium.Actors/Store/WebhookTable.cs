@@ -22,50 +22,72 @@ internal sealed record WebhookActivity(long Accepted, long Rejected, string? Las
         );
 }
 
-/// <summary>Webhooks, which are rows of the <see cref="SecretTable"/> whose values are their signing keys.</summary>
+/// <summary>Tenants' webhooks.</summary>
 /// <remarks>
-/// So they are encrypted, rotated, billed and deleted as secrets are, also by the previous release. A row's host is the
-/// last segment of its URL. Its name and its host both contain a slash, which no program can ask for.
+/// Their signing keys are encrypted and rotated as a <see cref="StoredSecret"/>, which binds them to the webhook's path
+/// and scheme. A path begins with a slash and no host does, so a row that is copied to the secrets cannot be used.
 /// </remarks>
 internal sealed class WebhookTable(SqlDatabase database)
 {
-    public const string NamePrefix = "webhook/";
+    /// <summary>About what a row takes.</summary>
+    private const int RowBytes = 1000;
 
     /// <summary>Bounds the rows that are read whenever a tenant sets a webhook.</summary>
     private const int MaxWebhooks = 100;
 
-    public static readonly SqlText IsWebhook = $"host LIKE '/%'";
+    /// <summary>Selects webhooks <c>s</c> for <see cref="SecretTable.Read"/>.</summary>
+    public static readonly SqlText Select = $"""
+        SELECT t.name AS tenant, s.name, s.path AS host, s.scheme AS placement, s.updated_at, s.key_id, s.ciphertext,
+            s.activity
+        FROM iridium_webhook s JOIN iridium_tenant t ON t.id = s.tenant
+        """;
 
-    /// <param name="make">Returns the row, given the host that it has had; null if it is new.</param>
-    public Task<StoredSecret> SetAsync(string tenant, string name, Func<string?, StoredSecret> make, long? maxBytes) =>
+    public static void DeleteAll(SqlTransaction transaction, long tenant) =>
+        transaction.Add($"DELETE FROM iridium_webhook WHERE tenant = {tenant}");
+
+    /// <param name="make">Returns the row, given the path that it has had; null if it is new.</param>
+    public async Task<StoredSecret> SetAsync(
+        string tenant,
+        string name,
+        Func<string?, StoredSecret> make,
+        long? maxBytes
+    )
+    {
+        SqlText exists = $"SELECT 1 FROM iridium_webhook WHERE tenant = {TenantTable.IdOf(tenant)} AND name = {name}";
+        // A key that has leaked must be replaceable even when the tenant is over its limit.
+        if (!await database.FindAsync<bool>(exists).ConfigureAwait(false))
+            await database.Storage.RequireRoomAsync(tenant, RowBytes, maxBytes, "The webhook").ConfigureAwait(false);
+        StoredSecret webhook = await WriteAsync(tenant, name, make).ConfigureAwait(false);
+        database.Storage.Add(tenant, RowBytes);
+        return webhook;
+    }
+
+    private Task<StoredSecret> WriteAsync(string tenant, string name, Func<string?, StoredSecret> make) =>
         database.WriteAsync("webhook", async transaction =>
         {
             long id = await TenantTable.CreateAndLockAsync(transaction, tenant).ConfigureAwait(false);
-            List<(string Name, string Host)> known = await transaction
-                .QueryAsync($"SELECT name, host FROM iridium_secret WHERE tenant = {id} AND {IsWebhook}", row =>
-                    (row.Text("name"), row.Text("host"))
+            List<(string Name, string Path)> known = await transaction
+                .QueryAsync($"SELECT name, path FROM iridium_webhook WHERE tenant = {id}", row =>
+                    (row.Text("name"), row.Text("path"))
                 )
                 .ConfigureAwait(false);
-            string? host = known.Find(one => one.Name == NamePrefix + name).Host;
-            if (host is null && known.Count >= MaxWebhooks)
+            string? path = known.Find(one => one.Name == name).Path;
+            if (path is null && known.Count >= MaxWebhooks)
                 throw new QuotaExceededException(
                     nameof(MaxWebhooks),
                     $"Tenant {tenant} has {MaxWebhooks} webhooks, which is the limit. Delete one first."
                 );
-            StoredSecret webhook = make(host);
-            SecretTable.Put(transaction, id, webhook);
-            // A key that has leaked must be replaceable even when the tenant is over its limit.
-            if (host is null)
-                await TenantTable.RequireRoomAsync(transaction, tenant, maxBytes, "The webhook").ConfigureAwait(false);
+            StoredSecret webhook = make(path);
+            Put(transaction, id, webhook);
             Revisions.Advance(transaction, tenant);
             return webhook;
         });
 
-    public Task<StoredSecret?> FindAsync(string host) =>
-        database.FindAsync($"{SecretTable.Select} WHERE s.host = {host}", SecretTable.Read);
+    public Task<StoredSecret?> FindAsync(string path) =>
+        database.FindAsync($"{Select} WHERE s.path = {path}", SecretTable.Read);
 
     public Task<IReadOnlyList<(StoredSecret Webhook, WebhookActivity Activity)>> ListAsync(string tenant) =>
-        database.QueryAsync($"{SecretTable.Select} WHERE t.name = {tenant} AND {IsWebhook} ORDER BY s.name", row =>
+        database.QueryAsync($"{Select} WHERE t.name = {tenant} ORDER BY s.name", row =>
             (SecretTable.Read(row), ActivityOf(row))
         );
 
@@ -73,22 +95,41 @@ internal sealed class WebhookTable(SqlDatabase database)
         database.DeleteAsync(async transaction =>
         {
             long? id = await TenantTable.LockAsync(transaction, tenant).ConfigureAwait(false);
-            SqlText delete = $"DELETE FROM iridium_secret WHERE tenant = {id} AND name = {NamePrefix + name}";
+            SqlText delete = $"DELETE FROM iridium_webhook WHERE tenant = {id} AND name = {name}";
             if (await transaction.ExecuteAsync(delete).ConfigureAwait(false) == 0)
                 return false;
             Revisions.Advance(transaction, tenant);
             return true;
         });
 
-    public Task AddAsync(string host, WebhookActivity later) => database.WriteAsync("webhook", async transaction =>
+    public Task AddAsync(string path, WebhookActivity later) => database.WriteAsync("webhook", async transaction =>
         {
-            SqlText select = $"SELECT activity FROM iridium_secret WHERE host = {host} {Db.Lock}";
+            SqlText select = $"SELECT activity FROM iridium_webhook WHERE path = {path} {Db.Lock}";
             if (await transaction.QueryAsync(select, ActivityOf).ConfigureAwait(false) is not [var earlier])
                 return false;
             string sum = JsonSerializer.Serialize(earlier.Add(later));
-            transaction.Add($"UPDATE iridium_secret SET activity = {sum} WHERE host = {host}");
+            transaction.Add($"UPDATE iridium_webhook SET activity = {sum} WHERE path = {path}");
             return true;
         });
+
+    private static void Put(SqlTransaction transaction, long tenant, StoredSecret webhook)
+    {
+        bool hasKeys = webhook.Ciphertext.Length > 0;
+        (string, SqlValue)[] columns =
+        [
+            ("scheme", webhook.Use),
+            ("updated_at", webhook.UpdatedAt),
+            ("key_id", hasKeys ? (long?)webhook.KeyId : null),
+            ("ciphertext", hasKeys ? webhook.Ciphertext : null),
+        ];
+        transaction.Add(
+            $"""
+            INSERT INTO iridium_webhook (tenant, name, path, {columns:names})
+            VALUES ({tenant}, {webhook.Name}, {webhook.Host}, {columns:values})
+            ON CONFLICT (tenant, name) DO UPDATE SET {columns:assignments}
+            """
+        );
+    }
 
     private static WebhookActivity ActivityOf(SqlRow row) =>
         row.TextOrNull("activity") is { } json

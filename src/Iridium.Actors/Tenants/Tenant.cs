@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Threading.RateLimiting;
+using Iridium.Actors.Store;
 using Iridium.Actors.Workers;
 
 namespace Iridium.Actors.Tenants;
@@ -63,7 +64,8 @@ internal sealed class Tenant
     /// <inheritdoc cref="TenantDescription.LinkEpoch"/>
     public long LinkEpoch { get; private set; }
 
-    public long StoredBytes { get; private set; }
+    /// <summary>Null until the store has been found to know the tenant.</summary>
+    public StorageAccount? Storage { get; set; }
 
     public long MaxPrograms => Limits.MaxPrograms ?? long.MaxValue;
 
@@ -90,7 +92,7 @@ internal sealed class Tenant
     /// one step computes, or by the snapshots of the programs in memory.
     /// </summary>
     public string? Overrun =>
-        StoredBytes - 4 * MemoryShare > Limits.MaxStoredBytes
+        IsFull(StorageNeed.Progress, tolerance: 4 * MemoryShare)
             ? "its tenant is far over its limit of stored bytes (MaxStoredBytes)"
         : IsFarOverCpuShare ? "its tenant has used far more CPU time than its fuel per second allows (MaxFuelPerSecond)"
         : null;
@@ -173,6 +175,7 @@ internal sealed class Tenant
         TenantLimits common = limits with
         {
             MaxProgramMemoryBytes = (int)Math.Min(programBytes, limits.MaxMemoryBytes ?? long.MaxValue),
+            MaxHistoryBytes = limits.MaxHistoryBytes ?? limits.MaxStoredBytes,
             MaxFuelPerCall = limits.MaxFuelPerCall ?? options.Vm.MaxCallFuel,
             MaxConcurrentHostCalls = limits.MaxConcurrentHostCalls ?? options.Limits.MaxConcurrentHostCalls,
         };
@@ -187,6 +190,7 @@ internal sealed class Tenant
         {
             MaxPrograms = limits.MaxPrograms ?? shares.MaxProgramsPerTenant,
             MaxStoredBytes = limits.MaxStoredBytes ?? shares.MaxStoredBytesPerTenant,
+            MaxHistoryBytes = common.MaxHistoryBytes ?? shares.MaxStoredBytesPerTenant,
             MaxMemoryBytes = limits.MaxMemoryBytes ?? Math.Max(memoryShare, MemoryBudget.BaseBytes),
             MaxConcurrentJobs = limits.MaxConcurrentJobs ?? shares.MaxConcurrentJobsPerTenant,
         };
@@ -199,6 +203,29 @@ internal sealed class Tenant
     /// <returns>Whether that is still about as much as its programs may hold themselves.</returns>
     public bool Hold(long bytes) =>
         Interlocked.Add(ref _heldBytes, bytes) <= 2 * (MemoryShare + ProgramLimits.HeapBytes + Schedule.MaxBytes);
+
+    /// <summary>Returns whether only a count can tell that the tenant has room in the store.</summary>
+    public bool MayBeFull(StorageNeed need) =>
+        Limits.MaxStoredBytes is { } limit && Storage?.Estimate.HasRoom(need, 0, limit) == false;
+
+    /// <summary>Returns whether this node's last count has found no room, by more than some bytes.</summary>
+    public bool IsFull(StorageNeed need, long tolerance = 0) =>
+        Limits.MaxStoredBytes is { } limit && Storage?.Count.HasRoom(need, -tolerance, limit) == false;
+
+    /// <summary>Makes <see cref="IsFull"/> current, if the tenant may be full.</summary>
+    public async Task RefreshStorageAsync(StorageNeed need)
+    {
+        if (Limits.MaxStoredBytes is not { } limit || Storage is not { } account)
+            return;
+        try
+        {
+            await account.AdmitAsync(need, bytes: 0, limit).ConfigureAwait(false);
+        }
+        catch (StoreUnavailableException)
+        {
+            // During an outage, the last count applies.
+        }
+    }
 
     public void CountRuns(IEnumerable<ProgramRun> runs)
     {
@@ -224,7 +251,6 @@ internal sealed class Tenant
             Requests.ForgetUsage();
         IsStored = stored is not null;
         stored ??= new TenantDescription { Name = Name };
-        StoredBytes = stored.Usage.StoredBytes;
         LinkEpoch = stored.LinkEpoch;
         bool isUnchanged =
             (stored.Limits, stored.Grants, stored.Isolation, stored.IsSuspended)

@@ -64,13 +64,19 @@ internal sealed class TenantRegistry(
         {
             if (onlyIfStale && !IsStale(tenant))
                 return;
-            if (session.ReachableStore is null)
+            if (session.ReachableStore is not { } reachable)
                 return;
             long revision = session.Revisions.Of(tenant.Name);
             TenantDescription? found = await session
                 .ReadAsync(store => store.Tenants.FindAsync(tenant.Name), CancellationToken.None)
                 .ConfigureAwait(false);
             bool hasChanged = tenant.Update(found);
+            if (found is not null)
+            {
+                long? defaultLimit = Tenant.EffectiveLimitsOf(tenant.Name, new TenantLimits(), options).MaxStoredBytes;
+                tenant.Storage = reachable.Database.Storage[tenant.Name];
+                tenant.Storage.Observe(found.Usage, tenant.Limits, defaultLimit);
+            }
             tenant.Revision = revision;
             tenant.LoadedAt = environment.Milliseconds;
             if (hasChanged)

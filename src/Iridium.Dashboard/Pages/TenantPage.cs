@@ -105,6 +105,7 @@ internal static class TenantPage
         [
             ("Programs", tenant.Usage.Programs, limits.MaxPrograms, Number),
             ("Stored", tenant.Usage.StoredBytes, limits.MaxStoredBytes, Bytes),
+            ("History", tenant.Usage.HistoryBytes, limits.MaxHistoryBytes, Bytes),
             ("Memory", null, limits.MaxMemoryBytes, Bytes),
             ("Memory per program", null, limits.MaxProgramMemoryBytes, Bytes),
             ("Fuel per call", null, limits.MaxFuelPerCall, Number),

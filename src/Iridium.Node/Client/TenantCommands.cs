@@ -101,6 +101,7 @@ internal static partial class TenantCommands
             ("CALLS", row => $"{row.Usage.Calls:N0}"),
             ("FUEL", row => $"{row.Usage.Fuel:N0}"),
             ("STORED BYTES", row => $"{row.Usage.StoredBytes:N0}"),
+            ("HISTORY BYTES", row => $"{row.Usage.HistoryBytes:N0}"),
             ("REQUESTS", row => $"{row.Requests.Count:N0}"),
             ("REJECTED", row => $"{row.Requests.Rejected:N0}"),
             ("NODE CPU S", row => $"{row.Requests.CpuSeconds:N1}"),

@@ -7,7 +7,7 @@ namespace Iridium.Runtime.Programs;
 internal static class Compatibility
 {
     /// <summary>This release's level. Each release but a patch raises it by one.</summary>
-    public const int Level = 2;
+    public const int Level = 3;
 
     /// <summary>
     /// The oldest level that runs what this release compiles; 0 for all. Set it to <see cref="Level"/> when the
@@ -17,12 +17,6 @@ internal static class Compatibility
 
     /// <summary>The level that has added events, links, and the expiry of instances.</summary>
     public const int Events = 2;
-
-    /// <summary>The level that has added the notices of changes. Live queries also work without them.</summary>
-    public const int LiveQueries = 2;
-
-    /// <summary>The level that has added rate limits.</summary>
-    public const int RateLimits = 2;
 
     public static string Describe(int needed) => $"a newer release of Iridium, with compatibility level {needed}";
 }

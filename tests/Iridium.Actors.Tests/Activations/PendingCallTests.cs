@@ -81,7 +81,7 @@ public sealed class PendingCallTests : IDisposable, IPendingCallSubscriber
         var repeated = await Assert.ThrowsAsync<PendingCallClosedException>(() => Pending.FailAsync(pending.Id, "no"));
         Assert.Equal((PendingCallStatus.Completed, "ada"), (repeated.Call.Status, repeated.Call.DecidedBy));
         Assert.Equal(["refund 1250"], _effects);
-        Assert.Equal(0, _store.Scalar("SELECT COUNT(*) FROM iridium_pending WHERE is_settled = 0"));
+        Assert.Equal(0, _store.Scalar("SELECT COUNT(*) FROM iridium_pending WHERE is_settled = FALSE"));
     }
 
     [Fact]
@@ -188,7 +188,7 @@ public sealed class PendingCallTests : IDisposable, IPendingCallSubscriber
         await Pending.CompleteAsync(pending.Id);
         await _node.CrashAsync();
         Assert.Empty(_effects);
-        _store.Execute("UPDATE iridium_tenant SET is_suspended = 0");
+        _store.Execute("UPDATE iridium_tenant SET is_suspended = FALSE");
         await RestartAsync();
 
         await TestNode.Until(() => !_effects.IsEmpty);

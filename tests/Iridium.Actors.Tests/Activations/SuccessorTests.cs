@@ -253,7 +253,9 @@ public sealed class SuccessorTests : IAsyncLifetime
     {
         await Client.GetProgram("child").Call("ping");
         await PassivateAsync();
-        _store.Execute($"UPDATE iridium_program SET reserved_until = {TimeSpan.TicksPerDay * 100_000}");
+        _store.Execute(
+            $"UPDATE iridium_program SET reserved_until = {TestStore.Time(DateTimeOffset.UtcNow.AddYears(100))}"
+        );
         _faults.Operations.Clear();
         Task call = Client.GetProgram("child").Call("ping");
         await TestNode.Until(() => _faults.Operations.Count(one => one.Lookup is not null) > 1);

@@ -73,9 +73,11 @@ public sealed class DamageTests : IDisposable
     [InlineData("UPDATE iridium_snapshot SET data = @bytes", StoreFindingKind.History)]
     [InlineData("UPDATE iridium_output SET data = @bytes", StoreFindingKind.Output)]
     [InlineData("UPDATE iridium_call SET data = @bytes", StoreFindingKind.Result)]
-    [InlineData("UPDATE iridium_program SET unbilled_bytes = 999", StoreFindingKind.Usage)]
-    [InlineData("UPDATE iridium_usage SET programs = programs + 5, stored_bytes = 1", StoreFindingKind.Usage)]
-    [InlineData("INSERT INTO iridium_journal VALUES (7, 1, 0, 0, @bytes)", StoreFindingKind.Reference)]
+    [InlineData("UPDATE iridium_usage SET programs = programs + 5", StoreFindingKind.Usage)]
+    [InlineData(
+        "INSERT INTO iridium_journal SELECT tenant, 7, 1, created_at, 0, @bytes FROM iridium_program",
+        StoreFindingKind.Reference
+    )]
     internal async Task What_no_state_depends_on_is_repaired(string damage, StoreFindingKind kind)
     {
         await FillAsync(async notes =>

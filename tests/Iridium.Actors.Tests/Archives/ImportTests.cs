@@ -23,7 +23,8 @@ public sealed class ImportTests : IAsyncLifetime
 
     private static readonly Dictionary<string, Action<List<ArchiveRecord>>> Forgeries = new()
     {
-        ["has format 2"] = records => records[0].Header.Format = 2,
+        ["has format 3"] = records => records[0].Header.Format = 3,
+        ["1.0.0-rc.2 or earlier"] = records => records[0].Header.Format = 1,
         ["one header"] = records => records.Insert(records.Count - 1, records[0]),
         ["tenant's name is invalid"] = records => records[0].Header.Tenant = "#1",
         ["has another hash"] = records => records.Find(record => record.HasImage)!.Image = ByteString.CopyFrom(1, 2),
@@ -303,7 +304,7 @@ public sealed class ImportTests : IAsyncLifetime
         await pipe.Writer.CompleteAsync();
         await Assert.ThrowsAsync<StoreUnavailableException>(() => import);
         await _node.DisposeAsync();
-        Assert.Equal(1, _store.Execute("UPDATE iridium_import SET renewed_at = 1"));
+        Assert.Equal(1, _store.Execute($"UPDATE iridium_import SET renewed_at = {TestStore.Time(1)}"));
         _store.ExpireLeases();
         await InitializeAsync();
 

@@ -84,7 +84,7 @@ public sealed class JobTests : IAsyncLifetime
         await TestNode.Until(async () => (await second.Tenants.Jobs.GetAsync(tenant.Id))!.Processed > 0);
         Address crashed = Akka.Cluster.Cluster.Get(first.System).SelfAddress;
         await first.CrashAsync();
-        Assert.Equal(3, _store.Scalar("SELECT COUNT(*) FROM iridium_job WHERE status = 0"));
+        Assert.Equal(3, _store.Scalar("SELECT COUNT(*) FROM iridium_job WHERE status = 'running'"));
         Akka.Cluster.Cluster.Get(second.System).Down(crashed);
 
         Assert.Equal("Failed 13 1 0", await OutcomeAsync(second.Client.Jobs, upgrade));
@@ -291,7 +291,7 @@ public sealed class JobTests : IAsyncLifetime
         TestNode node = await StartAsync();
         string source = $"import helper\nfrom iridium import start\nstart(helper, 'child').put('{Code}')";
         await (await node.SpawnAsync(source, modules: ("helper", Helper))).WaitForExitAsync();
-        await TestNode.Until(() => _store.Count("iridium_blob_hold WHERE held_at > 0") == 0);
+        await TestNode.Until(() => _store.Count("iridium_blob_hold WHERE held_since IS NOT NULL") == 0);
         await node.Services.Session.Store!.Sweeper.SweepAsync(DateTimeOffset.UtcNow);
         Assert.Contains("iridium_blob.data", _store.Search(Code));
 
@@ -429,7 +429,7 @@ public sealed class JobTests : IAsyncLifetime
         await Task.WhenAll(callers.Select(caller => caller.Call("visit")));
         await UntilPassivatedAsync();
         await callers[0].DeleteAsync();
-        _store.Execute($"UPDATE iridium_program SET status = {(int)ProgramStatus.Faulted} WHERE name = 'caller/1'");
+        _store.Execute("UPDATE iridium_program SET status = 'faulted' WHERE name = 'caller/1'");
         Assert.Equal(40, await CountCallersAsync());
 
         time.Advance(TimeSpan.FromMinutes(11));

@@ -178,9 +178,7 @@ public sealed class BatchTests : IAsyncLifetime
         await Program(3).SendAsync("note", ["fails"]);
         await TestNode.Until(Program(3), order => order.Status == ProgramStatus.Failing);
         await UntilPassivatedAsync();
-        _store.Execute(
-            $"UPDATE iridium_program SET status = {(int)ProgramStatus.Faulted} WHERE name IN ('order/4', 'order/5')"
-        );
+        _store.Execute("UPDATE iridium_program SET status = 'faulted' WHERE name IN ('order/4', 'order/5')");
 
         Assert.Equal("Completed 1 0 0", await RunAsync(new Batch(JobAction.Dismiss, Orders)));
         Assert.Equal(ProgramStatus.Idle, (await Program(3).DescribeAsync()).Status);
@@ -309,7 +307,10 @@ public sealed class BatchTests : IAsyncLifetime
     {
         await StartAsync(4, passivates: true);
         _store.Execute(
-            "UPDATE iridium_program SET created_at = CASE name WHEN 'order/0' THEN 7 WHEN 'order/2' THEN 9 ELSE 5 END"
+            $"""
+            UPDATE iridium_program SET created_at = CASE name WHEN 'order/0' THEN {TestStore.Time(7)}
+                WHEN 'order/2' THEN {TestStore.Time(9)} ELSE {TestStore.Time(5)} END
+            """
         );
         var all = new ProgramQuery { Order = order };
         ProgramQuery[] queries =

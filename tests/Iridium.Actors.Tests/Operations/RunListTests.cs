@@ -134,20 +134,6 @@ public sealed class RunListTests : IAsyncLifetime
         Assert.Equal(("greet", RetryRejection.ProgramContinued), (latest.Function, earlier.Reason));
     }
 
-    [Fact]
-    public async Task The_runs_of_a_program_that_an_older_release_purges_go_with_its_tombstone()
-    {
-        await Client.GetProgram("app").SendAsync("wait", []);
-        await UntilAsync("wait Waiting");
-        await _node.DisposeAsync();
-
-        _store.Execute("INSERT INTO iridium_tombstone (instance, tenant) SELECT instance, tenant FROM iridium_program");
-        _store.Execute("DELETE FROM iridium_tombstone");
-
-        await StartNodeAsync();
-        Assert.Equal(0, _store.Count("iridium_run"));
-    }
-
     [Theory, InlineData(true), InlineData(false)]
     public async Task A_run_says_what_it_waits_for_and_ends_in_a_later_activation(bool crashes)
     {

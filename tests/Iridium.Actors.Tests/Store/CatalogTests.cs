@@ -185,16 +185,16 @@ public sealed class CatalogTests : StoreTest
         await Store.Blobs.PutAsync(package, firstOwner);
         BlobHash hash = await Store.Blobs.PutAsync(second, secondOwner);
 
-        Assert.InRange(Database.Scalar("SELECT SUM(length(data)) FROM iridium_piece"), 1 << 20, 1_200_000);
-        Assert.InRange(Database.Scalar("SELECT CAST(SUM(size) AS BIGINT) FROM iridium_blob_use"), 1 << 20, 1_250_000);
+        Assert.InRange(Database.Scalar("SELECT SUM(length(data)) FROM iridium_blob"), 1 << 20, 1_200_000);
+        Assert.InRange((await UsageAsync()).StoredBytes, 1 << 20, 1_250_000);
 
         await Store.Blobs.ReleaseAsync(firstOwner);
         await SweepAsync(DateTimeOffset.UtcNow);
         Assert.Equal(second, await Store.Blobs.GetAsync(hash));
-        Assert.Equal(second.Length, Database.Scalar("SELECT SUM(length(data)) FROM iridium_piece"));
-        Assert.Equal(Database.Count("iridium_piece") + 1, Database.Count("iridium_blob_use"));
+        Assert.Equal(second.Length, Database.Scalar("SELECT SUM(length(data)) FROM iridium_blob"));
+        Assert.InRange((await UsageAsync()).StoredBytes, second.Length, second.Length + 30_000);
 
-        Database.Execute("DELETE FROM iridium_piece WHERE hash = (SELECT MIN(hash) FROM iridium_piece)");
+        Database.Execute("DELETE FROM iridium_blob WHERE hash = (SELECT MIN(piece) FROM iridium_blob_piece)");
         await Assert.ThrowsAsync<StoreDamagedException>(() => Store.Blobs.GetAsync(hash));
         await Store.Blobs.PutAsync(second, secondOwner);
         Assert.Equal(second, await Store.Blobs.GetAsync(hash));
@@ -203,7 +203,7 @@ public sealed class CatalogTests : StoreTest
         await SweepAsync(DateTimeOffset.UtcNow);
         Assert.Equal(
             0,
-            Database.Count("iridium_piece") + Database.Count("iridium_blob_piece") + Database.Count("iridium_blob_use")
+            Database.Count("iridium_blob") + Database.Count("iridium_blob_piece") + (await UsageAsync()).StoredBytes
         );
     }
 
@@ -240,6 +240,7 @@ public sealed class CatalogTests : StoreTest
         {
             MaxPrograms = 1,
             MaxStoredBytes = 2,
+            MaxHistoryBytes = 8,
             MaxProgramMemoryBytes = 3,
             MaxMemoryBytes = 4,
             MaxFuelPerCall = 5,

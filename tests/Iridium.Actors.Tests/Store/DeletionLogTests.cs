@@ -146,7 +146,7 @@ public sealed class DeletionLogTests : StoreTest
         Database.Execute(
             $"""
             WITH RECURSIVE n (i) AS (SELECT 2 UNION ALL SELECT i + 1 FROM n WHERE i < {DeletionLog.MaxExported})
-            INSERT INTO iridium_deletion (tenant, subject, is_replacement, number) SELECT '{Tenant}', i, 0, 1 FROM n
+            INSERT INTO iridium_deletion (tenant, subject, is_replacement, number) SELECT '{Tenant}', i, FALSE, 1 FROM n
             """
         );
 

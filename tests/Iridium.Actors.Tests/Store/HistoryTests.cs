@@ -1,4 +1,5 @@
 using Iridium.Actors.Store;
+using Iridium.Actors.Store.Sql;
 
 namespace Iridium.Actors.Tests.Store;
 
@@ -71,13 +72,13 @@ public sealed class HistoryTests : StoreTest
         StoredHistory history = await Store.History.LoadAllAsync(program.Instance);
         Assert.Equal([1, 2, 7, 8, 19, 20], history.Entries.Select(entry => entry.SequenceNr));
         Assert.Equal([2, 6, 8, 18, 20], history.Snapshots.Select(entry => entry.SequenceNr));
-        Assert.Equal(DataBytes(), (await UsageAsync()).StoredBytes);
+        Assert.Equal(DataBytes(), await CountedBytesAsync());
 
         await SweepAsync(Now.AddDays(6));
         Assert.Equal(6, (await JournalAsync(program)).Count());
         await SweepAsync(Now.AddDays(8));
         Assert.Equal([19, 20], await JournalAsync(program));
-        Assert.Equal(DataBytes(), (await UsageAsync()).StoredBytes);
+        Assert.Equal(DataBytes(), await CountedBytesAsync());
     }
 
     [Fact]
@@ -113,7 +114,7 @@ public sealed class HistoryTests : StoreTest
     {
         Options.HistoryRetention = TimeSpan.FromMilliseconds(1);
         await Task.WhenAll(Enumerable.Range(0, 600).Select(key => CreateAsync($"p/{key}")));
-        Database.Execute("UPDATE iridium_program SET owner = 1, oldest_at = 0");
+        Database.Execute($"UPDATE iridium_program SET owner = 1, oldest_at = {TestStore.Time(0)}");
 
         await Store.Sweeper.SweepAsync(Now);
 
@@ -157,7 +158,7 @@ public sealed class HistoryTests : StoreTest
             };
             await CommitAsync(commit);
             if (commit.State is not null)
-                Assert.Equal(DataBytes(), (await UsageAsync()).StoredBytes);
+                Assert.Equal(DataBytes(), await CountedBytesAsync());
             if (i % 10 == 0)
                 await SweepAsync(time);
         }
@@ -169,7 +170,7 @@ public sealed class HistoryTests : StoreTest
         );
         await SweepAsync(Now.AddDays(1000));
         Assert.Equal(0, Database.Count("iridium_call"));
-        Assert.Equal(DataBytes(), (await UsageAsync()).StoredBytes);
+        Assert.Equal(DataBytes(), await CountedBytesAsync());
 
         await Store.Deletions.DeleteProgramAsync(program.Instance);
         await SweepAsync(Now);
@@ -180,7 +181,7 @@ public sealed class HistoryTests : StoreTest
                 + Database.Count("iridium_output")
                 + Database.Count("iridium_call")
         );
-        Assert.Equal(DataBytes(), (await UsageAsync()).StoredBytes);
+        Assert.Equal(DataBytes(), await CountedBytesAsync());
     }
 
     [Fact]
@@ -224,13 +225,18 @@ public sealed class HistoryTests : StoreTest
         Assert.True((await Store.Results.FindAsync(program.Instance, "key", Now))!.Data.Span.SequenceEqual(payload));
     }
 
-    /// <summary>The size of the rows that are there, as opposed to the count of what has been billed.</summary>
+    private async Task<long> CountedBytesAsync()
+    {
+        TenantUsage usage = await UsageAsync();
+        return usage.StoredBytes + usage.HistoryBytes;
+    }
+
+    /// <summary>The size of all rows, and of the two blobs that the origin names.</summary>
     private long DataBytes() =>
-        Database.Scalar($"SELECT COALESCE(SUM({StoredBytes.OfResult}), 0) FROM iridium_call")
-        + ((string[])["journal", "snapshot", "output"]).Sum(table =>
-            Database.Scalar($"SELECT COALESCE(SUM({StoredBytes.OfRow}), 0) FROM iridium_{table}")
-        )
-        + Actors.Store.Sql.StoreTable.Billed.Sum(table =>
-            Database.Scalar($"SELECT SUM({table.Sum()}) FROM iridium_tenant t")
-        );
+        2 * 400 * Database.Count("iridium_origin")
+        + StoreTable
+            .All.Append(StoreTable.Programs)
+            .Sum(table =>
+                Database.Scalar($"SELECT COALESCE(SUM({StoreTable.Expand(table.Size)}), 0) FROM {table.Name} r")
+            );
 }

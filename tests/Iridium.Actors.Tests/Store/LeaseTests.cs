@@ -47,7 +47,9 @@ public sealed class LeaseTests : StoreTest
     public async Task A_lease_ages_by_the_databases_clock_even_if_that_was_set_back(int hours)
     {
         await AcquireAsync(1);
-        Database.Execute($"UPDATE iridium_node SET renewed_at = renewed_at + {hours * TimeSpan.TicksPerHour}");
+        Database.Execute(
+            $"UPDATE iridium_node SET renewed_at = {TestStore.Time(DateTimeOffset.UtcNow.AddHours(hours))}"
+        );
         NodeReading reading = await AcquireAsync(2);
         Assert.InRange(reading.Nodes.Single(node => node.Id == 1).Age.TotalHours, 1.5, 2.5);
         Assert.InRange((reading.Now - DateTimeOffset.UtcNow).TotalHours, -0.5, 0.5);
@@ -154,7 +156,7 @@ public sealed class LeaseTests : StoreTest
         Assert.Empty((await Leases.RenewAsync(Node(1), registers: false)).Nodes);
         Assert.False((await Leases.RenewAsync(Node(1), registers: true)).Nodes.Single().HasLease);
         await AcquireAsync(1);
-        Database.Execute("UPDATE iridium_node SET renewed_at = 0");
+        Database.Execute($"UPDATE iridium_node SET renewed_at = {TestStore.Time(0)}");
         NodeRecord overdue = (await Leases.ReadAsync()).Nodes.Single();
         NodeRecord renewed = (await Leases.RenewAsync(Node(1) with { Unreachable = [7, 8] }, false)).Nodes.Single();
         Assert.Equal([7L, 8L], renewed.Unreachable.AsEnumerable());
@@ -173,8 +175,11 @@ public sealed class LeaseTests : StoreTest
         await AcquireAsync(2);
         using IDisposable stalled = Database.Begin(
             $"""
-            UPDATE iridium_store SET revision = revision; UPDATE iridium_node SET renewed_at = 1 WHERE id = 1;
-            SELECT pg_advisory_xact_lock({0x49726964}, {(int)Actors.Store.Sql.AdvisoryLock.Members})
+            UPDATE iridium_store SET revision = revision; UPDATE iridium_node SET renewed_at = {TestStore.Time(
+                1
+            )} WHERE id = 1;
+            SELECT pg_advisory_xact_lock('iridium_store'::regclass::integer, {(int)
+                Actors.Store.Sql.AdvisoryLock.Members})
             """
         );
 

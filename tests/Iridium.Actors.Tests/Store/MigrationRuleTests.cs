@@ -1,6 +1,4 @@
-using System.Text;
 using System.Text.RegularExpressions;
-using Iridium.Actors.Store;
 using Iridium.Actors.Store.Sql;
 
 namespace Iridium.Actors.Tests.Store;
@@ -9,12 +7,9 @@ namespace Iridium.Actors.Tests.Store;
 [Trait("Category", "Core")]
 public sealed class MigrationRuleTests
 {
-    /// <summary>No release that can share a store has an earlier schema.</summary>
-    private const int FirstShared = 6;
-
     [Fact]
     public void Each_migration_only_adds() =>
-        Assert.Empty(StoreMigrations.All.Skip(FirstShared - 1).SelectMany(FindViolations));
+        Assert.Empty(Enumerable.Range(2, StoreSchema.Version - 1).SelectMany(ScriptsOf).SelectMany(FindViolations));
 
     [Theory]
     [InlineData("DROP TABLE iridium_label")]
@@ -28,20 +23,8 @@ public sealed class MigrationRuleTests
     [InlineData("CREATE TABLE iridium_event (tenant BIGINT NOT NULL)")]
     public void The_check_finds(string statement) => Assert.Single(FindViolations($"-- A comment.\n{statement};"));
 
-    /// <summary>
-    /// Add a version's hash when a release, or the baseline of <c>scripts/dev/upgrade-test</c>, has it.
-    /// </summary>
-    [Fact]
-    public void A_migration_that_stores_have_is_never_edited() =>
-        Assert.Equal(
-            "b8054706 820b6154 5ed0ce41 2eb4cc0a eba53130 e3156a7a 044b9c44",
-            string.Join(
-                ' ',
-                StoreMigrations
-                    .All.Take(7)
-                    .Select(script => BlobHash.Of(Encoding.UTF8.GetBytes(Normalize(script))).Hex[..8])
-            )
-        );
+    private static string[] ScriptsOf(int version) =>
+        [StoreMigrations.Read(SqlDialect.Sqlite, version), StoreMigrations.Read(SqlDialect.PostgreSql, version)];
 
     private static string Normalize(string script) => Regex.Replace(script, @"(--.*|\s)+", " ").Trim();
 
@@ -54,7 +37,7 @@ public sealed class MigrationRuleTests
         statement.Split(' ') switch
         {
             // An older node that deletes a tenant cannot know of the table.
-            ["CREATE", "TABLE", ..] => !Regex.IsMatch(statement, @"\btenant BIGINT")
+            ["CREATE", "TABLE", ..] => !Regex.IsMatch(statement, @"\btenant (BIGINT|INTEGER)")
                 || statement.Contains("REFERENCES iridium_tenant (id) ON DELETE CASCADE"),
             ["CREATE", "INDEX", ..] => true,
             // A new constraint could reject what an older node writes.

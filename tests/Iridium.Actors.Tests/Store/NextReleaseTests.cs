@@ -176,7 +176,7 @@ public sealed class NextReleaseTests : IDisposable
             );
     }
 
-    /// <summary>Adds a column to every table, and a table whose rows are billed to their tenants.</summary>
+    /// <summary>Adds a column to every table, and a table whose rows belong to tenants.</summary>
     private void MigrateAsNextRelease()
     {
         foreach (string table in _store.Tables())
@@ -185,8 +185,7 @@ public sealed class NextReleaseTests : IDisposable
             $"""
             CREATE TABLE iridium_next (tenant BIGINT NOT NULL REFERENCES iridium_tenant (id) ON DELETE CASCADE);
             INSERT INTO iridium_next (tenant) SELECT id FROM iridium_tenant WHERE name = 'acme';
-            UPDATE iridium_usage SET stored_bytes = stored_bytes + 100;
-            INSERT INTO iridium_schema (version, applied_at) VALUES ({StoreSchema.Version + 1}, 0)
+            UPDATE iridium_store SET schema_version = {StoreSchema.Version + 1}
             """
         );
     }

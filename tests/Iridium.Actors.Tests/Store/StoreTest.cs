@@ -18,7 +18,7 @@ public abstract class StoreTest : IAsyncLifetime
         4,
         5,
         TimeSpan.Zero
-    ).AddTicks(6);
+    ).AddTicks(60);
     private protected static readonly CatalogState Passivated = new() { Status = StoredStatus.Passivated };
 
     private readonly List<ProgramStore> _stores = [];
@@ -170,14 +170,18 @@ public abstract class StoreTest : IAsyncLifetime
             Assert.True(rounds < 100, "The sweep does not finish.");
     }
 
-    private protected async Task<TenantUsage> UsageAsync() => (await Store.Tenants.FindAsync(Tenant))!.Usage;
+    private protected async Task<TenantUsage> UsageAsync()
+    {
+        await Store.Database.Storage[Tenant].CountAsync();
+        return (await Store.Tenants.FindAsync(Tenant))!.Usage;
+    }
 
-    /// <summary>Asserts a tenant's number of programs, and that its stored bytes are those of its rows.</summary>
+    /// <summary>Asserts a tenant's number of programs, both as it is counted and in the catalog.</summary>
     private protected async Task AssertUsageAsync(long programs, string tenant = Tenant)
     {
         UsageRecount recount = (await UsageRecount.ReadAsync(Store.Database, tenant, 100, CancellationToken.None))!;
         Assert.Equal(recount.Actual, recount.Counted);
-        Assert.Equal(programs, recount.Counted.Programs);
+        Assert.Equal(programs, recount.Counted);
     }
 
     private protected async Task<List<long>> JournalAsync(ProgramRecord program) =>

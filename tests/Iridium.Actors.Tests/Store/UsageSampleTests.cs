@@ -25,10 +25,11 @@ public sealed class UsageSampleTests : StoreTest
 
         await SweepAsync(Now + 2 * Minute);
         await CreateAsync("order/1", of: await DeployAsync("order"));
+        long stored = (await UsageAsync()).StoredBytes;
         await SweepAsync(Now + 2 * Day);
         UsageHistory days = await ReadAsync(Tenant, Day, Now + 2 * Day);
         Assert.Equal([3, 0, 0], days.Intervals.Select(one => one.Calls));
-        Assert.Equal([0, 0, (await UsageAsync()).StoredBytes], days.Intervals.Select(one => one.StoredBytes));
+        Assert.Equal([0, 0, stored], days.Intervals.Select(one => one.StoredBytes));
         Assert.Equal(1, Database.Count("iridium_usage_sample WHERE minutes = 1"));
 
         await DeleteTenantAsync();

@@ -183,14 +183,14 @@ public sealed class HostileTenantTests : IDisposable
     }
 
     [Fact]
-    public async Task Versions_count_toward_stored_bytes_and_stop_at_the_limit()
+    public async Task Versions_count_toward_stored_bytes_and_stop_at_the_end_of_the_reserve()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location);
         await node.Tenants.SetLimitsAsync(Hostile, new TenantLimits { MaxStoredBytes = 1_000_000 });
 
         await Assert.ThrowsAsync<QuotaExceededException>(async () =>
         {
-            for (int version = 1; version <= 10; version++)
+            for (int version = 1; version <= 20; version++)
                 await node.DeployAsync(
                     "large",
                     $"text = '{RandomNumberGenerator.GetHexString(200_000)}'",
@@ -198,8 +198,8 @@ public sealed class HostileTenantTests : IDisposable
                 );
         });
 
-        long stored = _store.Measure("iridium_blob") + _store.Measure("iridium_piece");
-        Assert.InRange((await node.Tenants.GetAsync(Hostile))!.Usage.StoredBytes, stored, 1_000_000);
+        long stored = _store.Measure("iridium_blob");
+        Assert.InRange((await node.Tenants.GetAsync(Hostile))!.Usage.StoredBytes, stored, 1_000_000 + (1 << 20));
         await node.Client.ForTenant(Hostile).DeleteDeploymentAsync("large");
         Assert.InRange((await node.Tenants.GetAsync(Hostile))!.Usage.StoredBytes, 0, 1000);
     }
@@ -234,15 +234,14 @@ public sealed class HostileTenantTests : IDisposable
 
         // At 256 activations in five seconds, these would take longer than the test waits.
         _store.Execute(
-            """
+            $"""
             WITH RECURSIVE numbers (n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM numbers WHERE n < 5000)
-            INSERT INTO iridium_program (instance, tenant, name, origin, created_at, epoch, status, wake_at, exit_code,
-                restarts, calls, fuel, memory_bytes, failures, billed_bytes, billed_sequence, held_version)
-            SELECT n, tenant, 'sleeper/' || n, origin, 0, 0, status, 1, 0, 0, 0, 0, 0, 0, 0, 0, 0
+            INSERT INTO iridium_program (instance, tenant, name, origin, created_at, epoch, status, wake_at)
+            SELECT n, tenant, 'sleeper/' || n, origin, created_at, 0, status, {TestStore.Time(1)}
             FROM numbers, iridium_program WHERE name = 'sleeper'
             """
         );
-        _store.Execute("UPDATE iridium_program SET wake_at = 2 WHERE name = 'victim'");
+        _store.Execute($"UPDATE iridium_program SET wake_at = {TestStore.Time(2)} WHERE name = 'victim'");
 
         try
         {

@@ -72,7 +72,7 @@ public sealed class PackageTests : IDisposable
                 SourceOf($"{Service}\ndef version(): return {version}", $"Hello {version}")
             );
             await client.GetProgram("app").Call("greet", "Ada");
-            long stored = _store.Measure("iridium_piece") + _store.Measure("iridium_blob");
+            long stored = _store.Measure("iridium_blob");
             totals.Add((stored, (await node.Tenants.GetAsync("acme"))!.Usage.StoredBytes));
         }
 

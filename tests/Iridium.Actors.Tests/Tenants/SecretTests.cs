@@ -167,7 +167,7 @@ public sealed class SecretTests : IAsyncLifetime
             await FailureAsync(app, "PermissionError", "fetch", Url, "stripe", "GET", rewrite)
         );
         Assert.Contains("there is no secret 'stripe'", await FailureAsync(neighbor, "RequestException", "fetch", Url));
-        _store.Execute("UPDATE iridium_secret SET header = REPLACE(header, 'api.test', 'other.test')");
+        _store.Execute("UPDATE iridium_secret SET placement = REPLACE(placement, 'api.test', 'other.test')");
         Assert.Contains(
             "cannot be decrypted",
             await FailureAsync(app, "RequestException", "fetch", $"https://{other}/")
@@ -238,27 +238,6 @@ public sealed class SecretTests : IAsyncLifetime
 
         Assert.Equal(Value, Assert.Single(secrets).Value);
         Assert.Equal(TimeSpan.FromSeconds(1), charged);
-    }
-
-    [Fact]
-    public async Task A_secret_of_an_earlier_build_is_the_whole_of_its_header()
-    {
-        await using TestNode node = await StartAsync(_key);
-        ProgramHandle app = await DeployWithSecretAsync(node);
-        // A nonce, a tag and the value, authenticated with "tenant name host header".
-        byte[] row = new byte[12 + 16 + Value.Length];
-        using var cipher = new AesGcm(Convert.FromBase64String(_key), 16);
-        byte[] binding = Encoding.UTF8.GetBytes($"acme stripe {_server.Host} Authorization");
-        cipher.Encrypt(row.AsSpan(0, 12), Encoding.UTF8.GetBytes(Value), row.AsSpan(28), row.AsSpan(12, 16), binding);
-        _store.Execute("UPDATE iridium_secret SET header = 'Authorization', ciphertext = @bytes", row);
-
-        await app.Call("fetch", Url);
-
-        Assert.Equal($"api.test / {Value}", Assert.Single(_server.Requests));
-        Assert.Equal(
-            "header Authorization",
-            Assert.Single(await node.Client.ForTenant("acme").Secrets.ListAsync()).Use.Place
-        );
     }
 
     [Fact]

@@ -1,9 +1,10 @@
 using System.Security.Cryptography;
+using Xunit.Abstractions;
 
 namespace Iridium.Actors.Tests.Tenants;
 
 /// <summary>Every row that a tenant causes counts toward its stored bytes.</summary>
-public sealed class StoredBytesTests : IDisposable
+public sealed class StoredBytesTests(ITestOutputHelper output) : IDisposable
 {
     private const string Tenant = "acme";
 
@@ -29,7 +30,6 @@ public sealed class StoredBytesTests : IDisposable
     private static readonly string[] Unbilled =
     [
         // These describe the store and its nodes.
-        "iridium_schema",
         "iridium_store",
         "iridium_receipt",
         "iridium_revision",
@@ -107,6 +107,7 @@ public sealed class StoredBytesTests : IDisposable
                 await client.PublishAsync(new IridiumEvent("order", new string('e', 3000)) { Subject = "held" });
                 await TestNode.Until(() => _store.Count("iridium_delivery") == index);
             },
+            index => client.Context.Webhooks.SetAsync(Tenant, $"w{index}", new("none"), [], default),
             _ => node.Get<IIridiumTokens>().CreateAsync("token", IridiumRoles.Call, Tenant),
             index =>
                 client.Secrets.SetAsync(
@@ -144,7 +145,7 @@ public sealed class StoredBytesTests : IDisposable
         foreach (SecretDescription secret in await client.Secrets.ListAsync())
             await client.Secrets.DeleteAsync(secret.Name);
         Assert.Empty((await IridiumStore.VerifyAsync(_store.Location)).Findings);
-        string[] remaining = ["iridium_job", "iridium_token", "iridium_event"];
+        string[] remaining = ["iridium_job", "iridium_token", "iridium_webhook", "iridium_event"];
         Assert.All(billed.Except(remaining), table => Assert.True(_store.Count(table) == 0, $"{table} has rows."));
         Assert.InRange((await MeasureAsync()).Usage, 1, 1000 * remaining.Sum(_store.Count));
 
@@ -155,7 +156,8 @@ public sealed class StoredBytesTests : IDisposable
                 _store.Scalar("SELECT COUNT(*) FROM iridium_program WHERE owner IS NOT NULL") == 0
                 && _store.Count("iridium_occurrence") == 0
             );
-            return (billed.Sum(_store.Measure), (await node.Tenants.GetAsync(Tenant))?.Usage.StoredBytes ?? 0);
+            TenantUsage counted = (await node.Tenants.GetAsync(Tenant))!.Usage;
+            return (billed.Sum(_store.Measure), counted.StoredBytes + counted.HistoryBytes);
         }
     }
 
@@ -176,6 +178,70 @@ public sealed class StoredBytesTests : IDisposable
 
         async Task<long> UsageAsync(string tenant) => (await node.Tenants.GetAsync(tenant))!.Usage.StoredBytes;
     }
+
+    [Fact]
+    public async Task History_beyond_the_limit_is_removed_and_stops_nothing()
+    {
+        await using TestNode node = await TestNode.StartAsync(_store.Location);
+        await node.Tenants.SetLimitsAsync(Tenant, new TenantLimits { MaxStoredBytes = 200_000 });
+        await node.DeployAsync("app", "def say(): print('o' * 30_000)", tenant: Tenant);
+
+        for (int key = 0; key < 20; key++)
+            await node.Client.ForTenant(Tenant).GetProgram("app", $"{key}").Call("say");
+
+        await TestNode.Until(() => _store.Measure("iridium_output") <= 200_000);
+        Assert.InRange((await node.Tenants.GetAsync(Tenant))!.Usage.HistoryBytes, 90_000, 250_000);
+    }
+
+    [Fact]
+    public async Task A_full_tenant_is_told_what_fills_it_deploys_a_fix_and_drains_its_backlog()
+    {
+        const string Handler = "from iridium import on\n@on('order', per='subject', serial=True)\ndef take(event): ";
+        await using TestNode node = await TestNode.StartAsync(_store.Location);
+        IridiumClient client = node.Client.ForTenant(Tenant);
+        await node.Tenants.SetLimitsAsync(Tenant, new TenantLimits { MaxStoredBytes = 3_000_000 });
+        await node.DeployAsync("bystander", "pass", tenant: Tenant);
+        await node.DeployAsync("orders", Handler + "raise ValueError()", tenant: Tenant);
+
+        QuotaExceededException full = await PublishUntilFullAsync(node, "a");
+
+        Assert.Contains("The deployment 'orders' stores the most", full.Message);
+        await node.DeployAsync("orders", Handler + "print('taken')", tenant: Tenant);
+        ProgramHandle stuck = client.GetProgram("orders", "a");
+        await TestNode.Until(stuck, described => described.OpenFailures == 1);
+        await stuck.DismissFailuresAsync();
+        await TestNode.Until(async () => await Record.ExceptionAsync(() => client.PublishAsync(Order("a"))) is null);
+    }
+
+    [Trait("Category", "Long")]
+    [Fact]
+    public async Task A_tenant_that_floods_three_nodes_stays_within_the_stated_overshoot()
+    {
+        const long Limit = 8_000_000;
+        await using TestNode first = await TestNode.StartAsync(_store.Location, "a", build: AddFunctions);
+        await using TestNode second = await TestNode.StartAsync(_store.Location, "b", build: AddFunctions);
+        await using TestNode third = await TestNode.StartAsync(_store.Location, "c", build: AddFunctions);
+        TestNode[] nodes = [first, second, third];
+        await TestNode.JoinAsync(nodes);
+        await first.Tenants.SetLimitsAsync(Tenant, new TenantLimits { MaxStoredBytes = Limit });
+        await first.DeployAsync("app", Source, tenant: Tenant);
+
+        await Task.WhenAll(Enumerable.Range(0, 12).Select(sender => PublishUntilFullAsync(nodes[sender % 3], "held")));
+
+        long stored = (await first.Tenants.GetAsync(Tenant))!.Usage.StoredBytes;
+        output.WriteLine($"The tenant stores {(double)stored / Limit:P0} of its limit.");
+        Assert.InRange(stored, Limit * 9 / 10, Limit + nodes.Length * Limit / 4);
+    }
+
+    private static IridiumEvent Order(string subject) =>
+        new("order", RandomNumberGenerator.GetHexString(50_000)) { Subject = subject };
+
+    private static Task<QuotaExceededException> PublishUntilFullAsync(TestNode node, string subject) =>
+        Assert.ThrowsAsync<QuotaExceededException>(async () =>
+        {
+            for (int count = 0; count < 300; count++)
+                await node.Client.ForTenant(Tenant).PublishAsync(Order(subject));
+        });
 
     private static void AddFunctions(IIridiumBuilder iridium) =>
         iridium

@@ -22,7 +22,7 @@ public sealed class PartitionSpec : MultiNodeSpec
         await nodes[1].System.WhenTerminated.WaitAsync(TestNode.Patience);
         Assert.Equal(2, await counter.Call<int>("add", 1));
         await TestNode.Until(() => new[] { nodes[0], nodes[2] }.All(node => CountMembers(node) == 2));
-        Assert.Equal(1, Store.Count("iridium_node WHERE is_removed = 1"));
+        Assert.Equal(1, Store.Count("iridium_node WHERE is_removed = TRUE"));
     }
 
     /// <summary>Nothing removes the lost member here, so nothing can have waited for that.</summary>

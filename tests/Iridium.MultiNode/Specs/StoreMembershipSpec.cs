@@ -24,13 +24,13 @@ public sealed class StoreMembershipSpec : MultiNodeSpec
         );
 
         store.Execute("DELETE FROM iridium_node WHERE alias = 'b'");
-        store.Execute("UPDATE iridium_node SET is_revoked = 1, is_removed = 1 WHERE alias = 'c'");
+        store.Execute("UPDATE iridium_node SET is_revoked = TRUE, is_removed = TRUE WHERE alias = 'c'");
 
         await nodes[2].System.WhenTerminated.WaitAsync(TestNode.Patience);
         // A missing row is written again, and never means removal.
         await TestNode.Until(() => nodes[..2].All(node => node.Services.Membership.View.Hosts.Count() == 2));
         await Task.WhenAll(nodes.Select(node => node.DisposeAsync().AsTask()));
-        Assert.Equal(0, store.Count("iridium_node WHERE is_revoked = 0"));
+        Assert.Equal(0, store.Count("iridium_node WHERE is_revoked = FALSE"));
     }
 
     [Fact]
@@ -70,7 +70,7 @@ public sealed class StoreMembershipSpec : MultiNodeSpec
 
         store.Restore();
 
-        await TestNode.Until(() => store.Count("iridium_node WHERE is_revoked = 0") == 2);
+        await TestNode.Until(() => store.Count("iridium_node WHERE is_revoked = FALSE") == 2);
         Assert.Equal(1, await second.Client.GetProgram("counter").Call<int>("add", 1));
         Assert.All([first, second], node => Assert.Equal(2, node.Services.Membership.View.Nodes.Length));
     }
@@ -128,11 +128,11 @@ public sealed class StoreMembershipSpec : MultiNodeSpec
     /// <summary>Starts a node that finds a member in the store, and would wait an hour for it.</summary>
     private static Task<TestNode> StartBehindMemberAsync(TestStore store, EndPoint member)
     {
-        long now = (DateTimeOffset.UtcNow - DateTimeOffset.UnixEpoch).Ticks;
+        string now = TestStore.Time(DateTimeOffset.UtcNow);
         store.Execute(
             $"""
-            INSERT INTO iridium_node (id, alias, address, uid, renewed_at, iridium_version, host_functions)
-            VALUES (2, 'silent', 'akka.tcp://test@{member}', 2, {now}, '', '')
+            INSERT INTO iridium_node (id, alias, address, uid, registered_at, renewed_at, iridium_version, host_functions)
+            VALUES (2, 'silent', 'akka.tcp://test@{member}', 2, {TestStore.Time(0)}, {now}, '', '')
             """
         );
         return TestNode.StartAsync(

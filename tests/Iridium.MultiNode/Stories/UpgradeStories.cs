@@ -179,12 +179,7 @@ public sealed class UpgradeStories(ITestOutputHelper output) : StoreStories(outp
     }
 
     private async Task AssertNoneIsQuarantined() =>
-        Assert.Equal(
-            0,
-            await Server.ScalarAsync(
-                $"SELECT COUNT(*) FROM iridium_program WHERE status = {(int)ProgramStatus.Faulted}"
-            )
-        );
+        Assert.Equal(0, await Server.ScalarAsync("SELECT COUNT(*) FROM iridium_program WHERE status = 'faulted'"));
 
     /// <summary>Starts a workflow that waits, and a host call that waits for its approval.</summary>
     private async Task OpenOrder(NodeApi api)

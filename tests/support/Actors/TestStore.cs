@@ -41,6 +41,13 @@ internal sealed class TestStore : IDisposable
 
     public string Schema { get; } = $"test_{Guid.NewGuid():N}";
 
+    /// <summary>Returns a time as SQL.</summary>
+    public static string Time(DateTimeOffset time) =>
+        IsPostgreSql ? $"TIMESTAMPTZ '{time:O}'" : $"{Iridium.Actors.Store.Sql.StoredTime.TicksOf(time)}";
+
+    /// <summary>Returns a time, in seconds since 1970, as SQL.</summary>
+    public static string Time(long seconds) => Time(DateTimeOffset.FromUnixTimeSeconds(seconds));
+
     /// <summary>Changes the store from outside, and returns the number of changed rows.</summary>
     /// <param name="bytes">The value of <c>@bytes</c>.</param>
     public int Execute(string sql, byte[]? bytes = null)
@@ -78,9 +85,9 @@ internal sealed class TestStore : IDisposable
         string exclusion = IsPostgreSql
             ? $"LOCK TABLE iridium_receipt, {string.Join(", ", tables)} IN EXCLUSIVE MODE;"
             : "";
-        // The usage comes last, because the triggers of the other tables change it.
+        // The tenants come first, because other tables refer to them.
         IEnumerable<string> copies = tables
-            .OrderBy(table => table == "iridium_usage")
+            .OrderBy(table => table != "iridium_tenant")
             .Select(table => $"DELETE FROM {table}; INSERT INTO {table} SELECT * FROM backup_{table};");
         Begin(exclusion + string.Concat(copies)).Dispose();
     }
@@ -151,7 +158,7 @@ internal sealed class TestStore : IDisposable
         );
 
     /// <summary>Stands in for the time that the lease of a crashed node takes to expire.</summary>
-    public void ExpireLeases() => Execute("UPDATE iridium_node SET is_revoked = 1, has_crashed = 1");
+    public void ExpireLeases() => Execute("UPDATE iridium_node SET is_revoked = TRUE, has_crashed = TRUE");
 
     public void MakeRoom() =>
         Execute(

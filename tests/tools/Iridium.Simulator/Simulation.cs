@@ -185,7 +185,7 @@ internal sealed class Simulation : IDisposable
             Log.Write("fault", $"{cutOff} loses the store for good");
             // Often no work is left for its programs, so the work alone would not show that it keeps them.
             await UntilAsync($"{cutOff} has lost its lease", () =>
-                Store.Read("SELECT COUNT(*) FROM iridium_node WHERE id = $1 AND is_revoked = 0", cutOff.Id) == 0
+                Store.Read("SELECT COUNT(*) FROM iridium_node WHERE id = $1 AND is_revoked = FALSE", cutOff.Id) == 0
             );
         }
         await work;
@@ -196,7 +196,7 @@ internal sealed class Simulation : IDisposable
             await Timeline.DelayAsync(SimulatedStore.MaxSilence);
         await UntilAsync("all nodes are back", () =>
             Nodes.TrueForAll(node => node.IsSettled)
-            && Store.Read("SELECT COUNT(*) FROM iridium_node WHERE is_revoked = 0 AND unreachable <> ''") == 0
+            && Store.Read("SELECT COUNT(*) FROM iridium_node WHERE is_revoked = FALSE AND unreachable <> ''") == 0
         );
     }
 

@@ -18,11 +18,29 @@ internal static class Db
     /// <summary>The time on the database's clock.</summary>
     public static readonly SqlText Now = SqlText.Raw("{now}");
 
+    /// <summary>A random 64-bit integer for each row.</summary>
+    public static readonly SqlText Random = SqlText.Raw("{random}");
+
+    /// <summary>Has SQLite search <c>iridium_program</c> by tenant and name.</summary>
+    public static readonly SqlText ByName = Index("sqlite_autoindex_iridium_program_1");
+
     /// <summary>Has SQLite search a table by its primary key.</summary>
     public static readonly SqlText ByKey = SqlText.Raw("{by_key}");
 
     /// <summary>A query for the <c>name</c> of each table.</summary>
     public static readonly SqlText Tables = SqlText.Raw("{tables}");
+
+    /// <summary>Returns a time relative to <see cref="Now"/>.</summary>
+    public static SqlText NowPlus(TimeSpan offset) =>
+        $"({Now} + {{microseconds {offset.Ticks / TimeSpan.TicksPerMicrosecond}}})";
+
+    /// <summary>Returns a time as the number of 100-nanosecond ticks since 1970.</summary>
+    public static SqlText Ticks(SqlText time) => $"{{ticks {time}}}";
+
+    /// <summary>
+    /// Returns a text column in a form for which no index is used, as a unary plus does for a number.
+    /// </summary>
+    public static SqlText Unindexed(string column) => $"{{unindexed {SqlText.Raw(column)}}}";
 
     /// <summary>Has SQLite search a table by an index.</summary>
     public static SqlText Index(string name) => $"{{index {SqlText.Raw(name)}}}";

@@ -19,7 +19,7 @@ internal sealed class PostgreSqlTransaction(
     /// <summary>The first half of the key of each transaction's marker; see <see cref="PostgreSqlMonitor"/>.</summary>
     public const int MarkerSpace = LockSpace - 1;
 
-    // "Irid" in ASCII: the first half of the key of an advisory lock.
+    // "Irid" in ASCII: the first half of the key of the lock on a schema.
     private const int LockSpace = 0x49726964;
 
     /// <summary>The index of the statement that follows <c>BEGIN</c>.</summary>
@@ -34,6 +34,17 @@ internal sealed class PostgreSqlTransaction(
 
     /// <summary>How often a round trip without a reply asks whether the server works on it.</summary>
     private static readonly TimeSpan ProbeInterval = TimeSpan.FromSeconds(1.25);
+
+    /// <summary>
+    /// The first half of the key of a store's locks. Advisory locks belong to a database, which can hold several stores.
+    /// </summary>
+    private static readonly SqlText StoreSpace = $"CAST(CAST('iridium_store' AS REGCLASS) AS INTEGER)";
+
+    /// <summary>
+    /// PostgreSQL counts microseconds from here. Times are sent and read as that number, because an application's
+    /// switches change how Npgsql converts a <see cref="DateTimeOffset"/>.
+    /// </summary>
+    private static readonly DateTimeOffset Epoch = new(2000, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
     private readonly CancellationTokenSource _abandoned = new();
     private readonly int _marker = Random.Shared.Next();
@@ -73,16 +84,21 @@ internal sealed class PostgreSqlTransaction(
         return isWrite && _isCommitting && !wasNeverRun;
     }
 
-    public override void Lock(AdvisoryLock name) => Lock(LockSpace, (int)name);
+    public override void Lock(AdvisoryLock name)
+    {
+        // Before its first migration, a store has no table that could identify it.
+        if (name == AdvisoryLock.Schema)
+            Add($"SELECT pg_advisory_xact_lock({LockSpace:literal}, hashtext(current_schema()))", _ => true);
+        else
+            LockKey((int)name);
+    }
 
     public override void Share(AdvisoryLock name) =>
-        Add($"SELECT pg_advisory_xact_lock_shared(CAST({LockSpace} AS INTEGER), CAST({(int)name} AS INTEGER))", _ =>
-            true
-        );
+        Add($"SELECT pg_advisory_xact_lock_shared({StoreSpace}, CAST({(int)name} AS INTEGER))", _ => true);
 
-    /// <remarks>Names with the same hash share a lock, which costs only time.</remarks>
+    /// <remarks>Names with the same hash share a lock, which costs only time. Only their keys are negative.</remarks>
     public override void Lock(AdvisoryLock kind, string name) =>
-        Lock(LockSpace + (int)kind, (int)XxHash32.HashToUInt32(Encoding.UTF8.GetBytes(name)));
+        LockKey(int.MinValue | (int)XxHash32.HashToUInt32(Encoding.UTF8.GetBytes(name), (int)kind));
 
     public override void Require(SqlStatement statement) => _required.Add(statement);
 
@@ -144,8 +160,8 @@ internal sealed class PostgreSqlTransaction(
             _ => true
         );
 
-    private void Lock(int space, int key) =>
-        Add($"SELECT pg_advisory_xact_lock(CAST({space} AS INTEGER), CAST({key} AS INTEGER))", _ => true);
+    private void LockKey(int key) =>
+        Add($"SELECT pg_advisory_xact_lock({StoreSpace}, CAST({key} AS INTEGER))", _ => true);
 
     /// <summary>
     /// Waits as long as the server works on the round trip, or cannot be reached by a new connection either. A reply
@@ -257,6 +273,13 @@ internal sealed class PostgreSqlTransaction(
         {
             { Type: SqlType.Integer, IsNull: true } => Typed(NpgsqlDbType.Bigint, null),
             { Type: SqlType.Integer } => new NpgsqlParameter<long> { TypedValue = value.Integer },
+            { Type: SqlType.Boolean } => new NpgsqlParameter<bool> { TypedValue = value.Integer != 0 },
+            { Type: SqlType.Time, IsNull: true } => Typed(NpgsqlDbType.TimestampTz, null),
+            { Type: SqlType.Time } => new NpgsqlParameter<long>
+            {
+                NpgsqlDbType = NpgsqlDbType.TimestampTz,
+                TypedValue = (value.Integer - StoredTime.TicksOf(Epoch)) / TimeSpan.TicksPerMicrosecond,
+            },
             { Type: SqlType.Text } => Typed(NpgsqlDbType.Text, value.Text),
             { Type: SqlType.Integers } => new NpgsqlParameter<long[]> { TypedValue = value.Integers },
             { IsNull: true } => Typed(NpgsqlDbType.Bytea, null),
@@ -275,7 +298,15 @@ internal sealed class PostgreSqlTransaction(
         protected override bool IsNull(int column) => reader.IsDBNull(column);
 
         protected override long GetLong(int column) =>
-            reader.GetFieldType(column) == typeof(int) ? reader.GetInt32(column) : reader.GetInt64(column);
+            Type.GetTypeCode(reader.GetFieldType(column)) switch
+            {
+                TypeCode.Int32 => reader.GetInt32(column),
+                TypeCode.Boolean => reader.GetBoolean(column) ? 1 : 0,
+                _ => reader.GetInt64(column),
+            };
+
+        protected override DateTimeOffset GetTime(int column) =>
+            Epoch.AddTicks(reader.GetInt64(column) * TimeSpan.TicksPerMicrosecond);
 
         protected override string GetText(int column) => reader.GetString(column);
 

@@ -103,7 +103,7 @@ internal sealed class ReceiptChain
             if (Obsolete is var (first, last))
                 transaction.Add($"DELETE FROM iridium_receipt WHERE id BETWEEN {first} AND {last}");
             if (IsFirst)
-                transaction.Add($"DELETE FROM iridium_receipt WHERE written_at < {Db.Now} - {Retention.Ticks}");
+                transaction.Add($"DELETE FROM iridium_receipt WHERE written_at < {Db.NowPlus(-Retention)}");
         }
     }
 }

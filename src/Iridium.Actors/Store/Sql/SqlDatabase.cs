@@ -44,6 +44,17 @@ internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IA
     /// <summary>The number of the latest deletion that this process has seen committed.</summary>
     public HighWaterMark LatestDeletion { get; } = new();
 
+    /// <summary>What this process knows about the bytes that tenants store.</summary>
+    public StorageMeter Storage
+    {
+        get
+        {
+            if (field is null)
+                Interlocked.CompareExchange(ref field, new StorageMeter(this, logger), null);
+            return field;
+        }
+    }
+
     protected ILogger Logger => logger;
 
     /// <summary>The number of reads that run at once.</summary>

@@ -25,7 +25,11 @@ internal abstract class SqlRow
 
     public bool Bool(string column) => Long(column) != 0;
 
-    public DateTimeOffset Time(string column) => DateTimeOffset.UnixEpoch.AddTicks(Long(column));
+    public DateTimeOffset Time(string column) => GetTime(Find(column));
+
+    /// <summary>Reads a kind or a state; see <see cref="StoredName"/>.</summary>
+    public T Named<T>(string column)
+        where T : struct, Enum => StoredName.Parse<T>(Text(column));
 
     public string Text(string column) => GetText(Find(column));
 
@@ -48,7 +52,10 @@ internal abstract class SqlRow
 
     protected abstract bool IsNull(int column);
 
+    /// <summary>Reads an integer, or a Boolean as 0 or 1.</summary>
     protected abstract long GetLong(int column);
+
+    protected virtual DateTimeOffset GetTime(int column) => DateTimeOffset.UnixEpoch.AddTicks(GetLong(column));
 
     protected abstract string GetText(int column);
 
@@ -61,8 +68,7 @@ internal abstract class SqlRow
         : type == typeof(bool) ? GetLong(column) != 0
         : type == typeof(string) ? GetText(column)
         : type == typeof(byte[]) ? GetBytes(column)
-        : type == typeof(DateTimeOffset) || type == typeof(DateTimeOffset?)
-            ? DateTimeOffset.UnixEpoch.AddTicks(GetLong(column))
+        : type == typeof(DateTimeOffset) || type == typeof(DateTimeOffset?) ? GetTime(column)
         : type == typeof(BlobHash) ? new BlobHash(GetText(column))
         : throw new NotSupportedException($"No column can be read as {type.Name}.");
 

@@ -11,6 +11,9 @@ internal readonly struct SqlValue
     private static readonly SqlValue NullInteger = new(SqlType.Integer);
     private static readonly SqlValue NullText = new(SqlType.Text);
     private static readonly SqlValue NullBytes = new(SqlType.Bytes);
+    private static readonly SqlValue NullTime = new(SqlType.Time);
+    private static readonly Scalar Boolean = new(SqlType.Boolean);
+    private static readonly Scalar Time = new(SqlType.Time);
 
     /// <summary>Null for an integer, and the <see cref="SqlType"/> for a null.</summary>
     private readonly object? _reference;
@@ -24,6 +27,7 @@ internal readonly struct SqlValue
             string => SqlType.Text,
             byte[] => SqlType.Bytes,
             long[] => SqlType.Integers,
+            Scalar scalar => scalar.Type,
             _ => (SqlType)_reference,
         };
 
@@ -48,12 +52,14 @@ internal readonly struct SqlValue
 
     public static implicit operator SqlValue(long? value) => value is { } integer ? new(null, integer) : NullInteger;
 
-    public static implicit operator SqlValue(bool value) => value ? 1L : 0L;
+    public static implicit operator SqlValue(bool value) => new(Boolean, value ? 1 : 0);
 
-    /// <summary>A time is stored as 100-nanosecond ticks since 1970, so it is read back exactly.</summary>
-    public static implicit operator SqlValue(DateTimeOffset value) => (value - DateTimeOffset.UnixEpoch).Ticks;
+    public static implicit operator SqlValue(DateTimeOffset value) => new(Time, StoredTime.TicksOf(value));
 
-    public static implicit operator SqlValue(DateTimeOffset? value) => (value - DateTimeOffset.UnixEpoch)?.Ticks;
+    public static implicit operator SqlValue(DateTimeOffset? value) =>
+        value is { } time ? new(Time, StoredTime.TicksOf(time)) : NullTime;
+
+    public static implicit operator SqlValue(Enum? value) => value is null ? NullText : new(StoredName.Of(value));
 
     public static implicit operator SqlValue(string? value) => value is null ? NullText : new(value);
 
@@ -65,11 +71,16 @@ internal readonly struct SqlValue
             : new(value.ToArray(), value.Length);
 
     public static implicit operator SqlValue(long[] values) => new(values);
+
+    /// <summary>Marks a value of another type that is held in <see cref="Integer"/>.</summary>
+    private sealed record Scalar(SqlType Type);
 }
 
 internal enum SqlType
 {
     Integer,
+    Boolean,
+    Time,
     Text,
     Bytes,
 

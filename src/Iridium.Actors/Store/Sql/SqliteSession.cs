@@ -187,7 +187,11 @@ internal sealed class SqliteSession : SqlTransaction, IDisposable
             value switch
             {
                 { IsNull: true } => raw.SQLITE_OK,
-                { Type: SqlType.Integer } => raw.sqlite3_bind_int64(handle, index, value.Integer),
+                { Type: SqlType.Integer or SqlType.Boolean or SqlType.Time } => raw.sqlite3_bind_int64(
+                    handle,
+                    index,
+                    value.Integer
+                ),
                 { Type: SqlType.Text } => raw.sqlite3_bind_text(handle, index, value.Text),
                 { Type: SqlType.Integers } => raw.sqlite3_bind_text(
                     handle,

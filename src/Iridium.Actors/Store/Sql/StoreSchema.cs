@@ -9,10 +9,8 @@ namespace Iridium.Actors.Store.Sql;
 /// </remarks>
 internal static class StoreSchema
 {
-    private const string CreateVersionTable =
-        "CREATE TABLE IF NOT EXISTS iridium_schema (version {key}, applied_at BIGINT NOT NULL)";
-
-    public static int Version => StoreMigrations.All.Length;
+    /// <summary>The number of the latest script.</summary>
+    public const int Version = 1;
 
     /// <returns>0 for an empty database. A newer release can have made it exceed <see cref="Version"/>.</returns>
     /// <exception cref="StoreUnavailableException">This release cannot use the schema.</exception>
@@ -20,21 +18,22 @@ internal static class StoreSchema
     {
         List<string> tables = await transaction.QueryAsync<string>(
             $"""
-            SELECT name FROM ({Db.Tables}) t WHERE name IN ('iridium_schema', 'iridium_program', 'iridium_journal',
-                'iridium_image')
+            SELECT name FROM ({Db.Tables}) t
+                WHERE name IN ('iridium_schema', 'iridium_program', 'iridium_journal', 'iridium_receipt')
             """
         );
         if (tables.Count == 0)
             return 0;
-        if (!tables.Contains("iridium_schema"))
+        // The first two release candidates had iridium_schema, and the builds before them had no receipts.
+        if (tables.Contains("iridium_schema") || !tables.Contains("iridium_receipt"))
         {
             throw new StoreUnavailableException(
-                $"The store {location} was written by a pre-release version of Iridium, and cannot be "
-                    + $"migrated. It was not changed. "
+                $"The store {location} was written by a pre-release version of Iridium (1.0.0-rc.2 or earlier), "
+                    + "and cannot be migrated. It was not changed. "
                     + "Choose another location, or delete the store if you no longer need its programs."
             );
         }
-        int version = await transaction.FindAsync<int>($"SELECT MAX(version) FROM iridium_schema");
+        int version = await transaction.FindAsync<int>($"SELECT schema_version FROM iridium_store");
         if (version <= Version)
             return version;
         int oldest = await transaction.FindAsync<int>($"SELECT oldest_level FROM iridium_store");
@@ -55,16 +54,10 @@ internal static class StoreSchema
             return false;
         IEnumerable<string> statements = Enumerable
             .Range(current + 1, Version - current)
-            .SelectMany(version => Statements(version, location.Dialect));
-        // SQLite parses every trigger again after each ALTER TABLE, which tripled the time to create a store. A new
-        // store has no rows for a migration to change, so it needs its triggers only at the end.
-        if (current == 0)
-            statements = [CreateVersionTable, .. statements.OrderBy(CreatesTrigger)];
+            .SelectMany(version => StoreMigrations.Split(ScriptOf(location.Dialect, version)));
         foreach (string statement in statements)
             transaction.Add(SqlText.Raw(statement));
         return true;
-
-        static bool CreatesTrigger(string sql) => sql.StartsWith("CREATE TRIGGER", StringComparison.Ordinal);
     }
 
     public static async ValueTask<(string Id, long Generation)> ReadIdentityAsync(SqlTransaction transaction) =>
@@ -79,30 +72,20 @@ internal static class StoreSchema
     {
         bool isSqlite = dialect == SqlDialect.Sqlite;
         var script = new StringBuilder(isSqlite ? "PRAGMA auto_vacuum = INCREMENTAL;\n" : "");
-        script.Append($"BEGIN;\n{CreateVersionTable};\n");
+        script.Append("BEGIN;\n");
         for (int version = 1; version <= Version; version++)
         {
             script.Append($"\n-- Version {version}\n");
-            if (!isSqlite)
-                script.Append(
-                    $"DO $$ BEGIN IF NOT EXISTS (SELECT 1 FROM iridium_schema WHERE version = {version}) THEN\n"
-                );
-            foreach (string statement in Statements(version, dialect))
-                script.Append($"{statement};\n");
-            if (!isSqlite)
-                script.Append("END IF; END $$;\n");
+            string isMissing =
+                version == 1
+                    ? "to_regclass('iridium_store') IS NULL"
+                    : $"(SELECT schema_version FROM iridium_store) < {version}";
+            string statements = ScriptOf(dialect, version);
+            script.Append(isSqlite ? statements : $"DO $$ BEGIN IF {isMissing} THEN\n{statements}END IF; END $$;\n");
         }
-        return dialect.Translate(script.Append("\nCOMMIT;\n").ToString());
+        return script.Append("\nCOMMIT;\n").ToString();
     }
 
-    private static string[] Statements(int version, SqlDialect dialect) =>
-        [
-            .. StoreMigrations
-                .All[version - 1]
-                .Split(';', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries),
-            .. StoreTable
-                .Billed.Where(table => table.Since == version)
-                .SelectMany(table => table.CreateTriggers(dialect)),
-            $"INSERT INTO iridium_schema (version, applied_at) VALUES ({version}, {{now}})",
-        ];
+    private static string ScriptOf(SqlDialect dialect, int version) =>
+        $"{StoreMigrations.Read(dialect, version)}\nUPDATE iridium_store SET schema_version = {version};\n";
 }

@@ -1,8 +1,5 @@
 using System.Collections.Concurrent;
-using System.IO.Compression;
-using System.Runtime.CompilerServices;
 using Iridium.Palladium;
-using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Iridium.Actors.Tests.Operations.Contract;
@@ -10,7 +7,6 @@ namespace Iridium.Actors.Tests.Operations.Contract;
 /// <summary>An application is released with other signatures while its programs wait.</summary>
 public sealed class ReleaseTests : IDisposable
 {
-    /// <summary><c>unrecorded.db.gz</c> has this program too, so it must not change.</summary>
     private const string Source = """
         import asyncio, bank
         from iridium import call, HostError
@@ -27,13 +23,8 @@ public sealed class ReleaseTests : IDisposable
     private static readonly HostFunctionOptions Approved = new() { RequiresApproval = true };
 
     private readonly TestStore _store = new();
-    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("iridium-frozen-");
 
-    public void Dispose()
-    {
-        _store.Dispose();
-        _folder.Delete(recursive: true);
-    }
+    public void Dispose() => _store.Dispose();
 
     /// <summary>
     /// Leaves a task that will call the host, and an awaited and a blocking call that wait for approval.
@@ -64,31 +55,6 @@ public sealed class ReleaseTests : IDisposable
         await RunSecondReleaseAsync(_store.Location);
     }
 
-    /// <remarks>
-    /// The store is what <see cref="RunFirstReleaseAsync"/> left before versions recorded signatures.
-    /// </remarks>
-    [Fact]
-    public async Task A_version_without_recorded_signatures_is_read_by_the_names_in_its_stubs()
-    {
-        string store = Path.Combine(_folder.FullName, "programs.db");
-        await using (var stored = new GZipStream(File.OpenRead(Beside("unrecorded.db.gz")), CompressionMode.Decompress))
-        await using (FileStream copy = File.Create(store))
-            await stored.CopyToAsync(copy);
-        await using (var connection = new SqliteConnection($"Data Source={store};Pooling=false"))
-        {
-            // The approvals have expired since the store was frozen.
-            await connection.OpenAsync();
-            await using var extend = new SqliteCommand(
-                "UPDATE iridium_pending SET expires_at = @end, purge_at = @end",
-                connection
-            );
-            extend.Parameters.AddWithValue("end", (DateTime.UtcNow.AddDays(1) - DateTime.UnixEpoch).Ticks);
-            await extend.ExecuteNonQueryAsync();
-        }
-
-        await RunSecondReleaseAsync(store);
-    }
-
     [Fact]
     public async Task A_module_that_is_supplied_for_one_tenant_can_change_while_its_programs_run()
     {
@@ -105,9 +71,6 @@ public sealed class ReleaseTests : IDisposable
 
         Assert.Equal("1 to 2", await node.Client.GetProgram("app").Call<string>("run"));
     }
-
-    private static string Beside(string name, [CallerFilePath] string path = "") =>
-        Path.Combine(Path.GetDirectoryName(path)!, name);
 
     /// <summary>The release has lost a parameter of <c>note</c>, so the programs stall at first.</summary>
     private static async Task RunSecondReleaseAsync(string store)

@@ -48,8 +48,7 @@ internal sealed class BenchmarkStore : IDisposable
     {
         const string Same =
             "tenant, origin, epoch, exit_code, restarts, calls, fuel, memory_bytes, failures, "
-            + "billed_bytes, billed_sequence, held_version, last_failure";
-        const int Idle = (int)ProgramStatus.Idle;
+            + "proven_sequence, held_version, last_failure";
         int last = first + count - 1;
         string deployment = program.Split('/')[0];
         // The copies were created a millisecond apart, which is about as fast as a node creates programs.
@@ -57,12 +56,16 @@ internal sealed class BenchmarkStore : IDisposable
             $"""
             WITH RECURSIVE numbers(n) AS (SELECT {first} UNION ALL SELECT n + 1 FROM numbers WHERE n < {last})
             INSERT INTO iridium_program (instance, name, status, created_at, {Same})
-            SELECT n, '{deployment}/' || (10000000 + n), {Idle},
-                created_at - CAST(n AS BIGINT) * {TimeSpan.TicksPerMillisecond}, {Same}
+            SELECT n, '{deployment}/' || (10000000 + n), 'idle',
+                created_at - n * {Interval(TimeSpan.FromMilliseconds(1))}, {Same}
             FROM numbers, iridium_program WHERE name = '{program}'
             """
         );
     }
+
+    /// <summary>Returns a duration as SQL, to be added to a time.</summary>
+    public static string Interval(TimeSpan length) =>
+        IsPostgreSql ? $"INTERVAL '{(long)length.TotalMilliseconds} milliseconds'" : $"{length.Ticks}";
 
     public object? Execute(string sql)
     {

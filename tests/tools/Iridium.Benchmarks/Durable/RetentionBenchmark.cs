@@ -11,7 +11,7 @@ internal sealed class RetentionBenchmark : IBenchmark
 {
     private const int Callers = 1000;
 
-    private const long Month = 30 * TimeSpan.TicksPerDay;
+    private static readonly string Month = BenchmarkStore.Interval(TimeSpan.FromDays(30));
 
     private const string Source = """
         from iridium import end, me

@@ -120,8 +120,8 @@ internal sealed class ContractBenchmark : IBenchmark
             ? $"(SELECT data {OfModel}) || decode('e20208', 'hex') || convert_to(note, 'UTF8')"
             : $"CAST((SELECT data {OfModel}) || x'e20208' || note AS BLOB)";
         const string Same =
-            "status, created_at, epoch, exit_code, restarts, calls, fuel, memory_bytes, failures, billed_bytes, "
-            + "billed_sequence, held_version";
+            "status, created_at, epoch, exit_code, restarts, calls, fuel, memory_bytes, failures, "
+            + "proven_sequence, held_version";
         store.Execute(
             $"""
             INSERT INTO iridium_tenant (id, name) SELECT DISTINCT tenant, 't' || tenant FROM copies;
@@ -129,8 +129,8 @@ internal sealed class ContractBenchmark : IBenchmark
             INSERT INTO iridium_deployment (tenant, name, version, template, image, deployed_at, canary_percent,
                 stable_version)
             SELECT c.tenant, c.name, 1, c.hash, d.image, d.deployed_at, 0, 0 FROM copies c, iridium_deployment d;
-            INSERT INTO iridium_origin (tenant, deployment, version, template, image, kind, is_durable)
-            SELECT c.tenant, c.name, 1, c.hash, o.image, o.kind, 1 FROM copies c, iridium_origin o
+            INSERT INTO iridium_origin (tenant, deployment, version, template, image, kind)
+            SELECT c.tenant, c.name, 1, c.hash, o.image, o.kind FROM copies c, iridium_origin o
             WHERE o.deployment = 'model';
             WITH RECURSIVE numbers(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM numbers WHERE n < {InstancesPerVersion})
             INSERT INTO iridium_program (instance, tenant, name, origin, {Same})

@@ -141,7 +141,8 @@ internal sealed class DashboardBenchmark : IBenchmark
             $"""
             WITH RECURSIVE numbers(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM numbers WHERE n < 2100)
             INSERT INTO iridium_failure_count (failure, ends_at, minutes, version, tenant, times)
-            SELECT failure, ends_at - CAST({TimeSpan.TicksPerMinute} AS BIGINT) * CASE WHEN n < 1410 THEN n ELSE 60 * (n - 1385) END,
+            SELECT failure, ends_at - {BenchmarkStore.Interval(TimeSpan.FromMinutes(1))}
+                    * CASE WHEN n < 1410 THEN n ELSE 60 * (n - 1385) END,
                 CASE WHEN n < 1410 THEN 1 ELSE 60 END, version, tenant, {Math.Max(1, count / 21_000)}
             FROM numbers, iridium_failure_count
             """

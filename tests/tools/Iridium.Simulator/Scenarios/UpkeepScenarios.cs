@@ -105,13 +105,9 @@ internal static class UpkeepScenarios
         store.Read(
             $"""
             WITH RECURSIVE numbers(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM numbers WHERE n < {Results})
-            INSERT INTO iridium_call (instance, key, expires_at, sequence, checksum, data)
-            SELECT instance, CAST(n AS BLOB), n, 1, 0, x'00' FROM numbers, iridium_program
+            INSERT INTO iridium_call (tenant, instance, key, expires_at, sequence, checksum, data)
+            SELECT tenant, instance, CAST(n AS BLOB), n, 1, 0, x'00' FROM numbers, iridium_program
             """
-        );
-        store.Read(
-            "UPDATE iridium_program SET unbilled_bytes = unbilled_bytes + "
-                + $"(SELECT SUM({Actors.Store.StoredBytes.OfResult}) FROM iridium_call)"
         );
         return
         [

@@ -13,7 +13,7 @@ internal sealed class StoreChecks(Simulation world, Clients clients)
 
     private const string Tombstones = "SELECT COUNT(*) FROM iridium_tombstone";
 
-    private const string Nodes = "SELECT COUNT(*) FROM iridium_node WHERE is_removed = 0";
+    private const string Nodes = "SELECT COUNT(*) FROM iridium_node WHERE is_removed = FALSE";
 
     public async Task RunAsync()
     {

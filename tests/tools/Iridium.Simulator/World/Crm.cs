@@ -90,7 +90,7 @@ internal sealed class Crm
     private bool HasPermit(Call call)
     {
         long node = call.Node.Id;
-        const string Leases = "SELECT COUNT(*) FROM iridium_node WHERE id = $1 AND is_revoked = 0";
+        const string Leases = "SELECT COUNT(*) FROM iridium_node WHERE id = $1 AND is_revoked = FALSE";
         if (_world.Store.Read(Leases, node) == 0)
             _leaselessAt[node] = Now;
         // The keeper can read of a revocation after the node has a new lease.

@@ -38,7 +38,7 @@ internal sealed class SimulatedStore : IDisposable
         connection.CreateFunction("random", () => _random.NextInt64());
         connection.CreateFunction("randomblob", (int length) => _random.GetItems<byte>([1, 2, 3, 4], length));
         connection.CreateFunction<string, long, long, long?, long, bool>("appended", NoteAppended);
-        connection.CreateFunction<string, long?, long, bool>("changed", NoteChanged);
+        connection.CreateFunction<string, long?, string, bool>("changed", NoteChanged);
         connection.CreateFunction<long, long, bool>("revoked", CheckRevocation);
         connection.CreateFunction<long, bool, bool>("removed", NoteRemoved);
     }
@@ -125,7 +125,7 @@ internal sealed class SimulatedStore : IDisposable
         _session.Add(
             $"""
             CREATE TEMP TRIGGER observe_leases AFTER UPDATE OF is_revoked ON main.iridium_node
-            WHEN NEW.is_revoked > OLD.is_revoked AND NEW.is_removed = 0 BEGIN
+            WHEN NEW.is_revoked > OLD.is_revoked AND NEW.is_removed = FALSE BEGIN
                 SELECT revoked(OLD.id, OLD.renewed_at);
             END
             """
@@ -134,7 +134,7 @@ internal sealed class SimulatedStore : IDisposable
             $"""
             CREATE TEMP TRIGGER observe_removals AFTER UPDATE OF is_removed ON main.iridium_node
             WHEN NEW.is_removed > OLD.is_removed BEGIN
-                SELECT removed(OLD.uid, OLD.is_revoked = 0);
+                SELECT removed(COALESCE(OLD.uid, 0), OLD.is_revoked = FALSE);
             END
             """
         );
@@ -161,8 +161,7 @@ internal sealed class SimulatedStore : IDisposable
         _session
             .Add(
                 $"""
-                SELECT t.name AS tenant, p.name FROM iridium_program p JOIN iridium_tenant t ON t.id = p.tenant WHERE p.status = {(long)
-                    ProgramStatus.Faulted} AND t.is_suspended = 0
+                SELECT t.name AS tenant, p.name FROM iridium_program p JOIN iridium_tenant t ON t.id = p.tenant WHERE p.status = 'faulted' AND t.is_suspended = FALSE
                 """,
                 row => new ProgramId(row.Text("tenant"), row.Text("name"))
             )
@@ -204,10 +203,10 @@ internal sealed class SimulatedStore : IDisposable
         return true;
     }
 
-    private bool NoteChanged(string program, long? owner, long status)
+    private bool NoteChanged(string program, long? owner, string status)
     {
-        _changes.Add((program, $"{(owner is null ? "releases" : "claims")} it as {(ProgramStatus)status}"));
-        HasQuarantined |= status == (long)ProgramStatus.Faulted;
+        _changes.Add((program, $"{(owner is null ? "releases" : "claims")} it as {status}"));
+        HasQuarantined |= status == "faulted";
         return true;
     }
 

@@ -1,0 +1,655 @@
+-- The schema of an Iridium store on SQLite. postgresql.sql has the same tables, columns and indexes.
+--
+-- The key of a tenant's rows begins with the tenant. Strings that programs control are bytes, because they can contain
+-- NUL. The comment above an index names the query that needs it.
+-- A TIMESTAMP is an integer: 100-nanosecond ticks since 1970 (UTC), in whole microseconds. To read one, use
+-- datetime(created_at / 1e7, 'unixepoch'). Large values come last, so that a row is found without reading them.
+-- Where a table needs its rowid as an id, the key that begins with the tenant is a UNIQUE constraint.
+
+-- ============================================================
+-- The store and its nodes
+-- ============================================================
+
+-- The store itself. It has one row.
+CREATE TABLE iridium_store (
+    id TEXT NOT NULL,
+    schema_version INTEGER NOT NULL,
+    oldest_level INTEGER NOT NULL,          -- The oldest compatibility level that may use the store.
+    revision INTEGER NOT NULL,              -- Advances with each change to a tenant's settings or deployments.
+    generation INTEGER NOT NULL,            -- Changes when a node finds that the store has gone back in time.
+    link_key BLOB,                          -- Seals the links of all tenants.
+    PRIMARY KEY (id)
+);
+INSERT INTO iridium_store (id, schema_version, oldest_level, revision, generation)
+VALUES (lower(hex(randomblob(16))), 1, 3, 0, 0);
+
+-- The latest write transactions of each process. Its next write requires them, which detects a store that has lost any.
+CREATE TABLE iridium_receipt (
+    id INTEGER NOT NULL,
+    written_at TIMESTAMP NOT NULL,
+    PRIMARY KEY (id)
+);
+
+-- The tenant that each of the latest revisions has changed. Nodes read it to refresh their caches.
+CREATE TABLE iridium_revision (
+    revision INTEGER NOT NULL,
+    tenant TEXT NOT NULL,
+    PRIMARY KEY (revision)
+);
+
+-- The nodes. This table alone decides who is a member and who holds a lease.
+CREATE TABLE iridium_node (
+    id INTEGER NOT NULL,
+    alias TEXT NOT NULL,
+    address TEXT NOT NULL,
+    uid INTEGER,                            -- Completes its unique address, once it is a member.
+    registered_at TIMESTAMP NOT NULL,
+    renewed_at TIMESTAMP NOT NULL,
+    is_revoked BOOLEAN NOT NULL DEFAULT FALSE, -- It has no lease.
+    has_crashed BOOLEAN NOT NULL DEFAULT FALSE, -- Its programs are suspected of having ended it.
+    is_stopping BOOLEAN NOT NULL DEFAULT FALSE,
+    is_removed BOOLEAN NOT NULL DEFAULT FALSE, -- It is no longer a member, and stops when it reads this.
+    unreachable TEXT NOT NULL DEFAULT '',   -- The ids of the lease holders that it cannot reach.
+    problem TEXT,                           -- Why it cannot join.
+    iridium_version TEXT NOT NULL,
+    host_functions TEXT NOT NULL,
+    PRIMARY KEY (id)
+);
+
+-- ============================================================
+-- Tenants
+-- ============================================================
+
+-- A tenant's settings, and the latest count of what it stores. A limit that is null has its default.
+CREATE TABLE iridium_tenant (
+    id INTEGER PRIMARY KEY AUTOINCREMENT,
+    name TEXT UNIQUE,                       -- A deleted tenant gives up its name at once. Its id is never used again.
+    deleted_by INTEGER,                     -- The job that removes its rows.
+    is_suspended BOOLEAN NOT NULL DEFAULT FALSE,
+    is_provisional BOOLEAN NOT NULL DEFAULT FALSE, -- Only an unpublished import has asked for it.
+    moved_by INTEGER,                       -- The suspension that its new deployments get.
+    max_programs INTEGER,
+    max_stored_bytes INTEGER,
+    max_history_bytes INTEGER,
+    max_program_memory_bytes INTEGER,
+    max_memory_bytes INTEGER,
+    max_fuel_per_call INTEGER,
+    max_fuel_per_second INTEGER,
+    max_calls_per_second INTEGER,
+    max_concurrent_host_calls INTEGER,
+    max_concurrent_jobs INTEGER,
+    isolation TEXT,
+    grants TEXT NOT NULL DEFAULT '',
+    link_epoch INTEGER NOT NULL DEFAULT 0,  -- How often it has revoked its links.
+    expired_deletion INTEGER NOT NULL DEFAULT 0, -- The number of its latest deletion whose row has expired.
+    stored_bytes INTEGER NOT NULL DEFAULT 0, -- Code, state, results and unfinished work.
+    history_bytes INTEGER NOT NULL DEFAULT 0,
+    recounts INTEGER NOT NULL DEFAULT 0,    -- Fences the repairs of iridium_usage.
+    sampled_calls INTEGER NOT NULL DEFAULT 0, -- These three are the sums of all samples that were ever taken.
+    sampled_fuel INTEGER NOT NULL DEFAULT 0,
+    sampled_stored_bytes INTEGER NOT NULL DEFAULT 0,
+    CHECK ((name IS NULL) = (deleted_by IS NOT NULL))
+);
+
+-- A tenant's usage is the sum of its rows. A transaction adds to a slot that no other holds, and so never waits.
+CREATE TABLE iridium_usage (
+    tenant INTEGER NOT NULL,
+    slot INTEGER NOT NULL,
+    programs INTEGER NOT NULL,
+    calls INTEGER NOT NULL,
+    fuel INTEGER NOT NULL,
+    PRIMARY KEY (tenant, slot)
+);
+
+-- What a tenant's usage has gained in a minute or an hour.
+CREATE TABLE iridium_usage_sample (
+    tenant INTEGER NOT NULL,
+    minutes INTEGER NOT NULL,
+    ends_at TIMESTAMP NOT NULL,
+    calls INTEGER NOT NULL,
+    fuel INTEGER NOT NULL,
+    stored_bytes INTEGER NOT NULL,
+    PRIMARY KEY (tenant, minutes, ends_at)
+);
+-- The samples that have expired.
+CREATE INDEX iridium_usage_sample_age ON iridium_usage_sample (minutes, ends_at);
+
+-- Access tokens. An operator's token has no tenant, so the key is the id alone.
+CREATE TABLE iridium_token (
+    id TEXT NOT NULL,
+    tenant TEXT,                            -- A name, because a revoked token outlives its tenant.
+    name TEXT NOT NULL,
+    roles INTEGER NOT NULL,                 -- The flags of IridiumRoles.
+    created_at TIMESTAMP NOT NULL,
+    expires_at TIMESTAMP,
+    is_revoked BOOLEAN NOT NULL DEFAULT FALSE,
+    secret_hash BLOB NOT NULL,
+    PRIMARY KEY (id)
+);
+-- The tokens to revoke with a tenant.
+CREATE INDEX iridium_token_tenant ON iridium_token (tenant) WHERE tenant IS NOT NULL;
+
+-- The credentials that nodes add to programs' HTTP requests.
+CREATE TABLE iridium_secret (
+    tenant INTEGER NOT NULL,
+    name TEXT NOT NULL,
+    host TEXT NOT NULL,                     -- The only host that receives it.
+    placement TEXT NOT NULL,                -- Where it goes in a request, in JSON.
+    updated_at TIMESTAMP NOT NULL,
+    key_id INTEGER NOT NULL,                -- Which key of the nodes' configuration has encrypted it.
+    ciphertext BLOB NOT NULL,
+    PRIMARY KEY (tenant, name)
+);
+
+-- The URLs at which other services publish events.
+CREATE TABLE iridium_webhook (
+    tenant INTEGER NOT NULL,
+    name TEXT NOT NULL,
+    path TEXT NOT NULL UNIQUE,              -- The end of its URL.
+    scheme TEXT NOT NULL,                   -- How a delivery is verified, in JSON.
+    updated_at TIMESTAMP NOT NULL,
+    key_id INTEGER,
+    ciphertext BLOB,                        -- Its signing keys, if it has any, encrypted as a secret is.
+    activity TEXT,                          -- Counts and the latest deliveries, in JSON of a bounded size.
+    PRIMARY KEY (tenant, name)
+);
+
+-- The rate limits that operators have set. A row without a tenant limits all tenants together.
+CREATE TABLE iridium_rate_limit (
+    tenant INTEGER REFERENCES iridium_tenant (id) ON DELETE CASCADE,
+    name TEXT NOT NULL,
+    definition TEXT NOT NULL,               -- In JSON.
+    UNIQUE (tenant, name)
+);
+
+-- The imports that have not been published. A row whose suspension is one of these ids is invisible.
+CREATE TABLE iridium_import (
+    tenant INTEGER NOT NULL,
+    id INTEGER NOT NULL UNIQUE,
+    renewed_at TIMESTAMP NOT NULL,
+    is_abandoned BOOLEAN NOT NULL DEFAULT FALSE, -- It can no longer be published, and its rows are being removed.
+    steps INTEGER NOT NULL DEFAULT 0,       -- The transactions that it has committed.
+    PRIMARY KEY (tenant)
+);
+
+-- ============================================================
+-- Code
+-- ============================================================
+
+-- Content by its SHA-256: images, templates, and the pieces of large ones. All tenants share it.
+CREATE TABLE iridium_blob (
+    hash TEXT NOT NULL,
+    data BLOB,                              -- Null if iridium_blob_piece lists its pieces.
+    PRIMARY KEY (hash)
+);
+
+-- The blobs that make up a large one. Versions that have the same packages share most of them.
+CREATE TABLE iridium_blob_piece (
+    whole TEXT NOT NULL,
+    place INTEGER NOT NULL,
+    piece TEXT NOT NULL,
+    PRIMARY KEY (whole, place)
+);
+-- Whether a blob is still a piece of another.
+CREATE INDEX iridium_blob_piece_piece ON iridium_blob_piece (piece);
+
+-- Keeps a blob for a day, in which a version can come to refer to it. When a hold ends, the sweep checks its blob.
+CREATE TABLE iridium_blob_hold (
+    tenant INTEGER NOT NULL,
+    holder TEXT NOT NULL,                   -- The name under which it is released, such as a deployment's.
+    id INTEGER NOT NULL,                    -- Random, so that adding a hold never waits for another.
+    hash TEXT NOT NULL,
+    held_since TIMESTAMP,                   -- Null once it is released.
+    PRIMARY KEY (tenant, holder, id)
+);
+-- The holds that have ended.
+CREATE INDEX iridium_blob_hold_time ON iridium_blob_hold (held_since, tenant);
+-- Whether a blob is held.
+CREATE INDEX iridium_blob_hold_hash ON iridium_blob_hold (hash, tenant, held_since);
+
+-- The versions of deployments.
+CREATE TABLE iridium_deployment (
+    tenant INTEGER NOT NULL,
+    name TEXT NOT NULL,
+    version INTEGER NOT NULL,
+    template TEXT NOT NULL,
+    image TEXT NOT NULL,
+    deployed_at TIMESTAMP NOT NULL,
+    canary_percent INTEGER NOT NULL,        -- While it is above 0, the keys outside the canary get stable_version.
+    stable_version INTEGER NOT NULL,
+    check_at TIMESTAMP,                     -- When the sweep next checks whether this old version can be removed.
+    unused_since TIMESTAMP,
+    awaited_at TIMESTAMP,                   -- When the sweep last found a waiting program that may have run on it.
+    suspension INTEGER,                     -- The move or import that keeps it from creating instances.
+    handlers TEXT,                          -- Null unless it has any, or its instances expire.
+    PRIMARY KEY (tenant, name, version)
+);
+-- The old versions to check.
+CREATE INDEX iridium_deployment_check ON iridium_deployment (check_at) WHERE check_at IS NOT NULL;
+-- The versions that subscribe to events.
+CREATE INDEX iridium_deployment_handlers ON iridium_deployment (tenant, name, version) WHERE handlers IS NOT NULL;
+-- Whether a version refers to a blob.
+CREATE INDEX iridium_deployment_template ON iridium_deployment (template, tenant);
+CREATE INDEX iridium_deployment_image ON iridium_deployment (image, tenant);
+
+-- The code that programs have in common. A row stays as long as its version, because histories need its blobs.
+CREATE TABLE iridium_origin (
+    tenant INTEGER NOT NULL,
+    id INTEGER PRIMARY KEY AUTOINCREMENT,
+    deployment TEXT, -- Empty for code that was not deployed. A deleted deployment gives up its name.
+    version INTEGER NOT NULL,
+    template TEXT NOT NULL,
+    image TEXT NOT NULL,
+    kind TEXT NOT NULL,
+    deleted_by INTEGER,                     -- The job that removes its programs, which are hidden until then.
+    UNIQUE (tenant, id),
+    UNIQUE (tenant, deployment, version, template, image, kind),
+    CHECK (kind IN ('script', 'service', 'interactive')),
+    CHECK ((deployment IS NULL) = (deleted_by IS NOT NULL))
+);
+-- Whether a program's history can refer to a blob.
+CREATE INDEX iridium_origin_template ON iridium_origin (template, tenant);
+CREATE INDEX iridium_origin_image ON iridium_origin (image, tenant);
+
+-- ============================================================
+-- Programs
+-- ============================================================
+
+-- The catalog of named programs. An ordinary commit only locks its row. One with results or output also advances
+-- proven_sequence and output_end, which no index has. The rest is written at checkpoints, such as a passivation.
+CREATE TABLE iridium_program (
+    -- Identity
+    tenant INTEGER NOT NULL,
+    name TEXT NOT NULL,
+    instance INTEGER PRIMARY KEY,           -- Distinguishes it from earlier and later programs of its name.
+    origin INTEGER NOT NULL,
+    created_at TIMESTAMP NOT NULL,
+    previous_deletion INTEGER NOT NULL DEFAULT 0, -- The latest deletion of its name. It runs no older request.
+    sender INTEGER,                         -- The id under which it sent messages before it was imported.
+    started_by INTEGER,                     -- Identifies the start() that has created it.
+    parent INTEGER,                         -- The hash of the name of the program that has started it.
+    parent_sender INTEGER,                  -- That program's sender id, if this one is deleted with it.
+
+    -- Placement
+    epoch INTEGER NOT NULL,                 -- The fencing token of its latest activation.
+    status TEXT NOT NULL,                   -- It is 'running' while in memory, whatever it does there.
+    owner INTEGER,                          -- The node that has it in memory.
+    preferred_node TEXT,
+    wake_at TIMESTAMP,                      -- When it is due. A stalled program is due since 1970, before all timers.
+    reserved_until TIMESTAMP,               -- A restore keeps it inactive until then.
+    suspension INTEGER,                     -- The move or import that keeps it inactive.
+    ended_at TIMESTAMP,
+
+    -- Journal and output
+    -- An entry that was written, so that the loss of the last ones is noticed.
+    proven_sequence INTEGER NOT NULL DEFAULT 0,
+    history_end INTEGER NOT NULL DEFAULT 0, -- The oldest snapshot that recovery or a waiting call needs.
+    output_end INTEGER NOT NULL DEFAULT 0,
+    oldest_at TIMESTAMP,                    -- The time of the oldest entry or output that the age limit can remove.
+
+    -- What lists show without activating it
+    exit_code INTEGER NOT NULL DEFAULT 0,
+    restarts INTEGER NOT NULL DEFAULT 0,
+    calls INTEGER NOT NULL DEFAULT 0,
+    fuel INTEGER NOT NULL DEFAULT 0,
+    memory_bytes INTEGER NOT NULL DEFAULT 0,
+    failures INTEGER NOT NULL DEFAULT 0,
+    unobserved_failures INTEGER NOT NULL DEFAULT 0, -- Those that no caller has seen.
+    dismissed_failures INTEGER NOT NULL DEFAULT 0, -- How many of those were dismissed or retried.
+    held_version INTEGER NOT NULL DEFAULT 0, -- It is upgraded only to versions after this one.
+    old_calls INTEGER NOT NULL DEFAULT 0,   -- The set of its template's old host functions that it can still call.
+    waits_at BLOB,                          -- The file and line.
+    labels BLOB,
+    crashes BLOB,
+    detail BLOB,                            -- Why it cannot run.
+    tasks BLOB,                             -- What its tasks wait for, in JSON.
+    last_failure BLOB,
+    rejection BLOB,                         -- Why it has rejected held_version.
+    UNIQUE (tenant, name),
+    CHECK (status IN ('running', 'idle', 'waiting', 'failing', 'stalled', 'faulted', 'completed',
+        'failed', 'terminated', 'lost'))
+);
+-- Lists and counts by deployment and version.
+CREATE INDEX iridium_program_origin ON iridium_program (origin, status, name, old_calls);
+-- Lists in the order of time.
+CREATE INDEX iridium_program_created ON iridium_program (tenant, created_at, origin);
+-- Lists by a condition that few programs meet. An idle program is usually in none of the remaining indexes.
+CREATE INDEX iridium_program_status ON iridium_program (tenant, status, name) WHERE status <> 'idle';
+CREATE INDEX iridium_program_waiting ON iridium_program (tenant, waits_at, name, origin, status)
+    WHERE waits_at IS NOT NULL;
+CREATE INDEX iridium_program_failure ON iridium_program (tenant, name) WHERE last_failure IS NOT NULL;
+CREATE INDEX iridium_program_rejection ON iridium_program (origin, name) WHERE rejection IS NOT NULL;
+CREATE INDEX iridium_program_suspended ON iridium_program (tenant, name) WHERE suspension IS NOT NULL;
+CREATE INDEX iridium_program_parent ON iridium_program (tenant, parent, name) WHERE parent IS NOT NULL;
+-- The children to delete with a program.
+CREATE INDEX iridium_program_parent_sender ON iridium_program (tenant, parent_sender) WHERE parent_sender IS NOT NULL;
+-- An imported program by its sender id.
+CREATE UNIQUE INDEX iridium_program_sender ON iridium_program (tenant, sender) WHERE sender IS NOT NULL;
+-- The programs of a node that has lost its lease.
+CREATE INDEX iridium_program_owner ON iridium_program (owner) WHERE owner IS NOT NULL;
+-- The programs that are due: of all tenants, and during a backlog of each tenant in turn.
+CREATE INDEX iridium_program_wake ON iridium_program (wake_at, instance)
+    WHERE wake_at IS NOT NULL AND suspension IS NULL;
+CREATE INDEX iridium_program_tenant_wake ON iridium_program (tenant, wake_at, instance)
+    WHERE wake_at IS NOT NULL AND suspension IS NULL;
+-- The ended programs, and the histories, that have passed their age limits.
+CREATE INDEX iridium_program_ended ON iridium_program (ended_at)
+    WHERE ended_at IS NOT NULL AND owner IS NULL AND wake_at IS NULL AND suspension IS NULL;
+CREATE INDEX iridium_program_oldest ON iridium_program (oldest_at) WHERE oldest_at IS NOT NULL;
+
+-- What programs have received, one entry for each commit. Recovery replays the entries after the latest snapshot.
+CREATE TABLE iridium_journal (
+    tenant INTEGER NOT NULL,
+    instance INTEGER NOT NULL,
+    sequence INTEGER NOT NULL,
+    written_at TIMESTAMP NOT NULL,
+    checksum INTEGER NOT NULL,
+    data BLOB NOT NULL,
+    PRIMARY KEY (tenant, instance, sequence)
+);
+
+-- A program's state after the journal entry of the same sequence number.
+CREATE TABLE iridium_snapshot (
+    tenant INTEGER NOT NULL,
+    instance INTEGER NOT NULL,
+    sequence INTEGER NOT NULL,
+    written_at TIMESTAMP NOT NULL,
+    checksum INTEGER NOT NULL,
+    size INTEGER NOT NULL,                  -- Before compression. Data that is shorter is compressed with Brotli.
+    bytes_before INTEGER NOT NULL,          -- The size of all entries and snapshots that have preceded it.
+    pinned_after INTEGER,                   -- The history from that snapshot to this one shows a failure or an upgrade.
+    data BLOB NOT NULL,
+    PRIMARY KEY (tenant, instance, sequence)
+);
+
+-- What programs have printed.
+CREATE TABLE iridium_output (
+    tenant INTEGER NOT NULL,
+    instance INTEGER NOT NULL,
+    end_offset INTEGER NOT NULL,
+    start_offset INTEGER NOT NULL,
+    written_at TIMESTAMP NOT NULL,
+    is_error BOOLEAN NOT NULL,
+    checksum INTEGER NOT NULL,
+    data BLOB NOT NULL,
+    PRIMARY KEY (tenant, instance, end_offset)
+);
+
+-- The results of calls, by idempotency key or call id.
+CREATE TABLE iridium_call (
+    tenant INTEGER NOT NULL,
+    instance INTEGER NOT NULL,
+    key BLOB NOT NULL,
+    expires_at TIMESTAMP NOT NULL,
+    sequence INTEGER NOT NULL,              -- The program's latest entry when the result was stored.
+    checksum INTEGER NOT NULL,
+    data BLOB NOT NULL,
+    PRIMARY KEY (tenant, instance, key)
+);
+-- The results that have expired.
+CREATE INDEX iridium_call_expiry ON iridium_call (expires_at);
+
+-- The stages of host calls that must survive a crash: the wait for an approval, the start of a function that runs at
+-- most once, and the wait for a callback. One call can have all three.
+CREATE TABLE iridium_pending (
+    tenant INTEGER NOT NULL,
+    instance INTEGER NOT NULL,
+    number INTEGER NOT NULL,                -- The host call's number in its program.
+    id TEXT NOT NULL,
+    kind TEXT NOT NULL,
+    status TEXT,                            -- The decision. A start needs none.
+    is_settled BOOLEAN NOT NULL DEFAULT FALSE, -- The program no longer waits for it.
+    created_at TIMESTAMP,
+    expires_at TIMESTAMP,
+    decided_at TIMESTAMP,
+    purge_at TIMESTAMP,
+    call_key BLOB,
+    function BLOB,
+    decided_by BLOB,
+    message BLOB,
+    description BLOB,
+    arguments BLOB,
+    result BLOB,
+    PRIMARY KEY (tenant, instance, number, id),
+    CHECK (kind IN ('approval', 'start', 'callback')),
+    CHECK (status IN ('pending', 'completed', 'failed', 'expired', 'cancelled')),
+    CHECK ((status IS NULL) = (kind = 'start'))
+);
+-- The call that a decision names.
+CREATE INDEX iridium_pending_id ON iridium_pending (id, tenant);
+-- The calls that wait for a decision.
+CREATE INDEX iridium_pending_open ON iridium_pending (tenant, created_at, id) WHERE status = 'pending';
+-- The rows that have expired.
+CREATE INDEX iridium_pending_purge ON iridium_pending (purge_at) WHERE purge_at IS NOT NULL;
+
+-- The terms by which programs are found: their labels, and the groups in which they have failed.
+CREATE TABLE iridium_label (
+    tenant INTEGER NOT NULL,
+    instance INTEGER NOT NULL,
+    key BLOB NOT NULL,                      -- The key of the groups is '#failure', which no program can set.
+    value BLOB NOT NULL,
+    name TEXT NOT NULL,                     -- The program's, so that the index is in the order of a list.
+    PRIMARY KEY (tenant, instance, key, value)
+);
+-- Lists by label or by group.
+CREATE INDEX iridium_label_value ON iridium_label (value, key, tenant, name, instance);
+
+-- Deleted programs whose rows in other tables have not been purged yet.
+CREATE TABLE iridium_tombstone (
+    tenant INTEGER NOT NULL,
+    instance INTEGER NOT NULL UNIQUE,
+    sender INTEGER,                         -- The programs that have this parent_sender are deleted too.
+    PRIMARY KEY (tenant, instance)
+);
+
+-- The latest deletion of each name, which keeps a repeated request from running again in a successor.
+CREATE TABLE iridium_deletion (
+    tenant TEXT NOT NULL,                   -- A name, because a request can outlive its tenant.
+    subject INTEGER NOT NULL,               -- Identifies what was deleted without naming it. See DeletionLog.
+    number INTEGER NOT NULL,                -- Its place among all deletions.
+    is_replacement BOOLEAN NOT NULL,        -- The program had ended, and only made room for start().
+    PRIMARY KEY (tenant, subject)
+);
+-- The latest deletion, and those that have expired.
+CREATE INDEX iridium_deletion_number ON iridium_deletion (number);
+
+-- ============================================================
+-- Failures
+-- ============================================================
+
+-- The failures that commits have recorded, and that have not been added to their groups yet.
+CREATE TABLE iridium_occurrence (
+    tenant INTEGER NOT NULL,
+    id INTEGER PRIMARY KEY AUTOINCREMENT,
+    origin INTEGER NOT NULL,
+    instance INTEGER NOT NULL,
+    version INTEGER NOT NULL,
+    failed_at TIMESTAMP NOT NULL,
+    times INTEGER NOT NULL,
+    type BLOB NOT NULL,
+    place BLOB NOT NULL,
+    message BLOB NOT NULL,
+    UNIQUE (tenant, id)
+);
+
+-- The groups of failures that have the same deployment, type and place.
+CREATE TABLE iridium_failure (
+    tenant INTEGER NOT NULL,
+    number INTEGER PRIMARY KEY AUTOINCREMENT,
+    id TEXT,                                -- A deleted group gives up its id, and stays until its counts are purged.
+    is_deleted BOOLEAN NOT NULL DEFAULT FALSE,
+    deployment TEXT NOT NULL,
+    first_at TIMESTAMP NOT NULL,
+    last_at TIMESTAMP NOT NULL,
+    program TEXT NOT NULL,                  -- That of the last failure, as is the message.
+    type BLOB NOT NULL,
+    place BLOB NOT NULL,
+    message BLOB NOT NULL,
+    UNIQUE (tenant, number),
+    UNIQUE (tenant, id),
+    CHECK ((id IS NULL) = is_deleted)
+);
+-- The groups that have expired.
+CREATE INDEX iridium_failure_last ON iridium_failure (last_at);
+
+-- How often a group's failure has occurred in a minute or an hour.
+CREATE TABLE iridium_failure_count (
+    tenant INTEGER NOT NULL,
+    failure INTEGER NOT NULL,
+    ends_at TIMESTAMP NOT NULL,
+    minutes INTEGER NOT NULL,
+    version INTEGER NOT NULL,
+    times INTEGER NOT NULL,
+    PRIMARY KEY (tenant, failure, ends_at, minutes, version)
+);
+-- The minutes to merge, and the hours that have expired.
+CREATE INDEX iridium_failure_count_age ON iridium_failure_count (minutes, ends_at, tenant);
+
+-- ============================================================
+-- Jobs
+-- ============================================================
+
+-- Work on many programs: upgrades, deletions and batches.
+CREATE TABLE iridium_job (
+    tenant TEXT NOT NULL,                   -- A name, because the deletion of a tenant outlives it.
+    id INTEGER NOT NULL UNIQUE,
+    tenant_id INTEGER,                      -- The tenant whose rows a deletion or a batch changes.
+    kind TEXT NOT NULL,
+    deployment TEXT,
+    goal TEXT NOT NULL,                     -- Distinguishes it from other jobs of its kind and deployment.
+    idempotency_key TEXT,                   -- A hash.
+    rate INTEGER,
+    status TEXT NOT NULL DEFAULT 'running',
+    is_erased BOOLEAN NOT NULL DEFAULT FALSE, -- Its deployment was deleted, so it keeps nothing about the programs.
+    is_dropped BOOLEAN NOT NULL DEFAULT FALSE, -- Newer jobs have displaced it. It stays until its outcomes are purged.
+    step INTEGER NOT NULL DEFAULT 0,        -- The steps that were recorded. Of two nodes that take one, one records it.
+    total INTEGER NOT NULL,
+    succeeded INTEGER NOT NULL DEFAULT 0,
+    failed INTEGER NOT NULL DEFAULT 0,
+    skipped INTEGER NOT NULL DEFAULT 0,
+    created_at TIMESTAMP NOT NULL,
+    ended_at TIMESTAMP,
+    error TEXT,
+    after_name TEXT,                        -- How far it has read the catalog.
+    selected TEXT NOT NULL DEFAULT '',      -- The instances for an upgrade's next step.
+    filter_text BLOB,
+    function BLOB,
+    definition BLOB,
+    PRIMARY KEY (tenant, id),
+    CHECK (kind IN ('upgrade', 'delete_deployment', 'delete_tenant', 'call', 'retry', 'dismiss',
+        'cancel', 'resume', 'terminate', 'delete')),
+    CHECK (status IN ('running', 'completed', 'failed', 'cancelled'))
+);
+-- The jobs that run, and those to remove.
+CREATE INDEX iridium_job_ended ON iridium_job (is_dropped, ended_at);
+
+-- The programs that a batch has selected, and what it has done to each.
+CREATE TABLE iridium_outcome (
+    tenant INTEGER NOT NULL,
+    job INTEGER NOT NULL,
+    name TEXT NOT NULL,
+    instance INTEGER,                       -- Null once the batch has deleted the program.
+    status TEXT NOT NULL,
+    attempts INTEGER NOT NULL DEFAULT 0,
+    selected_at TIMESTAMP NOT NULL,
+    detail BLOB,
+    PRIMARY KEY (tenant, job, name),
+    CHECK (status IN ('selected', 'succeeded', 'failed', 'skipped'))
+);
+-- A batch's next programs, and its outcomes by status.
+CREATE INDEX iridium_outcome_status ON iridium_outcome (tenant, job, status, name);
+-- The outcomes to delete with a program.
+CREATE INDEX iridium_outcome_instance ON iridium_outcome (instance, tenant);
+
+-- ============================================================
+-- Events, watches and runs
+-- ============================================================
+
+-- The ids of recent events.
+CREATE TABLE iridium_event (
+    tenant INTEGER NOT NULL REFERENCES iridium_tenant (id) ON DELETE CASCADE,
+    key TEXT NOT NULL,
+    expires_at TIMESTAMP NOT NULL,
+    suspension INTEGER,
+    PRIMARY KEY (tenant, key)
+);
+CREATE INDEX iridium_event_expiry ON iridium_event (expires_at);
+CREATE INDEX iridium_event_suspension ON iridium_event (suspension) WHERE suspension IS NOT NULL;
+
+-- An event that one handler has yet to accept.
+CREATE TABLE iridium_delivery (
+    number INTEGER PRIMARY KEY AUTOINCREMENT,
+    tenant INTEGER NOT NULL REFERENCES iridium_tenant (id) ON DELETE CASCADE,
+    deployment TEXT NOT NULL,
+    target TEXT NOT NULL,
+    function TEXT NOT NULL,
+    is_serial BOOLEAN NOT NULL,
+    key TEXT NOT NULL,
+    lane INTEGER NOT NULL,
+    due_at INTEGER,
+    refusals INTEGER NOT NULL DEFAULT 0,
+    obstacle INTEGER NOT NULL DEFAULT 0,
+    suspension INTEGER,
+    id TEXT NOT NULL,
+    reason BLOB,
+    header BLOB NOT NULL,
+    event BLOB NOT NULL
+);
+CREATE INDEX iridium_delivery_line ON iridium_delivery (tenant, target, number);
+CREATE INDEX iridium_delivery_tenant ON iridium_delivery (tenant, number);
+CREATE INDEX iridium_delivery_due ON iridium_delivery (lane, due_at) WHERE due_at IS NOT NULL;
+CREATE INDEX iridium_delivery_suspension ON iridium_delivery (suspension) WHERE suspension IS NOT NULL;
+CREATE INDEX iridium_delivery_obstacle ON iridium_delivery (tenant, obstacle, due_at) WHERE obstacle > 0;
+
+-- A call to deliver when a program ends.
+CREATE TABLE iridium_watch (
+    key BLOB NOT NULL PRIMARY KEY,
+    tenant INTEGER NOT NULL,
+    watched TEXT NOT NULL,
+    is_due INTEGER NOT NULL,
+    suspension INTEGER,
+    target BLOB NOT NULL,
+    function BLOB NOT NULL,
+    arguments BLOB NOT NULL
+);
+CREATE INDEX iridium_watch_watched ON iridium_watch (tenant, watched);
+CREATE INDEX iridium_watch_target ON iridium_watch (tenant, target);
+CREATE INDEX iridium_watch_due ON iridium_watch (tenant, key) WHERE is_due = 1 AND suspension IS NULL;
+CREATE INDEX iridium_watch_suspension ON iridium_watch (suspension) WHERE suspension IS NOT NULL;
+
+-- A host call that waits for a rate limit.
+CREATE TABLE iridium_waiting (
+    id INTEGER PRIMARY KEY AUTOINCREMENT,
+    tenant INTEGER NOT NULL REFERENCES iridium_tenant (id) ON DELETE CASCADE,
+    instance INTEGER NOT NULL,
+    number INTEGER NOT NULL,
+    name TEXT NOT NULL,
+    expires_at TIMESTAMP,
+    UNIQUE (instance, number)
+);
+CREATE INDEX iridium_waiting_queue ON iridium_waiting (name, tenant, id) WHERE expires_at IS NULL;
+CREATE INDEX iridium_waiting_expiry ON iridium_waiting (expires_at) WHERE expires_at IS NOT NULL;
+
+-- The calls, events and timers of programs, as customers see them.
+CREATE TABLE iridium_run (
+    number INTEGER PRIMARY KEY AUTOINCREMENT,
+    tenant INTEGER NOT NULL REFERENCES iridium_tenant (id) ON DELETE CASCADE,
+    deployment TEXT NOT NULL,
+    instance INTEGER NOT NULL,
+    key INTEGER NOT NULL,
+    status INTEGER NOT NULL,
+    started_at TIMESTAMP NOT NULL,
+    ended_at TIMESTAMP,
+    expires_at TIMESTAMP,
+    output_start INTEGER NOT NULL,
+    output_end INTEGER,
+    cause BLOB NOT NULL,
+    outcome BLOB NOT NULL,
+    traceback BLOB NOT NULL,
+    UNIQUE (instance, key)
+);
+CREATE INDEX iridium_run_instance ON iridium_run (tenant, instance);
+CREATE INDEX iridium_run_tenant ON iridium_run (tenant, number);
+CREATE INDEX iridium_run_deployment ON iridium_run (tenant, deployment, number);
+CREATE INDEX iridium_run_status ON iridium_run (tenant, status, number) WHERE status <> 2;
+CREATE INDEX iridium_run_expiry ON iridium_run (expires_at) WHERE expires_at IS NOT NULL;

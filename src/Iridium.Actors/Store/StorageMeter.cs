@@ -1,0 +1,47 @@
+using System.Collections.Concurrent;
+using Iridium.Actors.Store.Sql;
+using Microsoft.Extensions.Logging;
+
+namespace Iridium.Actors.Store;
+
+/// <summary>This node's <see cref="StorageAccount"/> for each tenant. It is thread-safe.</summary>
+internal sealed class StorageMeter(SqlDatabase database, ILogger logger)
+{
+    private readonly ConcurrentDictionary<string, StorageAccount> _accounts = [];
+    private readonly SemaphoreSlim _scans = new(1);
+
+    public StorageAccount this[string tenant] =>
+        _accounts.TryGetValue(tenant, out StorageAccount? known)
+            ? known
+            : _accounts.GetOrAdd(tenant, new StorageAccount(tenant, database, _scans, logger));
+
+    /// <summary>Admits a write. Call it before the transaction, and <see cref="Add"/> after it.</summary>
+    /// <param name="subject">What is to be added, as the start of a sentence.</param>
+    /// <exception cref="QuotaExceededException">A fresh count shows that the tenant has no room.</exception>
+    public async Task RequireRoomAsync(
+        string tenant,
+        long bytes,
+        long? maxStoredBytes,
+        string subject,
+        StorageNeed need = StorageNeed.NewWork
+    )
+    {
+        if (
+            maxStoredBytes is { } limit
+            && await this[tenant].AdmitAsync(need, bytes, limit).ConfigureAwait(false) is { } full
+        )
+            throw full.Refuse(
+                $"{subject} was not stored: tenant {tenant} would store {full.Stored + bytes:N0} bytes",
+                limit
+            );
+    }
+
+    /// <summary>Notes about how much a transaction has added.</summary>
+    public void Add(string tenant, long storedBytes, long historyBytes = 0) =>
+        this[tenant].Add(storedBytes, historyBytes);
+
+    /// <summary>
+    /// Has a tenant counted again in the background, because rows were deleted or have become history.
+    /// </summary>
+    public void NoteChange(string tenant) => Add(tenant, 0);
+}

@@ -1,0 +1,130 @@
+using Iridium.Actors.Store;
+
+namespace Iridium.Actors.Tests.Store;
+
+/// <summary>What counts as stored, what as history, and which history a budget removes.</summary>
+[Trait("Category", "Core")]
+public sealed class StorageTests : StoreTest
+{
+    private StorageAccount Account => Store.Database.Storage[Tenant];
+
+    [Theory, InlineData(1), InlineData(3_600_000)]
+    public async Task The_oldest_ended_programs_go_first(int millisecondsApart)
+    {
+        await Task.WhenAll(
+            Enumerable
+                .Range(0, 300)
+                .Select(n => CreateAsync($"p/{n:000}", EndedAt(Now.AddMilliseconds(n * millisecondsApart))))
+        );
+        StorageCount before = await Account.CountAsync();
+
+        StorageCount after = await EnforceAsync(before.History / 2);
+
+        Assert.InRange(before.Stored, 0, 2000);
+        Assert.InRange(after.History, before.History / 3, before.History / 2);
+        string[] kept = [.. (await Store.Catalog.ListAsync(Tenant, new(), 300)).Select(one => one.Id.Name)];
+        Assert.Equal(Enumerable.Range(0, 300).TakeLast(kept.Length).Select(n => $"p/{n:000}"), kept);
+        Assert.Equal(kept.Length, Database.Count("iridium_journal"));
+    }
+
+    [Fact]
+    public async Task An_ended_program_stays_while_a_repeated_call_needs_its_result()
+    {
+        ProgramRecord program = await CreateAsync("p", EndedAt(Now));
+        await CreateAsync("q", EndedAt(Now.AddHours(1)));
+        await CommitAsync(Append(program, 2) with { Results = [new("key", Now.AddDays(1), Bytes(10, 1))] });
+
+        Assert.Equal(0, (await EnforceAsync(1)).History);
+        Assert.NotNull(await Store.Results.FindAsync(program.Instance, "key", Now));
+
+        await SweepAsync(Now.AddDays(2));
+        await EnforceAsync(1);
+        Assert.Equal(0, Database.Count("iridium_program"));
+    }
+
+    [Theory, InlineData("idle", 10), InlineData("waiting", 5), InlineData("failing", 1)]
+    public async Task A_budget_leaves_only_what_recovery_and_retries_need_and_that_counts_as_stored(
+        string state,
+        int firstKept
+    )
+    {
+        ProgramRecord program = await CreateAsync(
+            "p",
+            Passivated with
+            {
+                UnobservedFailures = state == "failing" ? 1 : 0,
+            }
+        );
+        for (int n = 2; n <= 10; n++)
+        {
+            DateTimeOffset time = Now.AddSeconds(n);
+            await CommitAsync(
+                new(program, CommitKind.Append)
+                {
+                    Entry = Entry(n, time: time),
+                    Snapshot = Entry(n, time: time),
+                    PinsHistory = n == 3,
+                    Output = [new(n - 2, time, "x", false)],
+                    WaitingSince = state == "waiting" && n >= 5 ? Now.AddSeconds(5) : null,
+                }
+            );
+        }
+        StorageCount before = await Account.CountAsync();
+
+        StorageCount after = await EnforceAsync(1);
+
+        Assert.Equal((before.Stored, 0), (after.Stored, after.History));
+        Assert.Equal(firstKept, (await JournalAsync(program))[0]);
+        Assert.Equal(10, (await Store.History.LoadAsync(program.Instance)).SequenceNr);
+    }
+
+    [Fact]
+    public async Task An_estimate_never_refuses()
+    {
+        await CreateAsync("p");
+        Store.Database.Storage.Add(Tenant, 1_000_000);
+
+        Assert.Null(await Account.AdmitAsync(StorageNeed.NewWork, 10, limit: 10_000));
+        Assert.NotNull(await Account.AdmitAsync(StorageNeed.NewWork, 10_000, limit: 10_000));
+    }
+
+    /// <summary>
+    /// Each node starts from the same count, never hears of the others, and writes until it is refused.
+    /// </summary>
+    [Fact]
+    public async Task Three_nodes_overshoot_by_at_most_a_quarter_of_the_limit_each()
+    {
+        const int Limit = 2_000_000;
+        const int Size = 50_000;
+        ProgramStore[] nodes = [Store, Connect(), Connect()];
+        ProgramRecord[] programs = await Task.WhenAll(CreateAsync("a"), CreateAsync("b"), CreateAsync("c"));
+        await Task.WhenAll(nodes.Select(node => node.Database.Storage[Tenant].CountAsync()));
+
+        await Task.WhenAll(
+            nodes.Zip(programs, (node, program) =>
+                Assert.ThrowsAsync<QuotaExceededException>(() => FloodAsync(node, program))
+            )
+        );
+
+        Assert.InRange((await Account.CountAsync()).Stored, Limit - Size, Limit + 3 * Limit / 4);
+
+        static async Task FloodAsync(ProgramStore node, ProgramRecord program)
+        {
+            for (int n = 2; n < 2 * Limit / Size; n++)
+            {
+                await node.Database.Storage.RequireRoomAsync(Tenant, Size, Limit, "The entry");
+                await node.CommitAsync(Append(program, n) with { Entry = Entry(n, Size) });
+            }
+        }
+    }
+
+    private static CatalogState EndedAt(DateTimeOffset time) =>
+        new() { Status = ProgramStatus.Completed, EndedAt = time };
+
+    private async Task<StorageCount> EnforceAsync(long budget)
+    {
+        await Store.Tenants.UpdateAsync(Tenant, new() { Limits = new() { MaxHistoryBytes = budget } });
+        await Account.MaintainAsync();
+        return await Account.CountAsync();
+    }
+}
