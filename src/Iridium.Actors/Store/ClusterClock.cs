@@ -60,7 +60,7 @@ internal sealed class ClusterClock(TimeProvider? provider, NodeEnvironment envir
     }
 
     /// <summary>
-    /// The system clock gets the store's precision, so that a time which an operation returns equals the one read later.
+    /// The system clock gets the store's precision, so that a time that is returned equals the one read later.
     /// A virtual clock is exact, because it stops at the very tick that an alarm waits for.
     /// </summary>
     private DateTimeOffset ReadLocal() =>

@@ -76,7 +76,10 @@ internal sealed class LeaseTable(SqlDatabase database)
                 return before;
             Register(transaction, node);
             transaction.Add(
-                $"UPDATE iridium_node SET is_revoked = FALSE, has_crashed = FALSE, is_removed = FALSE WHERE id = {node.Id}"
+                $"""
+                UPDATE iridium_node SET is_revoked = FALSE, has_crashed = FALSE, is_removed = FALSE
+                WHERE id = {node.Id}
+                """
             );
             Renew(transaction, node);
             return new Reading(transaction, _revisions);

@@ -223,7 +223,11 @@ internal sealed class StorageAccount(string tenant, SqlDatabase database, Semaph
                     continue;
                 _isChanged = false;
             }
-            await TryAsync(MaintainAsync).ConfigureAwait(false);
+            TimeSpan began = database.Environment.Elapsed;
+            // A count that runs into the store's timeout must not occupy a reader again at once.
+            if (!await TryAsync(MaintainAsync).ConfigureAwait(false))
+                await Task.Delay(10 * (database.Environment.Elapsed - began), database.Environment.Time)
+                    .ConfigureAwait(false);
             rested = TimeSpan.Zero;
             lock (_gate)
             {
@@ -242,17 +246,19 @@ internal sealed class StorageAccount(string tenant, SqlDatabase database, Semaph
         return _countedAt is null || rested >= (hasGrown || mayExceedBudget ? Pause : MaxPauses * Pause);
     }
 
-    private async Task TryAsync(Func<Task> work)
+    private async Task<bool> TryAsync(Func<Task> work)
     {
         try
         {
             await work().ConfigureAwait(false);
+            return true;
         }
         catch (Exception failure)
         {
             // The store's session reports outages.
             if (failure is not (StoreUnavailableException or ObjectDisposedException))
                 logger.OperationFailed(failure, $"Counting the stored bytes of tenant {tenant}");
+            return false;
         }
     }
 

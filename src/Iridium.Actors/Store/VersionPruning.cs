@@ -32,7 +32,7 @@ internal sealed class VersionPruning(SqlDatabase database, DateTimeOffset now, T
     public static void Schedule(SqlTransaction transaction, long tenant, DeploymentRecord added, int keptVersions) =>
         transaction.Add(
             $"""
-            UPDATE iridium_deployment SET check_at = {added.DeployedAt} WHERE tenant = {tenant} AND name = {added.Name}
+            UPDATE iridium_deployment SET check_at = deployed_at WHERE tenant = {tenant} AND name = {added.Name}
                 AND version <= {added.Version - keptVersions} AND check_at IS NULL
             """
         );

@@ -15,7 +15,7 @@ public sealed class CommitTests : StoreTest
         {
             Status = ProgramStatus.Stalled,
             Owner = -7,
-            WakeAt = DateTimeOffset.MaxValue,
+            WakeAt = Actors.Store.Sql.StoredTime.Truncate(DateTimeOffset.MaxValue),
             EndedAt = Now,
             ExitCode = -1,
             Restarts = 2,
@@ -104,7 +104,8 @@ public sealed class CommitTests : StoreTest
             programs.Where(program => program != programs[5]),
             await Store.Catalog.ListAsync(Tenant, new ProgramQuery(), 10)
         );
-        Assert.Equal(before, await UsageAsync());
+        // Only the entry of the commit that was accepted has been added, with its row.
+        Assert.Equal(before with { StoredBytes = before.StoredBytes + 130 + 64 }, await UsageAsync());
         Assert.Equal(
             0,
             Database.Count("iridium_snapshot") + Database.Count("iridium_output") + Database.Count("iridium_call")

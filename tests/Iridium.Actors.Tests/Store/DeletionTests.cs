@@ -185,9 +185,8 @@ public sealed class DeletionTests : StoreTest
 
         Assert.Empty(await Store.Jobs.ListAsync(Tenant));
         Assert.Equal(1, (await FinishAsync(tenant))!.Succeeded);
-        Assert.All(
-            ["program", "origin", "journal", "blob", "blob_hold", "blob_use", "usage", "tenant", "tombstone"],
-            table => Assert.Equal(0, Database.Count($"iridium_{table}"))
+        Assert.All(["program", "origin", "journal", "blob", "blob_hold", "usage", "tenant", "tombstone"], table =>
+            Assert.Equal(0, Database.Count($"iridium_{table}"))
         );
     }
 

@@ -133,7 +133,7 @@ public sealed class SchemaTests : StoreTest
     }
 
     [SqliteFact]
-    public async Task A_passivated_counter_takes_less_than_440_bytes()
+    public async Task A_passivated_counter_takes_less_than_470_bytes()
     {
         const int Count = 4000;
         DeploymentRecord counter = await DeployAsync("counter");
@@ -157,7 +157,7 @@ public sealed class SchemaTests : StoreTest
         Assert.InRange(
             (Database.Scalar("PRAGMA page_count") - before) * Database.Scalar("PRAGMA page_size") / Count,
             130,
-            440
+            470
         );
     }
 

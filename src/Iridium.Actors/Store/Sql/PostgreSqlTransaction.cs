@@ -36,7 +36,7 @@ internal sealed class PostgreSqlTransaction(
     private static readonly TimeSpan ProbeInterval = TimeSpan.FromSeconds(1.25);
 
     /// <summary>
-    /// The first half of the key of a store's locks. Advisory locks belong to a database, which can hold several stores.
+    /// The first half of the key of a store's locks. Advisory locks belong to a database, which can hold many stores.
     /// </summary>
     private static readonly SqlText StoreSpace = $"CAST(CAST('iridium_store' AS REGCLASS) AS INTEGER)";
 
