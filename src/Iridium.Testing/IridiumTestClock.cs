@@ -1,3 +1,4 @@
+using Iridium.Actors.Events;
 using System.Diagnostics;
 using Iridium.Actors;
 using Iridium.Actors.Node;
@@ -128,20 +129,15 @@ public sealed class IridiumTestClock
         CancellationToken cancellationToken
     )
     {
-        if (await store.Watches.ListDueTenantsAsync().ConfigureAwait(false) is [string tenant, ..])
-        {
-            await node.Watches.DeliverAsync(tenant).WaitAsync(cancellationToken).ConfigureAwait(false);
-            return (UtcNow, $"A program of tenant {tenant} cannot be told that what it waits for has ended.");
-        }
-        // An event that is held waits for an operator, or for a commit that wakes it.
+        // An event that was turned away waits for an operator, or for a commit that wakes it.
         TimeSpan ever = TimeSpan.FromDays(1);
-        if (
-            (await store.Events.ListDueLanesAsync(ever).ConfigureAwait(false)).FirstOrDefault(one => !one.IsHeld) is
-            { } lane
-        )
+        IReadOnlyList<InboxRange> ranges = await store.Inbox.ListDueRangesAsync(ahead: ever).ConfigureAwait(false);
+        if (ranges.FirstOrDefault(one => one.State == InboxState.Due) is { } range)
         {
-            await node.Events.DeliverAsync(lane, ever).WaitAsync(cancellationToken).ConfigureAwait(false);
-            return (UtcNow, $"Events of tenant {lane.Tenant} keep being published or delivered.");
+            await node.Inbox.DeliverAsync(new InboxScan(range, Ahead: ever)).WaitAsync(cancellationToken).ConfigureAwait(false);
+            return range.Deployment is null
+                ? (UtcNow, $"A program of tenant {range.Tenant} cannot be told that what it waits for has ended.")
+                : (UtcNow, $"Events of tenant {range.Tenant} keep being published or delivered.");
         }
         IReadOnlyList<DueProgram> programs = await store
             .Catalog.ListDueProgramsAsync(DateTimeOffset.MaxValue, DueProgram.Start, MaxWaking)

@@ -50,6 +50,7 @@ internal sealed class ActivationMachine
     private readonly ReplyRouter _callers;
     private readonly StepInputs _inputs;
     private readonly OwnershipCheck _ownership;
+    private readonly InboxCheck _inbox;
     private readonly CommitGate _gate = new();
     private readonly StepChannel _steps;
     private readonly PendingWork _work;
@@ -78,6 +79,7 @@ internal sealed class ActivationMachine
         _inputs = new StepInputs(activation);
         _ownership = new OwnershipCheck(activation, _row, _gate, host);
         var timers = new ActivationTimers(host);
+        _inbox = new InboxCheck(_row, _inputs, timers, host);
         _steps = new StepChannel(activation, _row, _inputs, _gate, host);
         _work = new PendingWork(activation, _steps, _inputs, _requests, _callers, _gate, host);
         _output = new OutputFeed(activation, _steps, _work, _callers, host);
@@ -311,6 +313,13 @@ internal sealed class ActivationMachine
             Continue();
     }
 
+    /// <inheritdoc cref="InboxCheck.Complete"/>
+    public void OnNextEvent(NextEvent? next)
+    {
+        _inbox.Complete(next);
+        Continue();
+    }
+
     public void OnCommitted(CommitOutcome outcome)
     {
         if (IsClosed)
@@ -452,6 +461,8 @@ internal sealed class ActivationMachine
         Describe();
         _memory.Reserve();
         _planner.SetTimers();
+        if (_steps is { IsInFlight: false, Program.AwaitsEvents: true })
+            _inbox.Request();
         _output.NotifySubscribers();
         if (_output.HasExited && _work.IsSettled && _steps.Program is { IsIdle: true, NextWakeUp: null })
             OnExited();
@@ -554,6 +565,7 @@ internal sealed class ActivationMachine
             _intake.FailForQuota();
         else
             Coverage.Reach(RareBranch.CommitFenced);
+        _callers.TurnAwayEvents();
         Deactivate(isInDoubt: outcome != CommitOutcome.TooManyPrograms || _activation.IsStored || !_activation.IsNew);
     }
 

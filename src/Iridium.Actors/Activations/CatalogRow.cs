@@ -44,6 +44,9 @@ internal sealed class CatalogRow(
     private IReadOnlyList<ReadOnlyMemory<byte>>? _originBlobs;
     private FailureTally? _failures;
     private long _extraFuel;
+
+    /// <summary>The lowest since the previous commit. A late copy of another event must not hide it.</summary>
+    private long _lowestPosition = long.MaxValue;
     private bool _hasFailedSinceSnapshot;
     private bool _isStateChanged;
     private bool _hasNewLabels;
@@ -61,6 +64,13 @@ internal sealed class CatalogRow(
     public long MemoryBytes { get; set; }
 
     public CatalogState State => _state;
+
+    /// <summary>The position of the event that has last been sent to the program, as the first of its queue.</summary>
+    public long EventPosition
+    {
+        get;
+        set => (field, _lowestPosition) = (value, Math.Min(value, _lowestPosition));
+    }
 
     /// <inheritdoc cref="Step.ClosedFailures"/>
     public long ClosedFailures => _state.UnobservedFailures > _record.DismissedFailures ? 0 : _state.Failures;
@@ -292,6 +302,9 @@ internal sealed class CatalogRow(
             : activation.IsNew ? CommitKind.Create
             : CommitKind.Activate;
         ProgramCommit commit = CommitOf(_record, kind, taken, now, options, activation.Tenant.MaxPrograms);
+        if (EventPosition > 0)
+            commit = commit with { EventPosition = Math.Min(EventPosition, _lowestPosition) };
+        _lowestPosition = EventPosition;
         if (taken.Runs.Count > 0)
             activation.Tenant.CountRuns(taken.Runs);
         if (_failures is { IsEmpty: false })

@@ -72,7 +72,7 @@ internal sealed class CommitPipeline(
             host.Announce(change);
         memory.NoteCommitted();
         if (commit.CallWatches.Any(watch => watch.IsDue))
-            host.DeliverWatches();
+            host.DeliverNotices();
         if (commit.WakesEvents)
             host.DeliverEvents(hasEnded: commit.State is { Status.IsFinal: true });
     }
@@ -114,7 +114,7 @@ internal sealed class CommitPipeline(
             return;
         output.Add(effect);
         if (effect is ProgramEffect.Exited { IsFinal: true } && activation.IsNamed)
-            host.DeliverWatches();
+            host.DeliverNotices();
         host.Perform(effect);
     }
 }

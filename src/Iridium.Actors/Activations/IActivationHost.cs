@@ -14,7 +14,7 @@ internal interface IActivationHost
     : ILoaderHost,
         IProbationHost,
         IIntakeHost,
-        IFetchHost,
+        IFetchHost, IInboxCheckHost,
         IReplyHost,
         IStepHost,
         IRecorderHost,
@@ -186,7 +186,7 @@ internal interface ICommitHost : IActivationClock
     void Announce(ProgramChange change);
 
     /// <summary>Starts to deliver the tenant's due watches, which the scheduler would do within a second.</summary>
-    void DeliverWatches();
+    void DeliverNotices();
 
     /// <summary>Delivers the program's events, which a commit has woken.</summary>
     /// <param name="hasEnded">Whether that commit has ended the program, which makes room for another.</param>
@@ -280,4 +280,10 @@ internal enum Passivation
 
     /// <summary>The node is drained or stops.</summary>
     Shutdown,
+}
+
+internal interface IInboxCheckHost : IActivationClock
+{
+    /// <summary>Reads the inbox from a position on, and calls <see cref="ActivationMachine.OnNextEvent"/>.</summary>
+    void ReadNextEvent(long from);
 }

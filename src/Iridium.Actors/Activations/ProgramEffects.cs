@@ -13,8 +13,7 @@ internal sealed record ProgramOutlets(
     IReadOnlyList<IProgramOutputSink> Sinks,
     ILogger Logger,
     Transmitter Transmitter,
-    WatchDelivery Watches,
-    EventDelivery Events,
+    InboxDelivery Inbox,
     ChangeNotices Changes
 );
 
@@ -148,14 +147,14 @@ internal sealed class ProgramEffects(
         }
     }
 
-    public void DeliverWatches() => outlets.Watches.Nudge(activation.Id.Tenant);
+    public void DeliverNotices() => outlets.Inbox.NudgeNotices(activation.Id.Tenant);
 
     public void DeliverEvents(bool hasEnded)
     {
         if (hasEnded)
-            outlets.Events.OfferRoom(activation.Id.Tenant);
-        if (!hasEnded || activation.Template.Handlers.Length > 0)
-            outlets.Events.Nudge(activation.Id);
+            outlets.Inbox.OfferRoom(activation.Id.Tenant);
+        if (!hasEnded || (activation.Template.Handlers.Length > 0 && !EventNames.IsOwnName(activation.Id.Name)))
+            outlets.Inbox.NudgeEvents(activation.Id);
     }
 
     public void Dispose()

@@ -17,7 +17,7 @@ internal sealed class ProgramOperations(
     ClusterMembership membership,
     StoreSession session,
     Transmitter transmitter,
-    WatchDelivery watches,
+    InboxDelivery inbox,
     EventPublisher events,
     LinkIssuer links,
     ClusterClock clock,
@@ -160,11 +160,7 @@ internal sealed class ProgramOperations(
         ProgramId target = ProgramId.Parse(Id.Tenant, watch.Program ?? Id.Name);
         ProgramStore store = await session.GetAsync().ConfigureAwait(false);
         await store
-            .Watches.AddAsync(
-                new WatchRecord(
-                    WatchRecord.KeyOf(Id.Tenant, $"watch-{activation.Record.Sender:x}-{call.Number:x8}-{call.Cause:N}"),
-                    ProgramId.Parse(Id.Tenant, watch.Watched),
-                    target.Name,
+            .Notices.WatchAsync(Notice.OfWatch(target, $"watch-{activation.Record.Sender:x}-{call.Number:x8}-{call.Cause:N}", ProgramId.Parse(Id.Tenant, watch.Watched).Name,
                     watch.Function,
                     watch.Arguments
                 ),
@@ -172,7 +168,7 @@ internal sealed class ProgramOperations(
                 activation.Tenant.Limits.MaxStoredBytes
             )
             .ConfigureAwait(false);
-        watches.Nudge(Id.Tenant);
+        inbox.NudgeNotices(Id.Tenant);
         return HostResultData.None;
     }
 
@@ -222,7 +218,7 @@ internal sealed class ProgramOperations(
         if (response is Failed { Kind: FailureKind.Faulted } faulted)
             return HostResultData.Error("RuntimeError", faulted.Message);
         // Watchers are notified of the end before anything that this program does next.
-        await watches.DeliverAsync(Id.Tenant).ConfigureAwait(false);
+        await inbox.DeliverNoticesAsync(Id.Tenant).ConfigureAwait(false);
         return HostResultData.None;
     }
 

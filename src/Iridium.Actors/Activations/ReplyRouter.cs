@@ -98,6 +98,14 @@ internal sealed class ReplyRouter(Activation activation, IReplyHost host)
             Reply(to.Address, to.Correlation, to.Attempt, failure);
     }
 
+    /// <summary>Has the senders of events read them again, because a commit was rejected.</summary>
+    /// <remarks>The cause can be that an event has left the inbox. Its repetition would end each activation.</remarks>
+    public void TurnAwayEvents()
+    {
+        foreach (Requesters.Entry to in _requesters.TakeAll().Where(entry => entry.IsEvent))
+            Reply(to.Address, to.Correlation, to.Attempt, new Busy("its events have changed"));
+    }
+
     /// <summary>Tells everyone that the activation takes no more requests.</summary>
     public void Dismiss()
     {

@@ -30,6 +30,8 @@ internal sealed class RequestIntake(
         activation.HasPreferredNode |= request.Body is MoveTo;
         if (request.Body is FailuresClosed closed)
             row.Note(closed);
+        if (request.Body is Invoke { Event.Position: > 0 and var position })
+            row.EventPosition = position;
         if (request.Body is CheckCall check)
             host.AskAgain(check.Message);
         if ((FindRejection(request) ?? Enqueue(requester, isStarting)) is { } rejection)

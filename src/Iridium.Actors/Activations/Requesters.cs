@@ -27,7 +27,7 @@ internal sealed class Requesters
         int Attempt,
         bool WaitsForResult,
         bool IsUpgrade,
-        bool IsAboutCall,
+        bool IsAboutCall, bool IsEvent,
         int InterimResponsesLeft
     );
 
@@ -49,7 +49,7 @@ internal sealed class Requesters
             request.Attempt,
             waits,
             request.Body is Upgrade,
-            request.Body is Invoke or GetResult or CancelCall,
+            request.Body is Invoke or GetResult or CancelCall, request.Body is Invoke { Event.Position: > 0 },
             _byNumber.GetValueOrDefault(number).InterimResponsesLeft + MaxInterimResponses
         );
         return number;

@@ -52,6 +52,8 @@ internal sealed class StepChannel(
             ListsAllRuns = activation.Tenant.Runs.Delay == TimeSpan.Zero,
             LatestDeletion = host.LatestDeletion,
             ClosedFailures = row.ClosedFailures,
+            HeldVersion = row.State.HeldVersion,
+            NextEvent = inputs.TakeNextEvent(),
         };
 
     public void Send(Step step)

@@ -1,3 +1,4 @@
+using Iridium.Runtime.Programs;
 namespace Iridium.Actors.Activations;
 
 /// <summary>
@@ -18,6 +19,9 @@ internal sealed class StepInputs(Activation activation)
 
     /// <summary>Whether a timer of the program is due.</summary>
     public bool IsAlarmDue { get; set; }
+
+    /// <inheritdoc cref="Step.NextEvent"/>
+    public NextEvent? NextEvent { get; set; }
 
     /// <summary>Whether a commit has succeeded since the previous step.</summary>
     public bool HasConfirmation { get; set; }
@@ -103,5 +107,12 @@ internal sealed class StepInputs(Activation activation)
         _inputs.Clear();
         HasConfirmation = false;
         IsAlarmDue = false;
+    }
+
+    public NextEvent? TakeNextEvent()
+    {
+        NextEvent? next = NextEvent;
+        NextEvent = null;
+        return next;
     }
 }

@@ -115,7 +115,7 @@ internal sealed class StepPlanner(
             // A schedule stays due while a limit holds it back. Limits follow the node's clock, not the programs'.
             if (due <= host.Now && host.FindLimit()?.Retry is { } heldFor)
                 timers.ContinueAfter(heldFor);
-            else
+            else if (!program.AwaitsEvents)
                 timers.SetAlarm(due);
         }
         if (program.HasUnstoredOutput)

@@ -63,6 +63,8 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
 
     private sealed record RowChecked(bool IsTaken);
 
+    private sealed record InboxRead(NextEvent? Next);
+
     private sealed record Transferred(IRequest? Body);
 
     private sealed record Committed(CommitOutcome Outcome);
@@ -157,7 +159,10 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
             case KeysRead read:
                 _machine.OnKeysRead(read.Hashes);
                 break;
-            case RowChecked row:
+            case InboxRead read:
+ _machine.OnNextEvent(read.Next);
+ break;
+ case RowChecked row:
                 _machine.OnRowChecked(row.IsTaken);
                 break;
             case Transferred transferred:
@@ -266,6 +271,8 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
             .Storage.IsTakenAsync(claim)
             .PipeTo(_self, success: isTaken => new RowChecked(isTaken), failure: _ => new RowChecked(false));
 
+    void IInboxCheckHost.ReadNextEvent(long from) => _parts.Storage.FindNextEventAsync(from).PipeTo(_self, success: next => new InboxRead(next), failure: _ => new InboxRead(null));
+
     void IFetchHost.Transfer(LargeBody body) =>
         LargeBodies
             .Of(Context.System)
@@ -290,7 +297,7 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
         _parts.Effects.Perform(effect);
     }
 
-    void ICommitHost.DeliverWatches() => _parts.Effects.DeliverWatches();
+    void ICommitHost.DeliverNotices() => _parts.Effects.DeliverNotices();
 
     void ICommitHost.DeliverEvents(bool hasEnded) => _parts.Effects.DeliverEvents(hasEnded);
 

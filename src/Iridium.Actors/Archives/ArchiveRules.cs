@@ -113,8 +113,7 @@ internal sealed class ArchiveRules
                 CheckDelivery(record.Delivery);
                 break;
             case ArchiveRecord.KindOneofCase.EventId:
-                Require(IsKey(record.EventId.Key), "the id of an event is invalid");
-                RequireTime(record.EventId.ExpiresAt);
+                RequireTime(record.EventId.PublishedAt);
                 break;
             case ArchiveRecord.KindOneofCase.End:
                 _program?.CheckEnd();
@@ -138,6 +137,7 @@ internal sealed class ArchiveRules
     private void CheckDelivery(ArchivedDelivery delivery)
     {
         StoredEvent stored = StoredEvent.Parser.ParseFrom(delivery.Event);
+        RequireTime(delivery.PublishedAt);
         ProgramId target = null!;
         RequireName("an event", () =>
         {
@@ -147,7 +147,7 @@ internal sealed class ArchiveRules
             Names.ValidateKey(stored.Subject, "", "subject");
         });
         bool isValid =
-            EventNames.IsType(stored.Type) && stored.Source.Length <= 4 * Names.MaxBytes && IsKey(delivery.Key);
+            EventNames.IsType(stored.Type) && stored.Source.Length <= 4 * Names.MaxBytes && !stored.Source.Contains('\0') && IsKey(delivery.Key);
         Require(isValid && stored.Time is >= StoredEvent.MinTime and <= StoredEvent.MaxTime, "an event is invalid");
         bool isInScope =
             target.Name == delivery.Target && (_header!.Program.Length == 0 || _header.Program == target.Name);

@@ -149,12 +149,13 @@ internal sealed class Exporter(
     /// </remarks>
     private async Task WriteEventsAsync(ArchiveHeader header)
     {
+        var events = new EventExport(store.Database, tenant);
         if (header is { Deployment: "", Program: "" })
         {
-            var ids = ReadAllAsync<RecentEvent>(last => store.Events.ExportIdsAsync(tenant, last?.Key ?? "", Page));
-            await foreach ((string key, DateTimeOffset expiresAt) in ids.ConfigureAwait(false))
+            var ids = ReadAllAsync<ExportedId>(last => events.ListIdsAsync(last?.Number ?? 0, Page));
+            await foreach (ExportedId one in ids.ConfigureAwait(false))
             {
-                var id = new ArchivedEventId { Key = key, ExpiresAt = ArchiveFormat.TimeOf(expiresAt) };
+                var id = new ArchivedEventId { IdHash = one.IdHash, SourceHash = one.SourceHash, ContentHash = one.ContentHash, PublishedAt = ArchiveFormat.TimeOf(one.PublishedAt) };
                 await WriteAsync(new() { EventId = id }).ConfigureAwait(false);
             }
         }
@@ -163,10 +164,12 @@ internal sealed class Exporter(
             Deployment = options.Deployment,
             Program = options.Program is null ? null : header.Program,
         };
-        while (await store.Events.ExportAsync(tenant, query).ConfigureAwait(false) is [_, ..] page)
+        InboxRow? after = null;
+        while (await events.ListWaitingAsync(query, after).ConfigureAwait(false) is [_, ..] page)
         {
-            foreach ((_, EventRoute route, byte[]? whole, _, _, _) in page)
+            foreach (InboxRow row in page)
             {
+                EventRoute route = row.Route;
                 if (!_latestVersions.ContainsKey(route.Deployment))
                     await WriteVersionsAsync(route.Deployment).ConfigureAwait(false);
                 var delivery = new ArchivedDelivery
@@ -174,12 +177,12 @@ internal sealed class Exporter(
                     Target = route.Target,
                     Function = route.Function,
                     IsSerial = route.IsSerial,
-                    Key = route.Key,
-                    Event = whole!.ToByteString(),
+                    Key = route.Key, Routing = row.Routing,
+                    Event = row.Payload!.ToByteString(), PublishedAt = ArchiveFormat.TimeOf(row.PublishedAt),
                 };
                 await WriteAsync(new() { Delivery = delivery }).ConfigureAwait(false);
             }
-            query = query with { After = page[^1].Number };
+            after = page[^1];
         }
     }
 
@@ -309,17 +312,15 @@ internal sealed class Exporter(
             };
             await WriteAsync(new() { Result = result }).ConfigureAwait(false);
         }
-        foreach ((WatchRecord row, bool isDue) in rows.Watches.OrderBy(one => one.Watch.Key, StringComparer.Ordinal))
+        foreach ((Notice row, bool isDue) in rows.Watches.OrderBy(one => one.Watch.Key, StringComparer.Ordinal))
         {
             var watch = new ArchivedWatch
             {
-                Key = row.IdempotencyKey,
-                Watched = row.Watched.Name,
-                Function = row.Function,
-                Arguments = row.Arguments.ToByteString(),
+                Key = row.Key, Watched = row.Awaits, Function = row.Function ?? "", Arguments = (row.Arguments ?? []).ToByteString(),
                 // An awaited call can end between the export of its caller and that of its callee.
-                IsDue = isDue || row.Notice is not null,
-            };
+                IsDue = isDue || row.Kind == InboxKind.Result, };
+            if (row.Call is { } call)
+                watch.Call = call;
             await WriteAsync(new() { Watch = watch }).ConfigureAwait(false);
         }
     }

@@ -184,8 +184,7 @@ internal sealed class Importer(ProgramStore store, string tenant, TenantLimits q
                 AddDelivery(record.Delivery);
                 break;
             case ArchiveRecord.KindOneofCase.EventId:
-                var id = new RecentEvent(record.EventId.Key, ArchiveFormat.ToTime(record.EventId.ExpiresAt));
-                _batch.AddRow(0, write => EventTable.InsertId(write, _session.TenantId, id, _session.Id));
+                AddEventId(record.EventId);
                 break;
             case ArchiveRecord.KindOneofCase.Watch:
                 AddWatch(record.Watch);
@@ -298,6 +297,13 @@ internal sealed class Importer(ProgramStore store, string tenant, TenantLimits q
         _batch.AddData(_program, row.Data.Length + key.Length, write => write.Add(insert));
     }
 
+    private void AddEventId(ArchivedEventId id)
+    {
+        var identity = new EventIdentity(id.IdHash, id.SourceHash, id.ContentHash);
+        DateTimeOffset at = ArchiveFormat.ToTime(id.PublishedAt);
+        _batch.AddRow(0, write => store.Events.Insert(write, _session.TenantId, identity, header: null, whole: null, at, _session.Id));
+    }
+
     private void AddDelivery(ArchivedDelivery delivery)
     {
         byte[] whole = delivery.Event.ToArrayWithoutCopy();
@@ -306,21 +312,22 @@ internal sealed class Importer(ProgramStore store, string tenant, TenantLimits q
         StoredEvent header = StoredEvent.Parser.WithDiscardUnknownFields(true).ParseFrom(whole).ToHeader();
         var route = new EventRoute(delivery.Target, delivery.Function, delivery.IsSerial, delivery.Key);
         _batch.AddRow(whole.Length, write =>
-            EventTable.Insert(write, _session.TenantId, header, whole, route, _session.Id)
+            {
+            var identity = EventIdentity.Of(header);
+            DateTimeOffset at = ArchiveFormat.ToTime(delivery.PublishedAt);
+            store.Events.Insert(write, _session.TenantId, identity, header, whole, at, _session.Id);
+            var routed = new RoutedEvent(_session.TenantId, EventLog.NumberOf(_session.TenantId, identity), header, at) { Import = _session.Id };
+            EventRouter.Add(write, routed, route, delivery.Routing);
+        }
         );
     }
 
     private void AddWatch(ArchivedWatch archived)
     {
-        var watch = new WatchRecord(
-            WatchRecord.KeyOf(tenant, archived.Key),
-            ProgramId.Parse(tenant, archived.Watched),
-            _program!.Record.Id.Name,
-            archived.Function,
-            archived.Arguments.ToArrayWithoutCopy()
-        );
-        _batch.AddRow(watch.Arguments.Length, write =>
-            WatchTable.InsertSuspended(write, _session.TenantId, watch, archived.IsDue, _session.Id)
-        );
+        (ProgramId target, string watched) = (_program!.Record.Id, ProgramId.Parse(tenant, archived.Watched).Name);
+        Notice notice = archived.HasCall
+            ? new Notice(InboxKind.Result, target, archived.Key) { Awaits = watched, Call = archived.Call }
+            : Notice.OfWatch(target, archived.Key, watched, archived.Function, archived.Arguments.ToArrayWithoutCopy());
+        _batch.AddRow(archived.Arguments.Length, write => Notices.Stage(write, notice, archived.IsDue, _session.Id));
     }
 }

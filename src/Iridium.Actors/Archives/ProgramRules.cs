@@ -127,7 +127,7 @@ internal sealed class ProgramRules(ArchivedProgram program, ProgramOrigin origin
         ArchiveRules.RequireName("a watch", () =>
         {
             Names.ValidateNonEmpty(watch.Key, "", "key");
-            if (watch.Function.Length > 0 || watch.Arguments.Length != WatchRecord.CallBytes)
+            if (!watch.HasCall)
                 Names.ValidateNonEmpty(watch.Function, "", "function's name");
             ProgramId.Parse(ProgramId.DefaultTenant, watch.Watched);
         });

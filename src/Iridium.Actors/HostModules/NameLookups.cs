@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Sockets;
-using Iridium.Actors.Events;
 using Iridium.Palladium.Host;
 
 namespace Iridium.Actors.HostModules;

@@ -1,3 +1,4 @@
+using Iridium.Actors.Events;
 using Akka.Actor;
 using Iridium.Actors.Activations;
 using Iridium.Actors.Diagnostics;
@@ -57,6 +58,8 @@ internal sealed class GuardianActor : ReceiveActor
             Context.ActorOf(Props.Create(() => new LargeBodyActor()), LargeBodies.ActorName);
         if (node.Session.IsConfigured)
         {
+            var inbox = new InboxActor.Parts(node.Inbox, node.Session, node.Transmitter, node.Logger);
+            node.Inbox.Actor = Context.ActorOf(Props.Create(() => new InboxActor(inbox)), "inbox");
             Context.ActorOf(SchedulerProps(node), "scheduler");
             routes.LocalJobs = Context.ActorOf(JobProps(node, _clients), "jobs");
         }
@@ -105,7 +108,7 @@ internal sealed class GuardianActor : ReceiveActor
                 node.Membership,
                 node.Session,
                 node.Transmitter,
-                node.Watches,
+                node.Inbox,
                 node.Publisher,
                 node.Links,
                 node.Clock,
@@ -122,8 +125,7 @@ internal sealed class GuardianActor : ReceiveActor
             node.Session,
             node.Membership,
             node.Transmitter,
-            node.Watches,
-            node.Events,
+            node.Inbox,
             node.Clock,
             node.Logger
         );
@@ -131,7 +133,7 @@ internal sealed class GuardianActor : ReceiveActor
     }
 
     private static Props RateLimitProps(NodeServices node) =>
-        Props.Create(() => new RateLimitActor(node.Permits, node.Membership, node.Session, node.Watches, node.Clock));
+        Props.Create(() => new RateLimitActor(node.Permits, node.Membership, node.Session, node.Inbox, node.Clock));
 
     private static Props JobProps(NodeServices node, ClientContext clients)
     {

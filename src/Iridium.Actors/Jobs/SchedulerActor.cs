@@ -53,8 +53,7 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers, ISchedulerHost
         StoreSession Session,
         ClusterMembership Membership,
         Transmitter Transmitter,
-        WatchDelivery Watches,
-        EventDelivery Events,
+        InboxDelivery Inbox,
         ClusterClock Clock,
         ILogger Logger
     );
@@ -137,10 +136,9 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers, ISchedulerHost
             return new Released(programs);
         });
 
-    void ISchedulerHost.DeliverWatches() => Run(new Maintained(), async _ =>
+    void ISchedulerHost.PollInbox() => Run(new Maintained(), async _ =>
         {
-            await _parts.Watches.NudgeAllAsync().ConfigureAwait(false);
-            await _parts.Events.NudgeAllAsync().ConfigureAwait(false);
+            await _parts.Inbox.PollAsync().ConfigureAwait(false);
             return new Maintained();
         });
 
@@ -150,9 +148,8 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers, ISchedulerHost
                 return new Maintained();
             var due = await store.Catalog.ListDueProgramsAsync(Horizon, DueProgram.Start, 1).ConfigureAwait(false);
             IReadOnlyList<JobRecord> jobs = await store.Jobs.ListRunningAsync().ConfigureAwait(false);
-            IReadOnlyList<string> watches = await store.Watches.ListDueTenantsAsync().ConfigureAwait(false);
-            IReadOnlyList<DueLane> events = await store.Events.ListDueLanesAsync().ConfigureAwait(false);
-            bool hasDueWork = due.Count + watches.Count + events.Count > 0 || jobs.Any(job => !job.IsDeletion);
+            IReadOnlyList<InboxRange> inbox = await store.Inbox.ListDueRangesAsync().ConfigureAwait(false);
+            bool hasDueWork = due.Count + inbox.Count > 0 || jobs.Any(job => !job.IsDeletion);
             return new WorkFound(_parts.Session.Status.Nodes, hasDueWork);
         });
 

@@ -34,8 +34,8 @@ internal interface ISchedulerHost
     /// <summary>Releases a page of a node's programs, and calls <see cref="SchedulerMachine.OnReleased"/>.</summary>
     void Release(NodeRecord node);
 
-    /// <summary>Delivers due watches and events, and calls <see cref="SchedulerMachine.OnMaintained"/>.</summary>
-    void DeliverWatches();
+    /// <summary>Delivers what is due in the inbox, and calls <see cref="SchedulerMachine.OnMaintained"/>.</summary>
+    void PollInbox();
 
     /// <summary>Calls <see cref="SchedulerMachine.OnWorkFound"/>.</summary>
     void FindWork();
@@ -65,10 +65,10 @@ internal sealed class SchedulerMachine(ISchedulerHost host)
     private const long SweepMilliseconds = 2000;
 
     /// <summary>The longest that a watch waits if the node that has made it due does not deliver it.</summary>
-    private const long WatchMilliseconds = 750;
+    private const long InboxMilliseconds = 750;
 
     private readonly DueQueue _due = new();
-    private long _watchesAt;
+    private long _inboxAt;
     private long _sweepAt = host.Milliseconds + SweepMilliseconds;
     private int _maintenanceInFlight;
     private bool _hasMoreToRelease;
@@ -229,11 +229,11 @@ internal sealed class SchedulerMachine(ISchedulerHost host)
     {
         if (_maintenanceInFlight > 0)
             return;
-        if (host.Milliseconds >= _watchesAt)
+        if (host.Milliseconds >= _inboxAt)
         {
-            _watchesAt = host.Milliseconds + WatchMilliseconds;
+            _inboxAt = host.Milliseconds + InboxMilliseconds;
             _maintenanceInFlight++;
-            host.DeliverWatches();
+            host.PollInbox();
         }
         else if (_hasMoreToRelease)
         {

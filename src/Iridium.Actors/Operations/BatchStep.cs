@@ -85,7 +85,7 @@ internal sealed class BatchStep(JobRecord job, ClientContext context, NodeServic
         // An activation that misses this finds out before it commits, and within seconds before it answers.
         if (job.Description.Action == JobAction.Delete && outcomes.Exists(one => one.Row is not null))
             await context.BroadcastAsync(Tenant, new EvictDeleted(), CancellationToken.None).ConfigureAwait(false);
-        node.Watches.Nudge(Tenant);
+        node.Inbox.NudgeNotices(Tenant);
         return outcomes.Count;
     }
 }

@@ -194,8 +194,8 @@ internal sealed class ClientContext(NodeAccessor accessor, IridiumOptions option
     public async Task EvictAsync(string tenant, INodeRequest evict, CancellationToken cancellationToken)
     {
         await AnnounceAsync(tenant, evict, cancellationToken).ConfigureAwait(false);
-        accessor.Current!.Events.OfferRoom(tenant);
-        await accessor.Current.Watches.DeliverAsync(tenant).WaitAsync(cancellationToken).ConfigureAwait(false);
+        accessor.Current!.Inbox.OfferRoom(tenant);
+        await accessor.Current.Inbox.DeliverNoticesAsync(tenant).WaitAsync(cancellationToken).ConfigureAwait(false);
     }
 
     /// <exception cref="PayloadTooLargeException">The arguments exceed the limit.</exception>

@@ -51,7 +51,7 @@ internal sealed class IridiumEvents(string tenant, ClientContext context)
         return context.ReadAllAsync<WaitingEvent>(ReadAfter, cancellationToken);
 
         Task<IReadOnlyList<WaitingEvent>> ReadAfter(ProgramStore store, WaitingEvent? last) =>
-            store.Events.ListAsync(tenant, query with { After = last?.Number ?? query.After }, ClientContext.Page);
+            store.Router.ListAsync(tenant, query with { After = last?.Number ?? query.After }, ClientContext.Page);
     }
 
     public async Task<long> DiscardAsync(EventQuery query, CancellationToken cancellationToken)
@@ -62,12 +62,12 @@ internal sealed class IridiumEvents(string tenant, ClientContext context)
         (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         long count = 0;
         while (
-            await store.Events.DiscardAsync(tenant, query).WaitAsync(cancellationToken).ConfigureAwait(false)
+            await store.Router.DiscardAsync(tenant, query).WaitAsync(cancellationToken).ConfigureAwait(false)
                 is [_, ..] page
         )
         {
-            count += page.Count;
-            query = query with { After = page.Max(row => row.Number) };
+            count += page.Length;
+            query = query with { After = page.Max() };
         }
         return count;
     }

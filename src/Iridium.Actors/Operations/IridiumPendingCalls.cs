@@ -245,7 +245,7 @@ internal sealed class IridiumPendingCalls(IridiumClient client, ClientContext co
             .ConfigureAwait(false);
         if (!isStored)
             throw Closed((await RequireAsync(pending.Row.Id, cancellationToken).ConfigureAwait(false)).Call);
-        node.Watches.Nudge(Tenant);
+        node.Inbox.NudgeNotices(Tenant);
         return pending.Call with
         {
             Status = decision.Status,

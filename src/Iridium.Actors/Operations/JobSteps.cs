@@ -66,7 +66,7 @@ internal sealed class JobSteps(ClientContext context, NodeServices node)
             return 0;
         }
         int deleted = await store.DeletionJobs.StepAsync(job, step.MaxPrograms, node.Clock.Now).ConfigureAwait(false);
-        node.Watches.Nudge(job.Description.Tenant);
+        node.Inbox.NudgeNotices(job.Description.Tenant);
         return deleted;
     }
 }

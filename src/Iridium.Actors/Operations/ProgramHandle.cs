@@ -294,7 +294,7 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
         (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         if (record.OpenFailures > 0)
             await store.DismissAsync(record).WaitAsync(cancellationToken).ConfigureAwait(false);
-        node.Watches.Nudge(id.Tenant);
+        node.Inbox.NudgeNotices(id.Tenant);
         return record.OpenFailures;
     }
 
@@ -393,13 +393,13 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
         {
             IdempotencyKey = failed.IdempotencyKey,
             Depth = failed.Depth,
-            Event = failed.IsSerial is { } isSerial ? new EventMark(Delivery: 0, isSerial) : null,
+            Event = failed.IsSerial is { } isSerial ? new EventMark(Position: 0, isSerial) : null,
         };
         var request = new PendingRequest(id, invoke);
         IResponse response = await DeliverAsync(request, invoke.Arguments.Length, options: null, cancellationToken)
             .ConfigureAwait(false);
         response.ThrowIfFailed();
-        await store.Runs.MarkRetriedAsync(record.Instance, failed.Run).ConfigureAwait(false);
+        await store.Runs.MarkRetriedAsync(record, failed.Run, ProgramRun.KeyOf(failed.IdempotencyKey)).ConfigureAwait(false);
         if (failed.Summary.IsUnobserved && record.OpenFailures > 0)
         {
             CatalogState upToIt = record.State with { UnobservedFailures = record.DismissedFailures + 1 };

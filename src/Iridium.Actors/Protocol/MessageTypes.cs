@@ -12,7 +12,7 @@ internal static class MessageTypes
     /// The <see cref="Compatibility.Level"/> that has added each later request. A new response needs no entry, because
     /// it may only answer a new request.
     /// </summary>
-    private static readonly Dictionary<Type, int> Levels = new() { [typeof(FailuresClosed)] = Compatibility.Events };
+    private static readonly Dictionary<Type, int> Levels = [];
 
     public static IReadOnlyDictionary<Type, string> Names { get; } =
         new Dictionary<Type, string>
@@ -37,6 +37,7 @@ internal static class MessageTypes
             [typeof(EvictScripts)] = "evict-scripts",
             [typeof(Failed)] = "failed",
             [typeof(FailuresClosed)] = "failures-closed",
+        [typeof(OnOtherVersion)] = "on-other-version",
             [typeof(FetchPiece)] = "fetch-piece",
             [typeof(FollowPrograms)] = "follow-programs",
             [typeof(GetActivity)] = "get-activity",
@@ -95,7 +96,5 @@ internal static class MessageTypes
 
     /// <summary>Returns the oldest compatibility level that knows a request.</summary>
     public static int LevelOf(IRequest request) =>
-        request is Invoke { Event: not null } or Invoke { Link: not null }
-            ? Compatibility.Events
-            : Levels.GetValueOrDefault(request.GetType(), 1);
+         Levels.GetValueOrDefault(request.GetType(), 1);
 }

@@ -24,7 +24,7 @@ internal sealed class RateLimitActor : ReceiveActor, IWithTimers, IRateLimitHost
     private readonly NodePermits _permits;
     private readonly ClusterMembership _membership;
     private readonly StoreSession _session;
-    private readonly WatchDelivery _watches;
+    private readonly InboxDelivery _inbox;
     private readonly ClusterClock _clock;
     private readonly ClockAlarm _alarm;
     private readonly long _origin;
@@ -39,14 +39,14 @@ internal sealed class RateLimitActor : ReceiveActor, IWithTimers, IRateLimitHost
         NodePermits permits,
         ClusterMembership membership,
         StoreSession session,
-        WatchDelivery watches,
+        InboxDelivery inbox,
         ClusterClock clock
     )
     {
         _permits = permits;
         _membership = membership;
         _session = session;
-        _watches = watches;
+        _inbox = inbox;
         _clock = clock;
         _alarm = new ClockAlarm(clock, Self, new Alarm());
         _origin = clock.Provider.GetTimestamp();
@@ -237,13 +237,13 @@ internal sealed class RateLimitActor : ReceiveActor, IWithTimers, IRateLimitHost
     void IRateLimitHost.Summon(string limit, string tenant, int count)
     {
         var none = new Summoned(0, HasMore: false);
-        Task<Summoned>? summons = _session.Store?.RateLimits.SummonAsync(limit, tenant, count, _clock.Now);
+        Task<Summoned>? summons = _session.Store?.RateLimits.SummonAsync(limit, tenant, count);
         _rest.NoteAction();
         Run(summons ?? Task.FromResult(none), none, (machine, summoned) =>
         {
             machine.OnSummoned(limit, tenant, summoned);
             if (summoned.Calls > 0)
-                _watches.Nudge(tenant);
+                _inbox.NudgeNotices(tenant);
         });
     }
 

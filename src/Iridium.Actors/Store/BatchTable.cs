@@ -210,7 +210,7 @@ internal sealed class BatchTable(SqlDatabase database)
         List<LockedProgram> locked = await CatalogTable.LockAsync(transaction, changes.Keys);
         locked.RemoveAll(program => HasChanged(program.Record, changes[program.Instance]));
         bool deletes = job.Description.Action == JobAction.Delete;
-        if (deletes && !await EventTable.TryDeleteAsync(transaction, locked))
+        if (deletes && !await EventRouter.TryCancelAsync(transaction, locked))
             locked.Clear();
         HashSet<long> valid = [.. locked.Select(program => program.Instance)];
         outcomes.RemoveAll(decision => decision.Row is not null && !valid.Contains(decision.Program.Instance));

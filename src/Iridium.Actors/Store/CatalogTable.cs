@@ -125,7 +125,7 @@ internal static class CatalogTable
     public static void Dismiss(SqlTransaction transaction, ProgramRecord program)
     {
         long failures = program.State.UnobservedFailures;
-        EventTable.AnnounceClosedFailures(transaction, program, failures);
+        Notices.AnnounceDismissal(transaction, program);
         transaction.Add(
             $"""
             UPDATE iridium_program SET dismissed_failures = {failures}, status = CASE

@@ -77,10 +77,16 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
         Dictionary<OriginKey, SqlQuery<long>> origins = [];
         foreach (PendingCommit[] same in ByOrigin(commits))
             origins[same[0].Origin!] = await HoldOriginAsync(same);
-        if (origins.Count > 0)
+        Dictionary<PendingCommit, SqlStatement[]> events = [];
+        foreach (PendingCommit commit in commits)
+        {
+            transaction.Subject = commit.Alone;
+            events[commit] = InboxTable.LockAccepted(transaction, commit.Commit);
+        }
+        if (origins.Count > 0 || events.Values.Any(rows => rows.Length > 0))
             await transaction.FlushAsync();
         List<PendingCommit> possible = commits.FindAll(commit =>
-            commit.Origin is null || origins[commit.Origin].Count > 0
+            (commit.Origin is null || origins[commit.Origin].Count > 0) && events[commit].All(row => row.Count > 0)
         );
         foreach (PendingCommit commit in possible.Where(commit => !commit.IsLimited))
             Guard(commit);
@@ -195,27 +201,29 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
             CatalogTable.SetLabels(transaction, pending.Instance, commit.Labels);
         foreach (FailureOccurrence failure in commit.Failures)
             FailureInbox.Append(transaction, pending.Instance, failure);
+        // Whoever cancels an event also locks its row before its run.
+        if (commit.AcceptedEvents.Count > 0)
+            InboxTable.Accept(transaction, commit);
         RunTable.Write(transaction, pending, options.HistoryRetention);
         if (commit.ClosesFailure)
             CatalogTable.CloseFailure(transaction, pending.Instance);
         if (commit.SettledHostCalls.Count > 0)
         {
             PendingCallTable.Settle(transaction, commit, options);
-            RateLimitTable.Settle(transaction, pending.Instance, [.. commit.SettledHostCalls]);
+            RateLimitTable.Settle(transaction, commit.Program.Id, [.. commit.SettledHostCalls]);
         }
         if (commit.DeletesPendingCalls)
         {
             PendingCallTable.DeleteAll(transaction, pending.Instance);
-            RateLimitTable.DeleteAll(transaction, pending.Instance);
+            RateLimitTable.DeleteAll(transaction, commit.Program.Id);
         }
-        if (commit.AcceptedEvents.Count > 0)
-            EventTable.Accept(transaction, commit.Program.Id, commit.AcceptedEvents);
+        
         if (commit.WakesEvents)
-            EventTable.Wake(transaction, commit.Program.Id);
+            InboxTable.Wake(transaction, commit.Program.Id, commit.EventPosition);
         if (commit.WakesCallers)
-            EventTable.AnnounceClosedFailures(transaction, commit.Program, commit.Program.Epoch);
+            Notices.AnnounceDismissal(transaction, commit.Program);
         foreach (CallWatch watch in commit.CallWatches)
-            WatchTable.Put(transaction, WatchRecord.OfCall(commit.Program.Id, watch), watch.IsDue);
+            Notices.Put(transaction, Notice.OfResult(commit.Program.Id, watch), watch.IsDue);
     }
 
     /// <returns>Pins and prunes the history, once the transaction has been flushed.</returns>
@@ -270,11 +278,11 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
             if (commit.OriginBlobs is not null)
                 OriginTable.Assign(transaction, pending.Origin!, pending.Instance);
             if (commit.State is { Status.IsFinal: true })
-                WatchTable.MakeDue(transaction, TenantTable.IdOf(tenant), commit.Program.Id.Name);
+                Notices.AnnounceEnd(transaction, TenantTable.IdOf(tenant), commit.Program.Id.Name);
             else if (commit.WakesCallers || commit.State?.Status == ProgramStatus.Faulted)
-                WatchTable.WakeCallers(transaction, commit.Program.Id);
+                Notices.WakeCallers(transaction, commit.Program.Id);
             if (commit.DropsWatches)
-                WatchTable.DeleteByTarget(transaction, TenantTable.IdOf(tenant), commit.Program.Id.Name);
+                Notices.DeleteByTarget(transaction, TenantTable.IdOf(tenant), commit.Program.Id.Name);
         }
     }
 }

@@ -71,7 +71,7 @@ internal sealed class DeletionJobs(SqlDatabase database)
     {
         // Those who wait for the programs must not wait for the job, which has a rate and can take hours.
         bool isFirstPage = job is { Description.Action: JobAction.DeleteDeployment, Step: 0 };
-        if (isFirstPage && await new WatchTable(database).MakeDueForDeletionAsync(job).ConfigureAwait(false))
+        if (isFirstPage && await new Notices(database).AnnounceDeletionAsync(job).ConfigureAwait(false))
             return 0;
         int deleted = await database
             .DeleteAsync(transaction => DeleteProgramsAsync(transaction, job, maxPrograms))
@@ -101,7 +101,7 @@ internal sealed class DeletionJobs(SqlDatabase database)
         DeletionLog.Hold(transaction, isAlone: true);
         if (await TenantTable.LockAsync(transaction, job.Description.Tenant) is not { } id)
             return (true, null);
-        if (!await EventTable.TryDeleteAsync(transaction, id, name))
+        if (!await EventRouter.TryCancelAsync(transaction, id, name))
         {
             await JobTable.RequireRoomAsync(transaction, job, maxJobs);
             return (false, null);

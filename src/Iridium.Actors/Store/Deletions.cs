@@ -72,7 +72,7 @@ internal sealed class Deletions(SqlDatabase database)
             programs = await LockAsync(transaction, [instance]);
             if (isReplacement)
                 Delete(transaction, programs, isReplacement);
-            else if (await EventTable.TryDeleteAsync(transaction, programs))
+            else if (await EventRouter.TryCancelAsync(transaction, programs))
                 DeleteWithChildren(transaction, programs);
             else
                 return false;
@@ -208,6 +208,8 @@ internal sealed class Deletions(SqlDatabase database)
         }
         foreach (LockedProgram program in programs)
             EndWatches(transaction, program);
+        foreach (long tenant in programs.Select(program => program.Tenant).Distinct())
+            RunTable.Detach(transaction, tenant, instances);
 
         // A script has a deployment of its own, under its own name. An import that fails removes only its own versions.
         List<LockedProgram> scripts = programs.FindAll(program =>
@@ -226,8 +228,8 @@ internal sealed class Deletions(SqlDatabase database)
     /// <summary>Notifies the program's watchers, and drops the calls that a successor would otherwise get.</summary>
     private static void EndWatches(SqlTransaction transaction, LockedProgram program)
     {
-        WatchTable.MakeDue(transaction, $"{program.Tenant}", program.Record.Id.Name);
-        WatchTable.DeleteByTarget(transaction, $"{program.Tenant}", program.Record.Id.Name);
+        Notices.AnnounceEnd(transaction, $"{program.Tenant}", program.Record.Id.Name);
+        Notices.DeleteByTarget(transaction, $"{program.Tenant}", program.Record.Id.Name);
     }
 
     private Task<bool> PurgePageAsync(SqlText condition) =>

@@ -18,7 +18,7 @@ internal sealed class HistoryBudget(SqlDatabase database, StorageScan scan)
         if (await FindCutoffAsync(budget).ConfigureAwait(false) is not { } first)
             return;
         var cutoff = DateTimeOffset.FromUnixTimeMilliseconds(first);
-        while (await new EventTable(database).PruneAsync(scan.Tenant, cutoff).ConfigureAwait(false))
+        while (await new EventLog(database).PruneAsync(scan.Tenant, cutoff).ConfigureAwait(false))
             continue;
         await foreach (List<StoredPortion> page in scan.ReadAsync(Millisecond, (first, first)).ConfigureAwait(false))
         {
@@ -44,6 +44,7 @@ internal sealed class HistoryBudget(SqlDatabase database, StorageScan scan)
         );
         foreach (LockedProgram program in programs.Where(program => !ended.Contains(program.Instance)))
         {
+            ResultTable.DeleteHandledBefore(transaction, program.Instance, cutoff);
             var kept = OutputTable.FindFirstSince(transaction, program.Instance, cutoff);
             await transaction.FlushAsync();
             OutputTable.DeleteUpTo(

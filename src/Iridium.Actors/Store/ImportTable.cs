@@ -123,7 +123,8 @@ internal sealed class ImportTable(SqlDatabase database)
             $"""
             DELETE FROM iridium_tenant WHERE id = {tenant} AND deleted_by IS NULL
                 AND NOT EXISTS (SELECT 1 FROM iridium_origin WHERE tenant = {tenant})
-                AND NOT EXISTS (SELECT 1 FROM iridium_watch WHERE tenant = {tenant})
+                AND NOT EXISTS (SELECT 1 FROM iridium_inbox WHERE tenant = {tenant})
+                AND NOT EXISTS (SELECT 1 FROM iridium_event WHERE tenant = {tenant})
                 AND NOT EXISTS (SELECT 1 FROM iridium_usage WHERE tenant = {tenant} AND fuel > 0)
             """
         );
@@ -170,10 +171,10 @@ internal sealed class ImportTable(SqlDatabase database)
     /// <returns>Whether there were any.</returns>
     private static async ValueTask<bool> RemoveRowsAsync(SqlTransaction transaction, long id, long tenant)
     {
-        string[] tables = ["iridium_watch", "iridium_event", "iridium_delivery"];
+        string[] tables = ["iridium_inbox", "iridium_run", "iridium_event"];
         SqlStatement[] pages =
         [
-            .. tables.Select(table => transaction.Add(Db.DeletePage(table, $"suspension = {id}", PageSize))),
+            .. tables.Select(table => transaction.Add(Db.DeletePage(table, $"tenant = {tenant} AND suspension = {id}", PageSize))),
         ];
         List<long> programs = await transaction.QueryAsync<long>(
             $"""

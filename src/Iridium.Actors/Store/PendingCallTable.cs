@@ -277,7 +277,7 @@ internal sealed class PendingCallTable(SqlDatabase database)
             if (await transaction.ExecuteAsync(update) == 0)
                 return false;
             var program = new ProgramId(pending.Call.Tenant, pending.Call.Program);
-            WatchTable.Put(transaction, WatchRecord.OfDecision(program, pending.Row), isDue: true);
+            Notices.Put(transaction, Notice.OfDecision(program, pending.Row), isDue: true);
             return true;
         });
 

@@ -19,7 +19,7 @@ internal sealed record ProgramRows(ProgramRecord Program, long ProvenSequence, l
     public List<ResultRow>? Results { get; set; }
 
     /// <summary>The watches that will call it.</summary>
-    public List<(WatchRecord Watch, bool IsDue)> Watches { get; } = [];
+    public List<(Notice Watch, bool IsDue)> Watches { get; } = [];
 
     /// <summary>Its host calls that run at most once, and have started.</summary>
     public List<HostCallRow> StartedHostCalls { get; } = [];
@@ -150,6 +150,10 @@ internal sealed class ProgramScanner(SqlDatabase database)
         if (found.Length == 0)
             return programs;
         SqlText areOwned = $"tenant = {Owned.TenantOf(found[0])} AND instance IN {found}";
+        SqlText notices = $"""
+            FROM iridium_program p CROSS JOIN iridium_inbox n {Db.Index("iridium_inbox_target")}
+            WHERE p.instance IN {found} AND n.tenant = p.tenant AND n.target = p.name
+            """;
         SqlText ordered = $"WHERE {areOwned} ORDER BY instance";
         Collect($"{HistoryTables.SelectEntries} {ordered}, sequence", (rows, row) =>
             rows.Entries.Add(HistoryTables.Read(row))
@@ -162,19 +166,16 @@ internal sealed class ProgramScanner(SqlDatabase database)
         );
         Collect(
             $"""
-            SELECT p.instance, t.name AS tenant, w.key, w.watched, w.target, w.function, w.arguments, w.is_due
-            FROM iridium_program p JOIN iridium_tenant t ON t.id = p.tenant
-            CROSS JOIN iridium_watch w {Db.Index("iridium_watch_target")}
-            WHERE p.instance IN {found} AND w.tenant = p.tenant AND w.target = {Db.Utf8("p.name")}
-                AND (length(w.function) > 0 OR length(w.arguments) = {WatchRecord.CallBytes:literal})
+            SELECT p.instance, {Notices.Columns}, n.state <> 'waiting' AS is_due {notices}
+                AND n.kind IN ('watch', 'result')
             """,
-            (rows, row) => rows.Watches.Add((WatchTable.Read(row), row.Bool("is_due")))
+            (rows, row) => rows.Watches.Add((Notices.Read(row, rows.Program.Id.Tenant), row.Bool("is_due")))
         );
         SqlText pending = $"FROM iridium_pending WHERE {areOwned}";
         Collect($"SELECT instance, number, id {pending} AND kind = 'start'", (rows, row) =>
             rows.StartedHostCalls.Add(new HostCallRow(rows.Program.Instance, row.Long("number"), row.Text("id")))
         );
-        SqlText limited = $"SELECT instance FROM iridium_waiting WHERE instance IN {found}";
+        SqlText limited = $"SELECT p.instance {notices} AND n.kind = 'permit'";
         Collect($"SELECT instance {pending} AND is_settled = FALSE UNION {limited}", (rows, _) =>
             rows.HasPendingCalls = true
         );

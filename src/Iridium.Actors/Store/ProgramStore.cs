@@ -39,9 +39,13 @@ internal sealed class ProgramStore(SqlDatabase database, StoreOptions options, I
 
     public RunTable Runs { get; } = new(database);
 
-    public WatchTable Watches { get; } = new(database);
+    public InboxTable Inbox { get; } = new(database);
 
-    public EventTable Events { get; } = new(database);
+    public Notices Notices { get; } = new(database);
+
+    public EventRouter Router { get; } = new(database);
+
+    public EventLog Events { get; } = new(database) { Retention = options.HistoryRetention };
 
     public PendingCallTable PendingCalls { get; } = new(database);
 

@@ -20,16 +20,17 @@ internal sealed record Summoned(int Calls, bool HasMore);
 
 /// <summary>The rate limits that operators have set, and the host calls that wait for a limit.</summary>
 /// <remarks>
-/// A waiting call's row is its place in its tenant's queue. When its turn is near, it is <i>summoned</i>: the row gets
-/// an expiry, and a due watch tells the program. The row stays, so that a call which misses its turn keeps its place.
-/// The commit in which the program stops waiting deletes it, and the expiry covers every other end.
+/// A waiting call's row in the inbox is its place in its tenant's queue. When its turn is near, it is <i>summoned</i>:
+/// the row becomes due. It stays after its delivery, so that a call which misses its turn keeps its place. The commit
+/// in which the program stops waiting deletes it.
 /// </remarks>
 internal sealed class RateLimitTable(SqlDatabase database)
 {
     private const string Operation = "rate-limit";
 
-    /// <summary>Lets a call that misses its turn keep its place, but removes one that never returns.</summary>
-    private static readonly TimeSpan SummonedRetention = TimeSpan.FromMinutes(10);
+    private static readonly SqlText Waiting = $"""
+        FROM iridium_inbox n {Db.Index("iridium_inbox_awaits")} WHERE n.state = 'waiting' AND n.kind = 'permit'
+        """;
 
     // With one lane each, a burst of calls delays no commit and takes at most one of the store's readers.
     private readonly Batcher<WaitingCall, bool> _additions = new(database, lanes: 1, calls =>
@@ -41,11 +42,10 @@ internal sealed class RateLimitTable(SqlDatabase database)
         calls => database.ReadEachAsync(nameof(FindSummons), calls, FindSummons)
     );
 
-    public static void Settle(SqlTransaction transaction, long instance, long[] numbers) =>
-        transaction.Add($"DELETE FROM iridium_waiting WHERE instance = {instance} AND number IN {numbers}");
+    public static void Settle(SqlTransaction transaction, ProgramId program, long[] numbers) =>
+        transaction.Add($"{DeleteOf(program)} AND call_number IN {numbers}");
 
-    public static void DeleteAll(SqlTransaction transaction, long instance) =>
-        transaction.Add($"DELETE FROM iridium_waiting WHERE instance = {instance}");
+    public static void DeleteAll(SqlTransaction transaction, ProgramId program) => transaction.Add(DeleteOf(program));
 
     public Task<IReadOnlyList<StoredRateLimit>> ListAsync() =>
         database.QueryAsync(
@@ -95,55 +95,35 @@ internal sealed class RateLimitTable(SqlDatabase database)
         (await _lookups.RunAsync((instance, number)).ConfigureAwait(false)).Rows.FirstOrDefault();
 
     public Task<bool> HasSummonedCallAsync(long instance) =>
-        database.FindAsync<bool>(
-            $"SELECT 1 FROM iridium_waiting WHERE instance = {instance} AND expires_at IS NOT NULL LIMIT 1"
-        );
+        database.FindAsync<bool>($"SELECT TRUE {PermitsOf([instance])} AND n.state <> 'waiting' LIMIT 1");
 
     /// <summary>Summons the calls that have waited longest. Those of a suspended tenant keep their places.</summary>
-    public Task<Summoned> SummonAsync(string limit, string tenant, int count, DateTimeOffset now) =>
+    public Task<Summoned> SummonAsync(string limit, string tenant, int count) =>
         database.WriteAsync(Operation, async transaction =>
         {
-            SqlText canRun = $"{StoredStatus.IsAlive("p")}";
-            SqlText ofProgram = $"FROM iridium_program p WHERE p.instance = w.instance AND {canRun}";
+            SqlText isOwn = $"p.tenant = n.tenant AND p.name = n.target";
             List<Row> first = await transaction.QueryAsync<Row>(
                 $"""
-                SELECT w.id, w.tenant, w.number, (SELECT p.name {ofProgram}) AS program,
-                    (SELECT p.suspension {ofProgram}) AS suspension
-                FROM iridium_waiting w {Db.Index("iridium_waiting_queue")}
-                WHERE w.name = {limit} AND w.expires_at IS NULL
-                    AND w.tenant = (SELECT id FROM iridium_tenant WHERE name = {tenant} AND is_suspended = FALSE)
-                ORDER BY w.id LIMIT {count + 1} {Db.SkipLocked}
+                SELECT n.tenant, n.key, EXISTS (SELECT 1 FROM iridium_program p
+                    WHERE {isOwn} AND {StoredStatus.IsAlive("p")} AND p.suspension IS NULL) AS can_run
+                {Waiting} AND n.awaits = {limit}
+                    AND n.tenant = (SELECT id FROM iridium_tenant WHERE name = {tenant} AND NOT is_suspended)
+                ORDER BY n.number LIMIT {count + 1} {Db.SkipLocked}
                 """
             );
-            long[] ids = [.. first.Take(count).Select(call => call.Id)];
-            transaction.Add($"UPDATE iridium_waiting SET expires_at = {now + SummonedRetention} WHERE id IN {ids}");
-            Row[] calls = [.. first.Take(count).Where(call => call.Program is not null)];
-            foreach (Row call in calls)
-            {
-                // Each summons has a watch of its own, or the delivery of an earlier one could remove it.
-                string key = $"{call.Id:x}-{database.Environment.NewAscendingId():x}";
-                var watch = WatchRecord.OfHostCall(new ProgramId(tenant, call.Program!), call.Number, key);
-                if (call.Suspension is { } move)
-                    WatchTable.InsertSuspended(transaction, call.Tenant, watch, isDue: true, move);
-                else
-                    WatchTable.Put(transaction, watch, isDue: true);
-            }
-            return new Summoned(calls.Count(call => call.Suspension is null), first.Count > count);
+            foreach ((long id, string key, _) in first.Take(count))
+                transaction.Add($"UPDATE iridium_inbox SET {InboxTable.MakeDue} WHERE tenant = {id} AND key = {key}");
+            return new Summoned(first.Take(count).Count(call => call.CanRun), first.Count > count);
         });
 
-    public Task RemoveAsync(WaitingCall call) =>
-        database.ExecuteAsync(
-            Operation,
-            $"DELETE FROM iridium_waiting WHERE instance = {call.Instance} AND number = {call.Number}"
-        );
+    public Task RemoveAsync(WaitingCall call) => database.ExecuteAsync(Operation, $"DELETE {RowOf(call.Instance, call.Number)}");
 
     /// <summary>Counts the calls that wait, and have not been summoned.</summary>
     public Task<IReadOnlyList<WaitingCount>> CountWaitingAsync() =>
         database.QueryAsync<WaitingCount>(
             $"""
-            SELECT w.name AS "limit", t.name AS tenant, w.calls FROM (
-                SELECT name, tenant, COUNT(*) AS calls FROM iridium_waiting {Db.Index("iridium_waiting_queue")}
-                WHERE expires_at IS NULL GROUP BY name, tenant) w
+            SELECT w.awaits AS "limit", t.name AS tenant, w.calls FROM (
+                SELECT n.awaits, n.tenant, COUNT(*) AS calls {Waiting} GROUP BY n.tenant, n.awaits) w
             JOIN iridium_tenant t ON t.id = w.tenant AND t.deleted_by IS NULL
             """
         );
@@ -151,8 +131,7 @@ internal sealed class RateLimitTable(SqlDatabase database)
     /// <summary>Returns the limits for which programs wait.</summary>
     public Task<IReadOnlyList<(long Instance, string Limit)>> ListAwaitedAsync(long[] instances) =>
         database.QueryAsync(
-            $"SELECT DISTINCT instance, name FROM iridium_waiting WHERE instance IN {instances} AND expires_at IS NULL",
-            row => (row.Long("instance"), row.Text("name"))
+            $"SELECT DISTINCT p.instance, n.awaits {PermitsOf(instances)} AND n.state = 'waiting'", row => (row.Long("instance"), row.Text("awaits"))
         );
 
     private static Task<bool[]> InsertAsync(SqlDatabase database, WaitingCall[] calls) =>
@@ -161,10 +140,12 @@ internal sealed class RateLimitTable(SqlDatabase database)
             foreach (WaitingCall call in calls)
                 transaction.Add(
                     $"""
-                    INSERT INTO iridium_waiting (tenant, instance, number, name)
-                    SELECT tenant, instance, {call.Number}, {call.Limit} FROM iridium_program
-                    WHERE instance = {call.Instance}
-                    ON CONFLICT (instance, number) DO UPDATE SET name = excluded.name, expires_at = NULL
+                    INSERT INTO iridium_inbox (tenant, key, kind, target, state, call_number, awaits)
+                    SELECT tenant, {KeyOf(call.Instance, call.Number)}, 'permit', name, 'waiting', {call.Number},
+                        {call.Limit}
+                    FROM iridium_program WHERE instance = {call.Instance}
+                    ON CONFLICT (tenant, key) DO UPDATE SET state = 'waiting', awaits = excluded.awaits, due_at = NULL,
+                        revision = iridium_inbox.revision + 1
                     """
                 );
             HashSet<(string Limit, string Tenant)> queues = [];
@@ -172,13 +153,24 @@ internal sealed class RateLimitTable(SqlDatabase database)
         });
 
     private static SqlQuery<QueuePlace> FindSummons(SqlTransaction transaction, (long Instance, long Number) call) =>
-        transaction.Add(
-            $"""
-            SELECT name, expires_at FROM iridium_waiting WHERE instance = {call.Instance} AND number = {call.Number}
-            """,
-            row => new QueuePlace(row.Text("name"), row.TimeOrNull("expires_at") is not null)
-        );
+        transaction.Add($"SELECT awaits, state {RowOf(call.Instance, call.Number)}", row => new QueuePlace(row.Text("awaits"), row.Named<InboxState>("state") != InboxState.Waiting));
 
-    /// <param name="Program">Null if it has ended, or has been deleted.</param>
-    private sealed record Row(long Id, long Tenant, long Number, string? Program, long? Suspension);
+    private static string KeyOf(long instance, long number) => $"permit-{instance:x}-{number:x}";
+
+    private static SqlText RowOf(long instance, long number) =>
+        $"FROM iridium_inbox WHERE tenant = {Owned.TenantOf(instance)} AND key = {KeyOf(instance, number)}";
+
+    private static SqlText PermitsOf(long[] instances) =>
+        $"""
+        FROM iridium_program p CROSS JOIN iridium_inbox n {Db.Index("iridium_inbox_target")}
+        WHERE p.instance IN {instances} AND n.tenant = p.tenant AND n.target = p.name AND n.kind = 'permit'
+        """;
+
+    private static SqlText DeleteOf(ProgramId program) =>
+        $"""
+        DELETE FROM iridium_inbox
+        WHERE tenant = {TenantTable.IdOf(program.Tenant)} AND target = {program.Name} AND kind = 'permit'
+        """;
+
+    private sealed record Row(long Tenant, string Key, bool CanRun);
 }

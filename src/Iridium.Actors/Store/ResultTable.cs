@@ -1,3 +1,4 @@
+using Iridium.Runtime.Programs;
 using System.IO.Hashing;
 using System.Security.Cryptography;
 using Iridium.Actors.Store.Sql;
@@ -21,6 +22,8 @@ internal sealed class ResultTable(SqlDatabase database)
     // No encoded string starts with this byte.
     private const byte HashMarker = 0xFE;
 
+    private static readonly byte[] EventKeyPrefix = EncodeKey($"{CallKey.Of(0, 0, EventRoute.KeyPrefix)}");
+
     public static void Put(SqlTransaction transaction, long instance, StoredResult result)
     {
         var row = ResultRow.Of(instance, EncodeKey(result.Key), result.ExpiresAt, result.Data);
@@ -36,13 +39,20 @@ internal sealed class ResultTable(SqlDatabase database)
     }
 
     /// <param name="sequence">That of the program's latest entry.</param>
-    public static SqlText Insert(long instance, ResultRow row, SqlText sequence) =>
-        $"""
-            INSERT INTO iridium_call (tenant, instance, key, expires_at, checksum, data, sequence)
-            VALUES ({Owned.TenantOf(
-                instance
-            )}, {instance}, {row.Key}, {row.ExpiresAt}, {row.Checksum}, {row.Data}, {sequence})
+    public static SqlText Insert(long instance, ResultRow row, SqlText sequence)
+    {
+        SqlText tenant = Owned.TenantOf(instance);
+        bool isOfEvent = row.Key.AsSpan().StartsWith(EventKeyPrefix);
+        return $"""
+            INSERT INTO iridium_call (tenant, instance, key, expires_at, checksum, data, sequence, handled_at)
+            VALUES ({tenant}, {instance}, {row.Key}, {row.ExpiresAt}, {row.Checksum}, {row.Data}, {sequence},
+                CASE WHEN {isOfEvent} THEN {Db.Now} END)
             """;
+    }
+
+    /// <summary>Deletes the results of old events. The inbox keeps those from running again.</summary>
+    public static void DeleteHandledBefore(SqlTransaction transaction, long instance, DateTimeOffset cutoff) =>
+        transaction.Add($"DELETE FROM iridium_call WHERE {Owned.By(instance)} AND handled_at < {cutoff}");
 
     public static void Delete(SqlTransaction transaction, long instance, string key)
     {

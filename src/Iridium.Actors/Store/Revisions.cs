@@ -29,7 +29,7 @@ internal sealed record Revisions(long Latest, long Since, ImmutableDictionary<st
     /// <summary>Records a change. The store's row stays locked, so revisions are committed in their order.</summary>
     public static SqlStatement Advance(SqlTransaction transaction, string tenant)
     {
-        EventTable.WakeAll(transaction, tenant);
+        InboxTable.WakeAll(transaction, tenant);
         SqlStatement update = transaction.Add($"UPDATE iridium_store SET revision = revision + 1");
         // Later rows are left from before a rewind, which gives the store a random revision.
         transaction.Add(

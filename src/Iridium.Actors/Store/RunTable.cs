@@ -1,4 +1,3 @@
-using System.Text;
 using Google.Protobuf;
 using Iridium.Actors.Store.Sql;
 
@@ -22,47 +21,91 @@ internal sealed record RunQuery(int Limit, string? Deployment = null, string? Pr
     public bool HasFailed { get; init; }
 }
 
-/// <summary>The list of runs. A program's own commits write its rows, so they agree with its journal.</summary>
+/// <summary>The list of runs.</summary>
+/// <remarks>
+/// An event's run is queued with its row in the inbox. From its start on, only its program's commits write it, so it
+/// agrees with the journal.
+/// </remarks>
 internal sealed class RunTable(SqlDatabase database)
 {
-    /// <summary>About how many runs a program keeps, apart from older ones that have not ended.</summary>
+    /// <summary>About how many runs of calls and timers a program keeps, apart from those in progress.</summary>
     public const int MaxPerProgram = 1000;
 
     /// <summary>Pruning reads all runs of a program. Keys are hashes, so one run in this many does it.</summary>
     private const int PruneInterval = 256;
 
-    private static readonly long[] FailedCodes =
-    [
-        (long)RunStatus.Failed,
-        (long)RunStatus.Retried,
-        (long)RunStatus.Dismissed,
-    ];
+    /// <inheritdoc cref="StoreTable.UnfinishedRuns"/>
+    public static readonly SqlText Unfinished = SqlText.Raw(StoreTable.UnfinishedRuns);
+
+    private static readonly SqlText ByInstance = $"iridium_run {Db.Index("iridium_run_instance")}";
+
+    /// <summary>Adds the run of an event at one handler, unless it exists.</summary>
+    /// <returns>The condition that finds it.</returns>
+    public static SqlText Queue(SqlTransaction transaction, RoutedEvent routed, EventRoute route)
+    {
+        var cause = new RunCause
+        {
+            Trigger = "Event",
+            Function = route.Function,
+            EventType = routed.Header.Type,
+            Subject = routed.Header.Subject,
+            EventId = routed.Header.Id,
+        };
+        long key = ProgramRun.KeyOf(route.IdempotencyKey);
+        transaction.Add(
+            $"""
+            INSERT INTO iridium_run
+                (tenant, deployment, program, key, status, event, handler, call_key, started_at, suspension, cause)
+            VALUES ({routed.Tenant}, {route.Deployment}, {route.Target}, {key}, 'queued', {routed.Number},
+                {route.Function}, {route.IdempotencyKey}, {routed.PublishedAt}, {routed.Import}, {cause.ToByteArray()})
+            ON CONFLICT (tenant, program, key, retry) DO UPDATE SET status = 'queued', ended_at = NULL, outcome = NULL
+            """
+        );
+        return $"tenant = {routed.Tenant} AND program = {route.Target} AND key = {key} AND retry = 0";
+    }
+
+    /// <summary>Ends runs whose rows the transaction has taken from the inbox.</summary>
+    public static void EndQueued(SqlTransaction transaction, long tenant, long[] runs, RunStatus status, string reason)
+    {
+        if (runs.Length == 0)
+            return;
+        transaction.Add(
+            $"""
+            UPDATE iridium_run SET status = {status}, ended_at = started_at, outcome = {reason:encoded}
+            WHERE tenant = {tenant} AND number IN {runs}
+            """
+        );
+    }
 
     public static void Write(SqlTransaction transaction, PendingCommit pending, TimeSpan retention)
     {
         (ProgramCommit commit, long instance) = (pending.Commit, pending.Instance);
+        foreach (AcceptedEvent accepted in commit.AcceptedEvents)
+        {
+            long key = ProgramRun.KeyOf(accepted.Key);
+            if (!commit.Runs.Any(run => run.Key == key))
+                transaction.Add(Accept(commit.Program, key, accepted.IsNew));
+        }
         foreach (ProgramRun run in commit.Runs)
         {
-            transaction.Add(run.Status == RunStatus.Retried ? Retry(instance, run.Key) : Put(pending, run, retention));
-            if (run.Key % PruneInterval == 0)
-                transaction.Add(
-                    $"""
-                    DELETE FROM iridium_run WHERE instance = {instance} AND ended_at IS NOT NULL AND +number <= (
-                        SELECT number FROM iridium_run WHERE instance = {instance}
-                        ORDER BY +number DESC LIMIT 1 OFFSET {MaxPerProgram:literal})
-                    """
-                );
+            if (run.Status == RunStatus.Retried)
+                Retry(transaction, commit.Program, run.Key, run.Key);
+            else
+                transaction.Add(Put(commit.Program, run, retention));
+            if (run.Key % PruneInterval == 0 && run.Cause.Trigger != "Event")
+                Prune(transaction, instance);
         }
         // A termination or a restore ends calls without running them, and may not even load their program.
         bool mayHaveOpenRuns = commit.Kind != CommitKind.Create || commit.Runs.Any(run => run.EndedAt is null);
         if (!commit.DeletesPendingCalls && !(pending.HasEnded && mayHaveOpenRuns))
             return;
         DateTimeOffset now = commit.State?.EndedAt ?? commit.SettledAt;
+        string reason = pending.HasEnded ? "Its instance has ended." : "Its instance was restored to an earlier point.";
         transaction.Add(
             $"""
-            UPDATE iridium_run SET status = {(long)RunStatus.Cancelled}, ended_at = {now},
-                expires_at = {After(now, retention)}
-            WHERE instance = {instance} AND ended_at IS NULL
+            UPDATE {ByInstance} SET status = 'cancelled', ended_at = {now}, outcome = {reason:encoded},
+                expires_at = CASE WHEN event IS NULL THEN {After(now, retention)} END
+            WHERE {Owned.By(instance)} AND ended_at IS NULL
             """
         );
     }
@@ -71,75 +114,142 @@ internal sealed class RunTable(SqlDatabase database)
     public static void Dismiss(SqlTransaction transaction, long instance) =>
         transaction.Add(
             $"""
-            UPDATE iridium_run SET status = {(long)RunStatus.Dismissed}
-            WHERE instance = {instance} AND status = {(long)RunStatus.Failed} AND EXISTS (
+            UPDATE {ByInstance} SET status = 'dismissed'
+            WHERE {Owned.By(instance)} AND status = 'failed' AND EXISTS (
                 SELECT 1 FROM iridium_program WHERE instance = {instance} AND dismissed_failures >= unobserved_failures)
             """
         );
 
-    public Task MarkRetriedAsync(long instance, long key) => database.ExecuteAsync("dismiss", Retry(instance, key));
-
-    /// <remarks>The join hides the runs of deleted programs until they are purged.</remarks>
-    public Task<IReadOnlyList<ListedRun>> ListAsync(string tenant, RunQuery query)
+    /// <summary>Finishes the runs of deleted programs' events, and keeps them from being purged with those.</summary>
+    public static void Detach(SqlTransaction transaction, long tenant, long[] instances)
     {
-        SqlText owner = TenantTable.IdOf(tenant);
-        SqlText scope = SqlText.If(
-            query.Program is null,
-            $"r.tenant = {owner}",
-            $"r.instance = (SELECT instance FROM iridium_program WHERE tenant = {owner} AND name = {query.Program})"
-        );
-        // Most runs succeed, so the index of statuses leaves those out.
-        SqlText isIndexed = $"AND r.status <> {(long)RunStatus.Succeeded:literal}";
-        return database.QueryAsync(
+        const string Reason = "Its instance was deleted.";
+        transaction.Add(
             $"""
-            SELECT r.*, p.name FROM iridium_run r CROSS JOIN iridium_program p
-            WHERE p.instance = r.instance AND {CatalogTable.IsVisible} AND {scope}
-                AND r.number <= {query.From ?? long.MaxValue}
-                {SqlText.If(query.Deployment is not null, $"AND r.deployment = {query.Deployment}")}
-                {SqlText.If(query.Status is not null, $"AND r.status = {(long?)query.Status}")}
-                {SqlText.If(query.Status is not (null or RunStatus.Succeeded), isIndexed)}
-                {SqlText.If(query.HasFailed, $"AND r.status IN {FailedCodes}")}
-            ORDER BY {SqlText.If(query.Program is null, $"r.number", $"+r.number")} DESC LIMIT {query.Limit}
-            """,
-            row => new ListedRun(row.Long("number"), row.Text("name"), Read(row))
+            UPDATE {ByInstance} SET instance = NULL, ended_at = COALESCE(ended_at, {Db.Now}),
+                status = CASE WHEN ended_at IS NULL THEN 'cancelled' WHEN status = 'failed' THEN 'dismissed'
+                    ELSE status END,
+                outcome = CASE WHEN ended_at IS NULL THEN {Reason:encoded} ELSE outcome END
+            WHERE tenant = {tenant} AND instance IN {instances} AND instance IS NOT NULL AND event IS NOT NULL
+            """
         );
     }
 
-    private static DateTimeOffset? After(DateTimeOffset? end, TimeSpan retention) =>
+    public static void DeleteOfEvents(SqlTransaction transaction, long tenant, long[] events) =>
+        transaction.Add($"DELETE FROM iridium_run WHERE tenant = {tenant} AND event IN {events}");
+
+    /// <summary>Selects a tenant's finished runs of calls and timers, the oldest first.</summary>
+    public static SqlText OldestOfCalls(long tenant) =>
+        $"""
+        FROM iridium_run {Db.Index("iridium_run_event")}
+        WHERE tenant = {tenant} AND event IS NULL AND ended_at IS NOT NULL ORDER BY event, number
+        """;
+
+    /// <summary>Returns when something expires; null if it has not ended, or is kept for ever.</summary>
+    public static DateTimeOffset? After(DateTimeOffset? end, TimeSpan retention) =>
         DateTimeOffset.MaxValue - end > retention ? end + retention : null;
 
-    /// <summary>The row gives up its key, so that the continuation of its call gets a row of its own.</summary>
-    private static SqlText Retry(long instance, long key) =>
-        $"""
-            UPDATE iridium_run SET status = {(long)RunStatus.Retried}, key = number
-            WHERE instance = {instance} AND key = {key} AND ended_at IS NOT NULL
-            """;
+    /// <param name="successor">The key of the call that has been sent in its place.</param>
+    public Task MarkRetriedAsync(ProgramRecord program, long key, long successor) =>
+        database.WriteAsync("dismiss", transaction => ValueTask.FromResult(Retry(transaction, program, key, successor)));
 
-    private static SqlText Put(PendingCommit pending, ProgramRun run, TimeSpan retention) =>
-        $"""
-            INSERT INTO iridium_run (tenant, deployment, instance, key, started_at, output_start, cause,
+    public Task<IReadOnlyList<ListedRun>> ListAsync(string tenant, RunQuery query)
+    {
+        // Most runs succeed, so the index of statuses leaves those out.
+        bool isIndexed = query is { Status: not (null or RunStatus.Succeeded), Program: null };
+        SqlText number = SqlText.If(query.Program is null, $"r.number", $"+r.number");
+        // The runs of a deleted program's calls are hidden until they are purged.
+        return database.QueryAsync(
+            $"""
+            SELECT r.* FROM iridium_run r
+            WHERE r.tenant = {TenantTable.IdOf(tenant)} AND {number} <= {query.From ?? long.MaxValue}
+                AND {ImportTable.IsPublished("r")} AND (r.event IS NOT NULL
+                    OR (SELECT {CatalogTable.IsVisible} FROM iridium_program p WHERE p.instance = r.instance))
+                {SqlText.If(query.Program is not null, $"AND r.program = {query.Program}")}
+                {SqlText.If(query.Deployment is not null, $"AND r.deployment = {query.Deployment}")}
+                {SqlText.If(query.Status is not null, $"AND r.status = {query.Status}")}
+                {SqlText.If(isIndexed, $"AND r.status <> 'succeeded'")}
+                {SqlText.If(query.HasFailed, $"AND r.status IN ('failed', 'retried', 'dismissed')")}
+            ORDER BY {number} DESC LIMIT {query.Limit}
+            """,
+            row => new ListedRun(row.Long("number"), row.Text("program"), Read(row))
+        );
+    }
+
+    private static SqlText IsOfCall(ProgramRecord program, long key) =>
+        $"tenant = {TenantTable.IdOf(program.Id.Tenant)} AND program = {program.Id.Name} AND key = {key}";
+
+    /// <summary>Records that an event has left the inbox, although its handler has not started with that.</summary>
+    /// <param name="isNew">False if the program has had it before. The row is then from an import.</param>
+    private static SqlText Accept(ProgramRecord program, long key, bool isNew)
+    {
+        const string Reason = "Its instance has handled it before the export.";
+        SqlText change = SqlText.If(isNew, $"status = 'waiting', instance = {program.Instance}", $"status = 'skipped', ended_at = started_at, outcome = {Reason:encoded}");
+        return $"UPDATE iridium_run SET {change} WHERE {IsOfCall(program, key)} AND retry = 0 AND status = 'queued'";
+    }
+
+    /// <summary>Makes room for the run that continues a call, and gives that run the call's event.</summary>
+    private static SqlStatement Retry(SqlTransaction transaction, ProgramRecord program, long key, long successor)
+    {
+        SqlText isOfCall = IsOfCall(program, key);
+        transaction.Add(
+            $"""
+            UPDATE iridium_run SET status = 'retried', retry = (SELECT MAX(retry) + 1 FROM iridium_run WHERE {isOfCall})
+            WHERE {isOfCall} AND retry = 0 AND ended_at IS NOT NULL
+            """
+        );
+        return transaction.Add(
+            $"""
+            INSERT INTO iridium_run
+                (tenant, deployment, program, key, status, instance, event, handler, started_at, output_start, cause)
+            SELECT tenant, deployment, program, {successor}, 'waiting', {program.Instance}, event, handler, ended_at,
+                COALESCE(output_end, 0), cause
+            FROM iridium_run WHERE {isOfCall} AND retry > 0 AND event IS NOT NULL ORDER BY retry DESC LIMIT 1
+            ON CONFLICT (tenant, program, key, retry)
+            DO UPDATE SET event = excluded.event, handler = excluded.handler, expires_at = NULL
+            """
+        );
+    }
+
+    private static void Prune(SqlTransaction transaction, long instance)
+    {
+        SqlText calls = $"FROM {ByInstance} WHERE {Owned.By(instance)} AND +event IS NULL";
+        transaction.Add(
+            $"""
+            DELETE {calls} AND ended_at IS NOT NULL
+                AND +number <= (SELECT number {calls} ORDER BY +number DESC LIMIT 1 OFFSET {MaxPerProgram:literal})
+            """
+        );
+    }
+
+    /// <remarks>A task no longer has its arguments, so only the report of a run's start sets its cause.</remarks>
+    private static SqlText Put(ProgramRecord program, ProgramRun run, TimeSpan retention)
+    {
+        SqlText isStart = $"(r.status = 'queued' OR {run.Cause.EventType.Length > 0} AND r.outcome IS NULL)";
+        return $"""
+            INSERT INTO iridium_run AS r (tenant, deployment, program, key, instance, started_at, output_start, cause,
                 status, ended_at, expires_at, output_end, outcome, traceback)
-            VALUES ({TenantTable.IdOf(pending.Tenant)}, {pending.Commit.Program.Origin.Deployment}, {pending.Instance},
-                {run.Key}, {run.StartedAt}, {run.OutputStart}, {run.Cause.ToByteArray()}, {(long)run.Status},
+            VALUES ({TenantTable.IdOf(program.Id.Tenant)}, {program.Origin.Deployment}, {program.Id.Name}, {run.Key},
+                {program.Instance}, {run.StartedAt}, {run.OutputStart}, {run.Cause.ToByteArray()}, {run.Status},
                 {run.EndedAt}, {After(run.EndedAt, retention)}, {run.OutputEnd}, {run.Outcome:encoded},
                 {run.Traceback:encoded})
-            ON CONFLICT (instance, key) DO UPDATE SET status = excluded.status, ended_at = excluded.ended_at,
-                expires_at = excluded.expires_at, output_end = excluded.output_end, outcome = excluded.outcome,
-                traceback = excluded.traceback
+            ON CONFLICT (tenant, program, key, retry) DO UPDATE SET status = excluded.status,
+                ended_at = excluded.ended_at, output_end = excluded.output_end, outcome = excluded.outcome,
+                traceback = excluded.traceback, expires_at = CASE WHEN r.event IS NULL THEN excluded.expires_at END,
+                instance = CASE WHEN r.event IS NULL OR excluded.status <> 'succeeded' THEN excluded.instance END,
+                started_at = CASE WHEN {isStart} THEN excluded.started_at ELSE r.started_at END,
+                output_start = CASE WHEN {isStart} THEN excluded.output_start ELSE r.output_start END,
+                cause = CASE WHEN {isStart} THEN excluded.cause ELSE r.cause END
             """;
+    }
 
     private static ProgramRun Read(SqlRow row) =>
-        new(
-            row.Long("key"),
-            RunCause.Parser.ParseFrom(row.Bytes("cause")),
-            row.Time("started_at"),
-            row.Long("output_start")
-        )
+        new(row.Long("key"), RunCause.Parser.ParseFrom(row.Bytes("cause")), row.Time("started_at"), row.Long("output_start"))
         {
-            Status = (RunStatus)row.Int("status"),
+            Status = row.Named<RunStatus>("status"),
             EndedAt = row.TimeOrNull("ended_at"),
             OutputEnd = row.LongOrNull("output_end"),
-            Outcome = row.Decoded("outcome"),
-            Traceback = row.Decoded("traceback"),
+            Outcome = row.DecodedOrNull("outcome") ?? "",
+            Traceback = row.DecodedOrNull("traceback") ?? "",
         };
 }

@@ -278,6 +278,9 @@ internal sealed record ProgramCommit(ProgramRecord Program, CommitKind Kind)
     /// <inheritdoc cref="RuntimeCommit.WakesEvents"/>
     public bool WakesEvents { get; init; }
 
+    /// <summary>A position before which the program has no event in the inbox.</summary>
+    public long EventPosition { get; init; }
+
     /// <summary>Whether the program had ended, so that it needs room among its tenant's programs again.</summary>
     public bool StartsAgain { get; init; }
 
@@ -374,59 +377,6 @@ internal sealed record DeploymentRecord(
     /// <summary>Whether a move or an import keeps the deployment from creating instances.</summary>
     public bool IsSuspended { get; init; }
 }
-
-/// <summary>A call to deliver when a program ends or is deleted.</summary>
-/// <param name="Key">Unique in the store; see <see cref="KeyOf"/>.</param>
-/// <param name="Watched">The program to watch.</param>
-/// <param name="Target">The name of the program to call, in the same tenant.</param>
-internal sealed record WatchRecord(string Key, ProgramId Watched, string Target, string Function, byte[] Arguments)
-{
-    /// <summary>The idempotency key of the call.</summary>
-    public string IdempotencyKey => Key[(Key.IndexOf('/') + 1)..];
-
-    /// <summary>The size of the arguments of a watch <see cref="OfCall"/>: the call's number and its sender.</summary>
-    public const int CallBytes = 2 * sizeof(long);
-
-    /// <summary>What the watch tells its target; null for a watch that calls a function.</summary>
-    public IRequest? Notice =>
-        Function.Length > 0 ? null
-        : Arguments.Length == CallBytes ? new CheckCall(BinaryPrimitives.ReadInt64LittleEndian(Arguments))
-        : BinaryPrimitives.ReadInt64LittleEndian(Arguments) == 0 ? new FailuresClosed(Instance: 0, Dismissed: 0)
-        : new CheckHostCall(BinaryPrimitives.ReadInt64LittleEndian(Arguments));
-
-    /// <summary>Returns the watch that tells a program about the end of a call that it awaits.</summary>
-    public static WatchRecord OfCall(ProgramId callee, CallWatch call)
-    {
-        byte[] arguments = new byte[CallBytes];
-        BinaryPrimitives.WriteInt64LittleEndian(arguments, call.Number);
-        BinaryPrimitives.WriteInt64LittleEndian(arguments.AsSpan(sizeof(long)), call.Sender);
-        string key = KeyOf(callee.Tenant, $"call-{call.Sender:x}-{call.Number:x}");
-        return new WatchRecord(key, callee, call.Caller, "", arguments);
-    }
-
-    /// <summary>Returns the watch that tells a program about the decision of one of its pending calls.</summary>
-    public static WatchRecord OfDecision(ProgramId program, HostCallRow row) =>
-        OfHostCall(program, row.Number, $"{row.Id}-{row.Instance:x}");
-
-    /// <summary>Returns a watch that has a program try one of its pending calls again.</summary>
-    public static WatchRecord OfHostCall(ProgramId program, long number, string idempotencyKey)
-    {
-        byte[] arguments = new byte[sizeof(long)];
-        BinaryPrimitives.WriteInt64LittleEndian(arguments, number);
-        return new WatchRecord(KeyOf(program.Tenant, idempotencyKey), program, program.Name, "", arguments);
-    }
-
-    /// <summary>Returns the watch that tells a program of closed failures. No host call has its number.</summary>
-    public static WatchRecord OfClosedFailures(ProgramRecord program, long occasion) =>
-        OfHostCall(program.Id, number: 0, $"closed-{program.Instance:x}-{occasion:x}");
-
-    /// <summary>A key includes its tenant, because an imported program's watches can have twins in another.</summary>
-    public static string KeyOf(string tenant, string idempotencyKey) => $"{tenant}/{idempotencyKey}";
-}
-
-/// <summary>A watch whose program has ended.</summary>
-/// <param name="Small">The watch; null if its arguments are so large that it must be read alone.</param>
-internal sealed record DueWatch(string Key, WatchRecord? Small);
 
 /// <summary>A passivated program whose time has come.</summary>
 internal readonly record struct DueProgram(ProgramId Id, long Instance, DateTimeOffset WakeAt)

@@ -62,18 +62,7 @@ internal sealed class Suspensions(SqlDatabase database)
     /// <summary>Resumes programs that the transaction has locked.</summary>
     public static void Resume(SqlTransaction transaction, long[] instances)
     {
-        SqlText suspended = $"""
-            FROM iridium_watch WHERE suspension IS NOT NULL AND (tenant, target) IN
-                (SELECT tenant, {Db.Utf8("name")} FROM iridium_program WHERE instance IN {instances})
-            """;
-        transaction.Add(
-            $"""
-            UPDATE iridium_watch SET suspension = NULL, is_due = CASE WHEN (
-                SELECT {StoredStatus.IsAlive("p")} FROM iridium_program p
-                WHERE p.tenant = iridium_watch.tenant AND p.name = iridium_watch.watched) THEN is_due ELSE 1 END
-            WHERE {Db.Rows(suspended)}
-            """
-        );
+        Notices.Resume(transaction, instances);
         transaction.Add(
             $"UPDATE iridium_program SET suspension = NULL WHERE instance IN {instances} AND suspension IS NOT NULL"
         );

@@ -48,6 +48,7 @@ internal sealed class Sweeper(ProgramStore store, StoreOptions options)
             () => store.Deletions.PurgeAnyPageAsync(),
             () => DeletionLog.SweepAsync(store.Database, HistoryRetention.Cutoff(now, nameRetention)),
             () => store.Results.SweepAsync(now),
+            () => store.Events.SweepAsync(now),
             .. StoreTable
                 .All.Where(table => table.ExpiresAt is not null)
                 .Select(Func<Task<bool>> (table) => () => DeleteExpiredAsync(table, now)),

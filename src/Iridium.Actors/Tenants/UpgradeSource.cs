@@ -29,11 +29,11 @@ internal sealed class UpgradeSource(StoreSession session, ProgramCatalog catalog
     public async Task<OfferedVersion> OfferAsync(ProgramId id, StoredVersion target)
     {
         ProgramStore store = await session.GetAsync().ConfigureAwait(false);
-        IReadOnlyList<WatchRecord> watches = await store.Watches.ListAsync(id, MaxWatches).ConfigureAwait(false);
+        IReadOnlyList<Notice> watches = await store.Notices.ListWatchesAsync(id, MaxWatches).ConfigureAwait(false);
         var calls = watches.Select(one => new Call
         {
             Function = one.Function,
-            Arguments = one.Arguments.ToByteString(),
+            Arguments = one.Arguments!.ToByteString(),
         });
         string? obstacle = await hosts.FindObstacleAsync(id.Tenant, target.Template).ConfigureAwait(false);
         return new OfferedVersion(target, [.. calls], obstacle);

@@ -37,8 +37,6 @@ internal sealed class HostRenames
         ).ToLookup(one => one.name, one => one.Names);
     }
 
-    public bool HasFields => _fields.Count > 0;
-
     public static HostRenames Of(ProgramCode program) => Known.GetValue(program.Base, static one => new(one));
 
     /// <summary>

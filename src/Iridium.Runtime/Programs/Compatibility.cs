@@ -15,8 +15,5 @@ internal static class Compatibility
     /// </summary>
     public const int OldestForImages = 0;
 
-    /// <summary>The level that has added events, links, and the expiry of instances.</summary>
-    public const int Events = 2;
-
     public static string Describe(int needed) => $"a newer release of Iridium, with compatibility level {needed}";
 }

@@ -1,3 +1,4 @@
+using Iridium.Palladium.Code;
 using System.Text.Json;
 using Iridium.Palladium.Exchange;
 using Iridium.Runtime.Protocol;
@@ -18,6 +19,12 @@ internal sealed class EventGate(
     EventState? restored
 )
 {
+    /// <summary>After this many, an event joins the queue. A stream of calls could otherwise keep it out.</summary>
+    private const int MaxMissedTurns = 8;
+
+    /// <summary>How long an instance waits for its one event, which a deploy may have routed elsewhere.</summary>
+    private const long MaxUnusedMilliseconds = 60_000;
+
     private readonly bool _isOwn = EventNames.IsOwnName(context.Id.Name);
     private readonly EventState _state = restored ?? new EventState();
 
@@ -27,16 +34,32 @@ internal sealed class EventGate(
     /// <summary>Whether an event has been turned away until the running code has ended its turn.</summary>
     private bool _isTurnAwaited;
 
-    /// <summary>Whether it has kept the depth of a call from its journal.</summary>
-    private bool _hasHiddenDepths;
+    /// <summary>How many turns have ended since the next event was first turned away.</summary>
+    private int _missedTurns;
+
+    /// <summary>Null for a copy of the program, whose timers wait for no event.</summary>
+    private NextEvent? _next;
+
+    /// <summary>The program is not upgraded to this version, because it has rejected it or was restored.</summary>
+    public int HeldVersion { get; set; }
+
+    /// <summary>Whether all timers wait until the failure of a serial handler is closed.</summary>
+    public bool HoldsTimers => _isInformed && !_isOwn && IsHeld;
+
+    /// <summary>The time beyond which timers wait, because an earlier event may; null if they do not.</summary>
+    /// <remarks>A serial handler that sleeps must wake up, although its next event is older than its timer.</remarks>
+    public DateTimeOffset? TimerLimit =>
+        HoldsTimers ? DateTimeOffset.UnixEpoch
+        : _next is not { } next || _isOwn || !context.Template.HasSubjectHandlers ? null
+        : inbox.SerialCalls.Any(call => Precedes(call, next.Handler) && call.IdempotencyKey != next.Key) ? null
+        : next.PublishedAt;
 
     /// <summary>Whether the instance exists for one event, and that is done with.</summary>
     public bool IsFinished => _isInformed && _isOwn && _state.HasStarted && !IsHeld && !inbox.SerialCalls.Any();
 
-    /// <summary>
-    /// Whether the journal may have the fields of events. The previous release would not continue such a program.
-    /// </summary>
-    private bool UsesEvents => context.Template.OldestLevel >= Compatibility.Events;
+    private bool UsesEvents => context.Template.StoredHandlers is not null;
+
+    private long ExpireAfter => _isOwn && !_state.HasStarted ? MaxUnusedMilliseconds : context.Template.ExpireAfter;
 
     private bool IsHeld => _state.Failure > _state.ClosedFailures;
 
@@ -53,27 +76,43 @@ internal sealed class EventGate(
     /// <summary>Returns when an instance that stays idle expires; null if it does not.</summary>
     /// <param name="failures">How many it has had.</param>
     public DateTimeOffset? FindExpiry(long failures) =>
-        _isInformed && context.Template is { ExpireAfter: > 0, Module: "" } && failures <= _state.ClosedFailures
+        _isInformed && ExpireAfter > 0 && context.Template.Module is "" && failures <= _state.ClosedFailures
             ? DateTimeOffset.FromUnixTimeMilliseconds(
-                Math.Clamp(_state.ActiveAt + context.Template.ExpireAfter, 0, StoredEvent.MaxTime / 1000)
+                Math.Clamp(_state.ActiveAt + ExpireAfter, 0, StoredEvent.MaxTime / 1000)
             )
             : null;
 
-    /// <summary>Returns why a new event must wait; null if it may be accepted.</summary>
+    /// <summary>Notes which event is first in the inbox. Reports can overtake each other.</summary>
+    public void Expect(NextEvent next)
+    {
+        if (!(next.PublishedAt < _next?.PublishedAt))
+            _next = next;
+    }
+
+    /// <summary>Returns why a new event must wait; null if its handler can start now.</summary>
     /// <param name="current">The call whose code is running, or is blocked.</param>
-    public Busy? FindObstacle(Invoke call, Call? current)
+    /// <param name="isBusy">Whether other code would run first, which could end the instance.</param>
+    public IResponse? FindObstacle(Invoke call, Call? current, bool isBusy)
     {
         if (IsHeld)
             return new Busy($"{_state.Handler}() has failed; retry or dismiss that failure") { WakesEvents = true };
-        if (inbox.SerialCalls.FirstOrDefault(running => running.Function == call.Function) is { } previous)
+        EventMark mark = call.Event!;
+        if (mark.Version > Math.Max(context.Template.Version, HeldVersion))
+            return AwaitTurn($"it has yet to be upgraded to version {mark.Version}");
+        if (mark.Version != context.Template.Version && mark.Handlers != context.Template.HandlersHash)
+            return new OnOtherVersion(context.Template.Version);
+        if (inbox.SerialCalls.FirstOrDefault(running => Precedes(running, call.Function)) is { } previous)
         {
             inbox.WakeEventsAfter(previous);
-            return new Busy($"{call.Function}() is still handling the previous event") { WakesEvents = true };
+            return new Busy($"{previous.Function}() is still handling the previous event") { WakesEvents = true };
         }
         // If that call failed, a call that is queued behind it would run, and would prevent the retry.
-        return inbox.SerialCalls.FirstOrDefault(one => !inbox.IsTask(one) || one.Key == current?.Key) is { } earlier
-            ? AwaitTurn($"{earlier.Function}() is still handling an earlier event")
-            : null;
+        if (inbox.SerialCalls.FirstOrDefault(one => !inbox.IsTask(one) || one.Key == current?.Key) is { } earlier)
+            return AwaitTurn($"{earlier.Function}() is still handling an earlier event");
+        if (isBusy && _missedTurns < MaxMissedTurns)
+            return AwaitTurn(current is null ? "its code is running" : $"{current.Function}() is running");
+        _missedTurns = 0;
+        return null;
     }
 
     /// <summary>Turns an event away until <see cref="EndTurn"/>. A crash leaves it to its next attempt.</summary>
@@ -86,8 +125,10 @@ internal sealed class EventGate(
     /// <summary>Notes that the top-level code, a plain call or a step of the event loop has ended.</summary>
     public void EndTurn()
     {
-        if (_isTurnAwaited)
-            gate.WakeEvents();
+        if (!_isTurnAwaited)
+            return;
+        gate.WakeEvents();
+        _missedTurns++;
         _isTurnAwaited = false;
     }
 
@@ -123,35 +164,9 @@ internal sealed class EventGate(
             IsSerial = mark.IsSerial,
             Refusal = mark.Refusal?.AsStored() ?? "",
             // A call that is sent again takes the place of the one that has failed.
-            ClosedFailures = mark.Delivery == 0 ? failures : _state.ClosedFailures,
+            ClosedFailures = mark.Position == 0 ? failures : _state.ClosedFailures,
+            PublishedAt = mark.PublishedAt.ToUnixTimeMilliseconds(),
         };
-    }
-
-    /// <summary>Returns what the journal gets for a record.</summary>
-    /// <remarks>A loop can lead through a version that uses no events, so that has its depths only in memory.</remarks>
-    public JournalRecord ToStored(JournalRecord record)
-    {
-        if (UsesEvents || record.CallAccepted is not { Depth: not 0 } call)
-            return record;
-        _hasHiddenDepths = true;
-        return new JournalRecord { CallAccepted = new Call(call) { Depth = 0 } };
-    }
-
-    /// <summary>The same for a snapshot, which shares its calls with the running program.</summary>
-    public ProgramSnapshot ToStored(ProgramSnapshot snapshot)
-    {
-        if (UsesEvents || !_hasHiddenDepths)
-            return snapshot;
-        ProgramSnapshot copy = snapshot.Clone();
-        IEnumerable<Call> scheduled = copy
-            .Timers.Concat(copy.Outgoing)
-            .Concat(copy.CancelledTimers)
-            .Select(one => one.Call);
-        foreach (Call call in copy.Queue.Concat(copy.Parked).Concat(scheduled).Concat(copy.Loop?.Tasks.Values ?? []))
-            call.Depth = 0;
-        foreach (Operation operation in copy.Loop?.Operations ?? [])
-            operation.Depth = 0;
-        return copy;
     }
 
     public void Accept(Call call) => Close(call.Event?.ClosedFailures ?? 0);
@@ -180,6 +195,15 @@ internal sealed class EventGate(
 
     public void Save(ProgramSnapshot snapshot) => snapshot.Events = UsesEvents || _state.HasStarted ? _state : null;
 
+    /// <summary>Returns whether a running serial handler keeps a handler from starting.</summary>
+    /// <remarks>One that the version no longer has may have been renamed to any of its serial handlers.</remarks>
+    private bool Precedes(Call running, string handler)
+    {
+        Handler[] handlers = context.Template.ParsedHandlers;
+        bool isGone = !handlers.Any(one => one.Function == running.Function);
+        return running.Function == handler || (isGone && handlers.Any(one => one.Function == handler && one.Kind == HandlerKind.Serial));
+    }
+
     private void Close(long failures) => _state.ClosedFailures = Math.Max(_state.ClosedFailures, failures);
 
     private static byte[] ArgumentsOf(StoredEvent stored)
@@ -202,8 +226,12 @@ internal sealed class EventGate(
     }
 }
 
-/// <summary>An event whose row the commit that has accepted it deletes.</summary>
-/// <param name="Key">
-/// The idempotency key of its call. After the store has gone back in time, another row can have the number.
-/// </param>
-internal sealed record AcceptedEvent(long Delivery, string Key);
+/// <summary>An event that leaves the inbox with the commit that accepts it.</summary>
+/// <param name="Key">The idempotency key of its call, which is also the key of its row.</param>
+/// <param name="IsNew">False if the program has accepted it before. Otherwise the commit fails without the row.</param>
+internal sealed record AcceptedEvent(string Key, bool IsNew);
+
+/// <summary>The first event that waits for an instance. No event that was published earlier does.</summary>
+/// <param name="Handler">Empty if none was waiting at that time.</param>
+internal sealed record NextEvent(DateTimeOffset PublishedAt, string Handler = "", string Key = "");
+

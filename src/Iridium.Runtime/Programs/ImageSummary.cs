@@ -41,11 +41,7 @@ internal sealed record ImageSummary(
         if (module.Length == 0)
             sourceHash += Convert.ToHexString(image.SourceHash().Span);
         string handlers = Handler.Format(HandlerReader.Of(image, module));
-        // Only a name tells. A wrong guess keeps a version from older nodes, which costs less than a failed import.
-        bool usesEvents = handlers.Length > 0 || (Mentions("iridium") && Mentions("publish"));
-        bool usesLinks = Mentions("iridium") && Mentions("link");
-        // The release before events did not find a field by another of its names either.
-        bool hasRenamedFields = image.Values is { } code && HostRenames.Of(code).HasFields;
+        
         return new ImageSummary(
             sourceHash,
             isPython,
@@ -54,12 +50,8 @@ internal sealed record ImageSummary(
         )
         {
             Handlers = handlers,
-            OldestLevel = Math.Max(
-                Compatibility.OldestForImages,
-                usesEvents || usesLinks || hasRenamedFields ? Compatibility.Events : 0
-            ),
+            OldestLevel = Compatibility.OldestForImages,
         };
 
-        bool Mentions(string name) => image.Values?.Constants.Any(constant => constant.String == name) == true;
     }
 }

@@ -177,7 +177,7 @@ internal sealed class Journal(OutputGate gate, ProgramSnapshot snapshot, long se
         }
         if (Tracker?.TryReadClock() == false)
             return false;
-        if (_openReading is null)
+        if (_openReading?.TimerLag != Clock.TimerLag)
             RecordTime();
         _openReading!.Count++;
         return true;

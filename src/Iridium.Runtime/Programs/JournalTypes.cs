@@ -1,3 +1,4 @@
+using Iridium.Palladium.Code;
 using System.IO.Hashing;
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
@@ -32,6 +33,12 @@ internal sealed partial class Template
 
     /// <summary>Its <see cref="Handlers"/>; null if neither events nor an expiry concern its instances.</summary>
     public string? StoredHandlers => Handlers.Length > 0 || ExpireAfter > 0 ? Handlers : null;
+
+    public Handler[] ParsedHandlers => field ??= [.. Handler.Parse(Handlers)];
+
+    public long HandlersHash => EventRoute.HashOf(ParsedHandlers);
+
+    public bool HasSubjectHandlers => Array.Exists(ParsedHandlers, handler => handler.Kind != HandlerKind.Own);
 
     public static string HashOf(ReadOnlySpan<byte> blob) => Convert.ToHexStringLower(SHA256.HashData(blob));
 

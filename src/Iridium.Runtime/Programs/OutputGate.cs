@@ -72,7 +72,7 @@ internal sealed class OutputGate(bool isDurable)
     }
 
     /// <summary>Has the next commit remove an event from the store, because the program has it.</summary>
-    public void AcceptEvent(Invoke call) => (_accepted ??= []).Add(new(call.Event!.Delivery, call.IdempotencyKey!));
+    public void AcceptEvent(AcceptedEvent accepted) => (_accepted ??= []).Add(accepted);
 
     /// <summary>Moves the changes of those rows into a commit.</summary>
     public RuntimeCommit TakeRows(RuntimeCommit commit)

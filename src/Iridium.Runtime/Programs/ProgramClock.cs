@@ -10,6 +10,7 @@ internal sealed class ProgramClock(ClockReading? restored)
 {
     private long _wall = restored?.Wall ?? 0;
     private long _skew = restored?.Skew ?? 0;
+    private long _recordedLag = restored?.TimerLag ?? 0;
 
     /// <summary>The monotonic clock in microseconds, which is the unit of deadlines.</summary>
     public long Monotonic => _wall + _skew;
@@ -22,7 +23,22 @@ internal sealed class ProgramClock(ClockReading? restored)
     /// </summary>
     public long LatestDeletion { get; private set; } = restored?.LatestDeletion ?? 0;
 
-    public ClockReading Reading => new() { Wall = _wall, Skew = _skew };
+    /// <summary>
+    /// Returns the time beyond which the timers of a live program wait for its events; null if they do not. It is not
+    /// set during a replay, which follows the lag in each reading.
+    /// </summary>
+    public Func<DateTimeOffset?>? FindTimerLimit { get; set; }
+
+    /// <summary>The time up to which timers may fire, on the monotonic clock.</summary>
+    public long TimerTime => Monotonic - TimerLag;
+
+    /// <summary>How far <see cref="TimerTime"/> is behind, in microseconds.</summary>
+    public long TimerLag =>
+        FindTimerLimit is null ? _recordedLag
+        : FindTimerLimit() is { } limit ? Math.Max(0, (Now - limit).Ticks / TimeSpan.TicksPerMicrosecond)
+        : 0;
+
+    public ClockReading Reading => new() { Wall = _wall, Skew = _skew, TimerLag = TimerLag };
 
     /// <summary>Returns the reading for a snapshot.</summary>
     public ClockReading Save() =>
@@ -49,6 +65,7 @@ internal sealed class ProgramClock(ClockReading? restored)
     {
         _wall = reading.Wall;
         _skew = reading.Skew;
+        _recordedLag = reading.TimerLag;
         if (reading.HasLatestDeletion)
             LatestDeletion = reading.LatestDeletion;
     }

@@ -1,3 +1,5 @@
+using System.Text;
+using System.IO.Hashing;
 namespace Iridium.Runtime.Programs;
 
 /// <summary>One call, event or timer of a program, as a customer sees it. No text is needed to recover.</summary>
@@ -15,9 +17,13 @@ internal sealed record ProgramRun(long Key, RunCause Cause, DateTimeOffset Start
     public string Outcome { get; init; } = "";
 
     public string Traceback { get; init; } = "";
+
+    /// <summary>Returns the key of an event's run, which the store needs before the handler starts.</summary>
+    public static long KeyOf(string idempotencyKey) =>
+        (long)XxHash3.HashToUInt64(Encoding.UTF8.GetBytes(idempotencyKey)) | long.MinValue;
 }
 
-/// <summary>The numbers are stored.</summary>
+/// <summary>The names are stored, in lower case.</summary>
 internal enum RunStatus
 {
     Running = 0,
@@ -29,4 +35,10 @@ internal enum RunStatus
     Retried = 4,
     Dismissed = 5,
     Cancelled = 6,
+
+    /// <summary>Its event is in the inbox.</summary>
+    Queued = 7,
+
+    /// <summary>It has never started, because the deployment's handlers have changed.</summary>
+    Skipped = 8,
 }

@@ -246,16 +246,22 @@ internal sealed class ProgramRuntime
     public bool OmitsHeap { get; set; }
 
     private ScheduledCall? DueTimer =>
-        Host.NextTimer is { } timer && timer.Due <= Journal.Clock.Monotonic && !IsHeld(timer) ? timer : null;
+        Host.NextTimer is { } timer && timer.Due <= Journal.Clock.TimerTime && !IsHeld(timer) ? timer : null;
 
     private bool IsHeld(ScheduledCall timer) => HoldsSchedules && timer.Recurrence is not null;
 
-    private long? NextDeadline => Earliest(Host.NextTimer?.Due, Deadlocks.NextProbe, NextDeadlineWithoutTimers);
+    /// <summary>The next timer of the schedule or the event loop. A failed serial handler holds them all.</summary>
+    private long? NextTimer => Host.Events.HoldsTimers && !Host.Ending.HasBegun ? null : Earliest(Host.NextTimer?.Due, Execution.LoopDeadline);
+
+    /// <summary>An instance that is ending takes no more events, so its timers have none to wait for.</summary>
+    private DateTimeOffset? TimerLimit => Host.Ending.HasBegun ? null : Host.Events.TimerLimit;
+
+    private long? NextDeadline => Earliest(NextTimer, Deadlocks.NextProbe, NextDeadlineWithoutTimers);
 
     private long? NextDeadlineWithoutTimers =>
         Earliest(
             Earliest(Host.Deadline, Host.Operations.NextRetry, Host.Operations.NextOverdue?.OverdueAt),
-            Earliest(Execution.EndingDeadline, Execution.RestartDue, Execution.LoopDeadline)
+            Earliest(Execution.EndingDeadline, Execution.RestartDue)
         );
 
     /// <summary>Starts a new program.</summary>
@@ -328,6 +334,7 @@ internal sealed class ProgramRuntime
         Invariant.Require(!IsRecovering, "A program takes new inputs only after all recorded ones.");
         _gate.RequireCommit();
         Journal.GoLive();
+        Journal.Clock.FindTimerLimit = () => TimerLimit;
         if (Context.Node.Length > 0)
             Journal.NoteOwner(Context.Node, Context.IsFailover, Execution.Fuel);
         if (Context.Node.Length > 0 && Journal.Tenant != Context.Id.Tenant)
@@ -347,6 +354,10 @@ internal sealed class ProgramRuntime
         Deadlocks.AnnounceLateWaits();
     }
 
+    /// <summary>Returns whether a timer is due, and fires only once no earlier event is known to wait.</summary>
+    public bool AwaitsEvents(DateTimeOffset now) =>
+        TimerLimit is { } limit && NextTimer is { } timer && Journal.Clock.ToWall(timer) is var due && due > limit && due <= now;
+
     /// <summary>Continues what has waited for a failure to be closed.</summary>
     public void ReleaseEvents()
     {
@@ -360,7 +371,7 @@ internal sealed class ProgramRuntime
     /// <summary>Journals a new input, and applies it.</summary>
     public void Record(JournalRecord record)
     {
-        Journal.Record(Host.Events.ToStored(record));
+        Journal.Record(record);
         Apply(record);
     }
 
@@ -660,7 +671,7 @@ internal sealed class ProgramRuntime
         _input.Save(snapshot);
         Host.Save(snapshot);
         Upgrades.Save(snapshot);
-        return Host.Events.ToStored(snapshot).ToByteArray();
+        return snapshot.ToByteArray();
     }
 
     /// <summary>Ends an instance whose one event is done with, or that has expired. That frees its name.</summary>

@@ -152,6 +152,7 @@ internal sealed class ProgramUpgrades(
         // could let them run on both versions.
         log.RequireEntry();
         _outcome = Upgrade(offer, queued);
+        host.Events.EndTurn();
         return true;
     }
 

@@ -80,10 +80,10 @@ internal sealed class RequestHandler(
     }
 
     /// <summary>Handles an <see cref="Invoke"/> that has an event from the store.</summary>
-    /// <param name="runTopLevel">
-    /// Lets a new instance start. It accepts nothing before, because it would drop the event if that code failed.
+    /// <param name="catchUp">
+    /// Runs what precedes the event. It is accepted only afterward, because that code could fail or end the instance.
     /// </param>
-    public void HandleEvent(DeliveredRequest delivery, DateTimeOffset now, Action runTopLevel)
+    public void HandleEvent(DeliveredRequest delivery, DateTimeOffset now, Action catchUp)
     {
         runtime.Journal.Advance(now);
         var call = (Invoke)delivery.Request.Body;
@@ -98,7 +98,7 @@ internal sealed class RequestHandler(
             gate.RequireCommit();
         Handle(delivery with { Request = delivery.Request with { Body = EventGate.Bind(call) } }, now);
         if (!isNew || inbox.Knows(CallKey.Of(0, 0, call.IdempotencyKey)))
-            gate.AcceptEvent(call);
+            gate.AcceptEvent(new AcceptedEvent(call.IdempotencyKey!, isNew));
 
         IResponse? FindObstacle()
         {
@@ -107,14 +107,18 @@ internal sealed class RequestHandler(
             if (needsSuccessor && TryStartAgain(delivery.Request, delivery.Stored) is { } notYet)
                 return notYet;
             if (executor.IsStarting)
-            {
                 host.Events.StartFor(call);
-                runTopLevel();
-            }
-            return executor.HasEnded ? executor.EndedResponse
-                : executor.IsStarting ? host.Events.AwaitTurn("its top-level code has not succeeded yet")
-                : host.Ending.HasBegun ? new Busy("it is ending")
-                : host.Events.FindObstacle(call, runtime.IsInCall ? runtime.RunningCall : null);
+            catchUp();
+            if (executor is { HasEnded: true, HasFailedToInitialize: true })
+                return executor.EndedResponse;
+            if (executor.IsStarting)
+                return host.Events.AwaitTurn("its top-level code has not succeeded yet");
+            if (executor.HasEnded || host.Ending.HasBegun)
+                return new Busy("it is ending");
+            if (runtime.Upgrades.IsPending)
+                return host.Events.AwaitTurn("it is being upgraded");
+            Call? current = runtime.IsInCall ? runtime.RunningCall : null;
+            return host.Events.FindObstacle(call, current, isBusy: runtime.IsInCall || executor.CanRun);
         }
     }
 

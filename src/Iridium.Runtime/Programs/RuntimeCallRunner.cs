@@ -72,7 +72,7 @@ internal sealed class RuntimeCallRunner(
         loop.IsBusy
         || host.Operations.NextResult is not null
         || inbox.NextCancelledTask != 0
-        || loop.NextTimer <= log.Clock.Monotonic
+        || loop.NextTimer <= log.Clock.TimerTime
         || (MustCancelTasks && loop.TaskCount > 0);
 
     /// <summary>Whether the current phase of a graceful end has nothing left to wait for.</summary>
@@ -351,7 +351,7 @@ internal sealed class RuntimeCallRunner(
     /// point</see>.
     /// </summary>
     LoopInputs ILoopHost<CallResult>.ReadInputs() =>
-        new(log.Clock.Monotonic)
+        new(log.Clock.TimerTime)
         {
             CancelledCall = inbox.NextCancelledTask,
             CancelsAll = MustCancelTasks,
@@ -359,7 +359,7 @@ internal sealed class RuntimeCallRunner(
             CallAt =
                 inbox.First is not { } first ? null
                 : first.Due > 0 ? first.Due
-                : log.Clock.EndOfMillisecond(first.At),
+                : log.Clock.EndOfMillisecond(first.Event is { PublishedAt: > 0 and var at } ? at : first.At),
         };
 
     PythonCalls ILoopHost<CallResult>.Program => machine().Calls!;

@@ -170,7 +170,7 @@ internal sealed class RuntimeExecutor
     /// busy.
     /// </summary>
     public long? LoopDeadline =>
-        IsBetweenCalls && Loop?.NextTimer is { } due && due > _log.Clock.Monotonic ? due : null;
+        IsBetweenCalls && Loop?.NextTimer is { } due && due > _log.Clock.TimerTime ? due : null;
 
     /// <summary>Whether a service is between calls and steps, or a script waits for a line or sleeps.</summary>
     public bool CanUpgrade =>

@@ -1,3 +1,4 @@
+using System.IO.Hashing;
 using System.Security.Cryptography;
 using System.Text;
 using Google.Protobuf;
@@ -9,10 +10,20 @@ namespace Iridium.Runtime.Programs;
 
 /// <summary>The call that takes one event to one handler.</summary>
 /// <param name="Target">The name of the instance.</param>
-/// <param name="Key">The call's idempotency key: 32 hexadecimal digits, which no other call has.</param>
+/// <param name="Key">32 hexadecimal digits, which no other call has.</param>
 internal sealed record EventRoute(string Target, string Function, bool IsSerial, string Key)
 {
+    public const string KeyPrefix = EventNames.OwnKeyPrefix;
+
     public string Deployment => Target.Split('/')[0];
+
+    public string IdempotencyKey => KeyPrefix + Key;
+
+    /// <summary>Whether the handler is a plain one, which gets an instance of its own.</summary>
+    public bool IsPlain => EventNames.IsOwnName(Target);
+
+    public static long HashOf(IEnumerable<Handler> handlers) =>
+        (long)XxHash3.HashToUInt64(Encoding.UTF8.GetBytes(Handler.Format(handlers)));
 }
 
 internal sealed partial class StoredEvent
@@ -70,7 +81,8 @@ internal sealed partial class StoredEvent
             .DistinctBy(handler => handler.Function)
             .Select(handler =>
             {
-                byte[] hash = SHA256.HashData(Encoding.UTF8.GetBytes($"{Source}\n{Id}\n{salt}\n{handler.Function}"));
+                string identity = $"{Source}\n{Id}\n{salt}\n{deployment}\n{handler.Function}";
+                byte[] hash = SHA256.HashData(Encoding.UTF8.GetBytes(identity));
                 string key = Convert.ToHexStringLower(hash, 0, 16);
                 string instance = handler.Kind == HandlerKind.Own ? EventNames.OwnKeyPrefix + key[..20] : Subject;
                 string target = instance.Length == 0 ? deployment : $"{deployment}/{instance}";
@@ -78,15 +90,14 @@ internal sealed partial class StoredEvent
                 return new EventRoute(target, handler.Function, isSerial, key);
             });
 
-    /// <param name="delivery">The number of the event's row.</param>
     /// <param name="whole">The serialized event, with its data.</param>
-    public Invoke ToCall(EventRoute route, long delivery, byte[] whole) =>
+    public Invoke ToCall(EventRoute route, EventMark mark, byte[] whole) =>
         new(route.Function, whole, CallMode.Send)
         {
-            IdempotencyKey = $"event-{route.Key}",
+            IdempotencyKey = route.IdempotencyKey,
             Cause = Guid.ParseExact(route.Key, "N"),
             Depth = Math.Clamp(Depth, 0, MaxDepth) + 1,
-            Event = new EventMark(delivery, route.IsSerial) { Refusal = Depth < MaxDepth ? null : DescribeLoop(route) },
+            Event = mark with { Refusal = Depth < MaxDepth ? null : DescribeLoop(route) },
         };
 
     private string DescribeLoop(EventRoute route) =>

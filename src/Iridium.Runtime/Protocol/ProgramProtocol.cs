@@ -227,12 +227,21 @@ internal sealed record Invoke(string Function, byte[] Arguments, CallMode Mode) 
     public LinkUse? Link { get; init; }
 }
 
-/// <param name="Delivery">
-/// The number of the event's row, and the call's arguments are that event. It is 0 if a failed call is sent again.
+/// <param name="Position">
+/// The event's position in the inbox, and the call's arguments are that event. It is 0 if a failed call is sent again.
 /// </param>
 /// <param name="IsSerial">Whether the handler's next event waits for it, and all events wait after its failure.</param>
-internal sealed record EventMark(long Delivery, bool IsSerial)
+internal sealed record EventMark(long Position, bool IsSerial)
 {
+    /// <summary>When the event was stored. Later timers wait for it.</summary>
+    public DateTimeOffset PublishedAt { get; init; } = DateTimeOffset.UnixEpoch;
+
+    /// <summary>The version from which the handler was chosen.</summary>
+    public int Version { get; init; }
+
+    /// <summary>A hash of that version's handlers.</summary>
+    public long Handlers { get; init; }
+
     /// <summary>The message with which the call fails instead of starting; otherwise null.</summary>
     public string? Refusal { get; init; }
 }
@@ -383,6 +392,9 @@ internal sealed record Accepted : IResponse
 }
 
 internal sealed record Done : IResponse;
+
+/// <summary>An event was not accepted, because its instance stays on a version that has other handlers.</summary>
+internal sealed record OnOtherVersion(int Version) : IResponse;
 
 /// <summary>The request was not accepted, and should be repeated after a delay.</summary>
 internal sealed record Busy(string Reason) : IResponse

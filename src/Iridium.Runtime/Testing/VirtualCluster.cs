@@ -182,7 +182,8 @@ internal sealed class VirtualCluster(
         foreach (EventRoute route in routes)
         {
             _events.TryAdd(route.Target, []);
-            _events[route.Target].Enqueue(published.ToCall(route, ++_requests, published.ToByteArray()));
+            var mark = new EventMark(++_requests, route.IsSerial) { Version = 1, PublishedAt = Now };
+            _events[route.Target].Enqueue(published.ToCall(route, mark, published.ToByteArray()));
             if (_events[route.Target].Count == 1)
                 SendFirstEvent(route.Target);
         }
@@ -281,7 +282,7 @@ internal sealed class VirtualCluster(
         _unanswered.Add(request.Correlation, (request, done));
         var delivery = new DeliveredRequest(request.Correlation, request);
         if (body is Invoke { Event: not null })
-            program.Requests.HandleEvent(delivery, Now, runTopLevel: () => program.RunSlice(Engine, SliceFuel, Now));
+            program.Requests.HandleEvent(delivery, Now, catchUp: () => program.RunSlice(Engine, SliceFuel, Now));
         else
             program.Requests.Handle(delivery, Now);
     }

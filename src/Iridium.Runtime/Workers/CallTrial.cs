@@ -74,7 +74,7 @@ internal sealed class CallTrial(TryCall request, ImageCache images, CopyRunner c
         ImmutableArray<ProgramVariable> before = VariablesOf(copy);
         var call = new Invoke(request.Function, request.Arguments, CallMode.Call);
         if (request.IsEvent)
-            call = EventGate.Bind(call with { Event = new EventMark(Delivery: 0, IsSerial: false) });
+            call = EventGate.Bind(call with { Event = new EventMark(Position: 0, IsSerial: false) });
         CopyRunner.Call(copy, call, number: 1, request.Now);
         Settle(copy);
         var failure = _response as Failed;

@@ -69,6 +69,7 @@ internal sealed class HostedProgram
         _observer = new StepObserver(_runtime);
         _runtime.Journal.Observer = _observer;
         _runtime.PausesWhenFull = true;
+        _runtime.Host.Events.Expect(new NextEvent(DateTimeOffset.UnixEpoch));
     }
 
     private ProgramContext Context => _runtime.Context;
@@ -134,6 +135,9 @@ internal sealed class HostedProgram
     {
         ApplySettings();
         _runtime.Host.Events.CloseFailures(step.ClosedFailures);
+        _runtime.Host.Events.HeldVersion = step.HeldVersion;
+        if (step.NextEvent is { } next)
+            _runtime.Host.Events.Expect(next);
         foreach (StepInput input in step.Inputs)
             Apply(input, step.Now);
         FireTimers(step);
@@ -203,8 +207,10 @@ internal sealed class HostedProgram
             case var _ when delivery.IsOutdated && _runtime.Requests.WouldTakeEffect(request, delivery.Stored):
                 _runtime.Respond(delivery, new Outdated());
                 break;
-            case Invoke { Event.Delivery: not 0 }:
-                _runtime.Requests.HandleEvent(delivery, now, runTopLevel: () => CatchUp(step));
+            case Invoke { Event: { Position: not 0 } mark } call:
+                _runtime.Host.Events.Expect(new NextEvent(mark.PublishedAt, call.Function, call.IdempotencyKey!));
+                FireTimers(step);
+                _runtime.Requests.HandleEvent(delivery, now, catchUp: () => CatchUp(step));
                 break;
             case Invoke { IsJson: true } call:
                 BindAndHandle(delivery, call, bound, now);
@@ -441,6 +447,7 @@ internal sealed class HostedProgram
             Callers = _runtime.Inbox.Deduplication.Count,
             InputRequest = execution.InputRequest,
             NextWakeUp = _runtime.IsLive ? _runtime.NextWakeUp : null,
+            AwaitsEvents = _runtime.IsLive && _runtime.AwaitsEvents(now),
             AwaitsProgramSince = _runtime.AwaitsProgramSince,
             AwaitsUnwatchedCall = _runtime.Host.Operations.PythonCalls.Any(call => !call.WakesCaller),
             LiveBytes = _liveBytes,

@@ -35,6 +35,12 @@ internal sealed record Step(long Program, DateTimeOffset Now) : WorkerRequest
     /// <summary>The number of failures that the program has had, if none of them is open; otherwise 0.</summary>
     public long ClosedFailures { get; init; }
 
+    /// <inheritdoc cref="EventGate.HeldVersion"/>
+    public int HeldVersion { get; init; }
+
+    /// <summary>What the node has found in the program's inbox since the previous step; otherwise null.</summary>
+    public NextEvent? NextEvent { get; init; }
+
     /// <summary>Only a live program gets inputs.</summary>
     public ImmutableArray<StepInput> Inputs { get; init; } = [];
 
@@ -218,6 +224,9 @@ internal sealed record ProgramState
 
     /// <summary>When its next timer or deadline is due.</summary>
     public DateTimeOffset? NextWakeUp { get; init; }
+
+    /// <summary>Whether a timer that is due waits for a <see cref="Step.NextEvent"/>.</summary>
+    public bool AwaitsEvents { get; init; }
 
     /// <inheritdoc cref="ProgramRuntime.AwaitsProgramSince"/>
     public DateTimeOffset? AwaitsProgramSince { get; init; }

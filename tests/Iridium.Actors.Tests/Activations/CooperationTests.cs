@@ -148,7 +148,7 @@ public sealed class CooperationTests : IDisposable
 
         await (deletes ? watched.DeleteAsync() : watched.TerminateAsync());
 
-        await TestNode.Until(() => _store.Count("iridium_watch") == 0);
+        await TestNode.Until(() => _store.Count("iridium_inbox") == 0);
         Assert.Equal(new[] { "b" }, await watcher.Call<string[]>("show"));
     }
 }

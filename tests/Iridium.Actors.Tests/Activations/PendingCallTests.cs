@@ -120,7 +120,7 @@ public sealed class PendingCallTests : IDisposable, IPendingCallSubscriber
         await TestNode.Until(() => _effects.Count == 1);
 
         await Pending.CompleteAsync(_effects.Single(), new { SignedBy = "ada" });
-        await TestNode.Until(() => _store.Count("iridium_watch") == 0);
+        await TestNode.Until(() => _store.Count("iridium_inbox") == 0);
         _release.SetResult();
 
         Assert.Contains("'signed_by': 'ada'", await ResultAsync(call));

@@ -482,7 +482,7 @@ public sealed class ImportTests : IAsyncLifetime
             "iridium_program",
             "iridium_deployment",
             "iridium_origin",
-            "iridium_watch",
+            "iridium_inbox",
             "iridium_import",
         ];
         Assert.All(tables, table => Assert.Equal(0, _store.Count(table)));

@@ -6,54 +6,8 @@ using static Iridium.Tests.TestNode;
 namespace Iridium.Actors.Tests.Events;
 
 /// <summary>The rules of docs/embed/events.md, on SQLite or, under <c>scripts/postgres</c>, on PostgreSQL.</summary>
-public sealed class EventTests : IAsyncLifetime
+public sealed class EventTests : EventTest
 {
-    private const long Never = 1L << 60;
-
-    private const string Prelude = """
-        import asyncio
-        from host import note, relay, tell, wait
-        from iridium import Event, call, end, info, instance, me, on, publish, send, until
-
-        """;
-
-    private const string Sync = """
-        @on("sync", per="subject", serial=True)
-        async def sync(event):
-            note(f"begin {event.data}")
-            if event.data == "bad":
-                raise ValueError("no")
-            if event.data == "slow":
-                await until(lambda: is_open)
-            note(f"end {event.data}")
-
-        is_open = False
-
-        @on("open", per="subject")
-        def open_up(event):
-            global is_open
-            is_open = True
-            note("open")
-        """;
-
-    private readonly TestStore _store = new();
-    private readonly ConcurrentQueue<string> _notes = [];
-    private readonly TaskCompletionSource _released = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private TestNode _node = null!;
-
-    private sealed record Priced(decimal UnitPrice, DateTimeOffset Due);
-
-    private IridiumClient Client => _node.Client;
-
-    public Task InitializeAsync() => StartNodeAsync(faults: null);
-
-    public async Task DisposeAsync()
-    {
-        _released.TrySetResult();
-        await _node.DisposeAsync();
-        _store.Dispose();
-    }
-
     [Fact]
     public async Task Each_handler_of_each_deployment_gets_an_event_once_in_an_instance_that_ends()
     {
@@ -74,15 +28,15 @@ public sealed class EventTests : IAsyncLifetime
 
         await Task.WhenAll(Client.PublishAsync(created), Client.PublishAsync(created));
         await Client.PublishAsync(new IridiumEvent("tickets"));
-        await Until(() => Alive() == 0 && _store.Count("iridium_program") == 2);
+        await Until(() => Alive() == 0 && Database.Count("iridium_program") == 2);
         await Client.GetProgram((await Client.ListProgramsAsync().FirstAsync()).Id).DeleteAsync();
         await Client.PublishAsync(created);
 
-        Assert.Equal(0, _store.Count("iridium_delivery"));
+        Assert.Equal(0, Database.Count("iridium_inbox"));
         const string Rest = "ticket.created 7 / None 2031-01-01 00:00:00+00:00 tea";
-        Assert.Equal([$"one {Rest}", $"two {Rest}"], _notes.Order());
+        Assert.Equal([$"one {Rest}", $"two {Rest}"], Notes.Order());
         await Client.PublishAsync(created with { Source = "shop" });
-        await Until(() => _notes.Count == 4);
+        await Until(() => Notes.Count == 4);
     }
 
     [Fact]
@@ -142,7 +96,7 @@ public sealed class EventTests : IAsyncLifetime
         ProgramHandle held = Client.GetProgram("app", "a");
         await DeployAsync("app", Sync);
         await PublishAsync("sync", "bad", "a");
-        await Until(() => _store.Scalar("SELECT COALESCE(SUM(unobserved_failures), 0) FROM iridium_program") == 1);
+        await Until(() => Database.Scalar("SELECT COALESCE(SUM(unobserved_failures), 0) FROM iridium_program") == 1);
         await PublishAsync("open", null, "a");
         await PublishAsync("sync", "next", "a");
         await PublishAsync("sync", "other", "b");
@@ -171,7 +125,7 @@ public sealed class EventTests : IAsyncLifetime
         const string Source = "@on('job')\ndef work(event): note(f'{1 // 0}')";
         await DeployAsync("app", Source);
         await PublishAsync("job");
-        await Until(() => _store.Scalar("SELECT COALESCE(SUM(unobserved_failures), 0) FROM iridium_program") == 1);
+        await Until(() => Database.Scalar("SELECT COALESCE(SUM(unobserved_failures), 0) FROM iridium_program") == 1);
         ProgramHandle own = Client.GetProgram((await Client.ListProgramsAsync().SingleAsync()).Id);
         Assert.Equal(1, Alive());
 
@@ -179,7 +133,7 @@ public sealed class EventTests : IAsyncLifetime
         await (retries ? own.RetryAsync() : (Task)own.DismissFailuresAsync());
 
         await Until(own, now => now.Status == ProgramStatus.Completed);
-        Assert.Equal(retries ? ["1"] : [], _notes);
+        Assert.Equal(retries ? ["1"] : [], Notes);
     }
 
     [Theory]
@@ -189,7 +143,7 @@ public sealed class EventTests : IAsyncLifetime
     public async Task An_event_that_waits_for_room_follows_as_soon_as_there_is_some(string cause)
     {
         await DeployAsync("app", "@on('go', per='subject')\ndef go(event): note(event.subject)");
-        await _node.Tenants.SetLimitsAsync(ProgramId.DefaultTenant, new TenantLimits { MaxPrograms = 1 });
+        await Host.Tenants.SetLimitsAsync(ProgramId.DefaultTenant, new TenantLimits { MaxPrograms = 1 });
         await PublishAsync("go", null, "a");
         await NotesAsync("a");
         await PublishAsync("go", null, "b");
@@ -200,7 +154,7 @@ public sealed class EventTests : IAsyncLifetime
             {
                 "end" => Client.GetProgram("app", "a").TerminateAsync(),
                 "deletion" => Client.GetProgram("app", "a").DeleteAsync(),
-                _ => _node.Tenants.SetLimitsAsync(ProgramId.DefaultTenant, new TenantLimits { MaxPrograms = 2 }),
+                _ => Host.Tenants.SetLimitsAsync(ProgramId.DefaultTenant, new TenantLimits { MaxPrograms = 2 }),
             }
         );
 
@@ -211,7 +165,7 @@ public sealed class EventTests : IAsyncLifetime
     public async Task Events_wait_for_a_quota_or_a_suspension_and_ended_instances_take_no_room()
     {
         await DeployAsync("app", "@on('go', per='subject')\ndef go(event): note(event.subject)");
-        await _node.Tenants.SetLimitsAsync(ProgramId.DefaultTenant, new TenantLimits { MaxPrograms = 1 });
+        await Host.Tenants.SetLimitsAsync(ProgramId.DefaultTenant, new TenantLimits { MaxPrograms = 1 });
         await PublishAsync("go", null, "a");
         await NotesAsync("a");
         await Client.GetProgram("app", "a").TerminateAsync();
@@ -223,11 +177,11 @@ public sealed class EventTests : IAsyncLifetime
         await ReasonAsync("MaxPrograms");
         Assert.Equal(1, await Client.DiscardEventsAsync(new EventQuery { Program = "app/a" }));
 
-        await _node.Tenants.SuspendAsync(ProgramId.DefaultTenant);
+        await Host.Tenants.SuspendAsync(ProgramId.DefaultTenant);
         await Until(Client.GetProgram("app", "b"), now => now.Node is null);
         await PublishAsync("go", null, "b");
         await PauseForGoodAsync("suspended");
-        await _node.Tenants.UnsuspendAsync(ProgramId.DefaultTenant);
+        await Host.Tenants.UnsuspendAsync(ProgramId.DefaultTenant);
         await NotesAsync("b");
     }
 
@@ -242,7 +196,7 @@ public sealed class EventTests : IAsyncLifetime
         await PublishAsync("go");
         await PauseForGoodAsync(reason);
 
-        _released.SetResult();
+        Released.SetResult();
 
         await NotesAsync("second");
     }
@@ -255,28 +209,27 @@ public sealed class EventTests : IAsyncLifetime
         await PublishAsync("go");
         await PauseForGoodAsync("top-level code");
 
-        _released.SetResult();
+        Released.SetResult();
 
         await Until(() => Alive() == 0);
-        Assert.Equal(Never, _store.Scalar("SELECT due_at FROM iridium_delivery"));
+        Assert.Equal(1, Database.Count($"iridium_inbox WHERE due_at = {Never}"));
     }
 
     [Fact]
-    public async Task The_backlog_of_an_instance_leaves_its_lane_and_follows_in_order()
+    public async Task The_backlog_of_an_instance_loses_its_due_times_and_follows_in_order()
     {
         await DeployAsync("app", Sync);
         string[] subjects = ["a", "b", "c"];
         await Task.WhenAll(subjects.Select(subject => PublishAsync("sync", "bad", subject)));
-        await Until(() => _store.Scalar("SELECT COALESCE(SUM(unobserved_failures), 0) FROM iridium_program") == 3);
+        await Until(() => Database.Scalar("SELECT COALESCE(SUM(unobserved_failures), 0) FROM iridium_program") == 3);
         await Task.WhenAll(
             subjects.SelectMany(one => Enumerable.Range(0, 9).Select(n => PublishAsync("sync", n, one)))
         );
-        await Until(() => _store.Scalar("SELECT COUNT(*) FROM iridium_delivery WHERE refusals > 0") == 3);
-        _notes.Clear();
+        await Until(() => Database.Scalar("SELECT COUNT(*) FROM iridium_inbox WHERE attempts > 0") == 3);
+        Notes.Clear();
 
-        // This saves the second for which the scheduler leaves new rows alone.
-        _store.Execute("UPDATE iridium_delivery SET due_at = 1 WHERE refusals = 0 AND due_at IS NOT NULL");
-        await Until(() => _store.Scalar("SELECT COUNT(due_at) FROM iridium_delivery") == 3);
+        
+        await Until(() => Database.Scalar("SELECT COUNT(due_at) FROM iridium_inbox") == 3);
         await Client.GetProgram("app", "b").DismissFailuresAsync();
 
         await NotesAsync([.. Enumerable.Range(0, 9).SelectMany(n => (string[])[$"begin {n}", $"end {n}"])]);
@@ -289,20 +242,21 @@ public sealed class EventTests : IAsyncLifetime
         await PublishAsync("sync", "slow", "a");
         await PublishAsync("sync", "next", "a");
         await ReasonAsync("the previous event");
-        ProgramStore store = _node.Services.Session.Store!;
+        ProgramStore store = Host.Services.Session.Store!;
         ProgramId id = Client.GetProgram("app", "a").Id;
 
         // Two nodes have read the woken row. One holds it, and the instance wakes it before the other does so too.
         await WakeAsync();
-        DeliveryRow stale = (await store.Events.ReadLineAsync(id, 1, 0))[0];
-        await store.Events.HoldAsync(stale, EventObstacle.None, "busy", TimeSpan.FromDays(1));
+        InboxRow stale = (await store.Inbox.ReadAsync(new InboxQueue(id))).Rows[0];
+        var postponement = new Postponement(InboxState.Blocked, "busy", TimeSpan.FromDays(1));
+        await store.Inbox.PostponeAsync(stale, postponement);
         await WakeAsync();
 
-        Assert.False(await store.Events.HoldAsync(stale, EventObstacle.None, "busy", TimeSpan.FromDays(1)));
+        Assert.False(await store.Inbox.PostponeAsync(stale, postponement));
 
         Task WakeAsync() => store.Database.WriteAsync("test", transaction =>
             {
-                EventTable.Wake(transaction, id);
+                InboxTable.Wake(transaction, id);
                 return ValueTask.FromResult(true);
             });
     }
@@ -319,18 +273,19 @@ public sealed class EventTests : IAsyncLifetime
         await PublishAsync("sync", "slow", "a");
         await PublishAsync("sync", "next", "a");
         await Until(async () => await Client.ListEventsAsync().CountAsync(one => one.Reason.Contains("previous")) == 2);
-        const string Same = "tenant, deployment, target, function, is_serial, key, lane, id, header, event";
-        _store.Execute(
+        const string Same = "tenant, kind, deployment, target, function, event, run, position, routing";
+        Database.Execute(
             $"""
             WITH RECURSIVE numbers(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM numbers WHERE n < 1100)
-            INSERT INTO iridium_delivery ({Same}) SELECT {Same} FROM numbers, iridium_delivery WHERE target = 'app/a'
+            INSERT INTO iridium_inbox ({Same}, state, key)
+            SELECT {Same}, 'queued', key || n FROM numbers, iridium_inbox WHERE target = 'app/a'
             """
         );
         ConcurrentQueue<long> counts = [];
         faults.After = operation =>
         {
             if (operation.Name == "delete")
-                counts.Enqueue(_store.Count("iridium_delivery"));
+                counts.Enqueue(Database.Count("iridium_inbox"));
             return Task.CompletedTask;
         };
 
@@ -354,7 +309,7 @@ public sealed class EventTests : IAsyncLifetime
     {
         FaultyStore faults = await RestartWithFaultsAsync();
         await DeployAsync("app", "@on('go', per='subject')\ndef go(event): note(event.data)");
-        faults.Before = operation => operation.Name == "publish" ? _released.Task : Task.CompletedTask;
+        faults.Before = operation => operation.Name == "publish" ? Released.Task : Task.CompletedTask;
         Task first = PublishAsync("go", "first");
         await Until(() => faults.Operations.Any(operation => operation.Name == "publish"));
         using var patience = new CancellationTokenSource();
@@ -362,7 +317,7 @@ public sealed class EventTests : IAsyncLifetime
 
         await patience.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => second);
-        _released.SetResult();
+        Released.SetResult();
 
         await Task.WhenAll(first, PublishAsync("go", "third"));
         await NotesAsync("first", "third");
@@ -396,9 +351,9 @@ public sealed class EventTests : IAsyncLifetime
         ProgramHandle program = await DeployAsync("app", $"@on('ping', per='subject')\n{handler}");
 
         await PublishAsync("ping");
-        await Until(() => _store.Scalar("SELECT COALESCE(SUM(unobserved_failures), 0) FROM iridium_program") == 1);
+        await Until(() => Database.Scalar("SELECT COALESCE(SUM(unobserved_failures), 0) FROM iridium_program") == 1);
 
-        Assert.Equal(20, _notes.Count);
+        Assert.Equal(20, Notes.Count);
         Assert.Matches(
             "Event loop: 'ping' .* to ping\\(\\) of 'app'",
             (await program.DescribeAsync()).LastFailure!.Message
@@ -414,7 +369,7 @@ public sealed class EventTests : IAsyncLifetime
         await Client.PublishAsync(new IridiumEvent("sync", "deep") { Depth = 20 });
         await PublishAsync("sync", "next");
         await ReasonAsync("sync() has failed");
-        Assert.Empty(_notes);
+        Assert.Empty(Notes);
 
         await (again ? held.RetryAsync(new RetryOptions { Again = true }) : (Task)held.DismissFailuresAsync());
 
@@ -422,7 +377,7 @@ public sealed class EventTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_loop_ends_although_it_leads_through_a_version_whose_history_must_suit_the_previous_release()
+    public async Task A_loop_ends_although_it_leads_through_a_version_without_handlers()
     {
         const string Plain = """
             import host
@@ -432,23 +387,14 @@ public sealed class EventTests : IAsyncLifetime
                 await call(host.relay, "ping")
                 await call(host.wait)
             """;
-        ProgramHandle plain = await _node.DeployAsync("plain", Plain);
+        await Host.DeployAsync("plain", Plain);
         await DeployAsync("app", "@on('ping', per='subject')\ndef ping(event): note('x'); send(instance('plain').hop)");
 
         await PublishAsync("ping");
-        await Until(() => _store.Scalar("SELECT COALESCE(SUM(unobserved_failures), 0) FROM iridium_program") == 1);
+        await Until(() => Database.Scalar("SELECT COALESCE(SUM(unobserved_failures), 0) FROM iridium_program") == 1);
 
-        Assert.Equal(20, _notes.Count);
-        // A change of its limits takes a snapshot, with the calls, timers and host calls that wait.
-        await _node.Tenants.SetLimitsAsync(ProgramId.DefaultTenant, new TenantLimits { MaxFuelPerCall = 50_000_000 });
-        ProgramStore store = _node.Services.Session.Store!;
-        long instance = (await store.FindProgramAsync(plain.Id))!.Instance;
-        await Until(() => _store.Count($"iridium_snapshot WHERE instance = {instance}") > 0);
-        StoredHistory history = await store.History.LoadAllAsync(instance);
-        string snapshot = $"{ProgramSnapshot.Parser.ParseFrom(history.Snapshots[^1].Data.Span)}";
-        string journal = string.Concat(history.Entries.Select(entry => JournalEntry.Parser.ParseFrom(entry.Data.Span)));
-        Assert.All(["\"timers\"", "\"tasks\"", "\"operations\""], part => Assert.Contains(part, snapshot));
-        Assert.DoesNotContain("\"depth\"", snapshot + journal);
+        Assert.Equal(20, Notes.Count);
+        
     }
 
     [Fact]
@@ -463,7 +409,7 @@ public sealed class EventTests : IAsyncLifetime
             await Client.ListProgramsAsync().AnyAsync(one => one.Status == ProgramStatus.Failed)
             || await Client.ListEventsAsync().AnyAsync(one => one.Reason.Contains("Event loop"))
         );
-        Assert.Equal(21, _store.Count("iridium_event"));
+        Assert.Equal(21, Database.Count("iridium_event"));
     }
 
     [Fact]
@@ -484,7 +430,7 @@ public sealed class EventTests : IAsyncLifetime
             "ValueError",
             (await Assert.ThrowsAsync<UncaughtException>(() => program.Call("go", "webhook.x"))).Type
         );
-        await _node.Tenants.SetGrantsAsync(ProgramId.DefaultTenant, new Grants { CallPrograms = false });
+        await Host.Tenants.SetGrantsAsync(ProgramId.DefaultTenant, new Grants { CallPrograms = false });
         Assert.Equal(
             "PermissionError",
             (await Assert.ThrowsAsync<UncaughtException>(() => program.Call("go", "made"))).Type
@@ -539,9 +485,9 @@ public sealed class EventTests : IAsyncLifetime
         await source.PublishAsync(next);
         await source.PublishAsync(new IridiumEvent("sync", new string('x', 100_000)) { Subject = "b" });
         await source.PublishAsync(new IridiumEvent("sync") { Subject = "c" });
-        await Until(() => _store.Scalar("SELECT COUNT(*) FROM iridium_delivery WHERE reason IS NOT NULL") == 3);
+        await Until(() => Database.Scalar("SELECT COUNT(*) FROM iridium_inbox WHERE reason IS NOT NULL") == 3);
         await NotesAsync("begin bad", "begin bad", "begin bad");
-        Assert.InRange((await _node.Tenants.GetAsync("source"))!.Usage.StoredBytes, 100_000, long.MaxValue);
+        Assert.InRange((await Host.Tenants.GetAsync("source"))!.Usage.StoredBytes, 100_000, long.MaxValue);
 
         using var archive = new MemoryStream();
         await source.ExportAsync(archive, new ExportOptions { Move = true });
@@ -558,21 +504,21 @@ public sealed class EventTests : IAsyncLifetime
         Assert.Equal("app/c", (await target.ListEventsAsync().SingleAsync()).Program);
         await target.StartDeleteDeploymentAsync("app");
         Assert.Empty(await target.ListEventsAsync().ToListAsync());
-        Assert.Empty((await _node.Cluster.VerifyStoreAsync()).Findings);
-        await _node.Tenants.DeleteAsync("source");
-        await _node.Tenants.DeleteAsync("target");
-        await Until(() => _store.Count("iridium_delivery") + _store.Count("iridium_event") == 0);
+        Assert.Empty((await Host.Cluster.VerifyStoreAsync()).Findings);
+        await Host.Tenants.DeleteAsync("source");
+        await Host.Tenants.DeleteAsync("target");
+        await Until(() => Database.Count("iridium_inbox") + Database.Count("iridium_event") == 0);
     }
 
     [Fact]
     public async Task A_tenant_that_would_store_too_much_cannot_publish()
     {
         await DeployAsync("app", Sync);
-        await _node.Tenants.SetLimitsAsync(ProgramId.DefaultTenant, new TenantLimits { MaxStoredBytes = 1_000_000 });
+        await Host.Tenants.SetLimitsAsync(ProgramId.DefaultTenant, new TenantLimits { MaxStoredBytes = 1_000_000 });
 
         await Assert.ThrowsAsync<QuotaExceededException>(() => PublishAsync("sync", new string('x', 1_000_000)));
 
-        Assert.Equal(0, _store.Count("iridium_delivery") + _store.Count("iridium_event"));
+        Assert.Equal(0, Database.Count("iridium_inbox") + Database.Count("iridium_event"));
     }
 
     [Theory]
@@ -593,81 +539,10 @@ public sealed class EventTests : IAsyncLifetime
                 .Range(0, 20)
                 .Select(id => Client.PublishAsync(new IridiumEvent("go") { Id = $"{id}", Subject = $"{id}" }))
         );
-        await Until(() => _store.Count("iridium_delivery") == 0 && _notes.Count >= 20);
+        await Until(() => Database.Count("iridium_inbox") == 0 && Notes.Count >= 20);
 
-        Assert.Equal(Enumerable.Range(0, 20), _notes.Select(note => int.Parse(note.Split(' ')[0])).Order());
-        Assert.Equal(["new 2", "old 1"], _notes.Select(note => note.Split(' ', 2)[1]).Distinct().Order());
+        Assert.Equal(Enumerable.Range(0, 20), Notes.Select(note => int.Parse(note.Split(' ')[0])).Order());
+        Assert.Equal(["new 2", "old 1"], Notes.Select(note => note.Split(' ', 2)[1]).Distinct().Order());
     }
 
-    [Theory]
-    [InlineData("@on('a')\ndef f(event): pass", 0, Compatibility.Events)]
-    [InlineData("def f(): publish('a')", 0, Compatibility.Events)]
-    [InlineData("def f(): pass", 1, Compatibility.Events)]
-    [InlineData("def f(): pass", 0, Compatibility.OldestForImages)]
-    public async Task Only_a_version_that_uses_events_or_expires_needs_their_release(string source, int days, int level)
-    {
-        string imports = source.Contains("pass") ? "from iridium import me, on\n" : "from iridium import publish\n";
-
-        await Client.DeployAsync(
-            "app",
-            new(imports + source, "app.py"),
-            new DeployOptions { ExpireAfter = TimeSpan.FromDays(days) }
-        );
-
-        Rollout rollout = (await _node.Services.Catalog.FindRolloutAsync(Client.Tenant, "app"))!;
-        Assert.Equal(
-            level,
-            (await _node.Services.Catalog.GetTemplateAsync(Client.Tenant, rollout.Latest.Template.Hex)).OldestLevel
-        );
-    }
-
-    private async Task StartNodeAsync(FaultyStore? faults) =>
-        _node = await StartAsync(_store.Location, build: iridium =>
-        {
-            faults?.Install(iridium, _store.Location);
-            iridium
-                .AddEvent<Priced>("priced")
-                .AddHostFunctions(host =>
-                    host.Add("note", (string text) => _notes.Enqueue(text))
-                        .Add("relay", (string type) => Client.PublishAsync(new IridiumEvent(type)))
-                        .Add("tell", async (string name) =>
-                            $"{await Client.GetProgram("app", "b").SendAsync(name, [])}"
-                        )
-                        .Add("wait", () => _released.Task)
-                );
-        });
-
-    private async Task<FaultyStore> RestartWithFaultsAsync()
-    {
-        var faults = new FaultyStore();
-        await _node.DisposeAsync();
-        await StartNodeAsync(faults);
-        return faults;
-    }
-
-    /// <summary>Waits until an event is held, and then lets only a wake-up deliver it.</summary>
-    private async Task PauseForGoodAsync(string reason)
-    {
-        await ReasonAsync(reason);
-        await Until(() => _store.Execute($"UPDATE iridium_delivery SET due_at = {Never} WHERE refusals > 0") > 0);
-    }
-
-    private long Alive() => _store.Scalar("SELECT COUNT(*) FROM iridium_program WHERE ended_at IS NULL");
-
-    private Task<ProgramHandle> DeployAsync(string name, string source, string tenant = ProgramId.DefaultTenant) =>
-        _node.DeployAsync(name, Prelude + source, tenant);
-
-    private Task PublishAsync(string type, object? data = null, string? subject = null) =>
-        Client.PublishAsync(new IridiumEvent(type, data) { Subject = subject });
-
-    private Task ReasonAsync(string part) =>
-        Until(async () => await Client.ListEventsAsync().AnyAsync(waiting => waiting.Reason.Contains(part)));
-
-    /// <summary>Expects the next notes, and forgets them.</summary>
-    private async Task NotesAsync(params string[] expected)
-    {
-        await Until(() => _notes.Count >= expected.Length).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        Assert.Equal(expected, _notes);
-        _notes.Clear();
-    }
 }

@@ -73,7 +73,7 @@ public sealed class RateLimitTests : IAsyncLifetime
         Assert.Equal((0, style == "blocking" ? 1 : 3, "local"), (limit.Running, limit.Waiting, limit.Node));
         Assert.Equal("0 x,0 x,1 x,1 x,2 x", Calls);
         Assert.Equal("old", await _node.Client.GetResultAsync<string>(call));
-        Assert.Equal(0, _store.Count("iridium_waiting"));
+        Assert.Equal(0, _store.Count("iridium_inbox"));
     }
 
     [Fact]
@@ -100,7 +100,7 @@ public sealed class RateLimitTests : IAsyncLifetime
         await App.SendAsync("hold", []);
         await TestNode.Until(() => !_calls.IsEmpty);
         Task waiting = App.Call("awaited", "x", "x", "x", "x");
-        await TestNode.Until(() => _store.Count("iridium_waiting") == 4);
+        await TestNode.Until(() => _store.Count("iridium_inbox") == 4);
 
         Assert.Equal(7, await App.Call<int>("free"));
         Assert.Equal("0 hold", Calls);
@@ -143,7 +143,7 @@ public sealed class RateLimitTests : IAsyncLifetime
         await _node.Client.CancelAsync(cancelled);
         await _node.Client.GetProgram("app", "deleted").DeleteAsync();
         await AdvanceAsync(0);
-        Assert.Equal(1, _store.Count("iridium_waiting"));
+        Assert.Equal(1, _store.Count("iridium_inbox"));
         await AdvanceAsync(10);
 
         Assert.Equal("0 first,1 last", Calls);
@@ -209,7 +209,7 @@ public sealed class RateLimitTests : IAsyncLifetime
 
         await AdvanceAsync(1);
 
-        Assert.Equal(("0 first,1 broken", 0), (Calls, _store.Count("iridium_waiting")));
+        Assert.Equal(("0 first,1 broken", 0), (Calls, _store.Count("iridium_inbox")));
     }
 
     [Fact]
@@ -252,7 +252,7 @@ public sealed class RateLimitTests : IAsyncLifetime
         await AdvanceAsync(10);
 
         Assert.Equal("0 l,0 l,0 s,1 l,1 l,1 s", Calls);
-        Assert.Equal((0, 0), (_store.Count("iridium_rate_limit"), _store.Count("iridium_waiting")));
+        Assert.Equal((0, 0), (_store.Count("iridium_rate_limit"), _store.Count("iridium_inbox")));
     }
 
     [Fact]

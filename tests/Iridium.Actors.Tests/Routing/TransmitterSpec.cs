@@ -192,25 +192,6 @@ public sealed class TransmitterSpec : TestKit
         Assert.Equal([new GetActivity(), new Wake()], host.Sent.Select(request => request.Body));
     }
 
-    [Fact]
-    public void Nothing_about_events_is_sent_while_a_node_has_the_first_release()
-    {
-        Peer older = _view.Self with { Profile = new NodeProfile(2, "old", []) { Level = 1 } };
-        var host = new TransmitterRecorder(_view with { Nodes = [_view.Self, older] });
-        var machine = new TransmitterMachine(host, firstCorrelation: 0);
-        Invoke call = new StoredEvent { Type = "a" }.ToCall(
-            new EventRoute("p", "handle", false, $"{Guid.Empty:N}"),
-            1,
-            []
-        );
-
-        machine.OnSubmit(new PendingRequest(ProgramId.Create("tenant", "p"), call) { Number = 1, LatestDeletion = 5 });
-        machine.OnSubmit(new PendingRequest(ProgramId.Create("tenant", "q"), new FailuresClosed(1, 1)));
-        machine.OnSubmit(new PendingRequest(ProgramId.Create("tenant", "r"), new Wake()));
-
-        Assert.Equal([new Wake()], host.Sent.Select(request => request.Body));
-    }
-
     private PendingRequest Submit(string? key, string function = "add") =>
         _transmitter.Submit(
             new PendingRequest(

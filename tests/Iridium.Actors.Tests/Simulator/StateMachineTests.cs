@@ -1,3 +1,4 @@
+using Iridium.Actors.Events;
 using System.Reflection;
 using Iridium.Actors.Activations;
 using Iridium.Actors.Jobs;
@@ -37,6 +38,9 @@ public sealed class StateMachineTests
     [InlineData(typeof(StoreJoinMachine))]
     [InlineData(typeof(SchedulerMachine))]
     [InlineData(typeof(JobMachine))]
+    [InlineData(typeof(InboxCheck))]
+    [InlineData(typeof(InboxMachine))]
+    [InlineData(typeof(InboxScanner))]
     [InlineData(typeof(RateLimitMachine))]
     [InlineData(typeof(RateLimitLine))]
     public void A_state_machine_and_its_host_interface_have_no_actors_clocks_tasks_or_locks(Type machine)

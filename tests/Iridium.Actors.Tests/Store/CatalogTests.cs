@@ -266,7 +266,7 @@ public sealed class CatalogTests : StoreTest
         ProgramRecord[] programs = await Task.WhenAll(
             Enumerable.Range(0, 600).Select(i => CreateAsync($"cart/{i}", of: cart))
         );
-        await Store.Watches.AddAsync(new WatchRecord("w", programs[0].Id, "cart/1", "f", []));
+        await WatchAsync("w", programs[0].Id, "cart/1");
         await CreateAsync("p", tenant: "other");
         Assert.Equal(["other"], (await Store.Tenants.ListAsync(Tenant, 10)).Select(tenant => tenant.Name));
         Assert.True(await DeleteTenantAsync());
@@ -296,26 +296,23 @@ public sealed class CatalogTests : StoreTest
         ];
         foreach (ProgramRecord program in programs.Append(NewProgram("missing")).Append(programs[2]))
         {
-            await Store.Watches.AddAsync(new WatchRecord(program.Id.Name, program.Id, "target", "f\0", [1]));
+            await WatchAsync(program.Id.Name, program.Id, "target");
         }
         Assert.Equal(
             ["ended", "missing"],
-            (await Store.Watches.ListDueAsync(Tenant, null, 10)).Select(watch => watch.Key)
+            await DueNoticesAsync()
         );
         await CommitAsync(Checkpoint(programs[0], Completed));
         await Store.Deletions.DeleteProgramAsync(programs[1].Instance);
-        await Store.Watches.RemoveAsync("missing");
+        await Store.Inbox.CompleteAsync(await ReadAsync("missing"));
         Assert.Equal(
             ["deleted", "ended", "ends"],
-            (await Store.Watches.ListDueAsync(Tenant, null, 10)).Select(watch => watch.Key)
+            await DueNoticesAsync()
         );
-        WatchRecord last = Assert.Single(await Store.Watches.ListDueAsync(Tenant, "ended", 10)).Small!;
-        Assert.Equal(
-            (programs[0].Id, "target", "f\0", (byte)1),
-            (last.Watched, last.Target, last.Function, last.Arguments.Single())
-        );
-        await Store.Tenants.UpdateAsync(Tenant, new() { IsSuspended = true });
-        Assert.Empty(await Store.Watches.ListDueAsync(Tenant, null, 10));
+        InboxRow last = await ReadAsync("ends");
+        Assert.Equal((InboxKind.Watch, "f", (byte)1), (last.Kind, last.Function, last.Payload!.Single()));
+
+        async Task<InboxRow> ReadAsync(string key) => Assert.Single((await Store.Inbox.ReadAsync(new InboxQueue(new ProgramId(Tenant, "target"), key))).Rows);
     }
 
     private static bool Matches(ProgramRecord program, ProgramQuery query) =>

@@ -54,7 +54,7 @@ public sealed class DeletionTests : StoreTest
     {
         DeploymentRecord old = await DeployAsync("cart");
         await Task.WhenAll(Enumerable.Range(0, 300).Select(i => CreateAsync($"cart/{i}", of: old)));
-        await Store.Watches.AddAsync(new WatchRecord("old", ProgramId.Parse(Tenant, "cart/2"), "cart/1", "f", []));
+        await WatchAsync("old", ProgramId.Parse(Tenant, "cart/2"), "cart/1");
         JobRecord job = await StartAsync(isTenant);
 
         DeploymentRecord successor = await DeployAsync("cart");
@@ -63,16 +63,16 @@ public sealed class DeletionTests : StoreTest
             await CreateAsync("cart/1", of: successor),
             await CreateAsync("cart/2", of: successor),
         ];
-        await Store.Watches.AddAsync(new WatchRecord("new", programs[0].Id, "cart/2", "f", []));
-        Assert.Empty(await Store.Watches.ListAsync(programs[0].Id, 10));
+        await WatchAsync("new", programs[0].Id, "cart/2");
+        Assert.Empty(await Store.Notices.ListWatchesAsync(programs[0].Id, 10));
         JobDescription ended = (await FinishAsync(job))!;
 
         Assert.Equal((JobStatus.Completed, 300, 300), (ended.Status, ended.Succeeded, ended.Total));
         Assert.Equal(programs, await Store.Catalog.ListAsync(Tenant, new ProgramQuery(), 10));
         Assert.Equal(Bytes(20, 2), await Store.Blobs.GetAsync(successor.Image));
         await AssertUsageAsync(2);
-        Assert.Single(await Store.Watches.ListAsync(programs[1].Id, 10));
-        Assert.Empty(await Store.Watches.ListDueAsync(Tenant, null, 10));
+        Assert.Single(await Store.Notices.ListWatchesAsync(programs[1].Id, 10));
+        Assert.Empty(await DueNoticesAsync());
         Assert.Equal(
             (2, 1, 1),
             (Database.Count("iridium_journal"), Database.Count("iridium_origin"), Database.Count("iridium_tenant"))
@@ -86,13 +86,13 @@ public sealed class DeletionTests : StoreTest
         foreach (string name in (string[])["cart/a", "cart/b", "cart/c", "other"])
         {
             ProgramRecord program = await CreateAsync(name, of: name == "other" ? null : cart);
-            await Store.Watches.AddAsync(new WatchRecord(name, program.Id, "parent", "f", []));
+            await WatchAsync(name, program.Id, "parent");
         }
 
         await Store.DeletionJobs.StepAsync(await StartAsync(isTenant: false), maxPrograms: 1, Now);
 
-        IReadOnlyList<DueWatch> due = await Store.Watches.ListDueAsync(Tenant, null, 10);
-        Assert.Equal(["cart/a", "cart/b", "cart/c"], due.Select(watch => watch.Key));
+        
+        Assert.Equal(["cart/a", "cart/b", "cart/c"], await DueNoticesAsync());
     }
 
     [Fact]

@@ -43,7 +43,7 @@ public sealed class HostileTenantTests : IDisposable
         var faults = new FaultyStore();
         var never = new TaskCompletionSource();
         faults.Before = operation =>
-            operation.Name == nameof(Actors.Store.WatchTable.ListDueAsync) && !operation.Mentions("victim")
+            operation.Name == nameof(Actors.Store.InboxTable.ScanAsync) && !operation.Mentions("victim")
                 ? never.Task
                 : Task.CompletedTask;
         await using TestNode node = await TestNode.StartAsync(_store.Location, build: iridium =>
@@ -64,7 +64,7 @@ public sealed class HostileTenantTests : IDisposable
             """;
         ProgramHandle watcher = await node.DeployAsync("watcher", Source, tenant: "victim");
         await (await node.DeployAsync("watcher", Source, tenant: Hostile)).SendAsync("arm_and_fire", []);
-        await TestNode.Until(() => _store.Scalar("SELECT COUNT(*) FROM iridium_watch WHERE is_due = 1") == 2);
+        await TestNode.Until(() => _store.Scalar("SELECT COUNT(*) FROM iridium_inbox WHERE kind <> 'event' AND due_at IS NOT NULL") == 2);
 
         await watcher.Call("arm_and_fire");
 
@@ -178,7 +178,7 @@ public sealed class HostileTenantTests : IDisposable
         var exceeded = await Assert.ThrowsAsync<UncaughtException>(() => program.Call("arm"));
 
         Assert.Contains("MaxStoredBytes", exceeded.Message);
-        Assert.Equal(3, _store.Count("iridium_watch"));
+        Assert.Equal(3, _store.Count("iridium_inbox"));
         Assert.InRange((await node.Tenants.GetAsync(Hostile))!.Usage.StoredBytes, 1_500_000, 2_000_000);
     }
 

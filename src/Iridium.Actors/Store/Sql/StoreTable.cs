@@ -13,6 +13,15 @@ namespace Iridium.Actors.Store.Sql;
 /// <param name="Size">An expression for a row's size, including its index entries.</param>
 internal sealed partial record StoreTable(string Name, string Size)
 {
+    /// <summary>The statuses of the runs that keep their events.</summary>
+    public const string UnfinishedRuns = "('queued', 'running', 'waiting', 'failed')";
+
+    /// <summary>A deployment that still needs an event; null if the event is history.</summary>
+    private const string UnfinishedDeployment = $"""
+        (SELECT MAX(CASE WHEN u.status IN {UnfinishedRuns} THEN u.deployment END) FROM iridium_run u
+            WHERE u.tenant = @tenant AND u.event = @number)
+        """;
+
     /// <summary>A retry can need all the history of a program that has open failures.</summary>
     private const string HistoryEnd = """
         (SELECT p.history_end FROM iridium_program p
@@ -33,7 +42,7 @@ internal sealed partial record StoreTable(string Name, string Size)
                 """
                 @ended_at IS NOT NULL AND @wake_at IS NULL
                     AND (SELECT 1 FROM iridium_call c WHERE c.tenant = @tenant AND c.instance = @instance
-                        LIMIT 1) IS NULL
+                    AND c.handled_at IS NULL LIMIT 1) IS NULL
                 """,
                 "@ended_at"
             ),
@@ -54,7 +63,7 @@ internal sealed partial record StoreTable(string Name, string Size)
             History = ($"@sequence < {HistoryEnd}", "@written_at"),
         },
         new("iridium_output", "64 + #data") { IsPartOfProgram = true, History = ("TRUE", "@written_at") },
-        new("iridium_call", "64 + 2 * #key + #data") { IsPartOfProgram = true },
+        new("iridium_call", "64 + 2 * #key + #data") { IsPartOfProgram = true, History = ("@handled_at IS NOT NULL", "@handled_at") },
         new("iridium_label", "100 + 3 * #key + 3 * #value + 2 * #name") { IsPartOfProgram = true },
         new(
             "iridium_pending",
@@ -86,20 +95,24 @@ internal sealed partial record StoreTable(string Name, string Size)
         new("iridium_failure_count", "100"),
         new("iridium_secret", "100 + 2 * #name + #host + #placement + #ciphertext"),
         new("iridium_webhook", "100 + 2 * #name + 2 * #path + #scheme + #ciphertext"),
-        new("iridium_watch", "100 + 3 * #key + 2 * #watched + 2 * #target + #function + #arguments")
+        new("iridium_event", "300 + #id + #type + #source + 2 * #subject + #data")
         {
+            Kind = StorageKind.Backlog,
+            IsCounted = "@data IS NOT NULL",
+            History = ($"{UnfinishedDeployment} IS NULL", "@published_at"),
+            Deployment = UnfinishedDeployment,
             IsDeletedWithTenant = true,
         },
-        new("iridium_waiting", "250") { IsPartOfProgram = true, ExpiresAt = "expires_at" },
-        new("iridium_run", "250 + 2 * #deployment + #cause + #outcome + #traceback")
+        new("iridium_run", "300 + 2 * #deployment + 2 * #program + #handler + #cause + #outcome + #traceback")
         {
-            History = ("@ended_at IS NOT NULL", "@ended_at"),
+            Kind = StorageKind.Backlog,
+            History = ("@ended_at IS NOT NULL AND (@event IS NULL OR @status <> 'failed')", "@started_at"),
             Deployment = "@deployment",
             IsDeletedWithProgram = true,
+            IsDeletedWithTenant = true,
             ExpiresAt = "expires_at",
         },
-        new("iridium_event", "150") { IsDeletedWithTenant = true, ExpiresAt = "expires_at" },
-        new("iridium_delivery", "300 + #deployment + 3 * #target + #function + #id + #header + #event")
+        new("iridium_inbox", "200 + 2 * #key + 2 * #target + 2 * #awaits + #function + #reason + #arguments")
         {
             Kind = StorageKind.Backlog,
             Deployment = "@deployment",

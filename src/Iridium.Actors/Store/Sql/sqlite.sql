@@ -382,6 +382,7 @@ CREATE TABLE iridium_call (
     key BLOB NOT NULL,
     expires_at TIMESTAMP NOT NULL,
     sequence INTEGER NOT NULL,              -- The program's latest entry when the result was stored.
+    handled_at TIMESTAMP,                   -- When its event was handled. Only such a result is history.
     checksum INTEGER NOT NULL,
     data BLOB NOT NULL,
     PRIMARY KEY (tenant, instance, key)
@@ -562,94 +563,110 @@ CREATE INDEX iridium_outcome_status ON iridium_outcome (tenant, job, status, nam
 CREATE INDEX iridium_outcome_instance ON iridium_outcome (instance, tenant);
 
 -- ============================================================
--- Events, watches and runs
+-- Events, runs and the inbox
 -- ============================================================
 
--- The ids of recent events.
+-- The log. Each event is stored once, whether or not anything subscribes. When it is removed, the columns from id on
+-- become null, and the hashes recognize a repetition until the row expires.
 CREATE TABLE iridium_event (
-    tenant INTEGER NOT NULL REFERENCES iridium_tenant (id) ON DELETE CASCADE,
-    key TEXT NOT NULL,
-    expires_at TIMESTAMP NOT NULL,
-    suspension INTEGER,
-    PRIMARY KEY (tenant, key)
-);
-CREATE INDEX iridium_event_expiry ON iridium_event (expires_at);
-CREATE INDEX iridium_event_suspension ON iridium_event (suspension) WHERE suspension IS NOT NULL;
-
--- An event that one handler has yet to accept.
-CREATE TABLE iridium_delivery (
-    number INTEGER PRIMARY KEY AUTOINCREMENT,
-    tenant INTEGER NOT NULL REFERENCES iridium_tenant (id) ON DELETE CASCADE,
-    deployment TEXT NOT NULL,
-    target TEXT NOT NULL,
-    function TEXT NOT NULL,
-    is_serial BOOLEAN NOT NULL,
-    key TEXT NOT NULL,
-    lane INTEGER NOT NULL,
-    due_at INTEGER,
-    refusals INTEGER NOT NULL DEFAULT 0,
-    obstacle INTEGER NOT NULL DEFAULT 0,
-    suspension INTEGER,
-    id TEXT NOT NULL,
-    reason BLOB,
-    header BLOB NOT NULL,
-    event BLOB NOT NULL
-);
-CREATE INDEX iridium_delivery_line ON iridium_delivery (tenant, target, number);
-CREATE INDEX iridium_delivery_tenant ON iridium_delivery (tenant, number);
-CREATE INDEX iridium_delivery_due ON iridium_delivery (lane, due_at) WHERE due_at IS NOT NULL;
-CREATE INDEX iridium_delivery_suspension ON iridium_delivery (suspension) WHERE suspension IS NOT NULL;
-CREATE INDEX iridium_delivery_obstacle ON iridium_delivery (tenant, obstacle, due_at) WHERE obstacle > 0;
-
--- A call to deliver when a program ends.
-CREATE TABLE iridium_watch (
-    key BLOB NOT NULL PRIMARY KEY,
     tenant INTEGER NOT NULL,
-    watched TEXT NOT NULL,
-    is_due INTEGER NOT NULL,
-    suspension INTEGER,
-    target BLOB NOT NULL,
-    function BLOB NOT NULL,
-    arguments BLOB NOT NULL
-);
-CREATE INDEX iridium_watch_watched ON iridium_watch (tenant, watched);
-CREATE INDEX iridium_watch_target ON iridium_watch (tenant, target);
-CREATE INDEX iridium_watch_due ON iridium_watch (tenant, key) WHERE is_due = 1 AND suspension IS NULL;
-CREATE INDEX iridium_watch_suspension ON iridium_watch (suspension) WHERE suspension IS NOT NULL;
-
--- A host call that waits for a rate limit.
-CREATE TABLE iridium_waiting (
-    id INTEGER PRIMARY KEY AUTOINCREMENT,
-    tenant INTEGER NOT NULL REFERENCES iridium_tenant (id) ON DELETE CASCADE,
-    instance INTEGER NOT NULL,
-    number INTEGER NOT NULL,
-    name TEXT NOT NULL,
-    expires_at TIMESTAMP,
-    UNIQUE (instance, number)
-);
-CREATE INDEX iridium_waiting_queue ON iridium_waiting (name, tenant, id) WHERE expires_at IS NULL;
-CREATE INDEX iridium_waiting_expiry ON iridium_waiting (expires_at) WHERE expires_at IS NOT NULL;
-
--- The calls, events and timers of programs, as customers see them.
-CREATE TABLE iridium_run (
     number INTEGER PRIMARY KEY AUTOINCREMENT,
-    tenant INTEGER NOT NULL REFERENCES iridium_tenant (id) ON DELETE CASCADE,
+    id_hash INTEGER NOT NULL,
+    source_hash INTEGER NOT NULL,           -- Of the source and the id.
+    content_hash INTEGER NOT NULL,          -- Of the type and the subject.
+    webhook TEXT,                           -- The webhook that has received it. Each has its own limit of ids.
+    published_at TIMESTAMP NOT NULL,
+    expires_at TIMESTAMP,                   -- When the sweep next looks at it.
+    suspension INTEGER,                     -- The import that has brought it.
+    id TEXT,
+    type TEXT,
+    source TEXT,
+    subject TEXT,
+    happened_at TIMESTAMP,                  -- The time that its publisher has given it.
+    data BLOB,                              -- The whole event, as a StoredEvent of journal.proto.
+    UNIQUE (tenant, number),
+    UNIQUE (tenant, id_hash, source_hash)
+);
+-- A tenant's log in its order, and its oldest history.
+CREATE INDEX iridium_event_log ON iridium_event (tenant, published_at, number) WHERE data IS NOT NULL;
+-- The events of a subject.
+CREATE INDEX iridium_event_subject ON iridium_event (tenant, subject, published_at, number) WHERE subject IS NOT NULL;
+-- The events and the ids that have passed their age limits.
+CREATE INDEX iridium_event_expiry ON iridium_event (expires_at);
+
+-- What has become of an event at one handler, or of a call or a timer. The run of an event exists from its
+-- publication, and is removed with the event. Any other run is removed with its program, or when it expires.
+CREATE TABLE iridium_run (
+    tenant INTEGER NOT NULL,
+    number INTEGER PRIMARY KEY AUTOINCREMENT,
     deployment TEXT NOT NULL,
-    instance INTEGER NOT NULL,
-    key INTEGER NOT NULL,
-    status INTEGER NOT NULL,
-    started_at TIMESTAMP NOT NULL,
+    program TEXT NOT NULL,
+    key INTEGER NOT NULL,                   -- A hash that identifies its call within the program.
+    retry INTEGER NOT NULL DEFAULT 0,       -- Which retry of that call has replaced it, from 1; 0 for the latest run.
+    status TEXT NOT NULL CHECK (status IN
+        ('queued', 'running', 'waiting', 'succeeded', 'failed', 'retried', 'dismissed', 'cancelled', 'skipped')),
+    instance INTEGER,                       -- The program whose end or deletion can still change the row.
+    event INTEGER,                          -- The number of its event.
+    handler TEXT,                           -- The function that gets that event.
+    call_key TEXT,                          -- The key of that event's row in the inbox.
+    started_at TIMESTAMP NOT NULL,          -- When it was queued, until it starts.
     ended_at TIMESTAMP,
     expires_at TIMESTAMP,
-    output_start INTEGER NOT NULL,
+    suspension INTEGER,                     -- The import that has brought it.
+    output_start INTEGER NOT NULL DEFAULT 0,
     output_end INTEGER,
-    cause BLOB NOT NULL,
-    outcome BLOB NOT NULL,
-    traceback BLOB NOT NULL,
-    UNIQUE (instance, key)
+    cause BLOB NOT NULL,                    -- A RunCause of journal.proto.
+    outcome BLOB,                           -- Its result, its error, or why it has never started.
+    traceback BLOB,
+    UNIQUE (tenant, number),
+    UNIQUE (tenant, program, key, retry)
 );
-CREATE INDEX iridium_run_instance ON iridium_run (tenant, instance);
-CREATE INDEX iridium_run_tenant ON iridium_run (tenant, number);
+-- The runs of a deployment.
 CREATE INDEX iridium_run_deployment ON iridium_run (tenant, deployment, number);
-CREATE INDEX iridium_run_status ON iridium_run (tenant, status, number) WHERE status <> 2;
+-- The runs that have a status. Most succeed, so those are found by the primary key.
+CREATE INDEX iridium_run_status ON iridium_run (tenant, status, number) WHERE status <> 'succeeded';
+-- The runs of an event, and the oldest runs that have none.
+CREATE INDEX iridium_run_event ON iridium_run (tenant, event, number);
+-- The runs that a program's end cancels, or that a dismissal or a deletion changes.
+CREATE INDEX iridium_run_instance ON iridium_run (tenant, instance) WHERE instance IS NOT NULL;
+-- The runs of calls and timers that have expired.
 CREATE INDEX iridium_run_expiry ON iridium_run (expires_at) WHERE expires_at IS NOT NULL;
+
+-- The one queue of what programs have yet to receive. An instance gets its events in the order of their positions. The
+-- other kinds are notices, which pass them. InboxKind and InboxState explain the names.
+CREATE TABLE iridium_inbox (
+    tenant INTEGER NOT NULL,
+    key TEXT NOT NULL,
+    number INTEGER PRIMARY KEY AUTOINCREMENT,
+    kind TEXT NOT NULL CHECK (kind IN ('event', 'watch', 'result', 'decision', 'permit', 'dismissal')),
+    target TEXT NOT NULL,                   -- The name of the program, which an event creates if necessary.
+    state TEXT NOT NULL CHECK (state IN ('due', 'queued', 'blocked', 'no_room', 'postponed', 'waiting', 'delivered')),
+    due_at TIMESTAMP,                       -- Its next attempt, on the database's clock.
+    attempts INTEGER NOT NULL DEFAULT 0,    -- How often it has been turned away since it was last woken.
+    reason TEXT,                            -- Why it was last turned away.
+    revision INTEGER NOT NULL DEFAULT 0,    -- Keeps a late refusal from undoing a wake-up.
+    suspension INTEGER,                     -- The import that has brought it.
+    function TEXT,                          -- What an event or a watch calls.
+    -- Only an event has these.
+    deployment TEXT,
+    event INTEGER,
+    run INTEGER,
+    position INTEGER,
+    published_at TIMESTAMP,                 -- The instance's later timers wait for it.
+    is_serial BOOLEAN NOT NULL DEFAULT FALSE,
+    routing INTEGER,                        -- A hash of the handlers from which the function was chosen.
+    pinned_version INTEGER,                 -- The version of those, if its instance stays on another than it should.
+    -- Only a notice has these.
+    awaits TEXT,                            -- The program or the rate limit that it waits for.
+    call_number INTEGER,                    -- The target's call or host call that it is about.
+    arguments BLOB,
+    UNIQUE (tenant, key)
+);
+-- The events of an instance in their order, and its notices.
+CREATE INDEX iridium_inbox_target ON iridium_inbox (tenant, target, kind, position, number);
+-- The scheduler's poll for the rows that have become due since its previous one.
+CREATE INDEX iridium_inbox_due ON iridium_inbox (due_at) WHERE due_at IS NOT NULL;
+-- The due rows of one deployment, or a tenant's notices, and the rows that a change to the tenant wakes.
+CREATE INDEX iridium_inbox_range ON iridium_inbox (tenant, state, deployment, due_at, number) WHERE due_at IS NOT NULL;
+-- What waits for a program's end, and the queue of a rate limit.
+CREATE INDEX iridium_inbox_awaits ON iridium_inbox (kind, tenant, awaits, number) WHERE state = 'waiting';

@@ -53,7 +53,7 @@ public sealed class StalledRetryTests : ISchedulerHost
 
     void ISchedulerHost.Release(NodeRecord node) { }
 
-    void ISchedulerHost.DeliverWatches() { }
+    void ISchedulerHost.PollInbox() { }
 
     void ISchedulerHost.FindWork() { }
 

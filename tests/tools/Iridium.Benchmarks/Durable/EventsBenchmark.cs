@@ -92,7 +92,7 @@ internal sealed class EventsBenchmark : IBenchmark
         long before = GC.GetTotalMemory(forceFullCollection: true);
         RunAll(held, number => Publish("held", number));
         WaitUntilNoneIsDue(store);
-        if (Convert.ToInt64(store.Execute("SELECT COUNT(*) FROM iridium_delivery")) != held)
+        if (Convert.ToInt64(store.Execute("SELECT COUNT(*) FROM iridium_inbox")) != held)
             throw new InvalidOperationException("Not all events are held.");
         double megabytes = (GC.GetTotalMemory(forceFullCollection: true) - before) / 1e6;
         yield return Duel.Once($"the node's memory for {held:N0} held events", "MB", () => megabytes, "30");
@@ -114,7 +114,7 @@ internal sealed class EventsBenchmark : IBenchmark
     private static void WaitUntilNoneIsDue(BenchmarkStore store)
     {
         while (
-            store.Execute("SELECT 1 FROM iridium_delivery WHERE due_at IS NOT NULL AND refusals = 0 LIMIT 1")
+            store.Execute("SELECT 1 FROM iridium_inbox WHERE due_at IS NOT NULL AND attempts = 0 LIMIT 1")
                 is not null
         )
             Thread.Sleep(200);

@@ -76,9 +76,10 @@ internal sealed class DashboardBenchmark : IBenchmark
         string group = site.Client.Failures.SubscribeAsync(after: 0).ToBlockingEnumerable().First().Id;
         store.Execute(
             $"""
-            INSERT INTO iridium_run (tenant, deployment, instance, key, status, started_at, ended_at, output_start,
+            INSERT INTO iridium_run (tenant, deployment, program, instance, key, status, started_at, ended_at, output_start,
                 cause, outcome, traceback)
-            SELECT r.tenant, r.deployment, p.instance, r.key, CASE WHEN p.last_failure IS NULL THEN 2 ELSE 3 END,
+            SELECT r.tenant, r.deployment, p.name, p.instance, r.key,
+                CASE WHEN p.last_failure IS NULL THEN 'succeeded' ELSE 'failed' END,
                 r.started_at, r.ended_at, 0, r.cause, r.outcome, r.traceback
             FROM iridium_run r CROSS JOIN iridium_program p
             WHERE r.number = (SELECT MAX(number) FROM iridium_run) AND p.instance <= {count}

@@ -13,7 +13,7 @@ internal sealed class EventWorkload(Simulation world, Clients clients) : Workloa
 {
     private const string Tenant = "helpdesk";
 
-    private const string Waiting = "SELECT COUNT(*) FROM iridium_delivery";
+    private const string Waiting = "SELECT COUNT(*) FROM iridium_inbox WHERE kind = 'event'";
 
     private const string Alive = """
         SELECT COUNT(*) FROM iridium_program
@@ -24,7 +24,8 @@ internal sealed class EventWorkload(Simulation world, Clients clients) : Workloa
     private const string Unlisted = """
         SELECT COUNT(*) FROM iridium_program p WHERE name LIKE 'desk/iridium.event-%' AND ended_at IS NOT NULL
             AND failures = 0 AND calls > 0
-            AND (SELECT COUNT(*) FROM iridium_run r WHERE r.instance = p.instance AND r.status = 2) <> 1
+            AND (SELECT COUNT(*) FROM iridium_run r WHERE r.tenant = p.tenant AND r.program = p.name
+                AND r.status = 'succeeded') <> 1
         """;
 
     private const int MaxPrograms = 7;
@@ -198,7 +199,7 @@ internal sealed class EventWorkload(Simulation world, Clients clients) : Workloa
         for (bool isOver = false; !isOver; await World.DelayAsync(0.5, 3))
         {
             bool wereFaultsOver = World.FaultsOver.IsCompleted;
-            long waiting = World.Store.Read($"{Waiting} WHERE target = $1", instance.Name);
+            long waiting = World.Store.Read($"{Waiting} AND target = $1", instance.Name);
             ProgramDescription? found = await Clients.RetryAsync(instance.Name, "the dismissal", async node =>
             {
                 try

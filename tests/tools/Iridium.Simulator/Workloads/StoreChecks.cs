@@ -9,7 +9,7 @@ internal sealed class StoreChecks(Simulation world, Clients clients)
 
     private const string Overdue = "SELECT COUNT(*) FROM iridium_program WHERE wake_at < {now} - 50000000";
 
-    private const string DueWatches = "SELECT COUNT(*) FROM iridium_watch WHERE is_due = 1";
+    private const string DueWatches = "SELECT COUNT(*) FROM iridium_inbox WHERE kind <> 'event' AND due_at IS NOT NULL";
 
     private const string Tombstones = "SELECT COUNT(*) FROM iridium_tombstone";
 

@@ -1,0 +1,63 @@
+using Akka.Actor;
+using Iridium.Actors.Store;
+
+namespace Iridium.Actors.Events;
+
+/// <summary>Tells the node's <see cref="InboxActor"/> where there is work. It is thread-safe.</summary>
+/// <remarks>The node that has made a row due delivers it at once. The scheduler polls for what is left.</remarks>
+internal sealed class InboxDelivery(StoreSession session, NodeEnvironment environment)
+{
+    /// <summary>A row is due from before its commit. Only a sweep finds one whose commit has taken longer.</summary>
+    private static readonly TimeSpan CommitTime = TimeSpan.FromSeconds(3);
+
+    /// <summary>How often a poll reads all due rows, and not only those since the previous poll.</summary>
+    private const long SweepMilliseconds = 15_000;
+
+    private long _polledAt;
+    private long _sweepAt = long.MinValue;
+
+    public IActorRef Actor { get; set; } = ActorRefs.Nobody;
+
+    /// <summary>Delivers an instance's events until none is left, or one is turned away.</summary>
+    public void NudgeEvents(ProgramId target) => Actor.Tell(new InboxQueue(target), ActorRefs.NoSender);
+
+    /// <summary>Delivers the notices of a tenant that have just become due.</summary>
+    public void NudgeNotices(string tenant) => Start(new InboxScan(new InboxRange(tenant, Deployment: null), CommitTime));
+
+    /// <summary>Like <see cref="NudgeNotices"/>, and waits for the programs that answer promptly.</summary>
+    public Task DeliverNoticesAsync(string tenant) => DeliverAsync(new InboxScan(new InboxRange(tenant, Deployment: null), CommitTime));
+
+    /// <summary>Tries the events that wait for <c>MaxPrograms</c>, because a program of their tenant is gone.</summary>
+    public void OfferRoom(string tenant) => Start(new InboxScan(new InboxRange(tenant, Deployment: null, InboxState.NoRoom)));
+
+    /// <summary>Waits for a scan, but only for a few seconds, because the actor may have stopped.</summary>
+    public async Task DeliverAsync(InboxScan scan)
+    {
+        var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Start(scan, done);
+        await done.Task.WaitAsync(2 * CommitTime, environment.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    /// <summary>Has the next poll read all due rows, because one has been left as it was.</summary>
+    public void SweepNext() => Volatile.Write(ref _sweepAt, long.MinValue);
+
+    /// <summary>Scans each range that has due rows. Only the scheduler calls it, one call at a time.</summary>
+    public async Task PollAsync()
+    {
+        if (session.Store is not { } store)
+            return;
+        long now = environment.Milliseconds;
+        TimeSpan? window = TimeSpan.FromMilliseconds(now - _polledAt) + CommitTime;
+        if (now >= Volatile.Read(ref _sweepAt))
+        {
+            window = null;
+            Volatile.Write(ref _sweepAt, now + SweepMilliseconds);
+        }
+        // A scan of rows that have been turned away can stop early, so the next one starts with the oldest.
+        foreach (InboxRange range in await store.Inbox.ListDueRangesAsync(window).ConfigureAwait(false))
+            Start(new InboxScan(range, range.State == InboxState.Due ? window : null));
+        _polledAt = now;
+    }
+
+    private void Start(InboxScan scan, TaskCompletionSource? done = null) => Actor.Tell(new InboxActor.Scan(scan, done), ActorRefs.NoSender);
+}

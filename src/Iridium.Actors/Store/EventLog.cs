@@ -1,0 +1,284 @@
+using System.Buffers.Binary;
+using System.Security.Cryptography;
+using System.Text;
+using Google.Protobuf;
+using Iridium.Actors.Store.Sql;
+using Iridium.Runtime.Programs;
+
+namespace Iridium.Actors.Store;
+
+/// <summary>What recognizes a repeated event. It outlives the event, so it has only hashes.</summary>
+/// <param name="ContentHash">Of the type and the subject.</param>
+internal sealed record EventIdentity(long IdHash, long SourceHash, long ContentHash)
+{
+    public static EventIdentity Of(StoredEvent published) =>
+        new(HashOf(published.Id), HashOf($"{published.Source}\n{published.Id}"), HashOf($"{published.Type}\n{published.Subject}"));
+
+    public static long HashOf(string text) => BinaryPrimitives.ReadInt64LittleEndian(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
+}
+
+/// <summary>What has become of an event that was published.</summary>
+/// <param name="Deployments">Those that get it, or have got it before.</param>
+/// <param name="Routes">The rows that it has added to the inbox.</param>
+internal sealed record Publication(bool IsDuplicate, string[] Deployments, EventRoute[] Routes)
+{
+    /// <summary>Why it was not stored; otherwise null.</summary>
+    public IridiumException? Rejection { get; init; }
+}
+
+/// <summary>Stores each event once, with its data, and removes it together with its runs.</summary>
+internal sealed class EventLog(SqlDatabase database)
+{
+    /// <summary>The ids that a tenant keeps after their events have been removed, apart from its webhooks'.</summary>
+    public const int MaxIds = 1_000_000;
+
+    /// <summary>The same for each webhook, so that no sender can push out the ids of another.</summary>
+    public const int MaxIdsOfWebhook = 100_000;
+
+    /// <summary>The handlers of one event, and about those of one transaction, which delays others on SQLite.</summary>
+    private const int MaxRoutes = 4096, MaxBatchRoutes = 256;
+
+    /// <summary>About what an event, a run and a row of the inbox each take besides their data.</summary>
+    public const int RowBytes = 300;
+
+    private const int RemovalPage = 500;
+
+    /// <summary>What <see cref="ToHeader"/> needs from an event <c>e</c>.</summary>
+    public static readonly SqlText HeaderColumns = $"e.id, e.type, e.source, e.subject, e.happened_at";
+
+    /// <summary>For how long after its publication a repeated event is recognized.</summary>
+    public static readonly TimeSpan IdRetention = TimeSpan.FromDays(7);
+
+    /// <summary>A condition on an event <c>e</c>: none of its runs can still need it.</summary>
+    private static readonly SqlText IsFinished = $"""
+        NOT EXISTS (SELECT 1 FROM iridium_run r {Db.Index("iridium_run_event")}
+            WHERE r.tenant = e.tenant AND r.event = e.number AND r.status || '' IN {RunTable.Unfinished})
+        """;
+
+    private sealed record Known(long ContentHash, bool HasData, string? Deployment);
+
+    private sealed record Aged(long Tenant, long Number);
+
+    private sealed record Surplus(string Webhook, long Ids);
+
+    /// <summary>For how long a handled event is kept, if its tenant's budget for history allows.</summary>
+    public TimeSpan Retention { get; init; } = IdRetention;
+
+    public static SqlQuery<StoredEvent> ReadHeader(SqlTransaction transaction, long tenant, long number) =>
+        transaction.Add($"SELECT {HeaderColumns} FROM iridium_event e WHERE tenant = {tenant} AND number = {number}", ToHeader);
+
+    /// <summary>Returns an expression for the number of an event.</summary>
+    public static SqlText NumberOf(long tenant, EventIdentity identity) =>
+        $"(SELECT number FROM iridium_event e WHERE {Is($"{tenant}", identity)})";
+
+    /// <summary>Stores and routes the first of some events, in their order.</summary>
+    /// <returns>What has become of those that fit into one transaction, which is at least one.</returns>
+    /// <exception cref="ProgramSuspendedException">The tenant has been moved.</exception>
+    public Task<List<Publication>> AppendAsync(string tenant, IReadOnlyList<StoredEvent> events, DateTimeOffset now) =>
+        database.WriteAsync("publish", async transaction =>
+        {
+            // A repetition must see its original in the store, so it is left to the next transaction.
+            HashSet<(string, string)> ids = [];
+            StoredEvent[] distinct = [.. events.TakeWhile(one => ids.Add((one.Source, one.Id)))];
+            if (await TryAppendAsync(transaction, tenant, distinct, now) is { } appended)
+                return appended;
+            // A late event must not bring back a tenant that has been deleted.
+            if (!await DeletionLog.IsTenantDeletedAsync(transaction, tenant))
+                TenantTable.Create(transaction, tenant);
+            return await TryAppendAsync(transaction, tenant, distinct, now) ?? [.. distinct.Select(_ => new Publication(IsDuplicate: false, [], []))];
+        });
+
+    /// <summary>Adds an event unless its id is known.</summary>
+    /// <param name="whole">The serialized event; null if only its id is kept.</param>
+    /// <param name="import">The import that stages it; otherwise null.</param>
+    public void Insert(SqlTransaction transaction, long tenant, EventIdentity identity, StoredEvent? header, byte[]? whole, DateTimeOffset publishedAt, long? import = null)
+    {
+        bool isOfWebhook = header?.Source.StartsWith(EventNames.WebhookSourcePrefix, StringComparison.Ordinal) == true;
+        
+        (string, SqlValue)[] columns =
+        [
+            ("tenant", tenant),
+            ("id_hash", identity.IdHash),
+            ("source_hash", identity.SourceHash),
+            ("content_hash", identity.ContentHash),
+            ("webhook", isOfWebhook ? header!.Source[EventNames.WebhookSourcePrefix.Length..] : null),
+            ("published_at", publishedAt),
+            ("expires_at", RunTable.After(publishedAt, whole is null ? IdRetention : Retention)),
+            ("suspension", import),
+            ("id", header?.Id),
+            ("type", header?.Type),
+            ("source", header?.Source),
+            ("subject", header?.Subject is [_, ..] subject ? subject : null),
+            ("happened_at", header?.At),
+            ("data", whole),
+        ];
+        transaction.Add(
+            $"""
+            INSERT INTO iridium_event ({columns:names}) VALUES ({columns:values})
+            ON CONFLICT (tenant, id_hash, source_hash) DO UPDATE SET id = excluded.id, type = excluded.type,
+                source = excluded.source, subject = excluded.subject, happened_at = excluded.happened_at,
+                data = excluded.data
+            WHERE iridium_event.data IS NULL
+            """
+        );
+    }
+
+    /// <summary>Removes a page of a tenant's handled events and finished runs from before a time.</summary>
+    /// <returns>Whether there may be more.</returns>
+    public async Task<bool> PruneAsync(long tenant, DateTimeOffset before)
+    {
+        SqlText calls = $"{RunTable.OldestOfCalls(tenant)} LIMIT {RemovalPage}";
+        int runs = await database.DeleteAsync($"DELETE FROM iridium_run WHERE {Db.Rows(calls)} AND started_at < {before}").ConfigureAwait(false);
+        SqlText oldest = $"SELECT e.number {History(tenant, before)} LIMIT {RemovalPage}";
+        long[] page = [.. await database.QueryAsync<long>(oldest).ConfigureAwait(false)];
+        if (page.Length > 0)
+            await database.DeleteAsync(transaction => RemoveAsync(transaction, tenant, page)).ConfigureAwait(false);
+        if (page.Length < RemovalPage)
+            await TrimIdsAsync(tenant).ConfigureAwait(false);
+        return runs == RemovalPage || page.Length == RemovalPage;
+    }
+
+    /// <summary>Removes a page of the events and the ids that have passed their age limits.</summary>
+    /// <returns>Whether there may be more.</returns>
+    public async Task<bool> SweepAsync(DateTimeOffset now)
+    {
+        SqlText aged = $"FROM iridium_event WHERE expires_at <= {now} ORDER BY expires_at LIMIT {RemovalPage}";
+        IReadOnlyList<Aged> page = await database.QueryAsync<Aged>($"SELECT tenant, number {aged}").ConfigureAwait(false);
+        foreach (IGrouping<long, long> ofTenant in page.GroupBy(one => one.Tenant, one => one.Number))
+            await database.DeleteAsync(transaction => ExpireAsync(transaction, ofTenant.Key, [.. ofTenant])).ConfigureAwait(false);
+        return page.Count == RemovalPage;
+
+        async ValueTask<bool> ExpireAsync(SqlTransaction transaction, long tenant, long[] numbers)
+        {
+            await RemoveAsync(transaction, tenant, numbers);
+            SqlText isInPage = $"tenant = {tenant} AND number IN {numbers}";
+            transaction.Add($"DELETE FROM iridium_event WHERE {isInPage} AND data IS NULL AND published_at <= {now - IdRetention}");
+            // What remains is a recent id, or an event that a run still needs.
+            transaction.Add($"UPDATE iridium_event SET expires_at = {now.AddDays(1)} WHERE {isInPage}");
+            return true;
+        }
+    }
+
+    private static StoredEvent ToHeader(SqlRow row) =>
+        new()
+        {
+            Id = row.Text("id"),
+            Type = row.Text("type"),
+            Source = row.Text("source"),
+            Subject = row.TextOrNull("subject") ?? "",
+            At = row.Time("happened_at"),
+        };
+
+    private static SqlText Is(SqlText tenant, EventIdentity identity) =>
+        $"e.tenant = {tenant} AND e.id_hash = {identity.IdHash} AND e.source_hash = {identity.SourceHash}";
+
+    private static SqlText History(long tenant, DateTimeOffset before) =>
+        $"""
+        FROM iridium_event e {Db.Index("iridium_event_log")}
+        WHERE e.tenant = {tenant} AND e.data IS NOT NULL AND e.published_at < {before} AND {IsFinished}
+            AND {ImportTable.IsPublished("e")}
+        ORDER BY e.published_at
+        """;
+
+    /// <summary>Leaves only the ids of those of some events that are finished.</summary>
+    private static async ValueTask<int> RemoveAsync(SqlTransaction transaction, long tenant, long[] numbers)
+    {
+        // The lock keeps an event from being routed again meanwhile.
+        TenantTable.Lock(transaction, tenant);
+        List<long> finished = await transaction.QueryAsync<long>(
+            $"""
+            UPDATE iridium_event AS e
+            SET id = NULL, type = NULL, source = NULL, subject = NULL, happened_at = NULL, data = NULL
+            WHERE tenant = {tenant} AND number IN {numbers} AND {IsFinished} AND {ImportTable.IsPublished("e")}
+            RETURNING number
+            """
+        );
+        RunTable.DeleteOfEvents(transaction, tenant, [.. finished]);
+        return finished.Count;
+    }
+
+    private static Publication Reject(IridiumException rejection) => new(IsDuplicate: false, [], []) { Rejection = rejection };
+
+    private static SqlQuery<Known> Find(SqlTransaction transaction, SqlText tenant, EventIdentity identity) =>
+        transaction.Add(
+            $"""
+            SELECT e.content_hash, e.data IS NOT NULL AS has_data, r.deployment FROM iridium_event e
+            LEFT JOIN iridium_run r {Db.Index("iridium_run_event")} ON r.tenant = e.tenant AND r.event = e.number
+            WHERE {Is(tenant, identity)}
+            """,
+            row => new Known(row.Long("content_hash"), row.Bool("has_data"), row.TextOrNull("deployment"))
+        );
+
+    /// <returns>Null if there is no such tenant.</returns>
+    private async ValueTask<List<Publication>?> TryAppendAsync(SqlTransaction transaction, string name, StoredEvent[] events, DateTimeOffset now)
+    {
+        SqlQuery<(long Id, bool IsMoved)> locked = transaction.Add(
+            $"SELECT id, moved_by FROM iridium_tenant WHERE name = {name} {Db.Lock}",
+            row => (row.Long("id"), row.LongOrNull("moved_by") is not null)
+        );
+        SqlQuery<Subscriber> subscribers = EventRouter.ReadSubscribers(transaction, TenantTable.IdOf(name));
+        EventIdentity[] identities = Array.ConvertAll(events, EventIdentity.Of);
+        SqlQuery<Known>[] known = Array.ConvertAll(identities, one => Find(transaction, TenantTable.IdOf(name), one));
+        await transaction.FlushAsync();
+        if (locked.Rows is not [var (tenant, isMoved)])
+            return null;
+        if (isMoved)
+            throw new ProgramSuspendedException(
+                $"Tenant {name} has been moved, so the event was not stored. Publish it where the tenant is "
+                    + "now. If no other copy of the tenant runs, `iridium resume` lets this one continue."
+            );
+        List<Publication> publications = [];
+        for (int index = 0, routes = 0; index < events.Length && routes < MaxBatchRoutes; index++)
+        {
+            publications.Add(Append(events[index], identities[index], known[index].Rows));
+            routes += publications[^1].Routes.Length;
+        }
+        return publications;
+
+        Publication Append(StoredEvent published, EventIdentity identity, List<Known> earlier)
+        {
+            if (earlier is [var first, ..] && first.ContentHash != identity.ContentHash)
+                return Reject(
+                    new IdempotencyKeyConflictException(
+                        $"The source '{published.Source}' has already used the id '{published.Id}' for an event with "
+                            + "another type or subject. This one was not stored. Give each event an id of its own."
+                    )
+                );
+            if (earlier is [{ HasData: false } or { Deployment: not null }, ..])
+                return new(IsDuplicate: true, [.. earlier.Select(one => one.Deployment).OfType<string>().Distinct().Order(StringComparer.Ordinal)], []);
+            long salt = database.Environment.NewAscendingId();
+            (EventRoute Route, long Routing)[] all = [.. subscribers.Rows.SelectMany(one => one.Route(published, salt), (one, route) => (route, one.Routing))];
+            if (all.Length > MaxRoutes)
+                return Reject(
+                    new QuotaExceededException(
+                        "MaxEventHandlers",
+                        $"The event has {all.Length:N0} handlers, and the limit is {MaxRoutes:N0}. Delete some of them."
+                    )
+                );
+            if (earlier.Count == 0)
+                Insert(transaction, tenant, identity, published, published.ToByteArray(), now);
+            var routed = new RoutedEvent(tenant, NumberOf(tenant, identity), published, now);
+            foreach ((EventRoute route, long routing) in all)
+                EventRouter.Add(transaction, routed, route, routing);
+            EventRoute[] added = [.. all.Select(one => one.Route)];
+            return new(IsDuplicate: earlier.Count > 0, [.. added.Select(route => route.Deployment).Distinct()], added);
+        }
+    }
+
+    /// <summary>Deletes the oldest ids of each webhook, and of the other events, that exceed their limits.</summary>
+    private async Task TrimIdsAsync(long tenant)
+    {
+        SqlText ids = $"FROM iridium_event WHERE tenant = {tenant} AND data IS NULL";
+        SqlText surplus = $"COUNT(*) - CASE WHEN webhook IS NULL THEN {MaxIds:literal} ELSE {MaxIdsOfWebhook:literal} END";
+        SqlText query = $"SELECT COALESCE(webhook, '') AS webhook, {surplus} AS ids {ids} GROUP BY iridium_event.webhook";
+        foreach ((string webhook, long count) in await database.QueryAsync<Surplus>(query).ConfigureAwait(false))
+        {
+            for (long left = count; left > 0; left -= 10 * RemovalPage)
+            {
+                long limit = Math.Min(left, 10 * RemovalPage);
+                SqlText oldest = $"{ids} AND COALESCE(webhook, '') = {webhook} ORDER BY number LIMIT {limit}";
+                await database.DeleteAsync($"DELETE FROM iridium_event WHERE {Db.Rows(oldest)}").ConfigureAwait(false);
+            }
+        }
+    }
+}

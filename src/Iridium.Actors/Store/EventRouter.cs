@@ -1,0 +1,302 @@
+using Iridium.Actors.Store.Sql;
+using Iridium.Palladium.Code;
+using Iridium.Runtime.Programs;
+
+namespace Iridium.Actors.Store;
+
+/// <summary>An event of the log, as far as its routing needs it.</summary>
+/// <param name="Number">An expression for its number.</param>
+/// <param name="PublishedAt">Timers that are due after this time wait for it.</param>
+internal sealed record RoutedEvent(long Tenant, SqlText Number, StoredEvent Header, DateTimeOffset PublishedAt)
+{
+    /// <summary>The position of the rows that the new ones replace; null to add them at the end.</summary>
+    public long? Position { get; init; }
+
+    /// <inheritdoc cref="InboxRow.PinnedVersion"/>
+    public int? PinnedVersion { get; init; }
+
+    /// <summary>The import that stages its rows; otherwise null.</summary>
+    public long? Import { get; init; }
+}
+
+/// <summary>Takes logged events to the inbox, and out of it again. Each row there has a queued run.</summary>
+/// <remarks>
+/// <para>
+/// An event is addressed to a deployment. Its rows name the handlers that were current when they were written, and a
+/// node routes a deployment's rows again before it delivers any of them under other handlers.
+/// </para>
+/// <para>
+/// Rows are added only under the tenant's lock. So a tenant's positions are committed in their order, and no row that
+/// was routed before a deploy appears after it.
+/// </para>
+/// </remarks>
+internal sealed class EventRouter(SqlDatabase database)
+{
+    /// <summary>The rows that one transaction discards or deletes.</summary>
+    private const int CancelPage = 1000;
+
+    /// <summary>The rows that one transaction routes again, while the tenant's publishers wait.</summary>
+    private const int ReroutePage = 100;
+
+    private sealed record StaleRow(string Target, long Position, long Event);
+
+    private sealed record Waiting(EventRoute Route, long Run, long Position, DateTimeOffset PublishedAt);
+
+    /// <param name="deployment">Null for all that have handlers.</param>
+    public static SqlQuery<Subscriber> ReadSubscribers(SqlTransaction transaction, SqlText tenant, string? deployment = null) =>
+        transaction.Add(
+            $"""
+            SELECT d.name, d.version, d.handlers, d.canary_percent, s.version AS stable, s.handlers AS stable_handlers
+            FROM iridium_deployment d LEFT JOIN iridium_deployment s
+                ON d.canary_percent > 0 AND s.tenant = d.tenant AND s.name = d.name AND s.version = d.stable_version
+            WHERE d.tenant = {tenant} AND {ImportTable.IsPublished("d")}
+                AND {SqlText.If(deployment is null, $"(d.handlers <> '' OR s.handlers <> '')", $"d.name = {deployment}")}
+                AND d.version = (
+                    SELECT MAX(v.version) FROM iridium_deployment v WHERE v.tenant = d.tenant AND v.name = d.name)
+            ORDER BY d.name
+            """,
+            row =>
+            {
+                VersionHandlers latest = HandlersOf(row, "version", "handlers");
+                return row.LongOrNull("stable") is null
+                    ? new Subscriber(row.Text("name"), latest, latest, CanaryPercent: 0)
+                    : new Subscriber(row.Text("name"), latest, HandlersOf(row, "stable", "stable_handlers"), row.Int("canary_percent"));
+            }
+        );
+
+    /// <summary>Adds an event's run and its row for one handler. The transaction must hold the tenant's lock.</summary>
+    /// <param name="routing">See <see cref="InboxRow.Routing"/>.</param>
+    public static void Add(SqlTransaction transaction, RoutedEvent routed, EventRoute route, long routing)
+    {
+        SqlText run = RunTable.Queue(transaction, routed, route);
+        transaction.Add(
+            $"""
+            INSERT INTO iridium_inbox (tenant, key, kind, target, state, due_at, function, deployment, event, run,
+                position, published_at, is_serial, routing, pinned_version, suspension)
+            SELECT tenant, {route.IdempotencyKey}, 'event', program, 'due', {Db.NowPlus(InboxTable.Grace)}, handler,
+                deployment, event, number, COALESCE({routed.Position}, number), started_at, {route.IsSerial},
+                {routing}, {(long?)routed.PinnedVersion}, suspension
+            FROM iridium_run WHERE {run} ON CONFLICT DO NOTHING
+            """
+        );
+    }
+
+    /// <summary>Cancels the events of programs that the transaction has locked, or a page of them.</summary>
+    /// <returns>False if there may be more. The caller must then leave the programs to another transaction.</returns>
+    public static ValueTask<bool> TryCancelAsync(SqlTransaction transaction, List<LockedProgram> programs)
+    {
+        if (programs.Count == 0)
+            return ValueTask.FromResult(true);
+        long[] instances = [.. programs.Select(program => program.Instance)];
+        SqlText isTarget = $"target IN (SELECT p.name FROM iridium_program p WHERE p.instance IN {instances})";
+        return TryCancelAsync(transaction, programs[0].Tenant, isTarget, "Its instance was deleted.");
+    }
+
+    /// <summary>The same for all instances of a deployment. The transaction must hold the tenant's lock.</summary>
+    public static ValueTask<bool> TryCancelAsync(SqlTransaction transaction, long tenant, string deployment) =>
+        TryCancelAsync(transaction, tenant, IsOf(deployment), "Its deployment was deleted.");
+
+    /// <summary>Routes all rows of a deployment again whose handlers were chosen from others than it has now.</summary>
+    /// <returns>False if the deployment has changed meanwhile.</returns>
+    public async Task<bool> RerouteAsync(string tenant, Subscriber current)
+    {
+        for (var after = new StaleRow("", 0, 0); ; )
+        {
+            SqlText stale = $"""
+                SELECT target, position, event FROM iridium_inbox n {Db.Index("iridium_inbox_target")}
+                WHERE tenant = {TenantTable.IdOf(tenant)}
+                    AND (target, kind, position) >= ({(after.Event == 0 ? current.Deployment : after.Target)}, 'event', {after.Position})
+                    AND target < {current.Deployment + "0"} AND deployment = {current.Deployment}
+                    AND routing <> {current.Routing} AND {ImportTable.IsPublished("n")}
+                ORDER BY target, kind, position LIMIT {ReroutePage}
+                """;
+            IReadOnlyList<StaleRow> page = await database.QueryAsync<StaleRow>(stale).ConfigureAwait(false);
+            long[] events = [.. page.Select(row => row.Event).Distinct()];
+            if (events.Length == 0 || !await RerouteAsync(tenant, current, events, pin: null).ConfigureAwait(false))
+                return events.Length == 0;
+            after = page[^1];
+        }
+    }
+
+    /// <summary>Gives an event the handlers of the version on which its instance stays.</summary>
+    /// <returns>False if the deployment has changed.</returns>
+    public Task<bool> PinAsync(InboxRow row, Subscriber current, int version) =>
+        RerouteAsync(row.Target.Tenant, current, [row.Event], (row.Route, version));
+
+    public Task<IReadOnlyList<WaitingEvent>> ListAsync(string tenant, EventQuery query, int limit) =>
+        database.QueryAsync(
+            $"""
+            SELECT r.number, r.program, r.handler, {EventLog.HeaderColumns},
+                (SELECT n.reason FROM iridium_inbox n {Db.Index("iridium_inbox_target")}
+                    WHERE n.tenant = r.tenant AND n.target = r.program AND n.kind = 'event'
+                    ORDER BY n.position, n.number LIMIT 1) AS reason
+            {Matching(tenant, query)} LIMIT {limit}
+            """,
+            row => new WaitingEvent
+            {
+                Number = row.Long("number"),
+                Id = row.Text("id"),
+                Type = row.Text("type"),
+                Source = row.Text("source"),
+                Subject = row.TextOrNull("subject"),
+                Time = row.Time("happened_at"),
+                Program = row.Text("program"),
+                Handler = row.Text("handler"),
+                Reason = row.TextOrNull("reason") ?? WaitingEvent.OnItsWay,
+            }
+        );
+
+    /// <summary>Cancels a page of the waiting events that match.</summary>
+    /// <returns>The number of each run.</returns>
+    public Task<long[]> DiscardAsync(string tenant, EventQuery query) =>
+        database.DeleteAsync<long[]>(async transaction =>
+        {
+            if (await TenantTable.LockAsync(transaction, tenant) is not { } id)
+                return [];
+            SqlText page = $"SELECT r.call_key {Matching(tenant, query)} LIMIT {CancelPage}";
+            List<(long Run, string Target)> rows = await CancelAsync(transaction, id, page, "It was discarded.");
+            foreach (string target in rows.Select(row => row.Target).Distinct())
+                InboxTable.Advance(transaction, $"{id}", target);
+            return [.. rows.Select(row => row.Run)];
+        });
+
+    private static SqlText IsOf(string deployment) =>
+        $"target >= {deployment} AND target < {deployment + "0"} AND deployment = {deployment}";
+
+    private static VersionHandlers HandlersOf(SqlRow row, string version, string handlers) =>
+        new(row.Int(version), [.. Handler.Parse(row.TextOrNull(handlers) ?? "")]);
+
+    private static SqlText Matching(string tenant, EventQuery query) =>
+        $"""
+        FROM iridium_run r {Db.Index("iridium_run_status")} CROSS JOIN iridium_event e
+        WHERE r.tenant = {TenantTable.IdOf(tenant)} AND r.status = 'queued' AND r.status <> 'succeeded'
+            AND r.number > {query.After} AND {ImportTable.IsPublished("r")}
+            AND e.tenant = r.tenant AND e.number = r.event
+            {SqlText.If(query.Id is not null, $"AND e.id = {query.Id}")}
+            {SqlText.If(query.Deployment is not null, $"AND r.deployment = {query.Deployment}")}
+            {SqlText.If(query.Program is not null, $"AND r.program = {query.Program}")}
+        ORDER BY r.number
+        """;
+
+    /// <remarks>The latest go first, so a queue has no gap if its deletion is given up.</remarks>
+    private static async ValueTask<bool> TryCancelAsync(SqlTransaction transaction, long tenant, SqlText condition, string reason)
+    {
+        // The last statement finds nothing, because one that has waited for a lock misses the rows added meanwhile.
+        for (int left = CancelPage; left > 0; )
+        {
+            SqlText page = $"""
+                SELECT key FROM iridium_inbox {Db.Index("iridium_inbox_target")}
+                WHERE tenant = {tenant} AND {condition} AND kind = 'event'
+                ORDER BY target DESC, kind DESC, position DESC, number DESC LIMIT {left}
+                """;
+            int cancelled = (await CancelAsync(transaction, tenant, page, reason)).Count;
+            if (cancelled == 0)
+                return true;
+            left -= cancelled;
+        }
+        return false;
+    }
+
+    private static async ValueTask<List<(long Run, string Target)>> CancelAsync(SqlTransaction transaction, long tenant, SqlText keys, string reason)
+    {
+        List<(long Run, string Target)> rows = await transaction.QueryAsync(
+            $"DELETE FROM iridium_inbox WHERE tenant = {tenant} AND key IN ({keys}) RETURNING run, target",
+            row => (row.Long("run"), row.Text("target"))
+        );
+        RunTable.EndQueued(transaction, tenant, [.. rows.Select(row => row.Run)], RunStatus.Cancelled, reason);
+        return rows;
+    }
+
+    /// <summary>Deletes the rows of an event for a deployment, and returns them.</summary>
+    private static ValueTask<List<Waiting>> TakeAsync(SqlTransaction transaction, long tenant, SqlText runs) =>
+        transaction.QueryAsync(
+            $"""
+            DELETE FROM iridium_inbox WHERE tenant = {tenant} AND key IN (SELECT call_key {runs})
+            RETURNING target, function, is_serial, key, run, position, published_at
+            """,
+            row => new Waiting(
+                new EventRoute(row.Text("target"), row.Text("function"), row.Bool("is_serial"), row.Text("key")[EventRoute.KeyPrefix.Length..]),
+                row.Long("run"),
+                row.Long("position"),
+                row.Time("published_at")
+            )
+        );
+
+    private Task<bool> RerouteAsync(string tenant, Subscriber current, long[] events, (EventRoute Route, int Version)? pin) =>
+        database.WriteAsync("reroute", async transaction =>
+        {
+            SqlQuery<long> locked = transaction.Add<long>($"SELECT id FROM iridium_tenant WHERE name = {tenant} {Db.Lock}");
+            SqlText owner = TenantTable.IdOf(tenant);
+            SqlQuery<Subscriber> found = ReadSubscribers(transaction, owner, current.Deployment);
+            string? handlers = await transaction.FindAsync<string>(
+                $"""
+                SELECT handlers FROM iridium_deployment
+                WHERE tenant = {owner} AND name = {current.Deployment} AND version = {(long?)pin?.Version}
+                """
+            );
+            if (found.Rows.SingleOrDefault()?.Routing != current.Routing)
+                return false;
+            // A plain handler's instance has no state yet, so the event simply gets another one.
+            VersionHandlers? pinned = pin is ({ IsPlain: false }, int version) ? new(version, [.. Handler.Parse(handlers ?? "")]) : null;
+            foreach (long number in events)
+                await RerouteAsync(transaction, locked.Rows[0], number, current, pinned, pin?.Route);
+            return true;
+        });
+
+    /// <param name="pinned">The version of the subject's instance, if that stays behind or ahead.</param>
+    /// <param name="refused">A route that its instance has not accepted.</param>
+    private async ValueTask RerouteAsync(SqlTransaction transaction, long tenant, long number, Subscriber current, VersionHandlers? pinned, EventRoute? refused)
+    {
+        SqlText runs = $"""
+            FROM iridium_run {Db.Index("iridium_run_event")}
+            WHERE tenant = {tenant} AND event = {number} AND deployment || '' = {current.Deployment}
+            """;
+        // This waits for a commit that accepts one of them, so the next statement sees that its handler has started.
+        List<Waiting> waiting = await TakeAsync(transaction, tenant, runs);
+        if (waiting.Count == 0)
+            return;
+        SqlQuery<StoredEvent> header = EventLog.ReadHeader(transaction, tenant, number);
+        List<string> served = await transaction.QueryAsync<string>($"SELECT handler {runs} AND status NOT IN ('queued', 'skipped')");
+
+        long salt = database.Environment.NewAscendingId();
+        EventRoute[] wanted = current.Route(header.Rows[0], salt);
+        if (pinned is not null)
+        {
+            IEnumerable<EventRoute> own = header.Rows[0].Route(current.Deployment, pinned.Handlers, salt);
+            IEnumerable<EventRoute> plain = wanted.Where(route => route.IsPlain);
+            wanted = [.. plain.Concat(own.Where(route => !route.IsPlain)).DistinctBy(route => route.Function)];
+        }
+        EventRoute[] chosen = Subscriber.Reroute(wanted, [.. waiting.Select(row => row.Route)], served);
+        var routed = new RoutedEvent(tenant, $"{number}", header.Rows[0], waiting[0].PublishedAt)
+        {
+            Position = waiting.Min(row => row.Position),
+        };
+        List<Waiting> dropped = [.. waiting];
+        foreach (EventRoute route in chosen)
+        {
+            // A handler that has not changed keeps its run and its key, by which its instance recognizes a copy.
+            Waiting? same = dropped.Find(row => IsSame(row.Route, route));
+            dropped.Remove(same!);
+            int? version = route.IsPlain ? null : pinned?.Version;
+            Add(transaction, routed with { PinnedVersion = version }, same?.Route ?? route, current.Routing);
+        }
+        foreach ((EventRoute route, long run, _, _) in dropped)
+        {
+            if (chosen.Any(other => other.Function == route.Function))
+                transaction.Add($"DELETE FROM iridium_run WHERE tenant = {tenant} AND number = {run}");
+            else
+                RunTable.EndQueued(transaction, tenant, [run], RunStatus.Skipped, Explain(route));
+            InboxTable.Advance(transaction, $"{tenant}", route.Target, routed.Position.Value);
+        }
+
+        bool IsSame(EventRoute old, EventRoute route) =>
+            (old.Function, old.IsPlain, old.IsSerial) == (route.Function, route.IsPlain, route.IsSerial)
+            && current.For(old.Target) == current.For(route.Target)
+            && !(old.IsPlain && old == refused);
+
+        string Explain(EventRoute route) =>
+            pinned is null
+                ? $"In version {current.For(route.Target).Version}, {route.Function}() no longer subscribes to it."
+                : $"Its instance stays on version {pinned.Version}, where {route.Function}() does not subscribe to it.";
+    }
+}

@@ -1,0 +1,186 @@
+using Microsoft.Extensions.Time.Testing;
+using System.Collections.Concurrent;
+using Iridium.Actors.Store;
+using Iridium.Palladium;
+using static Iridium.Tests.TestNode;
+
+namespace Iridium.Actors.Tests.Events;
+
+/// <summary>What becomes of events that wait during a deploy, a pause or the end of their instance.</summary>
+public sealed class EventOrderTests : EventTest
+{
+    private const string Serial = ", per='subject', serial=True";
+
+    [Theory]
+    [InlineData(Serial, "after", Serial)]
+    [InlineData("", "after", "")]
+    [InlineData("", "before", Serial)]
+    [InlineData(Serial, "before", "")]
+    [InlineData("", "after", Serial)]
+    public async Task Waiting_events_reach_the_handler_that_subscribes_when_they_are_delivered(string form, string name, string newForm)
+    {
+        await ForceAsync($"1 // 0\n{HandlerOf("before", form)}");
+        foreach (int number in Enumerable.Range(0, 5))
+            await PublishAsync("go", number, "a");
+        await ReasonAsync("ZeroDivisionError");
+
+        await ForceAsync(HandlerOf(name, newForm));
+        await PublishAsync("go", 5, "a");
+
+        await Until(() => Runs("succeeded") == 6);
+        string[] expected = [.. Enumerable.Range(0, 6).Select(number => $"{name} {number}")];
+        Assert.Equal(expected, newForm == Serial ? Notes : Notes.Order());
+        Assert.Equal((name == "after" ? 5 : 0, 0), (Runs("skipped"), Runs("queued")));
+    }
+
+    [Fact]
+    public async Task A_renamed_handler_does_not_get_an_event_again_that_still_waits_for_another()
+    {
+        await DeployAsync("app", $"{Sync}\n{HandlerOf("greet", "")}{HandlerOf("copy", Serial)}");
+        await PublishAsync("sync", "bad", "a");
+        await NotesAsync("begin bad");
+        await PublishAsync("go", 1, "a");
+        await NotesAsync("greet 1");
+
+        await ForceAsync($"{Sync}\n{HandlerOf("welcome", "")}{HandlerOf("mirror", Serial)}");
+        await ReasonAsync("sync() has failed");
+        await Client.GetProgram("app", "a").DismissFailuresAsync();
+
+        await NotesAsync("mirror 1");
+        Assert.Equal(0, Database.Count("iridium_run WHERE handler = 'welcome'"));
+    }
+
+    [Fact]
+    public async Task An_instance_that_rejects_a_version_runs_its_own_handlers_and_skips_the_others()
+    {
+        await DeployAsync("app", HandlerOf("before", Serial));
+        await PublishAsync("go", 1, "a");
+        await NotesAsync("before 1");
+        await ForceAsync($"from iridium import migration\n@migration\ndef bad(old): 1 // 0\n{HandlerOf("after", Serial)}");
+
+        await PublishAsync("go", 2, "a");
+
+        await NotesAsync("before 2");
+        ListedRun skipped = Assert.Single(await Client.Runs.ListAsync(new(9, Status: RunStatus.Skipped), default));
+        Assert.Equal("Its instance stays on version 1, where after() does not subscribe to it.", skipped.Run.Outcome);
+    }
+
+    [Fact]
+    public async Task An_event_that_arrives_while_a_handler_ends_its_instance_goes_to_a_successor()
+    {
+        const string Source = """
+            @on("close", per="subject")
+            def close(event):
+                wait()
+                end(me())
+            @on("open", per="subject")
+            async def remind(event):
+                await asyncio.sleep(0.01)
+                note("reminder")
+            """;
+        await DeployAsync("app", Source);
+        await PublishAsync("close");
+        await PublishAsync("open");
+        await ReasonAsync("close() is running");
+
+        Released.SetResult();
+
+        await NotesAsync("reminder");
+    }
+
+    [Theory]
+    [InlineData("send(ring, after=3600)")]
+    [InlineData("await asyncio.sleep(3600); ring()")]
+    public async Task After_a_pause_events_and_timers_follow_in_the_order_of_their_times(string timer)
+    {
+        FakeTimeProvider time = await RestartWithClockAsync();
+        await DeployAsync("app", $"{Alarm(timer)}{HandlerOf("got", ", per='subject'")}");
+        await PublishAsync("set");
+        await Until(() => Runs("waiting") + Runs("succeeded") == 1);
+        await Host.Tenants.SuspendAsync(ProgramId.DefaultTenant);
+        await Until(Client.GetProgram("app"), now => now.Node is null);
+        await PublishAsync("go", "first");
+        await PublishAsync("go", "second");
+        time.Advance(TimeSpan.FromHours(2));
+        await PublishAsync("go", "late");
+
+        await Host.Tenants.UnsuspendAsync(ProgramId.DefaultTenant);
+
+        await NotesAsync("got first", "got second", "ring", "got late");
+    }
+
+    [Fact]
+    public async Task Timers_wait_behind_a_failed_serial_handler()
+    {
+        FakeTimeProvider time = await RestartWithClockAsync();
+        ProgramHandle app = await DeployAsync("app", $"{Alarm("send(ring, after=3600)")}{Sync}\ndef ping(): pass");
+        await PublishAsync("set");
+        await PublishAsync("sync", "bad");
+        await PublishAsync("open");
+        await ReasonAsync("sync() has failed");
+        time.Advance(TimeSpan.FromHours(2));
+        await app.Call("ping");
+
+        await app.DismissFailuresAsync();
+
+        await NotesAsync("begin bad", "open", "ring");
+    }
+
+    [Fact]
+    public async Task An_event_that_is_discarded_on_its_way_never_starts()
+    {
+        FaultyStore faults = await RestartWithFaultsAsync();
+        await DeployAsync("app", HandlerOf("got", Serial));
+        faults.Before = operation => operation.Name == "commit" ? Released.Task : Task.CompletedTask;
+        await PublishAsync("go", 1);
+        await Until(() => faults.Operations.Any(operation => operation.Name == "commit"));
+
+        Assert.Equal(1, await Client.DiscardEventsAsync(new EventQuery { Deployment = "app" }));
+        Released.SetResult();
+        await PublishAsync("go", 2);
+
+        await NotesAsync("got 2");
+        Assert.Equal(1, Runs("cancelled"));
+    }
+
+    [Fact]
+    public async Task A_repeated_event_is_routed_only_if_it_has_never_had_a_run()
+    {
+        var early = new IridiumEvent("go", 1) { Id = "1" };
+        await Client.PublishAsync(early);
+        await DeployAsync("app", HandlerOf("got", Serial));
+
+        await Client.PublishAsync(early);
+        await Client.PublishAsync(early);
+        await Assert.ThrowsAsync<IdempotencyKeyConflictException>(() => Client.PublishAsync(early with { Subject = "a" }));
+
+        await NotesAsync("got 1");
+        Assert.Equal((1, 1), (Database.Count("iridium_event"), Database.Count("iridium_run")));
+    }
+
+    [Fact]
+    public async Task A_handled_event_goes_with_its_runs_and_leaves_its_id_but_a_failed_one_stays()
+    {
+        await DeployAsync("app", Sync);
+        var handled = new IridiumEvent("sync", "good");
+        await Client.PublishAsync(handled);
+        await PublishAsync("sync", "bad");
+        await Until(() => Runs("failed") == 1);
+        EventLog log = Host.Services.Session.Store!.Events;
+
+        await log.PruneAsync(Database.Scalar("SELECT id FROM iridium_tenant"), DateTimeOffset.UtcNow.AddDays(1));
+        await Client.PublishAsync(handled);
+
+        Assert.Equal((1, 1), (Database.Count("iridium_event WHERE data IS NULL"), Database.Count("iridium_run")));
+        await log.SweepAsync(DateTimeOffset.UtcNow.AddDays(100));
+        Assert.Equal((1, 1), (Database.Count("iridium_event"), Runs("failed")));
+    }
+
+    private static string HandlerOf(string name, string form) => $"@on('go'{form})\ndef {name}(event): note(f'{name} {{event.data}}')\n";
+
+    private static string Alarm(string timer) => $"def ring(): note('ring')\n@on('set', per='subject')\nasync def arm(event): {timer}\n";
+
+    private long Runs(string status) => Database.Count($"iridium_run WHERE status = '{status}' AND event IS NOT NULL");
+
+    private Task ForceAsync(string source) => Client.DeployAsync("app", new(Prelude + source, "app.py"), new DeployOptions { SkipPlan = true });
+}

@@ -1,0 +1,126 @@
+using Iridium.Actors.Events;
+using Iridium.Actors.Store;
+using Iridium.Runtime.Protocol;
+
+namespace Iridium.Actors.Tests.Events;
+
+[Trait("Category", "Core")]
+public sealed class InboxMachineTests : IInboxHost
+{
+    private static readonly InboxQueue Ticket = new(new ProgramId("acme", "app/a"));
+
+    private readonly List<string> _effects = [];
+    private readonly InboxMachine _machine;
+    private InboxChange? _change;
+
+    public InboxMachineTests() => _machine = new InboxMachine(this);
+
+    long IInboxHost.Generation => 0;
+
+    [Fact]
+    public void Events_are_sent_one_at_a_time_and_the_next_read_starts_at_the_last()
+    {
+        Open(PageOf(1, 7, 8));
+        Expect("send 7");
+        _machine.OnAnswer(Ticket, new Accepted());
+        _machine.Nudge(Ticket);
+        Expect("send 8");
+
+        _machine.OnAnswer(Ticket, new Accepted());
+
+        Expect("read app/a from 8");
+    }
+
+    [Fact]
+    public void After_a_deploy_nothing_is_sent_before_all_rows_are_routed_and_read_from_the_start()
+    {
+        Open(PageOf(1, 7));
+        _machine.OnAnswer(Ticket, new Accepted());
+        _machine.Nudge(Ticket);
+        _effects.Clear();
+
+        _machine.OnRead(Ticket, PageOf(2, 9));
+        _machine.Nudge(new InboxQueue(new ProgramId("acme", "app/b")));
+        Expect("Reroute");
+        _machine.OnWritten(Ticket, _change!, isApplied: true);
+
+        Expect("read app/b from 0", "read app/a from 0");
+    }
+
+    [Fact]
+    public void A_row_that_was_woken_during_its_refusal_is_read_again()
+    {
+        Open(PageOf(1, 7));
+        _machine.OnAnswer(Ticket, new Busy("no") { WakesEvents = true });
+        _machine.OnWritten(Ticket, _change!, isApplied: false);
+        _machine.OnPaused(Ticket);
+
+        Expect("send 7", "Postpone", "pause", "read app/a from 7");
+    }
+
+    [Fact]
+    public void A_flood_of_events_holds_up_neither_notices_nor_other_tenants()
+    {
+        bool[] taken = [.. from deployment in "abcde" from key in Enumerable.Range(0, InboxMachine.MaxWaiting + 1) select _machine.Nudge(new InboxQueue(new ProgramId("acme", $"{deployment}/{key}")))];
+        Assert.Equal((InboxMachine.MaxOfTenant, 5), (_effects.Count, taken.Count(isTaken => !isTaken)));
+        _effects.Clear();
+
+        _machine.Nudge(Ticket with { Notice = "call" });
+        _machine.Nudge(new InboxQueue(new ProgramId("other", "rules")));
+
+        Expect("read app/a from 0", "read rules from 0");
+    }
+
+    [Fact]
+    public void Tenants_take_turns_with_large_payloads()
+    {
+        InboxQueue[] queues = [.. from tenant in "abcde" from key in "12" select new InboxQueue(new ProgramId($"{tenant}", $"{tenant}{key}"), "watch")];
+        Array.ForEach(queues, queue => _machine.Nudge(queue));
+        _effects.Clear();
+
+        foreach (InboxQueue queue in queues)
+            _machine.OnRead(queue, new InboxPage([new(queue.Target, "watch", InboxKind.Watch, 1, 0) { Payload = null }]));
+        Expect("large a1", "large b1", "large c1", "large d1");
+        _machine.OnFailed(queues[0]);
+
+        Expect("end", "large e1");
+    }
+
+    void IInboxHost.Read(InboxQueue queue, long from, bool isLarge) => _effects.Add(isLarge ? $"large {queue.Target.Name}" : $"read {queue.Target.Name} from {from}");
+
+    void IInboxHost.Send(InboxQueue queue, InboxRow row, InboxPage page) => _effects.Add($"send {row.Position}");
+
+    void IInboxHost.Write(InboxQueue queue, InboxChange change)
+    {
+        _change = change;
+        _effects.Add(change.GetType().Name);
+    }
+
+    void IInboxHost.Pause(InboxQueue queue, TimeSpan delay) => _effects.Add("pause");
+
+    void IInboxHost.End(InboxQueue queue, bool hasProgressed) => _effects.Add("end");
+
+    private static InboxPage PageOf(int version, params long[] positions)
+    {
+        var handlers = new VersionHandlers(version, []);
+        return new InboxPage(
+            [.. positions.Select(position => new InboxRow(Ticket.Target, "", InboxKind.Event, position, 0) { Position = position, Routing = handlers.Hash })],
+            new Subscriber("app", handlers, handlers, CanaryPercent: 0)
+        );
+    }
+
+    private void Open(InboxPage page)
+    {
+        _machine.Nudge(Ticket);
+        _machine.OnRead(Ticket, page);
+        _machine.OnWritten(Ticket, _change!, isApplied: true);
+        _effects.Clear();
+        _machine.OnRead(Ticket, page);
+    }
+
+    private void Expect(params string[] effects)
+    {
+        Assert.Equal(effects, _effects);
+        _effects.Clear();
+    }
+}
