@@ -44,7 +44,8 @@ internal sealed class BatchStarter(string tenant, ClientContext context, Cancell
             Description = job.Description with { Filter = definition.DescribeFilter(), Function = batch.Function },
         };
         // The bound comes from the catalog, because the clocks of the nodes that create programs differ from this one.
-        DateTimeOffset bound = newest?.Record.Origin.CreatedAt.AddTicks(1) ?? DateTimeOffset.UnixEpoch;
+        // The store would round a smaller step away, and the batch would leave out the newest program.
+        DateTimeOffset bound = newest?.Record.Origin.CreatedAt.AddMicroseconds(1) ?? DateTimeOffset.UnixEpoch;
         if (!(definition.Query.CreatedBefore < bound))
             definition = definition with { Query = definition.Query with { CreatedBefore = bound } };
         if (node.Session is { IsStandalone: true, HasLease: false })
