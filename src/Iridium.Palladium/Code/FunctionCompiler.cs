@@ -150,7 +150,8 @@ internal sealed partial class FunctionCompiler
     /// <summary>Calls one of the <see cref="Namespaces"/> functions. The value and the target are optional.</summary>
     private void UseNamespace(string function, string name, int value, int target)
     {
-        bool isLocal = _frame.Kind == ScopeKind.Module && (_frame.UseOf(name) & NameUse.Global) == 0;
+        // As in CPython, a `global` statement in any function also applies to the top level.
+        bool isLocal = _frame.Kind == ScopeKind.Module && !_module.Names.Globals.Contains(name);
         int top = _top;
         int count =
             value != NoRegister ? 3

@@ -188,6 +188,9 @@ internal sealed unsafe class AttributeAccess(ValueMachine machine)
         bool isData = meta.IsBound && machine.Members.IsData(meta);
         if (isData && (meta.Ref is not InstanceObject || machine.Members.FindMember(meta, "__get__").IsBound))
             return Bind(meta, type, type.Class);
+        // In CPython it is a data descriptor of the metaclass, so a class's own member applies only to its instances.
+        if (name == "__class__" && !meta.IsBound)
+            return type.Class;
         Value member = machine.Members.FindMember(type, name);
         if (member.IsBound)
             return Bind(member, default, type);
@@ -196,7 +199,6 @@ internal sealed unsafe class AttributeAccess(ValueMachine machine)
         return name switch
         {
             "__dict__" => DictionaryOf(type),
-            "__class__" => type.Class,
             "__weakref__" when type.Allows(name) => Meter.TakeObject(new MemberObject(name)),
             _ => FindOptional(type, name),
         };

@@ -74,7 +74,7 @@ internal sealed unsafe class InlineCacheFiller(ValueMachine machine)
         switch (target.Ref)
         {
             case ClassObject @class:
-                if (member.Ref is null or FunctionObject or NativeFunction)
+                if (name != "__class__" && member.Ref is null or FunctionObject or NativeFunction)
                     ResolveInClass(cache, @class, machine.Members.Locate(@class, name), hasReceiver: false);
                 else if (type.IsBuiltIn && member.Ref is PropertyObject)
                 {

@@ -12,7 +12,11 @@ internal sealed class TupleField(long index, string? documentation) : LibraryObj
     /// <summary>The position of the item, or -1 if no tuple can have it.</summary>
     public int Index => _index is >= 0 and < int.MaxValue ? (int)_index : -1;
 
-    public string? Documentation => _documentation;
+    public string? Documentation
+    {
+        get => _documentation;
+        set => _documentation = value;
+    }
 
     public override void VisitFields(IFieldVisitor fields)
     {

@@ -43,7 +43,18 @@ internal static class RecordsModule
                 [NamedTupleFactory.Type] = NamedTupleFactory.Table,
                 [RecordInitializer.Type] = RecordInitializer.Table,
                 [RecordFields.Type] = RecordFields.Table,
-                [TupleField.Type] = new() { { "__doc__", (ref call) => call.Object<TupleField>(0).Documentation! } },
+                [TupleField.Type] = new()
+                {
+                    {
+                        "__doc__",
+                        (ref call) => call.Object<TupleField>(0).Documentation is { } text ? text : Value.None,
+                        (ref call) =>
+                        {
+                            call.Object<TupleField>(0).Documentation = call[1].IsNone ? null : call.String(1);
+                            return Value.None;
+                        }
+                    },
+                },
             },
         };
 
