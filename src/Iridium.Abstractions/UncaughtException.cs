@@ -38,6 +38,9 @@ public sealed class UncaughtException(string type, string message, string traceb
     /// <summary>Whether its chain has a <c>TimeoutError</c>, even one that <c>from None</c> hides.</summary>
     internal bool FollowsTimeout { get; init; }
 
+    /// <summary>The marks by which it, its chain and its group name the HTTP requests that have failed.</summary>
+    internal IReadOnlyCollection<string> FailedSteps { get; init; } = [];
+
     /// <inheritdoc/>
     public override string ToString() => $"{base.ToString()}\n{traceback}";
 }

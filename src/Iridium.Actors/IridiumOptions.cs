@@ -506,8 +506,8 @@ public sealed class HttpOptions
     public int MaxBytes { get; set; } = 1_000_000;
 
     /// <summary>
-    /// How long a request without a <c>timeout</c> of its own can take, including redirects.
-    /// <see cref="LimitOptions.HostCallTimeout"/> bounds every request.
+    /// How long a request of <c>iridium.http</c> or <c>urlopen</c> can take without a <c>timeout</c> of its own. No
+    /// request takes more than five minutes, or <see cref="LimitOptions.HostCallTimeout"/> if that is longer.
     /// </summary>
     [PositiveDuration]
     public TimeSpan Timeout { get; set; } = TimeSpan.FromSeconds(10);

@@ -5,7 +5,8 @@ namespace Iridium.Actors;
 
 /// <summary>Where a secret is sent: to one host, perhaps only to some paths, and in one place of the request.</summary>
 /// <remarks>
-/// Set exactly one of <see cref="Header"/>, <see cref="Basic"/>, <see cref="Query"/> and <see cref="OAuth"/>.
+/// Set exactly one of <see cref="Header"/>, <see cref="Basic"/>, <see cref="Query"/>, <see cref="Segment"/> and
+/// <see cref="OAuth"/>.
 /// </remarks>
 public sealed class SecretUse
 {
@@ -44,12 +45,19 @@ public sealed class SecretUse
 
     /// <summary>
     /// The user name for Basic authentication, whose password is the value. With <c>{value}</c>, the value is the user
-    /// name, or has the form <c>user:password</c>.
+    /// name, or has the form <c>user:password</c>. Responses may quote that user only if the password has at least 16
+    /// characters.
     /// </summary>
     public string? Basic { get; init; }
 
     /// <summary>The query parameter that carries it, such as <c>api_key</c>.</summary>
     public string? Query { get; init; }
+
+    /// <summary>
+    /// The start of the path that carries it, which ends with <c>{value}</c>, such as <c>/bot{value}</c>. A program
+    /// writes any text in place of the value, as in <c>/botSECRET/sendMessage</c>.
+    /// </summary>
+    public string? Segment { get; init; }
 
     /// <summary>The OAuth client whose secret is the value. Requests then carry its access token.</summary>
     [JsonPropertyName("oauth")]
@@ -61,6 +69,7 @@ public sealed class SecretUse
         Header is not null ? $"header {Header}{(Template is null ? "" : $": {Template}")}"
         : Basic is not null ? $"basic {Basic}"
         : Query is not null ? $"query {Query}"
+        : Segment is not null ? $"segment {Segment}"
         : $"oauth {OAuth?.ClientId} at {OAuth?.TokenUrl}";
 
     /// <summary>Reads the result of <see cref="ToStored"/>, or the name of a header.</summary>

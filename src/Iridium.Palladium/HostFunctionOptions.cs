@@ -29,4 +29,7 @@ public sealed record HostFunctionOptions
     /// Only a node applies it.
     /// </summary>
     public string? RateLimit { get; init; }
+
+    /// <summary>Whether the function bounds its own time, in place of <see cref="HostFunctions.Timeout"/>.</summary>
+    internal bool HasOwnTimeout { get; init; }
 }

@@ -292,7 +292,8 @@ public sealed class HostFunctions
             function.IsAsynchronous || !mayBlock
                 ? CancellationTokenSource.CreateLinkedTokenSource(cancellationToken)
                 : null;
-        late?.CancelAfter(Timeout);
+        if (function.Options is not { HasOwnTimeout: true })
+            late?.CancelAfter(Timeout);
         if (
             !slots.Wait(0, CancellationToken.None)
             && !await slots.WaitAsync(Timeout, cancellationToken).ConfigureAwait(false)

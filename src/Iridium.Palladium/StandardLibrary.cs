@@ -93,9 +93,7 @@ internal sealed class StandardLibrary : ILibrary
         name.Length < MaxNameLength ? HostRenames.Of(machine.Program).FindField(machine.Meter, record, name) : null;
 
     string? ILibrary.NoteOnModule(ProgramFiles files, string name) =>
-        name is "requests" or "httpx" ? "; " + MissingModules.HttpClients
-        : name.Length < MaxNameLength && NativeFiles.HasExtension(files, name) ? NativeFiles.Note
-        : null;
+        name.Length < MaxNameLength && NativeFiles.HasExtension(files, name) ? NativeFiles.Note : null;
 
     string? ILibrary.NoteOnKeyword(string qualifiedName, string keyword) =>
         qualifiedName.Length + keyword.Length < MaxNameLength && UnsupportedApis.HasKeyword(qualifiedName, keyword)

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Http.Headers;
 using Iridium.Actors.Activations;
 using Iridium.Actors.Node;
 using Iridium.Actors.Tenants;
@@ -14,14 +13,24 @@ internal sealed class HttpModule(HttpOptions options, NodeAccessor accessor, Htt
     /// <summary>Ends a redirect loop. CPython's <c>urllib.request</c> has the same limit.</summary>
     private const int MaxRedirects = 10;
 
+    /// <summary>Each secret of a request is read from the store and decrypted.</summary>
+    private const int MaxSecrets = 8;
+
+    /// <summary>The longest timeout of a request, unless the limit for all host calls is longer.</summary>
+    private static readonly TimeSpan MaxTimeout = TimeSpan.FromMinutes(5);
+
     private readonly HttpTransport _transport = new(options, network);
     private readonly OAuthTokens _tokens = new(network.Time);
 
-    public void AddTo(HostFunctions host) => host.Add(HttpLibrary.SendFunction, SendAsync);
+    public void AddTo(HostFunctions host) =>
+        host.Add(HttpLibrary.SendFunction, SendAsync, new HostFunctionOptions { HasOwnTimeout = true });
 
     public void Dispose() => _transport.Dispose();
 
-    /// <remarks>Stored programs pass the arguments by position, so only add parameters at the end.</remarks>
+    /// <remarks>
+    /// Stored programs pass the arguments by position, so only add parameters at the end. Only those from earlier
+    /// builds set <paramref name="secret"/> and <paramref name="followsRedirects"/>.
+    /// </remarks>
     private async Task<HttpReply> SendAsync(
         string method,
         string url,
@@ -31,7 +40,9 @@ internal sealed class HttpModule(HttpOptions options, NodeAccessor accessor, Htt
         double? timeout,
         bool followsRedirects,
         HostCallContext context,
-        CancellationToken cancellationToken
+        string[]? secrets = null,
+        HttpRetries? retries = null,
+        CancellationToken cancellationToken = default
     )
     {
         if (body.Length > options.MaxBytes)
@@ -43,20 +54,40 @@ internal sealed class HttpModule(HttpOptions options, NodeAccessor accessor, Htt
         if (request.Method != HttpMethod.Get && request.Method != HttpMethod.Head)
             request = request.WithDefault("Idempotency-Key", $"{context.IdempotencyKey}");
         NodeServices node = await accessor.GetAsync(cancellationToken).ConfigureAwait(false);
-        double seconds = timeout > 0 ? timeout.Value : options.Timeout.TotalSeconds;
+        double longest = Math.Max(MaxTimeout.TotalSeconds, node.Options.Limits.EffectiveHostCallTimeout.TotalSeconds);
+        double seconds = Math.Min(timeout > 0 ? timeout.Value : options.Timeout.TotalSeconds, longest);
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        // A longer wait is ended by the limit for all host calls.
-        if (seconds < node.Options.Limits.EffectiveHostCallTimeout.TotalSeconds)
-            patience.CancelAfter(TimeSpan.FromSeconds(seconds));
+        patience.CancelAfter(TimeSpan.FromSeconds(seconds));
         try
         {
+            long began = network.Time.GetTimestamp();
             var exchange = new Exchange(_transport, _tokens, node, context, patience.Token);
-            return await exchange.FollowAsync(request, secret, followsRedirects).ConfigureAwait(false);
+            string[] names = secret is null ? secrets ?? [] : [secret];
+            HttpReply response = await exchange
+                .FollowAsync(request, names, followsRedirects)
+                .WaitAsync(patience.Token)
+                .ConfigureAwait(false);
+            return response with
+            {
+                Step = $"{context.IdempotencyKey}",
+                Elapsed = network.Time.GetElapsedTime(began).TotalSeconds,
+                Text = context.Charge(response.DecodeForProgram),
+                Retry = retries?.After(response, node.Clock.Now),
+            };
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            throw HostException.As("TimeoutError", $"{request.Url.Host} did not respond within {seconds} s");
+            throw WithRetry(
+                HostException.As(HttpFailure.Late, $"{request.Url.Host} did not respond within {seconds} s")
+            );
         }
+        catch (HostException failure) when (retries is not null)
+        {
+            throw WithRetry(failure);
+        }
+
+        HostException WithRetry(HostException failure) =>
+            new(failure.Message) { Class = failure.Class, Retry = retries?.After(failure) };
     }
 
     /// <summary>One call of a program: its request, the redirects, and the requests for an access token.</summary>
@@ -72,60 +103,91 @@ internal sealed class HttpModule(HttpOptions options, NodeAccessor accessor, Htt
         private readonly CallPermits _permits = (CallPermits)context.Permit!;
         private readonly SecretSource _secrets = new(node, context, cancellationToken);
 
-        public async Task<HttpReply> FollowAsync(OutgoingRequest request, string? name, bool followsRedirects)
+        public async Task<HttpReply> FollowAsync(OutgoingRequest request, string[] names, bool followsRedirects)
         {
-            OpenSecret? secret = name is null ? null : await _secrets.OpenAsync(name).ConfigureAwait(false);
-            if (secret is not null && SecretRules.Deny(secret.Name, secret.Use, request.Url) is { } denial)
-                throw HostException.Denied(denial);
+            List<OpenSecret> secrets = await OpenAsync(names, request.Url).ConfigureAwait(false);
             for (int redirects = 0; redirects <= MaxRedirects; redirects++)
             {
                 await _permits.AdmitAsync(request.Url, cancellationToken).ConfigureAwait(false);
-                HttpReply response = await SendAndSearchAsync(request, secret).ConfigureAwait(false);
+                HttpReply response = await SendAndSearchAsync(request, secrets).ConfigureAwait(false);
                 await PauseIfAskedAsync(response).ConfigureAwait(false);
-                if (!followsRedirects || request.Follow(response) is not { } next)
-                    return response with { Url = request.Url.AbsoluteUri };
+                response = response with { Url = request.Url.AbsoluteUri };
+                if (request.Follow(response) is not { } next)
+                    return response;
+                // A secret stays behind for good, or another host could choose a request that carries it.
+                secrets.RemoveAll(secret => !SecretRules.Follows(secret.Use, request.Url, next.Url));
+                if (!followsRedirects)
+                {
+                    string[] kept = [.. secrets.Select(secret => secret.Name)];
+                    bool isTrusted = request.SharesCredentialsWith(next.Url);
+                    return response with { Redirect = new(next.Method.Method, next.Url.AbsoluteUri, isTrusted, kept) };
+                }
                 request = next;
-                // It stays behind for good, or another host could choose a request that carries it.
-                if (secret is not null && SecretRules.Deny(secret.Name, secret.Use, request.Url) is not null)
-                    secret = null;
             }
             throw new HostException($"the request was redirected more than {MaxRedirects} times");
         }
 
+        private async Task<List<OpenSecret>> OpenAsync(string[] names, Uri url)
+        {
+            if (names.Length > MaxSecrets)
+                throw HostException.As("ValueError", $"a request can have {MaxSecrets} secrets");
+            List<OpenSecret> secrets = [];
+            foreach (string name in names.Distinct())
+            {
+                OpenSecret secret = await _secrets.OpenAsync(name).ConfigureAwait(false);
+                if (SecretRules.Deny(name, secret.Use, url) is { } denial)
+                    throw HostException.Denied(denial);
+                if (secrets.Find(other => SecretRules.Collide(other.Use, secret.Use)) is { } earlier)
+                    throw HostException.As(
+                        "ValueError",
+                        $"the secrets '{earlier.Name}' and '{name}' have the same place in a request; pass only one"
+                    );
+                secrets.Add(secret);
+            }
+            return secrets;
+        }
+
         private Task PauseIfAskedAsync(HttpReply response) =>
-            response.Status == (int)HttpStatusCode.TooManyRequests
-            && RetryConditionHeaderValue.TryParse(response.Header("Retry-After"), out RetryConditionHeaderValue? after)
-                ? _permits.PauseAsync(after.Delta ?? after.Date!.Value - node.Clock.Now)
+            response.Status == (int)HttpStatusCode.TooManyRequests && response.RetryAfter(node.Clock.Now) is { } pause
+                ? _permits.PauseAsync(pause)
                 : Task.CompletedTask;
 
         /// <summary>Returns a response only if it quotes none of its host's secrets.</summary>
-        private async Task<HttpReply> SendAndSearchAsync(OutgoingRequest request, OpenSecret? secret)
+        private async Task<HttpReply> SendAndSearchAsync(OutgoingRequest request, List<OpenSecret> secrets)
         {
             IPAddress[] addresses = await FindAddressesAsync(request, _grants).ConfigureAwait(false);
             OpenSecret[] known = await _secrets.OpenAllAsync(request.Url).ConfigureAwait(false);
-            // The secret may have been deleted or replaced since it was read.
-            known = secret is null ? known : [.. known, secret];
+            // A secret may have been deleted or replaced since it was read.
+            known = [.. known, .. secrets];
             if (known.Length == 0)
                 return await SendAsync(request, addresses).ConfigureAwait(false);
             SecretScan.Check(request);
-            HttpReply response = await SendAsync(request, addresses, secret).ConfigureAwait(false);
+            HttpReply response = await SendAsync(request, addresses, secrets).ConfigureAwait(false);
             // The node decodes every encoding that it has offered, and removes this header when it does.
             if (response.Content.Length > 0 && response.Header("Content-Encoding") is not (null or "identity"))
                 throw Withheld(request, "it has a Content-Encoding in which the node cannot look for secrets");
             IEnumerable<string> blocks = known.SelectMany(one =>
-                SecretScan.BlocksOf(one.Value).Concat(tokens.BlocksOf(one))
+                SecretRules
+                    .PrivatePartsOf(one.Value, one.Use)
+                    .SelectMany(SecretScan.BlocksOf)
+                    .Concat(tokens.BlocksOf(one))
             );
             return context.Charge(() => new SecretScan([.. blocks]).Finds(response))
                 ? throw Withheld(request, "it contains a part of a secret")
                 : response;
         }
 
-        private async Task<HttpReply> SendAsync(OutgoingRequest request, IPAddress[] addresses, OpenSecret? secret)
+        private async Task<HttpReply> SendAsync(
+            OutgoingRequest request,
+            IPAddress[] addresses,
+            List<OpenSecret> secrets
+        )
         {
-            if (secret is null)
+            foreach (OpenSecret plain in secrets.Where(one => one.Use.OAuth is null))
+                request = SecretRules.Apply(request, plain.Use, plain.Value);
+            // There is at most one, because two would collide in the Authorization header.
+            if (secrets.Find(one => one.Use.OAuth is not null) is not { } secret)
                 return await SendAsync(request, addresses).ConfigureAwait(false);
-            if (secret.Use.OAuth is null)
-                return await SendWith(secret.Value).ConfigureAwait(false);
             (string token, bool isNew) = await GetToken(rejected: null).ConfigureAwait(false);
             HttpReply response = await SendWith(token).ConfigureAwait(false);
             if (response.Status != (int)HttpStatusCode.Unauthorized || isNew)

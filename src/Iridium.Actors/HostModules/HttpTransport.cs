@@ -20,7 +20,7 @@ internal sealed record HttpNetwork
 
     public RemoteCertificateValidationCallback? Validate { get; init; }
 
-    /// <summary>The clock by which access tokens expire.</summary>
+    /// <summary>The clock by which access tokens expire, and requests are timed.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
 }
 
@@ -79,7 +79,7 @@ internal sealed class HttpTransport(HttpOptions options, HttpNetwork network) : 
             return [.. allowed.OrderBy(address => address.AddressFamily != AddressFamily.InterNetwork)];
         throw (denial ?? asPublic) is { } message
             ? HostException.Denied(message)
-            : Unreachable($"the host {url.Host} was not found");
+            : HostException.As(HttpFailure.NotConnected, $"the host {url.Host} was not found");
     }
 
     /// <summary>Tries the addresses in turn, until one accepts a connection.</summary>
@@ -122,8 +122,6 @@ internal sealed class HttpTransport(HttpOptions options, HttpNetwork network) : 
     }
 
     private static bool IsAddress(Uri url) => url.HostNameType is UriHostNameType.IPv4 or UriHostNameType.IPv6;
-
-    private static HostException Unreachable(string message) => HostException.As("ConnectionError", message);
 
     private static HttpRequestMessage ToMessage(OutgoingRequest request, IPAddress address)
     {
@@ -179,7 +177,13 @@ internal sealed class HttpTransport(HttpOptions options, HttpNetwork network) : 
                 + "certificates, and the node must trust their root; on Linux, SSL_CERT_FILE names its authorities)",
             _ => "the connection was closed, or the response is not valid HTTP",
         };
-        return Unreachable($"the request to {host} failed: {reason}");
+        string type = (failed as HttpRequestException)?.HttpRequestError switch
+        {
+            HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError => HttpFailure.NotConnected,
+            HttpRequestError.SecureConnectionError => HttpFailure.NoTls,
+            _ => HttpFailure.Broken,
+        };
+        return HostException.As(type, $"the request to {host} failed: {reason}");
     }
 
     /// <returns>No address if the host is not found.</returns>

@@ -3,6 +3,7 @@ using System.Collections.Immutable;
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
+using System.Web;
 using Iridium.Palladium;
 
 namespace Iridium.Actors.HostModules;
@@ -21,6 +22,9 @@ internal sealed class OAuthTokens(TimeProvider time)
 
     /// <summary>A tenant gets no further token while its valid ones take this much of the node's memory.</summary>
     private const int MaxBytesPerTenant = 16 << 20;
+
+    /// <summary>A token that lists roles can be long. Kestrel accepts this much in all headers of a request.</summary>
+    private const int MaxTokenLength = 32 << 10;
 
     /// <summary>The longest that a token is used.</summary>
     private static readonly TimeSpan MaxUse = TimeSpan.FromHours(1);
@@ -85,7 +89,8 @@ internal sealed class OAuthTokens(TimeProvider time)
         string form =
             "grant_type=client_credentials" + Field("scope", client.Scope) + Field("audience", client.Audience);
         HttpReply reply = await send(SecretRules.WithBasic(Post(form), $"{id}:{password}")).ConfigureAwait(false);
-        return reply.Status is 400 or 401
+        // Such a server can refuse with any client error, or with 200 and an error in the body.
+        return reply.Status is < 500 and not 429 && !FieldsOf(reply.Content).ContainsKey("access_token")
             ? await send(Post($"{form}&client_id={id}&client_secret={password}")).ConfigureAwait(false)
             : reply;
 
@@ -104,8 +109,8 @@ internal sealed class OAuthTokens(TimeProvider time)
     {
         Dictionary<string, string> fields = FieldsOf(reply.Content);
         string token = fields.GetValueOrDefault("access_token", "");
-        bool isValid = token.Length is > 0 and <= SecretRules.MaxValueLength && OutgoingRequest.IsPrintable(token);
-        if (reply.Status != 200 || !isValid)
+        bool isValid = token.Length is > 0 and <= MaxTokenLength && OutgoingRequest.IsPrintable(token);
+        if (reply.Status is < 200 or > 299 || !isValid)
         {
             string? error = Array.Find(Errors, known => known == fields.GetValueOrDefault("error"));
             throw new HostException(
@@ -113,16 +118,30 @@ internal sealed class OAuthTokens(TimeProvider time)
                     + $"{(error is null ? "" : $" {error}")}; check the secret's token URL, client id, value and scope"
             );
         }
-        bool expires = uint.TryParse(
-            fields.GetValueOrDefault("expires_in"),
-            CultureInfo.InvariantCulture,
-            out uint seconds
-        );
-        return (token, expires && seconds < MaxLifetime.TotalSeconds ? TimeSpan.FromSeconds(seconds) : MaxLifetime);
+        // Some servers send a fraction, and some 0 or -1 for a token that does not expire.
+        bool expires =
+            double.TryParse(fields.GetValueOrDefault("expires_in"), CultureInfo.InvariantCulture, out double seconds)
+            && seconds > 0
+            && seconds < MaxLifetime.TotalSeconds;
+        return (token, expires ? TimeSpan.FromSeconds(seconds) : MaxLifetime);
+    }
+
+    /// <summary>Reads JSON or a form. The body decides, because servers label both as <c>text/plain</c>.</summary>
+    private static Dictionary<string, string> FieldsOf(ReadOnlySpan<byte> body)
+    {
+        if (body.StartsWith(Encoding.UTF8.Preamble))
+            body = body[Encoding.UTF8.Preamble.Length..];
+        body = body[Ascii.Trim(body)];
+        if (body.StartsWith("{"u8))
+            return FieldsOfJson(body);
+        if (body.Length > 2 * MaxTokenLength)
+            return [];
+        var form = HttpUtility.ParseQueryString(Encoding.UTF8.GetString(body));
+        return form.AllKeys.OfType<string>().ToDictionary(name => name, name => form[name]!);
     }
 
     /// <summary>Reads the strings and numbers of a JSON object, as far as it is valid.</summary>
-    private static Dictionary<string, string> FieldsOf(byte[] json)
+    private static Dictionary<string, string> FieldsOfJson(ReadOnlySpan<byte> json)
     {
         Dictionary<string, string> fields = [];
         var reader = new Utf8JsonReader(json);

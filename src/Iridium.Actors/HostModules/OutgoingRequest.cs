@@ -115,15 +115,19 @@ internal sealed class OutgoingRequest(HttpMethod method, Uri url, Headers header
             return null;
         if (next.Scheme != Uri.UriSchemeHttps && next.Scheme != url.Scheme)
             return null;
-        bool isSameOrigin = (next.Scheme, next.IdnHost, next.Port) == (url.Scheme, url.IdnHost, url.Port);
-        Headers kept = isSameOrigin
+        Headers kept = SharesCredentialsWith(next)
             ? headers
             : headers.RemoveAll(one => Is(one.Name, "Authorization") || Is(one.Name, "Cookie"));
-        bool becomesGet = status == 303 ? method != HttpMethod.Head : status < 303 && method == HttpMethod.Post;
+        bool becomesGet = status is 302 or 303 ? method != HttpMethod.Head : status == 301 && method == HttpMethod.Post;
         return becomesGet
             ? new OutgoingRequest(HttpMethod.Get, next, kept.RemoveAll(one => DescribesBody(one.Name)), [])
             : new OutgoingRequest(method, next, kept, body);
     }
+
+    /// <summary>Whether a redirect stays at this origin, or only moves from port 80 to TLS on port 443.</summary>
+    public bool SharesCredentialsWith(Uri next) =>
+        next.IdnHost == url.IdnHost
+        && ((next.Scheme, next.Port) == (url.Scheme, url.Port) || (next.IsDefaultPort && url.IsDefaultPort));
 
     private static bool DescribesBody(string header) =>
         header.StartsWith("Content-", StringComparison.OrdinalIgnoreCase);
@@ -136,14 +140,4 @@ internal sealed class OutgoingRequest(HttpMethod method, Uri url, Headers header
         text.Length is > 0 and <= 256 && !text.AsSpan().ContainsAnyExcept(Token);
 
     private static HostException Invalid(string message) => HostException.As("ValueError", message);
-}
-
-/// <summary>A response with any status code, as <c>iridium.http.py</c> reads it.</summary>
-/// <param name="Headers">A name and a value for each line.</param>
-/// <param name="Content">The body, decompressed.</param>
-/// <param name="Url">The URL that the program or a redirect has asked for, which never has a secret.</param>
-internal sealed record HttpReply(int Status, string Reason, string[][] Headers, byte[] Content, string Url = "")
-{
-    public string? Header(string name) =>
-        Array.Find(Headers, line => line[0].Equals(name, StringComparison.OrdinalIgnoreCase))?[1];
 }

@@ -15,6 +15,12 @@ internal static class SecretRules
     /// <summary>Bounds the paths that each request with the secret is compared with.</summary>
     private const int MaxPaths = 20;
 
+    /// <summary>A shorter password can be a filler after a key, as in <c>KEY:X</c> or <c>KEY:api_token</c>.</summary>
+    private const int MinPasswordOfPublicUser = 16;
+
+    /// <summary>What a segment of a path can have without escapes, besides letters and digits (RFC 3986).</summary>
+    private const string SegmentPunctuation = "-._~!$&'()*+,;=:@";
+
     /// <summary>Some servers route by these headers, and not by the host and the path that were checked.</summary>
     private static readonly string[] RoutingHeaders =
     [
@@ -38,7 +44,43 @@ internal static class SecretRules
             );
         if (FindProblem(use) is { } problem)
             throw new ArgumentException(problem, nameof(use));
+        if (
+            use.Segment is not null
+            && !value.All(one => char.IsAsciiLetterOrDigit(one) || SegmentPunctuation.Contains(one))
+        )
+            throw new ArgumentException(
+                $"A secret in a path is one segment, of letters, digits and {SegmentPunctuation}. Put what precedes it "
+                    + "into the segment setting, as in /services/T01/B02/{value}.",
+                nameof(value)
+            );
     }
+
+    /// <summary>Returns the parts of a value that no response may quote.</summary>
+    public static string[] PrivatePartsOf(string value, SecretUse use)
+    {
+        if (use.Basic != SecretUse.Placeholder || value.Split(':', 2) is not [var user, var password])
+            return [value];
+        if (password.Length >= MinPasswordOfPublicUser)
+            return [password];
+        string[] parts = Array.FindAll([user, password], part => part.Length >= SecretScan.MinValueLength);
+        return parts.Length > 0 ? parts : [value];
+    }
+
+    /// <summary>Whether one secret would replace the other in a request.</summary>
+    public static bool Collide(SecretUse one, SecretUse other)
+    {
+        return PlaceOf(one).Equals(PlaceOf(other), StringComparison.OrdinalIgnoreCase);
+
+        static string PlaceOf(SecretUse use) =>
+            use.Segment is not null ? "/"
+            : use.Query is not null ? $"?{use.Query}"
+            : use.Header?.Replace('_', '-') ?? "Authorization";
+    }
+
+    /// <summary>Whether a secret is also sent to the target of a redirect.</summary>
+    /// <remarks>With the segment <c>/{value}</c>, a redirect to <c>/login</c> must not be rewritten.</remarks>
+    public static bool Follows(SecretUse use, Uri from, Uri to) =>
+        Deny("", use, to) is null && (use.Segment is not { } segment || StandIn(from, segment) == StandIn(to, segment));
 
     /// <summary>Returns why a secret may not be sent to a URL; null if it may.</summary>
     public static string? Deny(string name, SecretUse use, Uri url)
@@ -51,6 +93,9 @@ internal static class SecretRules
         if (use.Paths is { } paths && (CanClimb(path) || !paths.Any(prefix => IsBelow(path, prefix))))
             return $"the secret '{name}' is sent only to the paths {string.Join(", ", paths)}, and to those below "
                 + "them; to add one, set it again with --path";
+        if (use.Segment is { } segment && (CanClimb(path) || StandIn(url, segment) is null))
+            return $"the secret '{name}' is a part of the path, so the URL must start with "
+                + $"https://{use.Host}{segment.Replace(SecretUse.Placeholder, "SECRET")}";
         return null;
     }
 
@@ -69,6 +114,8 @@ internal static class SecretRules
             return WithBasic(request, $"{user}:{value}");
         if (use.Query is { } parameter)
             return WithParameter(request, parameter, value);
+        if (use.Segment is { } segment)
+            return WithSegment(request, segment, value);
         return request.With("Authorization", $"Bearer {value}");
     }
 
@@ -87,6 +134,25 @@ internal static class SecretRules
         string query = string.Join('&', others.Append($"{Uri.EscapeDataString(name)}={Uri.EscapeDataString(value)}"));
         var url = new Uri($"{request.Url.GetLeftPart(UriPartial.Path)}?{query}");
         return new OutgoingRequest(request.Method, url, request.Headers, request.Body);
+    }
+
+    private static OutgoingRequest WithSegment(OutgoingRequest request, string segment, string value)
+    {
+        string origin = request.Url.GetLeftPart(UriPartial.Authority);
+        string rest = request.Url.PathAndQuery[StandIn(request.Url, segment)!.Length..];
+        var url = new Uri(origin + segment.Replace(SecretUse.Placeholder, value) + rest);
+        return new OutgoingRequest(request.Method, url, request.Headers, request.Body);
+    }
+
+    /// <summary>Returns the start of a path that a secret replaces, such as <c>/botSECRET</c>, or null.</summary>
+    private static string? StandIn(Uri url, string segment)
+    {
+        string prefix = segment[..^SecretUse.Placeholder.Length];
+        string path = url.AbsolutePath;
+        if (!path.StartsWith(prefix, StringComparison.Ordinal))
+            return null;
+        int end = path.IndexOf('/', prefix.Length);
+        return end < 0 ? path : path[..end];
     }
 
     private static bool IsBelow(string path, string prefix) =>
@@ -114,8 +180,11 @@ internal static class SecretRules
         if (use.Paths is { } paths && (paths.Count is 0 or > MaxPaths || !paths.All(IsPath)))
             return $"A secret's paths must be 1 to {MaxPaths} paths such as /v1/refunds, as they are written in a URL, "
                 + "without a query, a wildcard or dot segments. Leave them out to allow all paths.";
-        if (new object?[] { use.Header, use.Basic, use.Query, use.OAuth }.Count(place => place is not null) != 1)
-            return "A secret needs exactly one place: header, basic, query or oauth.";
+        if (
+            new object?[] { use.Header, use.Basic, use.Query, use.Segment, use.OAuth }.Count(place => place is not null)
+            != 1
+        )
+            return "A secret needs exactly one place: header, basic, query, segment or oauth.";
         if (use.Header is { } header && !OutgoingRequest.CanSet(header))
             return "A secret's header must be one that programs can set, such as Authorization or X-Api-Key.";
         if (use.Template is { } template && (use.Header is null || !IsTemplate(template)))
@@ -125,6 +194,8 @@ internal static class SecretRules
             return "A secret's basic must be a user name in printable ASCII without a colon, or {value}.";
         if (use.Query is { } parameter && !IsText(parameter))
             return "A secret's query must be the name of a parameter, such as api_key.";
+        if (use.Segment is { } segment && !IsSegment(segment))
+            return "A secret's segment must be the start of a path, and end with {value}, such as /bot{value}.";
         if (use.OAuth is { } client && !IsClient(client))
             return "A secret's oauth needs a tokenUrl that starts with https://, and a clientId. These, the scope and "
                 + $"the audience can each have {MaxTextLength} printable ASCII characters.";
@@ -135,6 +206,9 @@ internal static class SecretRules
         text is { Length: > 0 and <= MaxTextLength } && OutgoingRequest.IsPrintable(text);
 
     private static bool IsTemplate(string text) => IsText(text) && text.AsSpan().Count(SecretUse.Placeholder) == 1;
+
+    private static bool IsSegment(string text) =>
+        text.EndsWith(SecretUse.Placeholder, StringComparison.Ordinal) && IsPath(text[..^SecretUse.Placeholder.Length]);
 
     /// <remarks>A path in any other form would match no request.</remarks>
     private static bool IsPath(string path) =>

@@ -24,6 +24,8 @@ internal sealed class SecretRequest
 
     public string? Query { get; init; }
 
+    public string? Segment { get; init; }
+
     [JsonPropertyName("oauth")]
     public OAuthClient? OAuth { get; init; }
 
@@ -60,6 +62,7 @@ internal sealed record SecretSummary(
     string? Template,
     string? Basic,
     string? Query,
+    string? Segment,
     [property: JsonPropertyName("oauth")] OAuthClient? OAuth,
     string Place,
     DateTimeOffset UpdatedAt
@@ -76,6 +79,7 @@ internal sealed record SecretSummary(
             use.Template,
             use.Basic,
             use.Query,
+            use.Segment,
             use.OAuth,
             use.Place,
             secret.UpdatedAt
@@ -98,7 +102,7 @@ internal sealed class SecretRoutes(IServiceProvider services)
                 .ReturnsPageOfAll(ListAsync, secret => secret.Name),
             Put("setSecret", Secret, IridiumRoles.Deploy)
                 .WithSummary(
-                    "Stores or replaces a secret, which is sent to one host, in one of header, basic, query and oauth."
+                    "Stores or replaces a secret, for one host, in one of header, basic, query, segment and oauth."
                 )
                 .Accepts<SecretRequest>()
                 .Runs(SetAsync),
@@ -128,6 +132,7 @@ internal sealed class SecretRoutes(IServiceProvider services)
             Template = secret.Template,
             Basic = secret.Basic,
             Query = secret.Query,
+            Segment = secret.Segment,
             OAuth = secret.OAuth,
         };
         await request.Client.Secrets.SetAsync(request.Segment("name"), secret.Value, use, request.Cancellation);

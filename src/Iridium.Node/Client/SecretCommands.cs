@@ -28,6 +28,7 @@ internal static class SecretCommands
         var template = new TextOption("--template", "text", "The whole header, such as 'Bearer {value}'");
         var basic = new TextOption("--basic", "user", "Send it as this user's password, in Basic authentication");
         var query = new TextOption("--query", "parameter", "Send it in this query parameter, such as api_key");
+        var segment = new TextOption("--segment", "path", "Send it in a path that starts so, such as '/bot{value}'");
         var tokenUrl = new TextOption("--oauth-token-url", "url", "Exchange it here for an OAuth access token");
         var clientId = new TextOption("--oauth-client-id", "id", "The OAuth client whose secret it is");
         var scope = new TextOption("--oauth-scope", "scopes", "The OAuth scopes, separated by spaces");
@@ -40,7 +41,7 @@ internal static class SecretCommands
             new ClientCommand(
                 "set",
                 "Store a secret, whose value is read from standard input",
-                [name, host, paths, header, template, basic, query, tokenUrl, clientId, scope, audience, file],
+                [name, host, paths, header, template, basic, query, segment, tokenUrl, clientId, scope, audience, file],
                 async session =>
                 {
                     bool hasOAuth = new[] { tokenUrl, clientId, scope, audience }.Any(one =>
@@ -55,12 +56,13 @@ internal static class SecretCommands
                             Audience = session.Get(audience),
                         }
                         : null;
-                    int places = new[] { header, basic, query }.Count(one => session.Get(one) is not null);
+                    int places = new[] { header, basic, query, segment }.Count(one => session.Get(one) is not null);
                     // The node checks this too, but only after the user has typed the value.
                     if (hasOAuth ? places > 0 || oauth is null : places != 1)
                         throw session.Misuse(
                             "a secret needs exactly one place in the request",
-                            "pass one of --header, --basic, --query, and --oauth-token-url with --oauth-client-id"
+                            "pass one of --header, --basic, --query, --segment, and --oauth-token-url with "
+                                + "--oauth-client-id"
                         );
                     var body = new SecretRequest
                     {
@@ -70,6 +72,7 @@ internal static class SecretCommands
                         Template = session.Get(template),
                         Basic = session.Get(basic),
                         Query = session.Get(query),
+                        Segment = session.Get(segment),
                         OAuth = oauth,
                         Value = await ReadValueAsync(session.Get(file), session),
                     };

@@ -6,9 +6,10 @@ namespace Iridium.Palladium.Code;
 internal static class MissingModules
 {
     private const string Network =
-        "programs have no sockets; send HTTP requests with iridium.http, or use a host function";
-    public const string HttpClients =
-        "use iridium.http, which has the same shape: `from iridium import http`, and then http.get(url)";
+        "programs have no sockets; send HTTP requests with requests or httpx, or use a host function";
+    private const string HttpClients =
+        "Iridium has its own requests and httpx, which lack it, and of urllib3 only Retry; the node handles "
+        + "connections, proxies and TLS, and always verifies certificates";
     private const string Files = "it is not available; use open, pathlib, shutil or zipfile";
     private const string Processes = "processes are not available to programs; use a host function to start one";
     private const string Threads =
@@ -33,9 +34,9 @@ internal static class MissingModules
         (Programs, "iridium iridium.testing"),
         (Network, "http ssl smtplib imaplib ftplib socketserver xmlrpc poplib select selectors"),
         (Network, "urllib.response http.client"),
-        (HttpClients, "requests httpx"),
-        (Instead("use iridium.http: `from iridium import http`"), "aiohttp urllib3 http.get http.post http.request"),
-        (Instead("name the secret in the request: `http.get(url, secret=\"stripe\")`"), "iridium.secret"),
+        (HttpClients, "requests httpx urllib3"),
+        (Instead("use requests or httpx"), "aiohttp http.get http.post http.request"),
+        (Instead("name the secret in the request: `requests.get(url, secret=\"stripe\")`"), "iridium.secret"),
         (Files, "fileinput mmap tarfile shelve dbm argparse.FileType logging.handlers"),
         (Processes, "subprocess multiprocessing pty webbrowser"),
         (Threads, "sched"),
@@ -134,11 +135,12 @@ internal static class MissingModules
             "os" or "os.path" => OperatingSystem,
             "sys" or "gc" => Internals,
             "socket" => Network,
-            "urllib.request" => Instead("use urlopen, or iridium.http; the node handles redirects, proxies and TLS"),
+            "urllib.request" => Instead("use urlopen or requests; the node handles redirects, proxies and TLS"),
             "threading" or "_thread" => Threads,
             "pathlib.Path" or "pathlib.PosixPath" => OperatingSystem,
             "pytest" => Instead("use raises, warns, approx, fixture, mark, param, fail, skip and xfail"),
             "unittest" => Instead("write TestCase classes, and run them with unittest.main() or `iridium test`"),
+            _ when ModuleFiles.IsReplaced(module) => HttpClients,
             _ => null,
         };
 

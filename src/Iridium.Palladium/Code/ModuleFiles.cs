@@ -45,7 +45,11 @@ internal static partial class ModuleFiles
         if (FolderOf(name) is not { } folder)
             return ModuleKind.Missing;
         ModuleKind inLibrary = LibrarySources.KindOf(name);
-        if (IsReserved(name) || inLibrary != ModuleKind.Missing && StandardLibrary.Instance.IsInternalModule(name))
+        if (
+            IsReserved(name)
+            || IsReplaced(name)
+            || inLibrary != ModuleKind.Missing && StandardLibrary.Instance.IsInternalModule(name)
+        )
             return inLibrary;
         if (PathOf(files, name) is { } path)
             return IsPackage(name, path) ? ModuleKind.Package : ModuleKind.Module;
@@ -54,6 +58,9 @@ internal static partial class ModuleFiles
 
     /// <summary>Whether a program's own module of this name is ignored, because it is a stand-in for CPython.</summary>
     public static bool IsReserved(string name) => name.Split('.')[0] is "iridium" or HostCallModule.Name;
+
+    /// <summary>Whether the library's module is used in place of a program's copy, which would need sockets.</summary>
+    public static bool IsReplaced(string name) => name.Split('.')[0] is "requests" or "httpx" or "urllib3";
 
     /// <summary>A source that cannot be decoded becomes one that says so when it is imported.</summary>
     private static string Decode(ReadOnlySpan<byte> bytes)

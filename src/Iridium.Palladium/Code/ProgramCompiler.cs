@@ -46,6 +46,9 @@ internal sealed class ProgramCompiler(Func<string, PythonModule?> find, ProgramF
     /// <summary>The modules of the program's files that are left to be compiled when they are imported.</summary>
     private readonly HashSet<string> _deferred = [];
 
+    /// <summary>The packages that <see cref="WarnOfReplacedCopies"/> has looked for.</summary>
+    private readonly HashSet<string> _replaced = [];
+
     private ReachableCode Reachable => field ??= new ReachableCode(Find);
 
     /// <param name="source">The main module.</param>
@@ -91,6 +94,7 @@ internal sealed class ProgramCompiler(Func<string, PythonModule?> find, ProgramF
             };
             _unused.UnionWith(new LibraryCheck(module, findings, Find, own, host, hasTests).Run());
             HandlerReader.Check(module, findings, maySubscribe: !isImported || tests is not null, () => find("host"));
+            WarnOfReplacedCopies(module, findings);
             if (hasTests)
                 NoEffectCheck.RunOnTests(module);
         }
@@ -202,6 +206,24 @@ internal sealed class ProgramCompiler(Func<string, PythonModule?> find, ProgramF
         Reachable.Complete(_found);
     }
 
+    /// <summary>Warns once for each package that the library replaces, at its first import.</summary>
+    private void WarnOfReplacedCopies(SourceModule module, Findings findings)
+    {
+        foreach (FoundImport import in module.Names.Imports)
+        {
+            foreach (string name in module.ModulesImportedBy(import.Statement).Where(ModuleFiles.IsReplaced))
+            {
+                string package = name.Split('.')[0];
+                if (_replaced.Add(package) && find(package) is { IsStub: false })
+                    findings.AddWarning(
+                        import.Statement.Span,
+                        $"the program's own copy of '{package}' is ignored, and Iridium's is used",
+                        "remove the copy; if it is another module of that name, rename it"
+                    );
+            }
+        }
+    }
+
     private ImmutableArray<SourceError> Warnings() =>
         [
             .. _found
@@ -227,8 +249,8 @@ internal sealed class ProgramCompiler(Func<string, PythonModule?> find, ProgramF
         SourceModule? module = (ModuleFiles.IsReserved(name) ? null : find(name)) switch
         {
             { IsStub: true } stub => SourceModule.ReadStub(name, stub),
-            { } own => ReadOwn(name, own),
-            null => LibrarySources.Find(name) ?? ReadFolder(name),
+            { } own when !ModuleFiles.IsReplaced(name) => ReadOwn(name, own),
+            _ => LibrarySources.Find(name) ?? ReadFolder(name),
         };
         _modules[name] = module;
         if (module is null)

@@ -135,8 +135,18 @@ internal sealed class UnsupportedApiCheck(
             string member = $"{name}({argument.Name}=)";
             if ((UnsupportedApis.Has(owner, member) || IsMissingValue(function, argument)) && !own.HasAttribute(name))
                 Reject(SourceErrorKind.TypeError, argument.Span, owner, member);
+            else if (ModuleFiles.IsReplaced(function) && name != "update" && ConfiguresConnection(argument))
+                Reject(SourceErrorKind.TypeError, argument.Span, owner, member);
         }
     }
+
+    /// <summary>Detects what only the node decides about an HTTP request. A variable can hold the default.</summary>
+    private static bool ConfiguresConnection(Argument argument) =>
+        argument.Name is "verify" or "cert" or "proxy" or "proxies"
+        && argument.Value
+            is Expression.Constant { Value: false or string }
+                or Expression.Tuple
+                or Expression.Dict { Items.Length: > 0 };
 
     /// <summary>Detects keywords that are accepted only with a value that has no effect.</summary>
     private static bool IsMissingValue(string function, Argument argument) =>

@@ -115,6 +115,8 @@ internal sealed class HostCalls(PythonMachine machine, HostFunctions? functions,
         if (call is { IsCompletedSuccessfully: true, Result: CallData data })
             return new HostResultData(data.Bytes, "", "");
         HostResultData converted = context.Charge(() => DataOf(call, functions, heapBytes));
+        if (call is { IsCompletedSuccessfully: true, Result: IRetriedResult result })
+            return converted with { Retry = result.Retry };
         return converted with { Retry = (call.Exception?.InnerException as HostException)?.Retry };
     }
 

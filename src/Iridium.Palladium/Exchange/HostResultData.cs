@@ -80,6 +80,13 @@ internal sealed record HostResultData(byte[]? Value, string Type, string Message
     public static HostResultData Of(Value value) => new(DataWriter.ToBytes(value), "", "");
 }
 
+/// <summary>A host function's result that the program gets only if no further attempt follows, such as a 503.</summary>
+internal interface IRetriedResult
+{
+    /// <summary>Null if the result is final.</summary>
+    RetryPolicy? Retry { get; }
+}
+
 /// <summary>
 /// A serialized value that is passed on as it is: a host function's result, such as that of a call to another program,
 /// or all arguments of a call in place of its only one.

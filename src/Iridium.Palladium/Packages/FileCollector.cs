@@ -115,6 +115,12 @@ internal sealed class FileCollector(string[] folders, Action<string> onRead) : I
     {
         bool isPackage = source.HasFile($"{name}/{PackageFile}");
         bool isRegular = isPackage || source.HasFile($"{name}.py");
+        if (isPackage && ModuleFiles.IsReplaced(name))
+        {
+            // The copy never runs. An empty file lets the compiler warn of that.
+            Add(source.FilesAt($"{name}/{PackageFile}").Select(file => file with { Length = 0 }));
+            return true;
+        }
         // As in CPython, only the program's own regular modules take precedence over the standard library.
         if (!(source.IsOwn && isRegular) && LibrarySources.Has(name))
             return false;

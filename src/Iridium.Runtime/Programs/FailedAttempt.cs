@@ -176,8 +176,10 @@ internal sealed class FailedAttempt
         TakenIn((index + 1).._end)
             .Where(step => !step.Request.IsMessage && (step.Owner is null || Failure.Call is null || IsOwn(step)));
 
-    private int FindFailure() =>
-        _items.FindIndex(item => item is RecordedItem.Taken taken && FailedSteps.Contains(taken.Step));
+    private int FindFailure() => FindFirstTaken(FailedSteps);
+
+    private int FindFirstTaken(HashSet<RecordedStep> steps) =>
+        _items.FindIndex(item => item is RecordedItem.Taken taken && steps.Contains(taken.Step));
 
     private IEnumerable<RecordedStep> RequestsAfter(int index) =>
         _items
@@ -226,9 +228,9 @@ internal sealed class FailedAttempt
             Blame.Last => [.. LastFailures],
             _ => [],
         };
-        failed.UnionWith([.. FindParallelFailures(failed)]);
+        failed.UnionWith([.. FindParallelFailures(failed), .. FindParallelResponses(failed)]);
         // A task group cancels its other steps when one fails. Without the failure, they must run to their end.
-        int first = _items.FindIndex(item => item is RecordedItem.Taken taken && failed.Contains(taken.Step));
+        int first = FindFirstTaken(failed);
         if (first >= 0)
             failed.UnionWith(TakenAfter(first).Where(step => step.IsInterrupted));
         return failed;
@@ -302,9 +304,30 @@ internal sealed class FailedAttempt
             : Steps.Where(step => step.IsError && types.Contains(step.Result!.Type) && !taken.Contains(step));
     }
 
+    /// <summary>
+    /// After <c>gather()</c>, only the first 503 is raised. The call's requests that were in flight with it, and have
+    /// the same status, would end it again.
+    /// </summary>
+    private IEnumerable<RecordedStep> FindParallelResponses(HashSet<RecordedStep> failed)
+    {
+        HashSet<long?> statuses = [.. failed.Select(step => step.ReadHttpFailure()?.Status).Where(code => code > 0)];
+        if (statuses.Count == 0)
+            return [];
+        int requested = _items.FindIndex(item => item is RecordedItem.Requested made && failed.Contains(made.Step));
+        return Steps
+            .Except(TakenIn(..requested))
+            .Except(RequestsAfter(FindFirstTaken(failed)))
+            .Where(step => (step.Owner is null || IsOwn(step)) && statuses.Contains(step.ReadHttpFailure()?.Status));
+    }
+
+    private bool IsMarked(RecordedStep step) =>
+        Failure.Result.FailedSteps is { Count: > 0 } marks
+        && step.ReadHttpFailure() is { } http
+        && marks.Contains(http.Mark);
+
     private bool IsCause(RecordedStep step) =>
         step.Result is { IsCancelled: false } result
-            ? step.IsError && (Mentions(result.Type, result.Message) || ContinuesIn(result))
+            ? IsMarked(step) || (step.IsError && (Mentions(result.Type, result.Message) || ContinuesIn(result)))
             : Mentions("TimeoutError", "");
 
     /// <summary>

@@ -267,6 +267,9 @@ internal sealed partial class CallResult
     /// <summary>See <see cref="UncaughtException.FollowsTimeout"/>. It is not stored: a retry replays.</summary>
     public bool FollowsTimeout { get; private set; }
 
+    /// <summary>See <see cref="UncaughtException.FailedSteps"/>. It is not stored either.</summary>
+    public IReadOnlyCollection<string> FailedSteps { get; private set; } = [];
+
     public static CallResult Failed(FailureKind kind, string message, string type = "", string traceback = "") =>
         new()
         {
@@ -282,6 +285,7 @@ internal sealed partial class CallResult
     {
         CallResult result = Failed(FailureKind.Raised, raised.Message, raised.Type, raised.Traceback);
         result.FollowsTimeout = raised.FollowsTimeout;
+        result.FailedSteps = raised.FailedSteps;
         result.Value = raised.Serialized?.ToByteString() ?? ByteString.Empty;
         return result;
     }

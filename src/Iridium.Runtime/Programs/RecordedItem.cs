@@ -1,4 +1,7 @@
+using Iridium.Palladium.Exchange;
+using Iridium.Palladium.Library.Modules.Programs;
 using Iridium.Runtime.Protocol;
+using Iridium.Vm.Values;
 
 namespace Iridium.Runtime.Programs;
 
@@ -119,4 +122,19 @@ internal sealed class RecordedStep(OutsideRequest request, string text)
             ),
             _ => false,
         };
+
+    /// <summary>Returns how an HTTP request has failed; null for any other step, and for a status below 300.</summary>
+    /// <returns>What <c>iridium.http.py</c> marks its exception with, and the status code, or 0 without one.</returns>
+    public (string Mark, long Status)? ReadHttpFailure()
+    {
+        if (Request is not { Program: "", Function: HttpLibrary.SendFunction } || Result is null)
+            return null;
+        if (Result.Type.Length > 0)
+            return IsError ? (Result.Message, 0) : null;
+        var reply = DataReader.ToHostValue(Result.Value.ToArrayWithoutCopy(), isPublic: true).Ref as DictObject;
+        if (reply?.Get("step").String is not { } mark)
+            return null;
+        long status = reply.Get("status").Bits;
+        return status < 300 ? null : (mark, status);
+    }
 }

@@ -27,6 +27,9 @@ internal sealed class WebServer : IAsyncDisposable
 
     public const string ClientSecret = "c1ient+5ecret/9fQ2xT7mWb41";
 
+    /// <summary>In <see cref="Statuses"/>, it closes the connection without a response.</summary>
+    public const int Abort = 444;
+
     private static readonly X509Certificate2 Certificate = CreateCertificate();
 
     private readonly List<ListenOptions> _listeners = [];
@@ -45,6 +48,12 @@ internal sealed class WebServer : IAsyncDisposable
 
     /// <summary>The host, the target as it was sent, and the Authorization header of each request.</summary>
     public ConcurrentQueue<string> Requests { get; } = [];
+
+    /// <summary>The next status codes of <c>/flaky</c>, which then returns 200. Its body is the cookies.</summary>
+    public ConcurrentQueue<int> Statuses { get; } = [];
+
+    /// <summary>The idempotency key of each request to <c>/flaky</c>.</summary>
+    public ConcurrentQueue<string> Keys { get; } = [];
 
     /// <summary>The access tokens that have been issued. <c>/protected</c> accepts those that are true.</summary>
     public ConcurrentDictionary<string, bool> Tokens { get; } = [];
@@ -191,6 +200,14 @@ internal sealed class WebServer : IAsyncDisposable
                 break;
             case "protected":
                 response.StatusCode = Tokens.GetValueOrDefault(credential.Replace("Bearer ", "")) ? 200 : 401;
+                break;
+            case "flaky":
+                Keys.Enqueue($"{request.Headers["Idempotency-Key"]}");
+                response.StatusCode = Statuses.TryDequeue(out int status) ? status : 200;
+                response.Headers.RetryAfter = request.Query["after"];
+                if (response.StatusCode == Abort)
+                    context.Abort();
+                await response.WriteAsync($"{request.Headers.Cookie}");
                 break;
             case "busy":
                 response.StatusCode = 429;

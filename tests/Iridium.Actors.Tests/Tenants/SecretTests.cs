@@ -93,6 +93,49 @@ public sealed class SecretTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_request_has_several_secrets_and_one_in_its_path_appears_nowhere()
+    {
+        const string Token = "4711:AAFx7Tq2LmZ90bWc";
+        await using TestNode node = await StartAsync(_key);
+        ProgramHandle app = await DeployWithSecretAsync(node);
+        IIridiumSecrets secrets = node.Client.ForTenant("acme").Secrets;
+        var inPath = new SecretUse { Host = _server.Host, Segment = "/bot{value}" };
+        await secrets.SetAsync("bot", Token, inPath);
+        await secrets.SetAsync("basic", Value, new() { Host = _server.Host, Basic = "ada" });
+        string[] both = ["bot", "stripe"];
+
+        await app.Call("fetch", $"{Url}/botX/to?url=send", both);
+        await app.Call("fetch", $"{Url}/botX/to?url=/bottle", both);
+
+        string[] paths = [$"/bot{Token}/to?url=send", $"/bot{Token}/send", $"/bot{Token}/to?url=/bottle", "/bottle"];
+        Assert.Equal(paths.Select(path => $"api.test {path} Bearer {Value}"), _server.Requests);
+        Assert.EndsWith(Withheld, await FailureAsync(app, "RequestException", "fetch", $"{Url}/botX/echo", "bot"));
+        Assert.EndsWith("/botSECRET", await FailureAsync(app, "PermissionError", "fetch", $"{Url}/a/botX", "bot"));
+        Assert.Contains("same place", await FailureAsync(app, "ValueError", "fetch", Url, new[] { "stripe", "basic" }));
+        await Assert.ThrowsAsync<ArgumentException>(() => secrets.SetAsync("bot", "two/segments", inPath));
+        Assert.Empty(_store.Search("AAFx7Tq2"));
+        Assert.DoesNotContain(node.Log, line => line.Contains("AAFx7Tq2"));
+    }
+
+    [Fact]
+    public async Task The_user_of_a_secret_is_public_only_with_a_long_password()
+    {
+        const string User = "AC93kq7Zx1Lp0Tt5";
+        const string Password = "p7Qw2Nn8Rr4Ys6Vm";
+        await using TestNode node = await StartAsync(_key);
+        ProgramHandle app = await DeployWithSecretAsync(node);
+        IIridiumSecrets secrets = node.Client.ForTenant("acme").Secrets;
+        var use = new SecretUse { Host = _server.Host, Basic = "{value}" };
+
+        await secrets.SetAsync("stripe", $"{User}:{Password}", use);
+        Assert.Equal(200, await app.Call<int>("fetch", $"{Url}/echo?{User}"));
+        Assert.EndsWith(Withheld, await FailureAsync(app, "RequestException", "fetch", $"{Url}/quote"));
+
+        await secrets.SetAsync("stripe", $"{User}:{Password[1..]}", use);
+        Assert.EndsWith(Withheld, await FailureAsync(app, "RequestException", "fetch", $"{Url}/echo?{User}"));
+    }
+
+    [Fact]
     public async Task A_secret_stays_within_its_paths_and_its_host_through_redirects()
     {
         await using TestNode node = await StartAsync(_key);

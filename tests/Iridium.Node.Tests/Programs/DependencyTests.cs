@@ -48,6 +48,18 @@ public sealed class DependencyTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
+    public void A_copy_of_requests_is_carried_only_as_a_marker_for_the_warning()
+    {
+        Write("deps/requests/__init__.py", "import ssl");
+        Write("deps/requests/adapters.py", "import ssl");
+
+        Vm.Image.ProgramFiles files = _dependencies.Collect(Write("app/main.py", "import requests"));
+
+        Assert.True(files.TryGetValue("requests/__init__.py", out ReadOnlyMemory<byte> marker) && marker.IsEmpty);
+        Assert.False(files.TryGetValue("requests/adapters.py", out _));
+    }
+
+    [Fact]
     public void Packages_are_carried_with_their_data_and_nothing_private_is()
     {
         string main = Write("app/main.py", "import dataclasses, money as m; import own\nif m: from plain import tool");

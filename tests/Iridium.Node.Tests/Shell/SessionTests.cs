@@ -69,7 +69,7 @@ public sealed class SessionTests
                     "price",
                     "total / 0",
                     "x = = 2",
-                    "import requests",
+                    "import aiohttp",
                     "print('lives on')",
                     "name = input('name? ')",
                     "Ada",

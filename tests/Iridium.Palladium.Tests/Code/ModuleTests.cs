@@ -91,8 +91,8 @@ public sealed class ModuleTests
     public void A_package_needs_no_file_of_its_own(string source) => Assert.Equal("5\n", Run(source));
 
     [Theory]
-    [InlineData("import http.client\nhttp.client.HTTPConnection('x')", "iridium.http")]
-    [InlineData("from http import client\nclient.HTTPConnection('x')", "iridium.http")]
+    [InlineData("import http.client\nhttp.client.HTTPConnection('x')", "requests or httpx")]
+    [InlineData("from http import client\nclient.HTTPConnection('x')", "requests or httpx")]
     [InlineData("from dateutil.parser import parse\nparse('x')", "--packages")]
     [InlineData("import sys\nsys.path.insert(0, 'lib')\nimport util\nutil.f()", "modules are resolved")]
     public void A_missing_module_has_one_error_with_a_hint(string source, string way) =>

@@ -45,8 +45,8 @@ public sealed class InteractiveTests
         Assert.Equal("<prompt>:2:5: SyntaxError: invalid syntax", Type("x = = 2").Split('\n')[0]);
         Assert.Equal("<prompt>:2  ZeroDivisionError: division by zero", Type("x / 0").Split('\n')[0]);
         Assert.Equal(
-            "<prompt>:3:8: ModuleNotFoundError: No module named 'requests'",
-            Type("import requests").Split('\n')[0]
+            "<prompt>:3:8: ModuleNotFoundError: No module named 'aiohttp'",
+            Type("import aiohttp").Split('\n')[0]
         );
         Assert.Contains("heap limit", Type("kept = []\nwhile True: kept.append([len(kept)])"));
         Assert.Contains("MemoryError", Type("kept = []\nwhile True: kept.append('x' * 100_000)"));

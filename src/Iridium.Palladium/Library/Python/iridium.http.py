@@ -1,10 +1,18 @@
 # HTTP requests, which the node sends. Modules/Programs/HttpLibrary.cs has the stub, with the documentation.
+# requests, httpx and urllib.request are built on this module. Whatever sends is a generator that yields each request and
+# receives its reply, so that the same code serves a blocking call and a task. _Sender runs such a generator.
 from builtins import ConnectionError as _ConnectionError
 from json import dumps as _dumps, loads as _loads
 
 from _host import HostError as _HostError, ask as _ask, ask_async as _ask_async
 
 _SEND = "_http.send"
+_NO_TIMEOUT = 1e9                              # the node shortens it to its limit
+_MAX_RETRIES = 100                             # as in HttpRetries.cs
+_IDEMPOTENT = ("GET", "HEAD", "PUT", "DELETE", "OPTIONS", "TRACE")
+_REDIRECTS = (301, 302, 303, 307, 308)
+_FORM = "application/x-www-form-urlencoded"
+_UNRESERVED = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-._~"
 _handler = None
 
 
@@ -54,110 +62,182 @@ class Headers(dict):
     def get(self, name, default=None): return dict.get(self, self._key(name), default)
     def pop(self, name, *default): return dict.pop(self, self._key(name), *default)
     def setdefault(self, name, default=None): return dict.setdefault(self, self._key(name), default)
-    def copy(self): return Headers(self)
+    def copy(self): return type(self)(self)
 
     def update(self, headers=(), /, **more):
         for name, value in dict(headers, **more).items():
-            if not isinstance(name, str):
+            if not isinstance(name, (str, bytes)):
                 raise TypeError(f"the name of a header must be a str, not {type(name).__name__}")
-            self[name] = value
+            self[_text(name)] = value
 
 
 class _Message:
     _encoding = None
+    _decoded = None                            # the text, if the node has decoded a charset that programs lack
 
-    @property
-    def encoding(self):
-        if self._encoding:
-            return self._encoding
+    def _charset(self):
         for part in self.headers.get("Content-Type", "").split(";")[1:]:
             name, _, value = part.partition("=")
             if name.strip().lower() == "charset":
                 return value.strip(" \"'")
-        return "utf-8"
+
+    def _default_encoding(self): return "utf-8"
+
+    @property
+    def encoding(self): return self._encoding or self._charset() or self._default_encoding()
 
     @encoding.setter
     def encoding(self, name): self._encoding = name
 
     @property
     def text(self):
+        encoding = self.encoding or _unicode_encoding(self.content)
+        if self._decoded is not None and encoding.lower() == self._charset().lower():
+            return self._decoded
         try:
-            return self.content.decode(self.encoding, "replace")
-        except LookupError:
-            return self.content.decode("utf-8", "replace")
+            return self.content.decode(encoding)
+        except (LookupError, UnicodeDecodeError) as error:
+            error.add_note(f"The body cannot be read as {encoding}. Set `encoding` first, or use `content`.")
+            raise
 
     def json(self, **options):
-        return _loads(self.text.removeprefix("\ufeff"), **options)
+        is_declared = self._encoding or self._charset()
+        text = self.text if is_declared else self.content.decode(_unicode_encoding(self.content))
+        return _loads(text.removeprefix("\ufeff"), **options)
 
     def _set_body(self, content, json):
         if content is None and json is not None:
             content = _dumps(json, allow_nan=False)
             self.headers.setdefault("Content-Type", "application/json")
-        if isinstance(content, str):
-            content = content.encode()
-        if not isinstance(content, (bytes, bytearray, memoryview, type(None))):
-            raise TypeError(f"a body must be bytes or a str, not {type(content).__name__}; pass other values as json=")
-        self.content = bytes(content or b"")
+        self.content = _bytes(content)
 
 
 class Request(_Message):
+    """The requests of the other modules derive from it, and override how they fail and are redirected."""
+    secret = timeout = retries = _jar = None
+    idempotent = False
+
     def __init__(self, method, url, *, params=None, data=None, json=None, content=None, headers=None, auth=None,
-                 secret=None, timeout=None, allow_redirects=True, follow_redirects=True):
+                 secret=None, timeout=None, allow_redirects=True, follow_redirects=True, retries=None, idempotent=False):
         if not isinstance(method, str) or not isinstance(url, str):
             raise TypeError("the method and the URL of a request must each be a str")
-        if not isinstance(secret, (str, type(None))):
-            raise TypeError(f"secret= takes the name of a secret, not {type(secret).__name__}")
-        self.method, self.url, self.secret = method.upper(), _with_query(url, params), secret
+        self.method = method.upper()
+        self.url = _with_query(_text(url), params).replace("\\", "%5C")
+        self.secret, self.retries, self.idempotent = secret, retries, idempotent
         self.timeout = _seconds(timeout)
         self.follow_redirects = bool(allow_redirects and follow_redirects)
-        self.headers = Headers(headers or ())
-        for name, value in list(self.headers.items()):
-            if value is None:
-                del self.headers[name]
-            elif isinstance(value, bytes):
-                self.headers[name] = value.decode("latin-1")
-            elif not isinstance(value, str):
-                raise TypeError(f"the value of the header {name} must be a str, not {type(value).__name__}")
+        given = Headers(headers or ())
+        self.headers = Headers({name: _header(name, value) for name, value in given.items() if value is not None})
         if auth is not None:
-            from binascii import b2a_base64
             user, password = auth
-            self.headers["Authorization"] = "Basic " + b2a_base64(f"{user}:{password}".encode(), newline=False).decode()
+            self.headers["Authorization"] = _basic(user, password, "latin-1")
         if [data, json, content].count(None) < 2:
             raise ValueError("a request has one body: pass only one of data=, json= and content=")
-        if hasattr(data, "items") or isinstance(data, (list, tuple)):
-            data = _form(data)
-            self.headers.setdefault("Content-Type", "application/x-www-form-urlencoded")
-        body = content if data is None else data
-        self._set_body(body.read() if hasattr(body, "read") else body, json)
+        if _is_form(data):
+            data = _form(_fields(data))
+            self.headers.setdefault("Content-Type", _FORM)
+        self._set_body(content if data is None else data, json)
 
     def __repr__(self):
         return f"<Request [{self.method} {self.url}]>"
 
     def _arguments(self):
         """The parameters of HttpModule.SendAsync. Stored programs pass them by position, so only add at the end."""
-        headers = {str(name): str(value) for name, value in self.headers.items()}
-        secret = self.secret and str(self.secret)
-        return self.method, str(self.url), headers, self.content, secret, self.timeout, self.follow_redirects
+        headers = {_text(name): _header(name, value) for name, value in self.headers.items()}
+        secrets = [] if self.secret is None else self.secret if isinstance(self.secret, (list, tuple)) else [self.secret]
+        if not all([isinstance(name, str) for name in secrets]):
+            raise TypeError("secret= takes the name of a secret, or a list of names")
+        names = [_text(name) for name in secrets]
+        return self.method, _text(self.url), headers, self.content, None, self.timeout, False, names, self._retry_rules()
+
+    def _retry_rules(self):
+        if self.retries is None:
+            return None
+        if hasattr(self.retries, "_rules_for"):
+            return self.retries._rules_for(self)
+        if self.idempotent or self.method in _IDEMPOTENT:
+            return _retry_rules(self.retries, self.retries, self.retries, statuses=[429, 5])
+        return _retry_rules(self.retries, 0, self.retries, statuses=[429])
+
+    def _failure(self, error):
+        if isinstance(error, RequestException):
+            return error
+        if isinstance(error, TimeoutError):
+            return Timeout(str(error))
+        return (ConnectionError if isinstance(error, _ConnectionError) else RequestException)(str(error))
+
+    def _too_many_redirects(self, limit, response):
+        return RequestException(f"the request was redirected more than {limit} times")
+
+    def _copy(self):
+        copy = object.__new__(type(self))
+        copy.__dict__.update(self.__dict__)
+        copy.headers = self.headers.copy()
+        return copy
+
+    def _redirect(self, response):
+        """Turns this request into the one that a response asks for. The node has decided what it may carry."""
+        from _http_cookies import Jar
+        target = response._redirect
+        if target["method"] != self.method:
+            self._drop_body()
+        fragment = "" if "#" in target["url"] else "".join(str(self.url).partition("#")[1:])
+        self.method, self.url, self.secret = target["method"], target["url"] + fragment, target["secrets"]
+        if not target["keeps_credentials"]:
+            self.headers.pop("Authorization", None)
+        if self._jar or not target["keeps_credentials"]:
+            self.headers.pop("Cookie", None)
+        self._jar = Jar(self._jar)
+        self._jar._receive(response)
+        self._jar._add_to(self)
+
+    def _drop_body(self):
+        self.content = b""
+        self.headers.pop("Content-Type", None)
 
 
 class Response(_Message):
+    _lines = None                              # the headers as they arrived, if a name occurs more than once
+    _redirect = _step = None                   # as in HttpReply.cs
+    _elapsed = 0
+
     def __init__(self, status_code=200, *, headers=None, content=None, text=None, json=None, url="", reason=""):
-        self.status_code, self.reason, self.url = status_code, reason, url
+        self.status_code, self.reason, self.url, self.history = status_code, reason, url, []
         self.headers = Headers(headers or ())
-        self._lines = None                     # the headers as they arrived, if a name occurs more than once
         self._set_body(text if content is None else content, json)
 
     @property
-    def ok(self): return self.status_code < 400
+    def ok(self): return not 400 <= self.status_code < 600
 
     @property
     def is_success(self): return 200 <= self.status_code < 300
 
+    @property
+    def elapsed(self):
+        from datetime import timedelta
+        return timedelta(seconds=self._elapsed)
+
+    @property
+    def links(self):
+        from _http_formats import links
+        return {link.get("rel") or link["url"]: link for link in links(self.headers.get("Link", ""))}
+
     def raise_for_status(self):
         if self.ok:
             return self
+        raise self._blame(HTTPError(self._complaint(), response=self))
+
+    def _complaint(self):
         kind = "Client" if self.status_code < 500 else "Server"
-        raise HTTPError(f"{self.status_code} {kind} Error: {self.reason} for url: {self.url}", response=self)
+        return f"{self.status_code} {kind} Error: {self.reason} for url: {self.url}"
+
+    def _blame(self, error):
+        """If the error ends the call, a retry sends this request again. PythonTraceback.cs reads the mark."""
+        error._failed_step = self._step
+        return error
+
+    def _all(self, header):
+        return [value for name, value in self._lines or self.headers.items() if name.lower() == header]
 
     def __bool__(self): return self.ok
     def __enter__(self): return self
@@ -165,20 +245,97 @@ class Response(_Message):
     def __repr__(self): return f"<Response [{self.status_code}]>"
 
 
-def _form(fields):
-    from urllib.parse import urlencode
-    pairs = []
-    for name, values in fields.items() if hasattr(fields, "items") else fields:
-        pairs += [(name, one) for one in (values if isinstance(values, (list, tuple)) else [values]) if one is not None]
-    return urlencode(pairs)
+def _text(value):
+    """str() would give the name of a member of `class Kind(str, Enum)`, and the repr of bytes."""
+    if isinstance(value, str):
+        return value if type(value) is str else value.encode().decode()
+    return value.decode("latin-1") if isinstance(value, bytes) else str(value)
+
+
+def _header(name, value):
+    if not isinstance(value, (str, bytes)):
+        raise TypeError(f"the value of the header {name} must be a str, not {type(value).__name__}")
+    return _text(value)
+
+
+def _bytes(body):
+    if hasattr(body, "read"):
+        body = body.read()
+    if isinstance(body, str):
+        return body.encode()
+    if body is None or isinstance(body, (bytes, bytearray, memoryview)):
+        return bytes(body or b"")
+    if hasattr(body, "items") or not hasattr(body, "__iter__"):
+        raise TypeError(f"a body must be bytes or a str, not {type(body).__name__}; pass other values as json=")
+    return b"".join([_bytes(chunk) for chunk in body])
+
+
+def _unicode_encoding(content):
+    if content.startswith((b"\xff\xfe\0\0", b"\0\0\xfe\xff")):
+        return "utf-32"
+    return "utf-16" if content.startswith((b"\xff\xfe", b"\xfe\xff")) else "utf-8-sig"
+
+
+def _basic(user, password, encoding):
+    from binascii import b2a_base64
+    parts = [part if isinstance(part, bytes) else _text(part).encode(encoding) for part in (user, password)]
+    return "Basic " + b2a_base64(b":".join(parts), newline=False).decode()
+
+
+def _quote(value, safe):
+    """Importing urllib.parse would cost a new instance more than the rest of its request."""
+    data = value if isinstance(value, bytes) else _text(value).encode()
+    kept = (_UNRESERVED + safe).encode()
+    if not data.strip(kept):
+        return data.decode()
+    return "".join([chr(byte) if byte in kept else f"%{byte:02X}" for byte in data])
+
+
+def _split_url(url):
+    """Returns the scheme, the user information, the host with its port, the path, and the rest from ? or # on."""
+    start = url.partition("#")[0].partition("?")[0]
+    rest = url[len(start):]
+    scheme, mark, location = start.partition("://")
+    if not mark or "/" in scheme:
+        return "", "", "", start, rest
+    authority, slash, path = location.partition("/")
+    user, _, host = authority.rpartition("@")
+    return scheme.lower(), user, host.lower(), slash + path, rest
+
+
+def _split_host(host):
+    name, colon, port = host.rpartition(":")
+    return (name, port) if colon and not host.endswith("]") else (host, "")
+
+
+def _take_credentials(url):
+    """Returns the URL without its user and password, which the node rejects there, and those or None."""
+    scheme, user, host, path, rest = _split_url(url)
+    if not user:
+        return url, None
+    from urllib.parse import unquote
+    name, _, password = user.partition(":")
+    return f"{scheme}://{host}{path}{rest}", (unquote(name), unquote(password))
+
+
+def _is_form(data): return hasattr(data, "items") or isinstance(data, (list, tuple))
+def _pairs(fields): return fields.items() if hasattr(fields, "items") else fields or ()
+def _each(value): return value if hasattr(type(value), "__iter__") and not isinstance(value, (str, bytes)) else [value]
+def _fields(fields): return [(name, one) for name, values in _pairs(fields) for one in _each(values) if one is not None]
+
+
+def _form(pairs):
+    parts = [f"{_quote(name, ' ')}={_quote(one, ' ')}" for name, value in pairs for one in _each(value)]
+    return "&".join(parts).replace(" ", "+")
 
 
 def _with_query(url, params):
-    query = params if isinstance(params, str) else params and _form(params)
+    query = _text(params) if isinstance(params, (str, bytes)) else params and _form(_fields(params))
     if not query:
         return url
     url, mark, fragment = url.partition("#")
-    return f"{url}{'&' if '?' in url else '?'}{query}{mark}{fragment}"
+    start, _, earlier = url.partition("?")
+    return f"{start}?{earlier}{'&' if earlier else ''}{query}{mark}{fragment}"
 
 
 def _seconds(timeout):
@@ -189,16 +346,44 @@ def _seconds(timeout):
     seconds = timeout.total_seconds() if hasattr(timeout, "total_seconds") else timeout
     if not isinstance(seconds, (int, float)) or not seconds > 0:
         raise ValueError(f"timeout= takes a number of seconds above 0, not {timeout!r}")
-    return float(seconds)
+    return float(min(seconds, _NO_TIMEOUT))
 
 
-def _response_of(request, reply):
-    if _handler is not None:
-        if not isinstance(reply, Response):
-            raise TypeError(f"the handler of http.fake() must return an http.Response, not {type(reply).__name__}")
-        reply.url = reply.url or request.url
-        return reply
-    response = Response(reply["status"], content=reply["content"], url=reply["url"], reason=reply["reason"])
+def _retry_rules(unsent, unanswered, answered, statuses=(), with_delay=(), delay=1, max_delay=3600, obeys=True):
+    """HttpRetries.cs describes the fields."""
+    for count in unsent, unanswered, answered:
+        if not isinstance(count, int) or not 0 <= count <= _MAX_RETRIES:
+            raise ValueError(f"the number of retries must be from 0 to {_MAX_RETRIES}, not {count!r}")
+    return {"unsent": int(unsent), "unanswered": int(unanswered), "answered": int(answered),
+            "statuses": sorted(map(int, statuses)), "statuses_with_delay": sorted(with_delay),
+            "delay": float(delay), "max_delay": float(max_delay), "obeys_retry_after": bool(obeys)}
+
+
+def _reject_connection_options(verify, **others):
+    if verify is not None and verify is not True:
+        raise NotImplementedError("verify= is not available in Iridium: the node always verifies certificates. "
+                                  "Omit it; an operator can add an authority with SSL_CERT_FILE")
+    for name, value in others.items():
+        if any(value.values()) if isinstance(value, dict) else value:
+            raise NotImplementedError(f"{name}= is not available in Iridium: the node makes the connections. Omit it")
+
+
+def _send(request, response):
+    """Sends one request, and fills an empty response of the caller's class."""
+    try:
+        reply = yield request
+    except (_HostError, _ConnectionError, TimeoutError) as error:
+        failure = request._failure(error)
+        failure._failed_step = str(error)
+        raise failure from None
+    if isinstance(reply, Response):            # from the handler of fake()
+        response.status_code, response.reason, response.content = reply.status_code, reply.reason, reply.content
+        response.url, response._encoding = reply.url or request.url, reply._encoding
+        response.headers.update(reply.headers)
+        return response
+    response.status_code, response.reason, response.content = reply["status"], reply["reason"], reply["content"]
+    response.url, response._decoded, response._elapsed = reply["url"], reply["text"], reply["elapsed"]
+    response._redirect, response._step = reply["redirect"], reply["step"]
     joined = {}
     for name, value in reply["headers"]:
         joined[name] = f"{joined[name]}, {value}" if name in joined else value
@@ -208,77 +393,136 @@ def _response_of(request, reply):
     return response
 
 
-class _Sender:
-    """A function that sends the request which `prepare` returns. A call blocks, and `await call(...)` does not."""
+def _follow(request, send, limit):
+    """Sends a request and its redirects. Each is a step of its own, so repeating one never repeats an earlier POST."""
+    history = []
+    while True:
+        response = yield from send(request)
+        response.history = history[:]
+        if not request.follow_redirects or response._redirect is None:
+            return response
+        if len(history) >= limit:
+            raise request._too_many_redirects(limit, response)
+        history.append(response)
+        request = request._copy()
+        request._redirect(response)
 
-    def __init__(self, prepare):
-        self.__wrapped__, self.__name__ = prepare, prepare.__name__
+
+def _require_followed(request, response):
+    if request.follow_redirects and response._step and response.status_code in _REDIRECTS and "Location" in response.headers:
+        raise request._failure(_HostError(f"the redirect to {response.headers['Location']} is not followed, because it "
+                                          "leaves HTTPS or is not an HTTP URL; turn redirects off to get the response"))
+
+
+def _exchange(request):
+    return _follow(request, lambda one: _send(one, Response()), 10)
+
+
+def _run(function, /, *args, **kwargs):
+    """Calls a _Sender from another one. A program may have overridden it with a plain or an async function."""
+    if isinstance(function, _Sender):
+        return (yield from function.__wrapped__(*args, **kwargs))
+    result = function(*args, **kwargs)
+    return (yield result) if _is_coroutine(result) else result
+
+
+def _is_coroutine(value): return type(value).__name__ == "coroutine"
+
+
+def _faked(reply):
+    if not isinstance(reply, Response):
+        raise TypeError(f"the handler of http.fake() must return an http.Response, not {type(reply).__name__}")
+    return reply
+
+
+class _Sender:
+    """A function or method that sends what its generator yields. A call blocks, and `await call(...)` does not."""
+
+    def __init__(self, steps):
+        self.__wrapped__, self.__name__ = steps, steps.__name__
 
     def __repr__(self):
         return f"<function {self.__name__}>"
 
+    def __get__(self, instance, owner=None):
+        if instance is None:
+            return self
+        bound = _Sender(self.__wrapped__.__get__(instance))
+        return bound._call_in_task if getattr(instance, "_sends_in_task", False) else bound
+
     def __call__(self, /, *args, **kwargs):
-        request = self.__wrapped__(*args, **kwargs)
-        try:
-            reply = _ask(_SEND, *request._arguments()) if _handler is None else _handler(request)
-        except (_HostError, _ConnectionError, TimeoutError) as error:
-            raise self._failure(error) from None
-        return self._result(_response_of(request, reply))
+        steps = self.__wrapped__(*args, **kwargs)
+        resume, outcome = steps.send, None
+        while True:
+            try:
+                request = resume(outcome)
+            except StopIteration as end:
+                return end.value
+            if _is_coroutine(request):
+                raise TypeError("a blocking request cannot call an async function; use httpx.AsyncClient")
+            arguments = request._arguments()
+            try:
+                outcome = _ask(_SEND, *arguments) if _handler is None else _faked(_handler(request))
+                resume = steps.send
+            except Exception as error:
+                resume, outcome = steps.throw, error
 
     async def _call_in_task(self, /, *args, **kwargs):
         """to_thread() of _iridium_steps.py looks for this method."""
-        request = self.__wrapped__(*args, **kwargs)
-        try:
-            reply = await _ask_async(_SEND, *request._arguments()) if _handler is None else _handler(request)
-            if type(reply).__name__ == "coroutine":
-                reply = await reply
-        except (_HostError, _ConnectionError, TimeoutError) as error:
-            raise self._failure(error) from None
-        return self._result(_response_of(request, reply))
-
-    def _failure(self, error):
-        if isinstance(error, RequestException):
-            return error
-        if isinstance(error, TimeoutError):
-            return Timeout(str(error))
-        return (ConnectionError if isinstance(error, _ConnectionError) else RequestException)(str(error))
-
-    def _result(self, response):
-        return response
+        steps = self.__wrapped__(*args, **kwargs)
+        resume, outcome = steps.send, None
+        while True:
+            try:
+                step = resume(outcome)
+            except StopIteration as end:
+                return end.value
+            try:
+                outcome = await (step if _is_coroutine(step) else _reply_in_task(step))
+                resume = steps.send
+            except Exception as error:
+                resume, outcome = steps.throw, error
 
 
-@_Sender
-def request(method, url, **options): return Request(method, url, **options)
+async def _reply_in_task(request):
+    arguments = request._arguments()
+    if _handler is None:
+        return await _ask_async(_SEND, *arguments)
+    reply = _handler(request)
+    return _faked(await reply if _is_coroutine(reply) else reply)
 
 
 @_Sender
-def get(url, params=None, **options): return Request("GET", url, params=params, **options)
+def request(method, url, **options): return _exchange(Request(method, url, **options))
+
+
+@_Sender
+def get(url, params=None, **options): return _exchange(Request("GET", url, params=params, **options))
 
 
 @_Sender
 def head(url, **options):
     options.setdefault("allow_redirects", options.get("follow_redirects", False))
-    return Request("HEAD", url, **options)
+    return _exchange(Request("HEAD", url, **options))
 
 
 @_Sender
-def options(url, **options): return Request("OPTIONS", url, **options)
+def options(url, **options): return _exchange(Request("OPTIONS", url, **options))
 
 
 @_Sender
-def post(url, data=None, json=None, **options): return Request("POST", url, data=data, json=json, **options)
+def post(url, data=None, json=None, **options): return _exchange(Request("POST", url, data=data, json=json, **options))
 
 
 @_Sender
-def put(url, data=None, **options): return Request("PUT", url, data=data, **options)
+def put(url, data=None, **options): return _exchange(Request("PUT", url, data=data, **options))
 
 
 @_Sender
-def patch(url, data=None, **options): return Request("PATCH", url, data=data, **options)
+def patch(url, data=None, **options): return _exchange(Request("PATCH", url, data=data, **options))
 
 
 @_Sender
-def delete(url, **options): return Request("DELETE", url, **options)
+def delete(url, **options): return _exchange(Request("DELETE", url, **options))
 
 
 def fake(handler, /):

@@ -1,6 +1,6 @@
-# urlopen() on top of iridium.http. The node follows redirects and chooses the proxy, so there are no handlers.
+# urlopen() on top of iridium.http. That follows redirects, and the node chooses the proxy, so there are no handlers.
 from io import BytesIO as _BytesIO
-from iridium.http import Request as _Request, _Sender
+from iridium.http import Request as _Request, _Sender, _exchange
 from urllib.error import HTTPError, URLError
 from urllib.parse import quote, unquote, urljoin, urlparse, urlsplit
 
@@ -84,19 +84,13 @@ class HTTPResponse(_BytesIO):
         return ", ".join(values) if (values := self.headers.get_all(name)) else default
 
 
-class _Opener(_Sender):
+class _Outgoing(_Request):
     def _failure(self, error):
         error = super()._failure(error)
         return error if isinstance(error, TimeoutError) else URLError(error)
 
-    def _result(self, response):
-        opened = HTTPResponse(response)
-        if not response.is_success:
-            raise HTTPError(opened.url, opened.status, opened.reason, opened.headers, opened)
-        return opened
 
-
-@_Opener
+@_Sender
 def urlopen(url, data=None, timeout=None):
     request = Request(url) if isinstance(url, str) else url
     if request.type not in ("http", "https"):
@@ -111,7 +105,12 @@ def urlopen(url, data=None, timeout=None):
         if not isinstance(body, (bytes, bytearray, memoryview)) and not hasattr(body, "read"):
             body = b"".join(body)
     headers = {name: str(value) if isinstance(value, int) else value for name, value in headers.items()}
-    return _Request(request.get_method(), request.full_url, content=body, headers=headers, timeout=timeout)
+    outgoing = _Outgoing(request.get_method(), request.full_url, content=body, headers=headers, timeout=timeout)
+    response = yield from _exchange(outgoing)
+    opened = HTTPResponse(response)
+    if not response.is_success:
+        raise response._blame(HTTPError(opened.url, opened.status, opened.reason, opened.headers, opened))
+    return opened
 
 
 def getproxies(): return {}

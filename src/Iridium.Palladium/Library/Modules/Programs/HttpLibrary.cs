@@ -23,8 +23,8 @@ internal static class HttpLibrary
 
         _Options = TypedDict("_Options", {
             "content": bytes | str | None, "headers": Mapping[str, str | None] | None, "auth": tuple[str, str] | None,
-            "secret": str | None, "timeout": float | timedelta | tuple[float, float] | None,
-            "allow_redirects": bool, "follow_redirects": bool}, total=False)
+            "secret": str | list[str] | None, "timeout": float | timedelta | tuple[float, float] | None,
+            "allow_redirects": bool, "follow_redirects": bool, "retries": int, "idempotent": bool}, total=False)
 
         def request(method: str, url: str, *, params: Any = None, data: Any = None, json: Any = None,
                     **options: Unpack[_Options]) -> Response:
@@ -32,8 +32,11 @@ internal static class HttpLibrary
 
             `params` is added to the URL's query. The body is `json`, a form (`data` as a dict or pairs), or bytes or
             text (`data` or `content`). The other options are `headers`, `auth` (a user and a password), `secret` (the
-            name of one of the tenant's secrets), `timeout` (seconds for the whole exchange), and `allow_redirects` or
-            `follow_redirects`. A request that the grants or the secret do not allow raises `PermissionError`.
+            name of one of the tenant's secrets, or a list of names), `timeout` (seconds for the request, and for each
+            redirect), and `allow_redirects` or `follow_redirects`. `retries` is how often the request is repeated after
+            a connection error, a timeout, 429 or 5xx. POST and PATCH are repeated only after 429 or if nothing was
+            sent, unless `idempotent` is true. A request that the grants or a secret do not allow raises
+            `PermissionError`.
             """
         def get(url: str, params: Any = None, **options: Unpack[_Options]) -> Response:
             """Sends a GET request."""
@@ -82,7 +85,7 @@ internal static class HttpLibrary
             headers: dict[str, str]
             content: bytes
             text: str
-            secret: str | None
+            secret: str | list[str] | None
             timeout: float | None
             def json(self, **options: Any) -> Any:
                 """Parses the body with `json.loads`, which gets the options."""

@@ -1,0 +1,1 @@
+from iridium.http import Headers as CaseInsensitiveDict

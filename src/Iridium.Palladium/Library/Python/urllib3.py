@@ -1,0 +1,2 @@
+# Only what configures the retries of requests.
+from urllib3.util.retry import Retry
