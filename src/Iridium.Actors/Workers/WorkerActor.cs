@@ -102,6 +102,7 @@ internal sealed class WorkerActor : ReceiveActor
     {
         Worker worker = start.Worker;
         Process? process = null;
+        int failedStarts = pool.FailedStarts;
         try
         {
             process = await pool.Launcher.StartAsync(start.Settings).ConfigureAwait(false);
@@ -110,8 +111,8 @@ internal sealed class WorkerActor : ReceiveActor
             Task<string> errors = ReadErrorsAsync(process.StandardError);
             Stream answers = pool.Intercept?.Invoke(worker, process.StandardOutput.BaseStream)
                 ?? process.StandardOutput.BaseStream;
-            Task reading = new PipeTransport(worker, process.StandardInput.BaseStream, answers).ReadAsync(
-                pool.FindObjection
+            Task reading = new PipeTransport(worker, process.StandardInput.BaseStream, answers).ReadAsync(ready =>
+                pool.FindObjection(ready, failedStarts)
             );
             await await Task.WhenAny(reading, worker.Lost).ConfigureAwait(false);
             if (worker.Lost.IsCompleted)

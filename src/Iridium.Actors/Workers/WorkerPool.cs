@@ -97,6 +97,9 @@ internal sealed class WorkerPool(
         }
     }
 
+    /// <summary>How many workers have ended before they were ready.</summary>
+    public int FailedStarts { get; private set; }
+
     public Action<WorkerPool>? StartProblemSet { get; init; }
 
     /// <summary>How many programs and requests wait for workers that have not been started.</summary>
@@ -184,7 +187,10 @@ internal sealed class WorkerPool(
             else
                 _spareDeaths = _spareDeaths.Add(now);
             if (!worker.Ready.IsCompleted)
+            {
+                FailedStarts++;
                 StartProblem = reason;
+            }
         }
         if (!worker.End(reason, end) || _isDisposed)
             return;
@@ -193,7 +199,8 @@ internal sealed class WorkerPool(
     }
 
     /// <summary>Returns why a worker that has started must not be used; null if it may be.</summary>
-    public string? FindObjection(WorkerReady ready)
+    /// <param name="failedStarts">What <see cref="FailedStarts"/> was before its process was created.</param>
+    public string? FindObjection(WorkerReady ready, int failedStarts = 0)
     {
         LatestReport = ready;
         string? objection =
@@ -202,7 +209,13 @@ internal sealed class WorkerPool(
             : ready.Unconfined is not null && options.Confinement == Confinement.Required
                 ? $"it cannot be confined, and iridium.isolation.confinement is required: {ready.Unconfined}"
             : null;
-        StartProblem = objection;
+        lock (_lock)
+        {
+            // A worker that was created before the node's files were removed can become ready after a later one has
+            // failed. It does not show that workers start again.
+            if (objection is not null || failedStarts == FailedStarts)
+                StartProblem = objection;
+        }
         if (objection is null && ready.Unconfined is { } reason && !Interlocked.Exchange(ref _hasWarned, true))
             logger.WorkersUnconfined(reason);
         return objection;

@@ -43,6 +43,20 @@ public sealed class LostWorkerTests
         await node.Cluster.WaitUntilReadyAsync().WaitAsync(TestNode.Patience);
     }
 
+    [Fact]
+    public void A_worker_that_was_created_before_a_failed_start_does_not_make_the_node_ready()
+    {
+        using var pool = new WorkerPool(new(), new(), 1 << 30, NullLogger.Instance, NodeEnvironment.Default);
+        var ready = new WorkerReady(Engine.Current.ToText(), null);
+        int before = pool.FailedStarts;
+        pool.Fail(new Worker(1 << 20), "its files are gone");
+
+        Assert.Null(pool.FindObjection(ready, before));
+        Assert.Equal("its files are gone", pool.StartProblem);
+        Assert.Null(pool.FindObjection(ready, pool.FailedStarts));
+        Assert.Null(pool.StartProblem);
+    }
+
     /// <summary>Ends its worker at a request, as long as fates are left.</summary>
     private sealed class Doomed(Worker worker, Queue<WorkerEnd> fates) : IWorkerTransport
     {
