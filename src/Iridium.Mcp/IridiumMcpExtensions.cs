@@ -55,7 +55,9 @@ public static class IridiumMcpExtensions
     /// <param name="caller">Who the client is, with its tenant and roles.</param>
     /// <param name="options">What the server offers.</param>
     /// <param name="cancellationToken">Stops the server. Calls that have started continue.</param>
-    /// <returns>A task that completes when the input ends. Both streams are then closed.</returns>
+    /// <returns>
+    /// A task that completes when the input has ended and its requests are answered. Both streams are then closed.
+    /// </returns>
     public static async Task RunIridiumMcpAsync(
         this IServiceProvider services,
         Stream input,
@@ -79,7 +81,7 @@ public static class IridiumMcpExtensions
         var tools = new ToolServer(calls, deployments, options, session: Guid.NewGuid().ToString("N"));
         tools.Configure(server);
         server.Handlers.NotificationHandlers = [new(NotificationMethods.CancelledNotification, tools.OnCancelledAsync)];
-        var transport = new StreamServerTransport(input, output, server.ServerInfo!.Name, loggers);
+        var transport = new StreamTransport(input, output, server.ServerInfo!.Name, loggers);
         await using (transport.ConfigureAwait(false))
         {
             var session = McpServer.Create(transport, server, loggers);

@@ -15,7 +15,7 @@ internal sealed class ServerConnection(
     ILoggerFactory loggers,
     Action toolsChanged,
     CancellationToken stopping
-)
+) : IDisposable
 {
     /// <summary>Keeps the end of a server's output to explain a failure, without flooding the message.</summary>
     private const int MaxShownCharacters = 400;
@@ -34,6 +34,7 @@ internal sealed class ServerConnection(
 
     private readonly Lock _lock = new();
     private Task<McpClient>? _client;
+    private OrphanGuard? _guard;
 
     /// <summary>The end of standard error, from the latest process that has written to it.</summary>
     /// <remarks>It is read on another thread, and can arrive after the failure that it explains.</remarks>
@@ -88,6 +89,8 @@ internal sealed class ServerConnection(
             text = $"{text.Split('\n')[0].Trim()}; it wrote: {_lastWords.Trim()}";
         return Excerpt.Of(Redact(text), 2 * MaxShownCharacters);
     }
+
+    public void Dispose() => Interlocked.Exchange(ref _guard, null)?.Dispose();
 
     private static async Task DisposeAsync(Task<McpClient>? client)
     {
@@ -153,6 +156,9 @@ internal sealed class ServerConnection(
         Dictionary<string, string?> environment = StdioClientTransportOptions.GetDefaultEnvironmentVariables();
         foreach ((string name, string value) in server.Environment)
             environment[name] = value;
+        _guard ??= OrphanGuard.TryStart();
+        if (_guard is { } guard)
+            environment[guard.Marker] = "1";
         ILogger logger = loggers.CreateLogger(McpLog.Category);
         string words = "";
         var process = new StdioClientTransportOptions

@@ -82,7 +82,11 @@ internal sealed class ServerTools : INotebookToolProvider, IToolServer, IHostedS
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    public void Dispose() => _stopping.Dispose();
+    public void Dispose()
+    {
+        _connection.Dispose();
+        _stopping.Dispose();
+    }
 
     public async ValueTask<IEnumerable<NotebookTool>> GetToolsAsync(
         NotebookContext notebook,

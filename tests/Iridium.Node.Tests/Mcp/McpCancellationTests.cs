@@ -1,5 +1,6 @@
 using System.IO.Pipelines;
 using System.Net.Http.Json;
+using System.Text;
 using System.Text.Json;
 using System.Threading.Channels;
 using Iridium.Actors;
@@ -67,6 +68,51 @@ public sealed class McpCancellationTests(McpApplication app) : IClassFixture<Mcp
         Assert.Equal("42", await client.RunAsync("kept + 1"));
         await stopping.CancelAsync();
         await server.WaitAsync(Daemon.Patience);
+    }
+
+    [Fact]
+    public async Task The_end_of_the_input_cancels_no_reply()
+    {
+        using var requests = new MemoryStream(
+            """
+            {"jsonrpc": "2.0", "id": 1, "method": "initialize", "params": {"protocolVersion": "2025-06-18", "capabilities": {}, "clientInfo": {"name": "c", "version": "1"}}}
+            {"jsonrpc": "2.0", "method": "notifications/initialized"}
+            {"jsonrpc": "2.0", "id": 2, "method": "tools/call", "params": {"name": "python", "arguments": {"code": "6 * 7"}}}
+            """u8.ToArray()
+        );
+        using var replies = new MemoryStream();
+        var caller = new IridiumCaller("piped", IridiumRoles.Admin, "acme", []);
+
+        await app.Services.RunIridiumMcpAsync(requests, replies, caller).WaitAsync(Daemon.Patience);
+
+        Assert.Contains("\"text\":\"42\"", Encoding.UTF8.GetString(replies.ToArray()));
+    }
+
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task The_end_of_the_input_leaves_an_approval_pending_and_stops_the_server(bool awaitsQuestion)
+    {
+        Pipe requests = new(),
+            replies = new();
+        var caller = new IridiumCaller("ada", IridiumRoles.Admin, awaitsQuestion ? "asked" : "unasked", []);
+        Task server = app.Services.RunIridiumMcpAsync(requests.Reader.AsStream(), replies.Writer.AsStream(), caller);
+        using var lines = new StreamReader(replies.Reader.AsStream());
+        await SendAsync(
+            """{"jsonrpc": "2.0", "id": 1, "method": "initialize", "params": {"protocolVersion": "2025-06-18", "capabilities": {"elicitation": {}}, "clientInfo": {"name": "c", "version": "1"}}}"""
+        );
+        await lines.ReadLineAsync().WaitAsync(Daemon.Patience);
+        await SendAsync(
+            """{"jsonrpc": "2.0", "id": 2, "method": "tools/call", "params": {"name": "python", "arguments": {"code": "refund(order='left')"}}}"""
+        );
+        if (awaitsQuestion)
+            Assert.Contains("elicitation/create", await lines.ReadLineAsync().WaitAsync(Daemon.Patience));
+
+        await requests.Writer.CompleteAsync();
+
+        await server.WaitAsync(Daemon.Patience);
+        Assert.Contains("approv", await lines.ReadToEndAsync());
+        Assert.Equal(1, await app.Acme.ForTenant(caller.Tenant).PendingCalls.ListAsync().CountAsync());
+
+        async Task SendAsync(string line) => await requests.Writer.WriteAsync(Encoding.UTF8.GetBytes($"{line}\n"));
     }
 
     [Fact]

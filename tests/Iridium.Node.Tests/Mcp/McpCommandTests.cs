@@ -1,4 +1,6 @@
 using System.Diagnostics;
+using System.Net;
+using System.Net.Sockets;
 using System.Text.Json;
 using System.Threading.Channels;
 using Iridium.Mcp;
@@ -113,6 +115,30 @@ public sealed class McpCommandTests : IAsyncLifetime
             Assert.Single(cell.GetProperty("pending").EnumerateArray()).GetProperty("id").ToString();
     }
 
+    [LinuxFact]
+    public async Task A_server_behind_a_wrapper_ends_when_the_node_is_killed()
+    {
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        // The server ignores its input and SIGTERM, and holds a connection for as long as it lives.
+        string script = $"trap '' TERM; cat </dev/tcp/127.0.0.1/{((IPEndPoint)listener.LocalEndpoint).Port}; true";
+        var servers = new { stubborn = new { command = "bash", args = new[] { "-c", script } } };
+        string config = _tool.Folder.File("mcp.json", JsonSerializer.Serialize(new { mcpServers = servers }));
+        using Process node = _tool.Start(["mcp", $"--config={config}", "--http-port=0"]);
+        try
+        {
+            using TcpClient server = await listener.AcceptTcpClientAsync().WaitAsync(Daemon.Patience);
+
+            node.Kill();
+
+            Assert.Equal(0, await server.GetStream().ReadAsync(new byte[1]).AsTask().WaitAsync(Daemon.Patience));
+        }
+        finally
+        {
+            node.Kill();
+        }
+    }
+
     [Fact]
     public void The_servers_are_read_in_the_usual_form()
     {
@@ -200,5 +226,10 @@ public sealed class McpCommandTests : IAsyncLifetime
         application.MapMcp();
         await application.StartAsync();
         return application;
+    }
+
+    private sealed class LinuxFactAttribute : FactAttribute
+    {
+        public LinuxFactAttribute() => Skip = OperatingSystem.IsLinux() ? null : "Orphans are found through /proc.";
     }
 }
