@@ -5,6 +5,7 @@ using Iridium.AspNetCore.Access;
 using Iridium.AspNetCore.Http;
 using Iridium.AspNetCore.Responses;
 using Iridium.Client.Http;
+using Iridium.Runtime.Workers;
 using Microsoft.AspNetCore.Routing.Patterns;
 
 namespace Iridium.AspNetCore.OpenApi;
@@ -144,6 +145,7 @@ internal sealed class OpenApiBuilder
         }
         if (schema["additionalProperties"] is JsonValue)
             schema.Remove("additionalProperties");
+        InterfaceWriter.DescribeDefaults(schema);
         foreach ((_, JsonNode? child) in schema)
             Normalize(child, root);
     }

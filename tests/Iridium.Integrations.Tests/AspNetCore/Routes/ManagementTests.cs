@@ -192,6 +192,17 @@ public sealed class ManagementTests(TestApplication app) : IClassFixture<TestApp
         }
     }
 
+    [Theory]
+    [InlineData("GET /openapi/v1.json", "The default is false.")]
+    [InlineData("GET /deployments/cart/openapi.json", "The default is 1.")]
+    public async Task An_optional_field_has_no_default_for_which_a_generator_would_require_it(string line, string text)
+    {
+        string document = (await app.SendAsync(line)).Is(200).Text;
+
+        Assert.DoesNotContain("\"default\":", document);
+        Assert.Contains(text, document);
+    }
+
     [Fact]
     public async Task A_folder_of_modules_can_be_imported_by_itself()
     {
