@@ -180,7 +180,7 @@ public sealed class VirtualTimeTests
     [InlineData("*")]
     public void A_test_delivers_a_webhook_whose_handler_parses_it(string pattern) =>
         AssertPass(
-            3,
+            5,
             """
             import gzip, other, pytest
             from iridium import instance
@@ -196,6 +196,25 @@ public sealed class VirtualTimeTests
                 assert read("form") == {"payload": '{"a": "b & c"}', "empty": ""}
                 deliver("shop", gzip.compress(b"[1]"))
                 assert read("json") == [1]
+            def form(body, content_type):
+                deliver("shop", body, headers={"Content-Type": content_type})
+                return read("form")
+            def test_charsets():
+                kind = "application/x-www-form-urlencoded"
+                assert form(b"n%E4me=%80+\xf6", kind + '; Charset="Windows-1252"') == {"näme": "€ ö"}
+                assert form(b"a=%F6&_charset_=latin1", kind)["a"] == "ö"
+                with pytest.raises(ValueError, match="'a' is not valid utf-8"): form(b"a=%F6", kind)
+                with pytest.raises(ValueError, match="unknown charset"): form(b"a=1", kind + "; charset=runes")
+            def test_multipart():
+                kind, start = 'Multipart/Form-Data; boundary="x;y"', b"\r\n--x;y\r\nContent-Disposition: form-data; "
+                body = start.join([
+                    b"preamble", b'name="a"\r\n\r\n1 --x;y\r\n', b"name=a\r\n\r\n",
+                    b'name="\xc3\xa0"\r\nContent-Type: text/plain; charset=latin1\r\n\r\n\xf6',
+                    b'filename="a; \\"b\\".png"; name="f"\r\ncontent-type: image/png\r\n\r\n\xff\r\n\r\n'])
+                file = {"filename": 'a; "b".png', "content_type": "image/png", "content": b"\xff\r\n\r\n"}
+                assert form(body + b"\r\n--x;y--", kind) == {"a": ["1 --x;y\r\n", ""], "à": "ö", "f": file}
+                with pytest.raises(ValueError, match="last boundary"): form(body, kind)
+                with pytest.raises(ValueError, match="part 1"): form(start + b"\r\n\r\n\r\n--x;y--", kind)
             def test_errors_are_the_handlers():
                 deliver("shop", "{", headers={"Content-Type": "multipart/form-data"})
                 for part in "json", "form":

@@ -186,7 +186,10 @@ internal static class ProgramsModule
             def json(self, **options: Any) -> Any:
                 """Parses the body as JSON, or the field `payload` if the body is a form that starts with it."""
             def form(self) -> dict[str, Any]:
-                """Parses the body as a URL-encoded form."""
+                """Parses a URL-encoded or multipart form by its charset. Raises `ValueError` if it is malformed.
+
+                A file is a dict with `filename`, `content_type`, and its bytes as `content`.
+                """
 
         class Info:
             """The result of `info()`. The key of a singleton is empty."""
