@@ -5,9 +5,7 @@ using Iridium.Actors.Node;
 using Iridium.Actors.Protocol;
 using Iridium.Actors.Store;
 using Iridium.Actors.Tenants;
-using Iridium.Palladium;
 using Iridium.Palladium.Errors;
-using Iridium.Palladium.Exchange;
 
 namespace Iridium.Actors.Operations;
 
@@ -23,29 +21,18 @@ internal sealed class Webhook(StoredSecret stored)
 
     public WebhookScheme Scheme { get; } = JsonSerializer.Deserialize<WebhookScheme>(stored.Use)!;
 
+    public WebhookSender Sender => WebhookSender.Of(Scheme);
+
     public DateTimeOffset UpdatedAt => stored.UpdatedAt;
 
     /// <summary>Null unless this node has decrypted them.</summary>
-    public string[]? Keys { get; init; }
+    public WebhookSecrets? Secrets { get; init; }
 
     /// <summary>Its tenant's revision before it was read.</summary>
     public long Revision { get; init; }
 
     /// <summary>When its read began, on the clock of <see cref="Tenants.Tenant.AnnouncedAt"/>.</summary>
     public long ReadAt { get; init; }
-}
-
-/// <summary>What a sender has sent to a webhook. Its members are the keys of a <c>WebhookRequest</c>'s dict.</summary>
-/// <param name="Headers">Their names are in lower case.</param>
-internal sealed record ReceivedRequest(
-    string Method,
-    string Query,
-    Dictionary<string, string> Headers,
-    ReadOnlyMemory<byte> Body
-)
-{
-    public StoredEvent ToEvent(string webhook, string id, DateTimeOffset now) =>
-        WebhookEvent.Of(webhook, id, ValueReader.For(PythonJson.Default).Read(HostHeap.Create(), this), now);
 }
 
 /// <summary>Manages the webhooks of all tenants, and turns their deliveries into events. It is thread-safe.</summary>
@@ -74,15 +61,15 @@ internal sealed class Webhooks(ClientContext context)
         string tenant,
         string name,
         WebhookScheme scheme,
-        IReadOnlyList<string> keys,
+        WebhookSecrets secrets,
         CancellationToken cancellationToken
     )
     {
         Names.ValidateLabel(name, nameof(name), "A webhook's name");
-        string use = JsonSerializer.Serialize(scheme.Complete(keys));
+        string use = JsonSerializer.Serialize(scheme.Complete(secrets));
         (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         SecretKeys? cipher =
-            keys.Count > 0 ? await GetCipherAsync(node, cancellationToken).ConfigureAwait(false) : null;
+            secrets.Keys.Count > 0 ? await GetCipherAsync(node, cancellationToken).ConfigureAwait(false) : null;
         long? maxBytes = (await node.Tenants.GetAsync(tenant).ConfigureAwait(false)).Limits.MaxStoredBytes;
         Task<StoredSecret> writing = store.Webhooks.SetAsync(tenant, name, Make, maxBytes);
         return new Webhook(await AnnounceAsync(tenant, writing).WaitAsync(cancellationToken).ConfigureAwait(false));
@@ -91,7 +78,7 @@ internal sealed class Webhooks(ClientContext context)
         {
             path ??= $"/{UrlSecret.Prefix}{Convert.ToHexStringLower(context.Node.Environment.NewSecret(20))}";
             var row = new StoredSecret(tenant, WebhookTable.NamePrefix + name, path, use, node.Clock.Now);
-            return cipher?.Encrypt(row, string.Join('\n', keys)) ?? row;
+            return cipher?.Encrypt(row, secrets.ToText()) ?? row;
         }
     }
 
@@ -147,10 +134,10 @@ internal sealed class Webhooks(ClientContext context)
             return null;
         }
         SecretKeys cipher = await GetCipherAsync(node, cancellationToken).ConfigureAwait(false);
-        string[]? keys = stored.Ciphertext.Length == 0 ? [] : cipher.Decrypt(stored)?.Split('\n');
+        string? secrets = stored.Ciphertext.Length == 0 ? "" : cipher.Decrypt(stored);
         var found = new Webhook(stored)
         {
-            Keys = keys,
+            Secrets = secrets is null ? null : WebhookSecrets.Parse(secrets),
             Revision = revisions.Of(stored.Tenant),
             ReadAt = now,
         };
@@ -158,10 +145,12 @@ internal sealed class Webhooks(ClientContext context)
         return found;
     }
 
-    /// <summary>Verifies a delivery, and completes when its event is committed or its id is known.</summary>
-    /// <returns>The event's id; null if the delivery is not authentic.</returns>
-    public async Task<string?> DeliverAsync(
+    /// <summary>Answers a handshake, or verifies a delivery and waits until its event is committed.</summary>
+    /// <param name="url">The webhook's URL as its sender knows it, without a query.</param>
+    /// <returns>Null if the request is not authentic.</returns>
+    public async Task<WebhookReply?> DeliverAsync(
         Webhook webhook,
+        string url,
         ReceivedRequest request,
         CancellationToken cancellationToken
     )
@@ -169,28 +158,33 @@ internal sealed class Webhooks(ClientContext context)
         (_, _, Dictionary<string, string> headers, ReadOnlyMemory<byte> body) = request;
         NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
         DateTimeOffset now = node.Clock.Now;
-        string[] keys = webhook.Keys
+        WebhookSecrets secrets = webhook.Secrets
             ?? throw new StoreUnavailableException(
                 "The node cannot decrypt the webhook's keys. Set them again, or add their key to iridium.secrets.keys."
             );
-        if (webhook.Scheme.FindFault(keys, headers, body.Span, now) is { } fault)
+        WebhookSender sender = webhook.Sender;
+        var check = new WebhookCheck(webhook.Scheme, secrets, request, url, now);
+        if (sender.Handshake(check) is { } answer)
+            return new WebhookReply(200, answer);
+        if (check.FindFault() is { } fault)
         {
             NoteRejection(webhook, fault);
             return null;
         }
         context.CheckSize("The body is", body.Length);
         CallAdmission.TakeCall(node.Tenants[webhook.Tenant]);
-        string id = webhook.Scheme.IdOf(headers, body.Span);
+        string id = sender.IdOf(request);
         // A proxy can repeat the URL in a header, and for the scheme none that is the credential.
         var shown = headers.Where(one => !webhook.Scheme.Conceals(one.Key) && !one.Value.Contains(webhook.Path));
-        StoredEvent stored = (request with { Headers = shown.ToDictionary() }).ToEvent(webhook.Name, id, now);
+        ReceivedRequest data = request with { Headers = shown.ToDictionary(), Body = sender.ShownBody(body) };
+        StoredEvent stored = data.ToEvent(webhook.Name, id, now);
         await node.Publisher.PublishAsync(webhook.Tenant, stored, cancellationToken).ConfigureAwait(false);
-        Note(webhook, new WebhookActivity(1, 0, null, [new(Excerpt.Of(id, 80, "..."), now, body.Length)]));
-        return id;
+        Note(webhook, WebhookActivity.Of(new(Excerpt.Of(id, 80, "..."), now, body.Length, IsDuplicate: false)));
+        return sender.Reply with { EventId = id };
     }
 
     public void NoteRejection(Webhook webhook, string reason) =>
-        Note(webhook, new WebhookActivity(0, 1, Excerpt.Of(reason, 300, "..."), []));
+        Note(webhook, new WebhookActivity(0, 0, 1, Excerpt.Of(reason, 300, "..."), []));
 
     private async Task<SecretKeys> GetCipherAsync(NodeServices node, CancellationToken cancellationToken) =>
         new(context.Options.Secrets, await node.Links.GetKeyAsync(cancellationToken).ConfigureAwait(false));

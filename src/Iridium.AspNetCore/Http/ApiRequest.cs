@@ -209,14 +209,16 @@ internal sealed class ApiRequest(
                 : JsonSerializer.SerializeToUtf8Bytes(value, ApiJson.Options)
         );
 
-    public async Task WriteJsonAsync(byte[] json)
+    public Task WriteJsonAsync(byte[] json) => WriteBodyAsync(json, "application/json; charset=utf-8");
+
+    public async Task WriteBodyAsync(byte[] body, string contentType)
     {
         // The body is no longer needed, and the response is charged as it is written.
         Ticket.TryResize(0);
         RenewDeadline();
-        Context.Response.ContentType = "application/json; charset=utf-8";
-        Context.Response.ContentLength = json.Length;
-        await Context.Response.Body.WriteAsync(json, Cancellation);
+        Context.Response.ContentType = contentType;
+        Context.Response.ContentLength = body.Length;
+        await Context.Response.Body.WriteAsync(body, Cancellation);
     }
 
     public void Dispose() => _deadline.Dispose();

@@ -1,4 +1,5 @@
 using Iridium.AspNetCore.Http;
+using Iridium.AspNetCore.Responses;
 using Iridium.Client.Http;
 using static Iridium.AspNetCore.Http.ApiRoute;
 
@@ -17,11 +18,14 @@ internal static class EventRoutes
         [
             Post("publishEvent", "/events", IridiumRoles.Call)
                 .WithSummary(
-                    "Publishes a CloudEvent, and returns its id once it is committed. A repeated id is ignored."
+                    "Publishes a CloudEvent, and returns its id once it is committed. A repeated id is ignored. "
+                        + "It also takes binary mode, and a batch, for which it returns an array."
                 )
                 .AsTraffic()
                 .WithStatus(StatusCodes.Status202Accepted)
-                .Returns<EventBody, Published>(PublishAsync),
+                .WithParameters(CloudEventReader.IdempotencyKey)
+                .Accepts<EventBody>()
+                .Writes<Published>(ReceiveAsync),
             Get("listEvents", "/events", IridiumRoles.Read)
                 .WithSummary("Lists the events that handlers have yet to accept, the oldest first, with the reasons.")
                 .WithParameters(Id, Deployment, Program)
@@ -32,8 +36,33 @@ internal static class EventRoutes
                 .Returns(DiscardAsync),
         ];
 
-    private static async Task<Published> PublishAsync(ApiRequest request, EventBody body) =>
-        new(await request.Client.PublishAsync(body.ToEvent(), request.Cancellation));
+    private static async Task ReceiveAsync(ApiRequest request)
+    {
+        var reader = new CloudEventReader(request);
+        if (reader.IsBatch)
+            await request.WriteAsync(await PublishAllAsync(request, await reader.ReadBatchAsync()));
+        else
+            await request.WriteAsync(await PublishAsync(request, await reader.ReadAsync()));
+    }
+
+    private static async Task<Published> PublishAsync(ApiRequest request, IridiumEvent published) =>
+        new(await request.Client.PublishAsync(published, request.Cancellation));
+
+    /// <summary>Stops at the first failure, so that no event overtakes one that its sender must repeat.</summary>
+    private static async Task<List<Published>> PublishAllAsync(ApiRequest request, List<IridiumEvent> events)
+    {
+        List<Published> results = [];
+        try
+        {
+            foreach (IridiumEvent published in events)
+                results.Add(await PublishAsync(request, published));
+        }
+        catch (Exception failure) when (ApiProblem.From(failure) is { } problem)
+        {
+            throw CloudEventReader.InBatch(problem, results.Count, "Earlier events were published, and no later one.");
+        }
+        return results;
+    }
 
     private static IAsyncEnumerable<WaitingEvent> ListAsync(ApiRequest request)
     {

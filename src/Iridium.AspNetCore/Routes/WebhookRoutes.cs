@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json.Serialization;
 using Iridium.Actors.Store;
 using Iridium.AspNetCore.Http;
@@ -7,8 +8,13 @@ using static Iridium.AspNetCore.Http.ApiRoute;
 
 namespace Iridium.AspNetCore.Routes;
 
-/// <summary>The body that sets a webhook. Its <c>ToString</c> shows no key, because they are in a list.</summary>
-internal sealed record WebhookRequest(string Verify, IReadOnlyList<string>? Keys = null) : WebhookScheme(Verify);
+/// <summary>The body that sets a webhook.</summary>
+internal sealed record WebhookRequest(string Verify, IReadOnlyList<string>? Keys = null, string? VerifyToken = null)
+    : WebhookScheme(Verify)
+{
+    /// <summary>Shows neither a key nor the token.</summary>
+    public override string ToString() => Verify;
+}
 
 /// <param name="Url">Null if it is all that a sender needs, and the caller may not deploy.</param>
 internal sealed record WebhookSummary(
@@ -51,6 +57,9 @@ internal sealed class WebhookRoutes(IServiceProvider services)
                 .Accepts<WebhookRequest>()
                 .Returns(SetAsync),
             Delete("deleteWebhook", Named, IridiumRoles.Deploy).WithSummary("Deletes a webhook.").Runs(DeleteAsync),
+            (Get("confirmWebhook", $"{Inbox}/{{secret}}", IridiumRoles.None) with { Identify = IdentifyAsync })
+                .WithSummary("Answers the handshake of the scheme meta with its challenge, as plain text.")
+                .Writes(ConfirmAsync),
             .. ((string[])["Post", "Put", "Patch"]).Select(DeliveryBy),
         ];
 
@@ -72,11 +81,11 @@ internal sealed class WebhookRoutes(IServiceProvider services)
         {
             Identify = IdentifyAsync,
         }
-            .WithSummary("Verifies a webhook's delivery, and returns the id of its event once that is committed.")
+            .WithSummary("Verifies a webhook's delivery, and replies as its sender expects once it is committed.")
             .AsTraffic()
             .Accepts<Stream>()
             .WithStatus(StatusCodes.Status202Accepted)
-            .Returns(DeliverAsync);
+            .Writes<Published>(ReceiveAsync);
 
     private async IAsyncEnumerable<WebhookSummary> ListAsync(ApiRequest request)
     {
@@ -96,7 +105,8 @@ internal sealed class WebhookRoutes(IServiceProvider services)
     {
         WebhookRequest body = await request.ReadAsync<WebhookRequest>(MaxBodyBytes, "MaxWebhookBodyBytes");
         (string tenant, string name) = (request.Client.Tenant, request.Segment("name"));
-        Webhook webhook = await Webhooks.SetAsync(tenant, name, body, body.Keys ?? [], request.Cancellation);
+        var secrets = new WebhookSecrets(body.Keys ?? [], body.VerifyToken);
+        Webhook webhook = await Webhooks.SetAsync(tenant, name, body, secrets, request.Cancellation);
         request.AuditDetail = $"verified by {body.Verify}";
         return Summarize(request, await request.GetPublicUrlAsync(), webhook);
     }
@@ -113,17 +123,38 @@ internal sealed class WebhookRoutes(IServiceProvider services)
                 ?? throw ApiProblem.NotFound("There is no webhook at this URL.")
         );
 
-    private async Task<Published> DeliverAsync(ApiRequest request)
+    /// <summary>A crawler or the preview of a link sends GET too, and must not count as a delivery.</summary>
+    private Task ConfirmAsync(ApiRequest request)
+    {
+        if (((Sender)request.Guest!).Webhook.Sender.HasVerifyToken)
+            return ReceiveAsync(request);
+        request.Context.Response.Headers.Allow = "POST, PUT, PATCH";
+        throw new ApiProblem(405, "method-not-allowed", "This webhook takes POST, PUT and PATCH requests.");
+    }
+
+    private async Task ReceiveAsync(ApiRequest request)
+    {
+        WebhookReply reply = await DeliverAsync(request);
+        request.Context.Response.StatusCode = reply.Status;
+        if (reply.Text is null)
+            await request.WriteAsync(new Published(reply.EventId!));
+        else
+            await request.WriteBodyAsync(Encoding.UTF8.GetBytes(reply.Text), $"{reply.MediaType}; charset=utf-8");
+    }
+
+    private async Task<WebhookReply> DeliverAsync(ApiRequest request)
     {
         Webhook webhook = ((Sender)request.Guest!).Webhook;
         HttpRequest http = request.Context.Request;
-        string? id;
+        WebhookReply? reply;
         try
         {
             ReadOnlyMemory<byte> body = await request.ReadBytesAsync(request.Options.MaxBodyBytes);
             var headers = http.Headers.ToDictionary(one => one.Key.ToLowerInvariant(), one => $"{one.Value}");
             string query = http.QueryString.Value is ['?', .. var rest] ? rest : "";
-            id = await Webhooks.DeliverAsync(webhook, new(http.Method, query, headers, body), request.Cancellation);
+            string url = await request.GetPublicUrlAsync() + Inbox + webhook.Path;
+            var received = new ReceivedRequest(http.Method, query, headers, body);
+            reply = await Webhooks.DeliverAsync(webhook, url, received, request.Cancellation);
         }
         catch (Exception failure) when (ApiProblem.From(failure) is { } problem)
         {
@@ -132,7 +163,7 @@ internal sealed class WebhookRoutes(IServiceProvider services)
             const string Detail = "The delivery was not accepted. The webhook's owner can see why.";
             throw failure is IridiumException ? new ApiProblem(problem.ToBody() with { Detail = Detail }) : problem;
         }
-        const string Forged = "The signature is missing or wrong, or its timestamp is five minutes off.";
-        return new Published(id ?? throw new ApiProblem(401, "unauthenticated", Forged));
+        const string Forged = "The signature or token is missing or wrong, or the timestamp is five minutes off.";
+        return reply ?? throw new ApiProblem(401, "unauthenticated", Forged);
     }
 }

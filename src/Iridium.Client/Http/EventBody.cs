@@ -57,10 +57,11 @@ internal sealed record EventBody
         if (Data is not null && Bytes is not null)
             throw new ArgumentException("An event has either data or data_base64.");
         // An extension cannot have such a name or value, so this is data in the wrong place.
-        if (Others?.Any(one => !IsExtension(one.Key, one.Value)) == true)
+        if (Others?.FirstOrDefault(one => !IsExtension(one.Key, one.Value)).Key is { } stray)
             throw new ArgumentException(
-                "The event has a property that is no attribute of a CloudEvent. Its properties are type, id, source, "
-                    + "subject, time and data. Put everything else into data."
+                $"The event's property '{string.Concat(stray.EnumerateRunes().Take(80))}' is no attribute of a "
+                    + "CloudEvent. Its properties are type, id, source, subject, time and data. "
+                    + "Put everything else into data."
             );
         var published = new IridiumEvent(Type, (object?)Bytes ?? Data)
         {

@@ -19,17 +19,18 @@ internal static class WebhooksPage
     private static Html Render(Webhook webhook, WebhookActivity activity)
     {
         Html rows = Each(activity.Recent, one => $"""
-                <tr><td>{Time(one.Time)}</td><td><code>{one.Id}</code></td><td class="num">{Bytes(one.Bytes)}</td></tr>
+                <tr><td>{Time(one.Time)}</td><td><code>{one.Id}</code>{(one.IsDuplicate ? " (duplicate)" : "")}</td>
+                  <td class="num">{Bytes(one.Bytes)}</td></tr>
                 """);
         Html content = $"""
-            <dl class="facts">{Fact("Accepted", activity.Accepted)}{Fact("Rejected", activity.Rejected)}
-              {Fact("Latest rejection", activity.LastRejection)}</dl>
+            <dl class="facts">{Fact("Accepted", activity.Accepted)}{Fact("Duplicates", activity.Duplicates)}
+              {Fact("Rejected", activity.Rejected)}{Fact("Latest rejection", activity.LastRejection)}</dl>
             {Table(rows, $"No delivery has been accepted yet.", "Received", "Event", "#Size")}
             """;
         return Card(
             webhook.Name,
             content,
-            Badge(webhook.Scheme.Verify, webhook.Scheme.Header is null ? "warn" : "info")
+            Badge(webhook.Scheme.Verify, webhook.Scheme.Verify == "none" ? "warn" : "info")
         );
     }
 }

@@ -20,6 +20,7 @@ internal static class WebhookCommands
         var algorithm = new TextOption("--algorithm", "hash", "For hmac: sha256 (default), sha1 or sha512");
         algorithm.AcceptOnlyFromAmong(WebhookScheme.Algorithms);
         var time = new TextOption("--timestamp-prefix", "text", "For hmac: what precedes a signed time");
+        var token = new TextOption("--verify-token", "text", "For meta: the token of its handshake");
         var file = new TextOption("--from-file", "file", "Read the keys from this file");
 
         string PathOf(ClientSession session) => $"/webhooks/{ApiPath.Segment(session.Get(name))}";
@@ -28,14 +29,14 @@ internal static class WebhookCommands
             new ClientCommand(
                 "create",
                 "Create or change a webhook, and print its URL; standard input has its keys, one on each line",
-                [name, verify, header, prefix, encoding, algorithm, time, file],
+                [name, verify, header, prefix, encoding, algorithm, time, token, file],
                 async session =>
                 {
                     bool hasKeys = session.Get(verify) != "none" || session.Get(file) is not null;
                     string keys = hasKeys ? await SecretCommands.ReadValueAsync(session.Get(file), session) : "";
                     const StringSplitOptions Lines =
                         StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries;
-                    var body = new WebhookRequest(session.Get(verify)!, keys.Split('\n', Lines))
+                    var body = new WebhookRequest(session.Get(verify)!, keys.Split('\n', Lines), session.Get(token))
                     {
                         Header = session.Get(header),
                         Prefix = session.Get(prefix),
@@ -65,6 +66,7 @@ internal static class WebhookCommands
             ("VERIFY", row => row.Verify),
             ("URL", row => row.Url),
             ("ACCEPTED", row => row.Activity?.Accepted),
+            ("DUPLICATES", row => row.Activity?.Duplicates),
             ("REJECTED", row => row.Activity?.Rejected),
             ("LAST REJECTION", row => row.Activity?.LastRejection)
         );

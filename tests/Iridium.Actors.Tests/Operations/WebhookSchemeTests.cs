@@ -2,7 +2,7 @@ using System.Text;
 
 namespace Iridium.Actors.Tests.Operations;
 
-/// <summary>The signatures come from the senders' libraries, which <c>scripts/dev/webhook-test</c> runs.</summary>
+/// <summary><c>scripts/dev/webhook-test</c> checks the same schemes against the senders' libraries.</summary>
 public sealed class WebhookSchemeTests
 {
     private const long SignedAt = 1614265330;
@@ -104,9 +104,78 @@ public sealed class WebhookSchemeTests
     [InlineData("""{"id": "a\u0000"}""")]
     [InlineData("""{"data": {"id": "inner"}, "a": [""")]
     public void A_body_of_Stripe_without_a_usable_id_gets_a_hash(string body) =>
-        Assert.Matches("^[0-9a-f]{64}$", new WebhookScheme("stripe").IdOf([], Encoding.UTF8.GetBytes(body)));
+        Assert.Matches("^[0-9a-f]{64}$", WebhookSender.Of(new("stripe")).IdOf(RequestOf(body, [])));
 
-    /// <returns>The id; null if the delivery is rejected.</returns>
+    [Fact]
+    public void Slack_signs_its_time_and_gets_its_challenge_only_if_that_is_signed()
+    {
+        const string Event = """{"event": {"text": "a&ssl_check=1&b"}, "event_id": "Ev1"}""";
+        const string Challenge = """{"challenge": "xyz", "type": "url_verification"}""";
+
+        Assert.Equal("Ev1", Deliver(Event, "c8151a3af9fc45dc74574c5957b38983472b8a4da20de7042315b90ff8c3f502"));
+        Assert.Null(Deliver(Event, "c8151a3af9fc45dc74574c5957b38983472b8a4da20de7042315b90ff8c3f502", later: 300));
+        Assert.Equal(
+            "answer: xyz",
+            Deliver(Challenge, "a857f77ce78b73adfea9abb128b84d75645db9d51d1d01e623f6cd349da4c250")
+        );
+        Assert.Null(Deliver(Challenge, "00"));
+        Assert.Equal("answer: ", Deliver("token=t&ssl_check=1", ""));
+
+        static string? Deliver(string body, string signature, int later = 0) =>
+            Verify(
+                new("slack"),
+                "key",
+                body,
+                later,
+                ("x-slack-request-timestamp", $"{SignedAt}"),
+                ("x-slack-signature", $"v0={signature}")
+            );
+    }
+
+    [Fact]
+    public void A_replay_to_Twilio_has_the_same_id_however_its_form_is_written()
+    {
+        string? id = Deliver("To=%2B1&Body=a+b");
+
+        Assert.NotNull(id);
+        Assert.Equal(id, Deliver("Body=%61%20b&To=%2B1&To=%2B1&"));
+        Assert.Null(Deliver("To=%2B1&Body=a+b&From=2"));
+        Assert.Null(Deliver($"To=%2B1&Body=a+b{new string('&', ReceivedRequest.MaxFields)}"));
+
+        static string? Deliver(string body) =>
+            Verify(new("twilio"), "key", body, 0, ("x-twilio-signature", "gfe3XSH3Fb05ieQ/Z0MgvjwCwxY="));
+    }
+
+    [Theory]
+    [InlineData(true, """{"more": {"value": 1}, "value": [{"clientState": "key"}, {"clientState": "k\u0065y"}]}""")]
+    [InlineData(false, """{"value": [{"clientState": "key"}, {"clientState": "other"}]}""")]
+    [InlineData(false, """{"value": [{"clientState": "key"}, {"resourceData": {"clientState": "key"}}]}""")]
+    [InlineData(false, """{"value": [{"clientState": "key"}, 1]}""")]
+    [InlineData(false, """{"value": [{"clientState": "key"}""")]
+    [InlineData(false, """{"value": []}""")]
+    [InlineData(false, "{}")]
+    [InlineData(false, "")]
+    public void Each_notification_of_Microsoft_Graph_needs_the_key(bool isValid, string body) =>
+        Assert.Equal(isValid, Verify(new("microsoft-graph"), "key", body, 0) is not null);
+
+    [Theory]
+    [InlineData(true, """ "id": "n1" """)]
+    [InlineData(true, """ "resourceData": {"@odata.etag": "7"} """)]
+    [InlineData(false, """ "changeType": "updated", "resourceData": {"id": "drive"} """)]
+    public void Equal_notifications_are_one_event_only_if_they_name_a_change(bool isOne, string members)
+    {
+        string body = $$"""{"value": [{ {{members}}, "clientState": "key"}]}""";
+        var sender = WebhookSender.Of(new("microsoft-graph"));
+        ReceivedRequest request = RequestOf(body, []);
+
+        Assert.Equal(isOne, sender.IdOf(request) == sender.IdOf(request));
+        Assert.Equal(body.Replace("key", ""), Encoding.UTF8.GetString(sender.ShownBody(request.Body).Span));
+    }
+
+    private static ReceivedRequest RequestOf(string body, (string, string)[] headers) =>
+        new("POST", "", headers.ToDictionary(), Encoding.UTF8.GetBytes(body));
+
+    /// <returns>The id or the answer to a handshake; null if the delivery is rejected.</returns>
     private static string? Verify(
         WebhookScheme scheme,
         string key,
@@ -115,11 +184,18 @@ public sealed class WebhookSchemeTests
         params (string Name, string Value)[] sent
     )
     {
-        string[] keys = ["b3RoZXI", key];
-        scheme = scheme.Complete(keys);
-        Dictionary<string, string> headers = sent.ToDictionary();
-        byte[] body = Encoding.UTF8.GetBytes(text);
-        string? fault = scheme.FindFault(keys, headers, body, DateTimeOffset.FromUnixTimeSeconds(SignedAt + later));
-        return fault is null ? scheme.IdOf(headers, body) : null;
+        var secrets = new WebhookSecrets(["b3RoZXI", key]);
+        var now = DateTimeOffset.FromUnixTimeSeconds(SignedAt + later);
+        var check = new WebhookCheck(
+            scheme.Complete(secrets),
+            secrets,
+            RequestOf(text, sent),
+            "https://example.com/hook",
+            now
+        );
+        var sender = WebhookSender.Of(scheme);
+        if (sender.Handshake(check) is { } answer)
+            return $"answer: {answer}";
+        return check.FindFault() is null ? sender.IdOf(check.Request) : null;
     }
 }

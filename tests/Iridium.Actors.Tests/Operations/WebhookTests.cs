@@ -22,7 +22,7 @@ public sealed class WebhookTests : IDisposable
         {
             await first.Tenants.SetIsolationAsync("acme", TenantIsolation.Shared("pool"));
             webhook = await SetAsync(first, Key);
-            await Of(first).SetAsync("acme", "open", new("none"), [], default);
+            await Of(first).SetAsync("acme", "open", new("none"), new([]), default);
             await first.Tenants.SetIsolationAsync("acme", TenantIsolation.Shared("other"));
 
             Assert.Empty(await first.Client.ForTenant("acme").Secrets.ListAsync());
@@ -93,15 +93,15 @@ public sealed class WebhookTests : IDisposable
     private static Webhooks Of(TestNode node) => node.Client.Context.Webhooks;
 
     private static Task<Webhook> SetAsync(TestNode node, string key) =>
-        Of(node).SetAsync("acme", "code", new("hmac"), [key], default);
+        Of(node).SetAsync("acme", "code", new("hmac"), new([key]), default);
 
-    private static async Task<string?> DeliverAsync(TestNode node, Webhook webhook, string key, string text = "")
+    private static async Task<WebhookReply?> DeliverAsync(TestNode node, Webhook webhook, string key, string text = "")
     {
         byte[] body = Encoding.UTF8.GetBytes(text);
         string signature = Convert.ToHexString(HMACSHA256.HashData(Encoding.UTF8.GetBytes(key), body));
         Webhook found = (await Of(node).FindAsync(webhook.Path, default))!;
         return await Of(node)
-            .DeliverAsync(found, new("POST", "", new() { ["x-signature"] = signature }, body), default);
+            .DeliverAsync(found, "", new("POST", "", new() { ["x-signature"] = signature }, body), default);
     }
 
     private Task<TestNode> StartAsync(string keys, string? alias = null) =>

@@ -20,7 +20,7 @@ public sealed class WebhookCommandTests : IAsyncLifetime
     public async Task A_webhook_is_created_listed_shown_in_the_dashboard_and_deleted()
     {
         string[] create = ["webhooks", "create", "shop", "--from-file", _node.Folder.File("keys", "next\r\nkey\n")];
-        (await _node.RunAsync([.. create, "--verify", "slack"])).Failed(ExitCode.Usage);
+        (await _node.RunAsync([.. create, "--verify", "pigeon"])).Failed(ExitCode.Usage);
         string url = await RunAsync([
             .. create,
             "--verify=hmac",
@@ -34,7 +34,7 @@ public sealed class WebhookCommandTests : IAsyncLifetime
         Assert.Equal(HttpStatusCode.Unauthorized, await DeliverAsync("Hello, World?"));
         Assert.Equal(HttpStatusCode.Accepted, await DeliverAsync("Hello, World!"));
 
-        Assert.Matches($"shop +hmac +{url} +1 +1 +The signature matched no key", await RunAsync("webhooks", "list"));
+        Assert.Matches($"shop +hmac +{url} +1 +0 +1 +The signature matched no key", await RunAsync("webhooks", "list"));
         string page = await http.GetStringAsync($"http://{_node.Address}/webhooks");
         Assert.Matches("(?s)shop.*Rejected</dt><dd>1<.*matched no key.*dffd6021bb2bd5b0", page);
         Assert.DoesNotContain("iru_", page);

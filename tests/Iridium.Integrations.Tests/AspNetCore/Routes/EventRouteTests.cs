@@ -26,7 +26,13 @@ public sealed class EventRouteTests(SecuredApplication app) : IClassFixture<Secu
     [InlineData("""{"type": "a", "ticket": {"id": 7}}""", "into data")]
     [InlineData("""{"type": "a", "data": 1, "data_base64": "AA=="}""", "either")]
     [InlineData("""{"type": "a", "iridiumdepth": -1}""", "depth")]
-    [InlineData("""[{"type": "a"}]""", "")]
+    [InlineData("""[{"type": "a"}]""", "cloudevents-batch+json")]
+    [InlineData("""{"type": "a", "orderId": 7}""", "'orderId'")]
+    [InlineData("""{"type": null}""", "type must be a string")]
+    [InlineData("""{"type": "a", "data_base64": "!"}""", "data_base64 must be")]
+    [InlineData("""{"type": "a", "data": {"a": ["\ud83d\ude42", "\\ud83d", "\uD83D"]}}""", "data.a[2] has half")]
+    [InlineData("""{"type": "a", "subject": "\ude42"}""", "subject has half")]
+    [InlineData("""{"type": "a", "data": {"\ud83d": 1}}""", "surrogate")]
     [InlineData("null", "")]
     public async Task A_malformed_event_is_a_bad_request(string body, string detail)
     {

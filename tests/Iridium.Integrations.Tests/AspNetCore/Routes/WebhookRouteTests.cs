@@ -91,7 +91,10 @@ public sealed class WebhookRouteTests : IAsyncLifetime
         Assert.Equal("&", $"{seen[0].GetProperty("query").GetProperty("a")[1]}");
         Assert.DoesNotMatch("private|iru_|sha256", $"{seen}");
         JsonElement activity = (await _app.SendAsync("GET /webhooks/code", null, _owner)).Json.GetProperty("activity");
-        Assert.StartsWith("""{"accepted":3,"rejected":3,"lastRejection":"The body is larger""", $"{activity}");
+        Assert.StartsWith(
+            """{"accepted":3,"duplicates":0,"rejected":3,"lastRejection":"The body is larger""",
+            $"{activity}"
+        );
         Assert.Equal(id, $"{activity.GetProperty("recent")[2].GetProperty("id")}");
         Assert.DoesNotContain(_app.Audit, line => line.Contains(path) || line.Contains(Key));
     }
@@ -119,12 +122,45 @@ public sealed class WebhookRouteTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_handshake_is_no_delivery_and_its_challenge_cannot_become_a_page()
+    {
+        const string Challenge = "<script>alert(1)</script> é";
+        string escaped = Uri.EscapeDataString(Challenge);
+        string path = await CreateAsync("""{"verify": "none"}""");
+        (await _app.SendAsync($"GET {path}")).Is(405);
+
+        await CreateAsync($$"""{"verify": "microsoft-graph", "keys": ["{{Key}}"]}""");
+        await AssertEchoAsync($"POST {path}?validationToken={escaped}");
+
+        await CreateAsync($$"""{"verify": "meta", "keys": ["{{Key}}"], "verifyToken": "private"}""");
+        string handshake = $"GET {path}?hub.mode=subscribe&hub.challenge={escaped}";
+        await AssertEchoAsync($"{handshake}&hub.verify_token=private");
+        (await _app.SendAsync($"{handshake}&hub.verify_token={Key}")).Is(401);
+        (await _app.SendAsync(handshake, "1", Sign("1"))).Is(401);
+        (await _app.SendAsync($"POST {path}", "1", Sign("1"))).Is(200);
+
+        string described = (await _app.SendAsync("GET /webhooks/code", null, _owner)).Is(200).Text;
+        Assert.Contains("""{"accepted":1,"duplicates":0,"rejected":2,""", described);
+        Assert.DoesNotContain("private", described);
+
+        async Task AssertEchoAsync(string line)
+        {
+            Reply reply = (await _app.SendAsync(line, null, "Accept: text/html")).Is(200);
+            Assert.Equal((Challenge, "text/plain"), (reply.Text, reply.MediaType));
+            Assert.Equal(["nosniff"], reply.Headers.GetValues("X-Content-Type-Options"));
+        }
+    }
+
+    [Fact]
     public async Task Settings_that_would_not_verify_are_rejected()
     {
         (string Body, string Detail)[] cases =
         [
             ("""{"keys": ["a"]}""", "required"),
-            ("""{"verify": "slack", "keys": ["a"]}""", "one of standard"),
+            ("""{"verify": "pigeon", "keys": ["a"]}""", "one of standard"),
+            ("""{"verify": "meta", "keys": ["a"]}""", "needs 'verifyToken'"),
+            ("""{"verify": "meta", "keys": ["a"], "verifyToken": ""}""", "'verifyToken' must be"),
+            ("""{"verify": "slack", "keys": ["a"], "verifyToken": "t"}""", "No other scheme"),
             ("""{"verify": "github"}""", "one signing key"),
             ("""{"verify": "github", "keys": [""]}""", "characters"),
             ("""{"verify": "github", "keys": [null]}""", "characters"),
