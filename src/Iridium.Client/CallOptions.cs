@@ -33,7 +33,10 @@ public sealed record CallOptions
             Names.ValidateNonEmpty(key, nameof(options), "idempotency key");
         // The results of events are history, which can be removed long before that of a call may.
         if (options?.IdempotencyKey is { } own && EventNames.IsOwnKey(own))
-            throw new ArgumentException($"Idempotency keys that start with '{EventNames.OwnKeyPrefix}' are reserved. Choose another.", nameof(options));
+            throw new ArgumentException(
+                $"Idempotency keys that start with '{EventNames.OwnKeyPrefix}' are reserved. Choose another.",
+                nameof(options)
+            );
         if (options?.Delay < TimeSpan.Zero || options?.Delay > MaxDelay)
             throw new ArgumentOutOfRangeException(nameof(options), "The delay must be between zero and 100 years.");
         if (options?.Timeout is { Ticks: <= 0 } timeout && timeout != System.Threading.Timeout.InfiniteTimeSpan)

@@ -1,6 +1,6 @@
-using Iridium.Actors.Events;
 using System.Diagnostics;
 using Iridium.Actors;
+using Iridium.Actors.Events;
 using Iridium.Actors.Node;
 using Iridium.Actors.Operations;
 using Iridium.Actors.Routing;
@@ -134,7 +134,10 @@ public sealed class IridiumTestClock
         IReadOnlyList<InboxRange> ranges = await store.Inbox.ListDueRangesAsync(ahead: ever).ConfigureAwait(false);
         if (ranges.FirstOrDefault(one => one.State == InboxState.Due) is { } range)
         {
-            await node.Inbox.DeliverAsync(new InboxScan(range, Ahead: ever)).WaitAsync(cancellationToken).ConfigureAwait(false);
+            await node
+                .Inbox.DeliverAsync(new InboxScan(range, Ahead: ever))
+                .WaitAsync(cancellationToken)
+                .ConfigureAwait(false);
             return range.Deployment is null
                 ? (UtcNow, $"A program of tenant {range.Tenant} cannot be told that what it waits for has ended.")
                 : (UtcNow, $"Events of tenant {range.Tenant} keep being published or delivered.");

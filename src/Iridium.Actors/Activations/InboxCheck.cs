@@ -9,7 +9,8 @@ namespace Iridium.Actors.Activations;
 /// </remarks>
 internal sealed class InboxCheck(CatalogRow row, StepInputs inputs, ActivationTimers timers, IInboxCheckHost host)
 {
-    private const long MinPauseMilliseconds = 25, MaxPauseMilliseconds = 1000;
+    private const long MinPauseMilliseconds = 25,
+        MaxPauseMilliseconds = 1000;
 
     private bool _isReading;
     private long _pause;

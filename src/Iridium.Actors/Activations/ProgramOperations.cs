@@ -160,7 +160,11 @@ internal sealed class ProgramOperations(
         ProgramId target = ProgramId.Parse(Id.Tenant, watch.Program ?? Id.Name);
         ProgramStore store = await session.GetAsync().ConfigureAwait(false);
         await store
-            .Notices.WatchAsync(Notice.OfWatch(target, $"watch-{activation.Record.Sender:x}-{call.Number:x8}-{call.Cause:N}", ProgramId.Parse(Id.Tenant, watch.Watched).Name,
+            .Notices.WatchAsync(
+                Notice.OfWatch(
+                    target,
+                    $"watch-{activation.Record.Sender:x}-{call.Number:x8}-{call.Cause:N}",
+                    ProgramId.Parse(Id.Tenant, watch.Watched).Name,
                     watch.Function,
                     watch.Arguments
                 ),

@@ -85,7 +85,8 @@ internal sealed class ProgramStorage(
         return (current?.Instance, current?.Epoch) != (claim.Instance, claim.Epoch);
     }
 
-    public Task<NextEvent> FindNextEventAsync(long from) => session.ReadAsync(store => store.Inbox.FindNextEventAsync(activation.Id, from, clock.Now), _stopped.Token);
+    public Task<NextEvent> FindNextEventAsync(long from) =>
+        session.ReadAsync(store => store.Inbox.FindNextEventAsync(activation.Id, from, clock.Now), _stopped.Token);
 
     /// <summary>Reads what <see cref="StoredKeys.Load"/> needs.</summary>
     /// <returns>Null if the program has too many results.</returns>

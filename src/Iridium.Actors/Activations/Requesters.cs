@@ -27,7 +27,8 @@ internal sealed class Requesters
         int Attempt,
         bool WaitsForResult,
         bool IsUpgrade,
-        bool IsAboutCall, bool IsEvent,
+        bool IsAboutCall,
+        bool IsEvent,
         int InterimResponsesLeft
     );
 
@@ -49,7 +50,8 @@ internal sealed class Requesters
             request.Attempt,
             waits,
             request.Body is Upgrade,
-            request.Body is Invoke or GetResult or CancelCall, request.Body is Invoke { Event.Position: > 0 },
+            request.Body is Invoke or GetResult or CancelCall,
+            request.Body is Invoke { Event.Position: > 0 },
             _byNumber.GetValueOrDefault(number).InterimResponsesLeft + MaxInterimResponses
         );
         return number;

@@ -135,7 +135,8 @@ internal sealed class StepCheck(bool isDurable, long sequenceNr, long outputEnd,
         chunk.Offset >= end && chunk.Offset - end <= MaxIncrease;
 
     private static bool IsValid(ProgramRun run) =>
-        run.Key < 0 && run.Status is >= RunStatus.Running and < RunStatus.Queued
+        run.Key < 0
+        && run.Status is >= RunStatus.Running and < RunStatus.Queued
         && run.Cause.CalculateSize() + run.Outcome.Length + run.Traceback.Length <= MaxText
         // The row of a run that has not ended is billed once, and so must not grow.
         && run is { EndedAt: not null } or { Outcome: "", Traceback: "" };

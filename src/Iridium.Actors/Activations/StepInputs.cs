@@ -1,4 +1,5 @@
 using Iridium.Runtime.Programs;
+
 namespace Iridium.Actors.Activations;
 
 /// <summary>

@@ -160,9 +160,9 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
                 _machine.OnKeysRead(read.Hashes);
                 break;
             case InboxRead read:
- _machine.OnNextEvent(read.Next);
- break;
- case RowChecked row:
+                _machine.OnNextEvent(read.Next);
+                break;
+            case RowChecked row:
                 _machine.OnRowChecked(row.IsTaken);
                 break;
             case Transferred transferred:
@@ -271,7 +271,10 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
             .Storage.IsTakenAsync(claim)
             .PipeTo(_self, success: isTaken => new RowChecked(isTaken), failure: _ => new RowChecked(false));
 
-    void IInboxCheckHost.ReadNextEvent(long from) => _parts.Storage.FindNextEventAsync(from).PipeTo(_self, success: next => new InboxRead(next), failure: _ => new InboxRead(null));
+    void IInboxCheckHost.ReadNextEvent(long from) =>
+        _parts
+            .Storage.FindNextEventAsync(from)
+            .PipeTo(_self, success: next => new InboxRead(next), failure: _ => new InboxRead(null));
 
     void IFetchHost.Transfer(LargeBody body) =>
         LargeBodies

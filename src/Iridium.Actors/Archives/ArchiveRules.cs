@@ -147,7 +147,10 @@ internal sealed class ArchiveRules
             Names.ValidateKey(stored.Subject, "", "subject");
         });
         bool isValid =
-            EventNames.IsType(stored.Type) && stored.Source.Length <= 4 * Names.MaxBytes && !stored.Source.Contains('\0') && IsKey(delivery.Key);
+            EventNames.IsType(stored.Type)
+            && stored.Source.Length <= 4 * Names.MaxBytes
+            && !stored.Source.Contains('\0')
+            && IsKey(delivery.Key);
         Require(isValid && stored.Time is >= StoredEvent.MinTime and <= StoredEvent.MaxTime, "an event is invalid");
         bool isInScope =
             target.Name == delivery.Target && (_header!.Program.Length == 0 || _header.Program == target.Name);

@@ -155,7 +155,13 @@ internal sealed class Exporter(
             var ids = ReadAllAsync<ExportedId>(last => events.ListIdsAsync(last?.Number ?? 0, Page));
             await foreach (ExportedId one in ids.ConfigureAwait(false))
             {
-                var id = new ArchivedEventId { IdHash = one.IdHash, SourceHash = one.SourceHash, ContentHash = one.ContentHash, PublishedAt = ArchiveFormat.TimeOf(one.PublishedAt) };
+                var id = new ArchivedEventId
+                {
+                    IdHash = one.IdHash,
+                    SourceHash = one.SourceHash,
+                    ContentHash = one.ContentHash,
+                    PublishedAt = ArchiveFormat.TimeOf(one.PublishedAt),
+                };
                 await WriteAsync(new() { EventId = id }).ConfigureAwait(false);
             }
         }
@@ -177,8 +183,10 @@ internal sealed class Exporter(
                     Target = route.Target,
                     Function = route.Function,
                     IsSerial = route.IsSerial,
-                    Key = route.Key, Routing = row.Routing,
-                    Event = row.Payload!.ToByteString(), PublishedAt = ArchiveFormat.TimeOf(row.PublishedAt),
+                    Key = route.Key,
+                    Routing = row.Routing,
+                    Event = row.Payload!.ToByteString(),
+                    PublishedAt = ArchiveFormat.TimeOf(row.PublishedAt),
                 };
                 await WriteAsync(new() { Delivery = delivery }).ConfigureAwait(false);
             }
@@ -316,9 +324,13 @@ internal sealed class Exporter(
         {
             var watch = new ArchivedWatch
             {
-                Key = row.Key, Watched = row.Awaits, Function = row.Function ?? "", Arguments = (row.Arguments ?? []).ToByteString(),
+                Key = row.Key,
+                Watched = row.Awaits,
+                Function = row.Function ?? "",
+                Arguments = (row.Arguments ?? []).ToByteString(),
                 // An awaited call can end between the export of its caller and that of its callee.
-                IsDue = isDue || row.Kind == InboxKind.Result, };
+                IsDue = isDue || row.Kind == InboxKind.Result,
+            };
             if (row.Call is { } call)
                 watch.Call = call;
             await WriteAsync(new() { Watch = watch }).ConfigureAwait(false);

@@ -301,7 +301,9 @@ internal sealed class Importer(ProgramStore store, string tenant, TenantLimits q
     {
         var identity = new EventIdentity(id.IdHash, id.SourceHash, id.ContentHash);
         DateTimeOffset at = ArchiveFormat.ToTime(id.PublishedAt);
-        _batch.AddRow(0, write => store.Events.Insert(write, _session.TenantId, identity, header: null, whole: null, at, _session.Id));
+        _batch.AddRow(0, write =>
+            store.Events.Insert(write, _session.TenantId, identity, header: null, whole: null, at, _session.Id)
+        );
     }
 
     private void AddDelivery(ArchivedDelivery delivery)
@@ -312,14 +314,16 @@ internal sealed class Importer(ProgramStore store, string tenant, TenantLimits q
         StoredEvent header = StoredEvent.Parser.WithDiscardUnknownFields(true).ParseFrom(whole).ToHeader();
         var route = new EventRoute(delivery.Target, delivery.Function, delivery.IsSerial, delivery.Key);
         _batch.AddRow(whole.Length, write =>
-            {
+        {
             var identity = EventIdentity.Of(header);
             DateTimeOffset at = ArchiveFormat.ToTime(delivery.PublishedAt);
             store.Events.Insert(write, _session.TenantId, identity, header, whole, at, _session.Id);
-            var routed = new RoutedEvent(_session.TenantId, EventLog.NumberOf(_session.TenantId, identity), header, at) { Import = _session.Id };
+            var routed = new RoutedEvent(_session.TenantId, EventLog.NumberOf(_session.TenantId, identity), header, at)
+            {
+                Import = _session.Id,
+            };
             EventRouter.Add(write, routed, route, delivery.Routing);
-        }
-        );
+        });
     }
 
     private void AddWatch(ArchivedWatch archived)

@@ -9,10 +9,16 @@ namespace Iridium.Actors.Events;
 /// Stores events, and starts their delivery. Those that a tenant publishes during a transaction share the next one, in
 /// their order. It is thread-safe.
 /// </summary>
-internal sealed class EventPublisher(StoreSession session, TenantRegistry tenants, InboxDelivery delivery, ClusterClock clock)
+internal sealed class EventPublisher(
+    StoreSession session,
+    TenantRegistry tenants,
+    InboxDelivery delivery,
+    ClusterClock clock
+)
 {
     /// <summary>A transaction takes no further event beyond these sizes, because it delays others on SQLite.</summary>
-    private const int MaxBatchBytes = 4 << 20, MaxBatchEvents = 256;
+    private const int MaxBatchBytes = 4 << 20,
+        MaxBatchEvents = 256;
 
     /// <summary>The events of each tenant that is being written for.</summary>
     private readonly Dictionary<string, List<Pending>> _queues = [];
@@ -23,7 +29,11 @@ internal sealed class EventPublisher(StoreSession session, TenantRegistry tenant
     /// <exception cref="ProgramSuspendedException">The tenant has been moved.</exception>
     /// <exception cref="QuotaExceededException">The tenant would store more than it may.</exception>
     /// <exception cref="IdempotencyKeyConflictException">Its id is that of another event.</exception>
-    public async Task<Publication> PublishAsync(string tenant, StoredEvent published, CancellationToken cancellationToken = default)
+    public async Task<Publication> PublishAsync(
+        string tenant,
+        StoredEvent published,
+        CancellationToken cancellationToken = default
+    )
     {
         cancellationToken.ThrowIfCancellationRequested();
         var pending = new Pending { Event = published, Bytes = EventLog.RowBytes + published.CalculateSize() };
@@ -91,7 +101,9 @@ internal sealed class EventPublisher(StoreSession session, TenantRegistry tenant
         long? maxStoredBytes = (await tenants.GetAsync(tenant).ConfigureAwait(false)).Limits.MaxStoredBytes;
         long bytes = batch.Sum(one => one.Pending.Bytes);
         await store.Database.Storage.RequireRoomAsync(tenant, bytes, maxStoredBytes, "The event").ConfigureAwait(false);
-        List<Publication> written = await store.Events.AppendAsync(tenant, batch.ConvertAll(one => one.Event), clock.Now).ConfigureAwait(false);
+        List<Publication> written = await store
+            .Events.AppendAsync(tenant, batch.ConvertAll(one => one.Event), clock.Now)
+            .ConfigureAwait(false);
         foreach (((Pending pending, _), Publication publication) in batch.Zip(written))
         {
             // An event is unfinished work until its runs have ended, and history from then on.
@@ -103,7 +115,8 @@ internal sealed class EventPublisher(StoreSession session, TenantRegistry tenant
         }
     }
 
-    private sealed class Pending() : TaskCompletionSource<Publication>(TaskCreationOptions.RunContinuationsAsynchronously)
+    private sealed class Pending()
+        : TaskCompletionSource<Publication>(TaskCreationOptions.RunContinuationsAsynchronously)
     {
         public StoredEvent? Event { get; set; }
 

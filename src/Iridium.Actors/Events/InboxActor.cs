@@ -28,7 +28,10 @@ internal sealed class InboxActor : ReceiveActor, IWithTimers, IInboxHost, IInbox
         _parts = parts;
         _machine = new InboxMachine(this);
         _scanner = new InboxScanner(this);
-        Receive<InboxQueue>(queue => { _machine.Nudge(queue); });
+        Receive<InboxQueue>(queue =>
+        {
+            _machine.Nudge(queue);
+        });
         Receive<Scan>(scan => _scanner.Start(scan.Request, scan.Done));
         Receive<PageRead>(read => _machine.OnRead(read.Queue, read.Page));
         Receive<Answered>(answered => _machine.OnAnswer(answered.Queue, answered.Response));
@@ -59,8 +62,7 @@ internal sealed class InboxActor : ReceiveActor, IWithTimers, IInboxHost, IInbox
 
     long IInboxHost.Generation => _parts.Session.Store?.Database.Generation ?? 0;
 
-    void IInboxHost.Read(InboxQueue queue, long from, bool isLarge) =>
-        Run(new Aborted(queue), async store =>
+    void IInboxHost.Read(InboxQueue queue, long from, bool isLarge) => Run(new Aborted(queue), async store =>
         {
             long deletion = _parts.Transmitter.LatestDeletion.Value ?? 0;
             InboxPage page = await store.Inbox.ReadAsync(queue, from, isLarge).ConfigureAwait(false);
@@ -68,17 +70,23 @@ internal sealed class InboxActor : ReceiveActor, IWithTimers, IInboxHost, IInbox
         });
 
     void IInboxHost.Send(InboxQueue queue, InboxRow row, InboxPage page) =>
-        Run(new Aborted(queue), async store => new Answered(queue, await SendAsync(store, row, page).ConfigureAwait(false)));
+        Run(new Aborted(queue), async store => new Answered(
+            queue,
+            await SendAsync(store, row, page).ConfigureAwait(false)
+        ));
 
-    void IInboxHost.Write(InboxQueue queue, InboxChange change) =>
-        Run(new Aborted(queue), async store =>
+    void IInboxHost.Write(InboxQueue queue, InboxChange change) => Run(new Aborted(queue), async store =>
         {
             Task<bool> write = change switch
             {
                 InboxChange.Complete(var row) => store.Inbox.CompleteAsync(row),
                 InboxChange.Postpone(var row, var postponement) => store.Inbox.PostponeAsync(row, postponement),
                 InboxChange.QueueBehind(var row) => store.Inbox.QueueBehindAsync(row),
-                InboxChange.Pin(var row, var subscriber, int version) => store.Router.PinAsync(row, subscriber, version),
+                InboxChange.Pin(var row, var subscriber, int version) => store.Router.PinAsync(
+                    row,
+                    subscriber,
+                    version
+                ),
                 _ => store.Router.RerouteAsync(queue.Target.Tenant, ((InboxChange.Reroute)change).Subscriber),
             };
             return new Written(queue, change, await write.ConfigureAwait(false));
@@ -109,12 +117,15 @@ internal sealed class InboxActor : ReceiveActor, IWithTimers, IInboxHost, IInbox
         if (body is FailuresClosed && await store.FindProgramAsync(row.Target).ConfigureAwait(false) is { } program)
             body = new FailuresClosed(program.Instance, program.DismissedFailures);
         // Only an event creates its instance. A watcher that was deleted stays deleted.
-        PendingRequest request = row.Kind == InboxKind.Event
-            ? new(row.Target, body) { FailsWhenBusy = true, LatestDeletion = page.LatestDeletion }
-            : new(row.Target, body) { FailsWhenBusy = true, Creation = null };
+        PendingRequest request =
+            row.Kind == InboxKind.Event
+                ? new(row.Target, body) { FailsWhenBusy = true, LatestDeletion = page.LatestDeletion }
+                : new(row.Target, body) { FailsWhenBusy = true, Creation = null };
         try
         {
-            return await _parts.Transmitter.SendAsync(request, SendTimeout, CancellationToken.None).ConfigureAwait(false);
+            return await _parts
+                .Transmitter.SendAsync(request, SendTimeout, CancellationToken.None)
+                .ConfigureAwait(false);
         }
         catch (IridiumTimeoutException late)
         {

@@ -22,20 +22,25 @@ internal sealed class InboxDelivery(StoreSession session, NodeEnvironment enviro
     public void NudgeEvents(ProgramId target) => Actor.Tell(new InboxQueue(target), ActorRefs.NoSender);
 
     /// <summary>Delivers the notices of a tenant that have just become due.</summary>
-    public void NudgeNotices(string tenant) => Start(new InboxScan(new InboxRange(tenant, Deployment: null), CommitTime));
+    public void NudgeNotices(string tenant) =>
+        Start(new InboxScan(new InboxRange(tenant, Deployment: null), CommitTime));
 
     /// <summary>Like <see cref="NudgeNotices"/>, and waits for the programs that answer promptly.</summary>
-    public Task DeliverNoticesAsync(string tenant) => DeliverAsync(new InboxScan(new InboxRange(tenant, Deployment: null), CommitTime));
+    public Task DeliverNoticesAsync(string tenant) =>
+        DeliverAsync(new InboxScan(new InboxRange(tenant, Deployment: null), CommitTime));
 
     /// <summary>Tries the events that wait for <c>MaxPrograms</c>, because a program of their tenant is gone.</summary>
-    public void OfferRoom(string tenant) => Start(new InboxScan(new InboxRange(tenant, Deployment: null, InboxState.NoRoom)));
+    public void OfferRoom(string tenant) =>
+        Start(new InboxScan(new InboxRange(tenant, Deployment: null, InboxState.NoRoom)));
 
     /// <summary>Waits for a scan, but only for a few seconds, because the actor may have stopped.</summary>
     public async Task DeliverAsync(InboxScan scan)
     {
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         Start(scan, done);
-        await done.Task.WaitAsync(2 * CommitTime, environment.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await done
+            .Task.WaitAsync(2 * CommitTime, environment.Time)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <summary>Has the next poll read all due rows, because one has been left as it was.</summary>
@@ -59,5 +64,6 @@ internal sealed class InboxDelivery(StoreSession session, NodeEnvironment enviro
         _polledAt = now;
     }
 
-    private void Start(InboxScan scan, TaskCompletionSource? done = null) => Actor.Tell(new InboxActor.Scan(scan, done), ActorRefs.NoSender);
+    private void Start(InboxScan scan, TaskCompletionSource? done = null) =>
+        Actor.Tell(new InboxActor.Scan(scan, done), ActorRefs.NoSender);
 }

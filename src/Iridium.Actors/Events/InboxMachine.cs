@@ -60,7 +60,8 @@ internal abstract record InboxChange
 internal sealed class InboxMachine(IInboxHost host)
 {
     /// <summary>The queues that a group, and all deployments of a tenant, have in flight.</summary>
-    public const int MaxOfGroup = 256, MaxOfTenant = 4 * MaxOfGroup;
+    public const int MaxOfGroup = 256,
+        MaxOfTenant = 4 * MaxOfGroup;
 
     /// <summary>The queues of a group that wait in memory. A scan finds the others.</summary>
     public const int MaxWaiting = 4096;
@@ -229,7 +230,8 @@ internal sealed class InboxMachine(IInboxHost host)
     /// has since become one of this instance.
     /// </remarks>
     private bool IsRouted(Delivery delivery, Subscriber subscriber) =>
-        delivery.Routing == Routing.Of(subscriber, host.Generation) && delivery.Page!.Rows.All(row => row.Routing == subscriber.Routing);
+        delivery.Routing == Routing.Of(subscriber, host.Generation)
+        && delivery.Page!.Rows.All(row => row.Routing == subscriber.Routing);
 
     private void Reroute(Delivery delivery, Subscriber subscriber)
     {
@@ -344,7 +346,8 @@ internal sealed class InboxMachine(IInboxHost host)
     /// <remarks>It has the version, because other nodes can route rows between a deploy and its rollback.</remarks>
     private sealed record Routing(long Generation, int Version, long Handlers)
     {
-        public static Routing Of(Subscriber subscriber, long generation) => new(generation, subscriber.Latest.Version, subscriber.Routing);
+        public static Routing Of(Subscriber subscriber, long generation) =>
+            new(generation, subscriber.Latest.Version, subscriber.Routing);
     }
 
     /// <param name="deployment">Null for a tenant's notices.</param>

@@ -15,7 +15,8 @@ internal static class InboxPolicy
     private const int MaxReasonLength = 1000;
 
     /// <summary>How long an event and a notice wait at most, if nothing announces that the obstacle is gone.</summary>
-    private const int MaxEventSeconds = 30, MaxNoticeSeconds = 3;
+    private const int MaxEventSeconds = 30,
+        MaxNoticeSeconds = 3;
 
     /// <summary>Only a store that has gone back in time loses the commit that wakes a blocked event.</summary>
     private static readonly TimeSpan UnlessWoken = TimeSpan.FromMinutes(10);
@@ -35,7 +36,8 @@ internal static class InboxPolicy
         response switch
         {
             Accepted => true,
-            Failed { Kind: FailureKind.Faulted or FailureKind.NodeUnavailable or FailureKind.StoreUnavailable } => false,
+            Failed { Kind: FailureKind.Faulted or FailureKind.NodeUnavailable or FailureKind.StoreUnavailable } =>
+                false,
             _ => row.Kind != InboxKind.Event && response is Done or Failed,
         };
 
@@ -43,7 +45,8 @@ internal static class InboxPolicy
     /// <remarks>A postponed row gets a second attempt too, because the first may only activate its instance.</remarks>
     /// <param name="attempts">How often in a row this node has tried it, including this time.</param>
     public static TimeSpan? FindPause(InboxRow row, IResponse refusal, int attempts) =>
-        refusal is Busy { IsSuspended: false, WakesEvents: false } && attempts <= (row.Attempts == 0 ? QuickAttempts : 1)
+        refusal is Busy { IsSuspended: false, WakesEvents: false }
+        && attempts <= (row.Attempts == 0 ? QuickAttempts : 1)
             ? TimeSpan.FromMilliseconds(2 << (2 * attempts))
             : null;
 
@@ -53,7 +56,8 @@ internal static class InboxPolicy
         {
             Busy busy => busy.Reason,
             // The instance is replaced by the next attempt, whose top-level code may fail again.
-            Failed { Kind: FailureKind.Raised or FailureKind.Limit } failure => $"its top-level code has failed: {failure.Message}",
+            Failed { Kind: FailureKind.Raised or FailureKind.Limit } failure =>
+                $"its top-level code has failed: {failure.Message}",
             Failed failure => failure.Message,
             _ => $"it has replied {refusal}",
         };

@@ -33,7 +33,8 @@ internal interface IInboxScanHost
 /// </remarks>
 internal sealed class InboxScanner(IInboxScanHost host)
 {
-    public const int DuePage = 1024, RefusedPage = 32;
+    public const int DuePage = 1024,
+        RefusedPage = 32;
 
     private readonly Dictionary<InboxRange, Progress> _scans = [];
     private readonly Dictionary<InboxQueue, List<Progress>> _awaited = [];
@@ -46,7 +47,11 @@ internal sealed class InboxScanner(IInboxScanHost host)
         Progress progress = _scans[scan.Range];
         // A request that has had to wait for another would miss rows, because a window ends at the present.
         progress.Next = progress.Next is { } earlier
-            ? new InboxScan(scan.Range, earlier.Window + scan.Window, earlier.Ahead > scan.Ahead ? earlier.Ahead : scan.Ahead)
+            ? new InboxScan(
+                scan.Range,
+                earlier.Window + scan.Window,
+                earlier.Ahead > scan.Ahead ? earlier.Ahead : scan.Ahead
+            )
             : scan;
         if (waiter is not null)
             progress.NextWaiters.Add(waiter);
@@ -126,7 +131,12 @@ internal sealed class InboxScanner(IInboxScanHost host)
         (progress.Scan, progress.Next, progress.After) = (scan, null, null);
         (progress.Waiters, progress.NextWaiters) = (progress.NextWaiters, []);
         // Usually there is room for one.
-        Read(progress, scan.OffersRoom ? 1 : IsCheap(scan) ? DuePage : RefusedPage);
+        Read(
+            progress,
+            scan.OffersRoom ? 1
+                : IsCheap(scan) ? DuePage
+                : RefusedPage
+        );
     }
 
     private void Read(Progress progress, int limit)

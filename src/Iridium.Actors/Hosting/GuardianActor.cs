@@ -1,7 +1,7 @@
-using Iridium.Actors.Events;
 using Akka.Actor;
 using Iridium.Actors.Activations;
 using Iridium.Actors.Diagnostics;
+using Iridium.Actors.Events;
 using Iridium.Actors.Jobs;
 using Iridium.Actors.Membership;
 using Iridium.Actors.Node;

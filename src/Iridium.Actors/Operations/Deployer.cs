@@ -291,7 +291,7 @@ internal sealed class Deployer(
         template.ExpireAfter = options.ExpireAfter is { } idle
             ? (long)Math.Ceiling(idle.TotalMilliseconds)
             : previous?.Template.ExpireAfter ?? 0;
-        
+
         var candidate = new Candidate(new StoredVersion(template, blob), current, previous);
         // The same source can fit a changed host, for example if it never passed a parameter that is gone.
         if (candidate.IsUnchanged && await HasObstacleAsync(previous!.Template).ConfigureAwait(false))

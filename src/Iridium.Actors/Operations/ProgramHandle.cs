@@ -399,7 +399,9 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
         IResponse response = await DeliverAsync(request, invoke.Arguments.Length, options: null, cancellationToken)
             .ConfigureAwait(false);
         response.ThrowIfFailed();
-        await store.Runs.MarkRetriedAsync(record, failed.Run, ProgramRun.KeyOf(failed.IdempotencyKey)).ConfigureAwait(false);
+        await store
+            .Runs.MarkRetriedAsync(record, failed.Run, ProgramRun.KeyOf(failed.IdempotencyKey))
+            .ConfigureAwait(false);
         if (failed.Summary.IsUnobserved && record.OpenFailures > 0)
         {
             CatalogState upToIt = record.State with { UnobservedFailures = record.DismissedFailures + 1 };

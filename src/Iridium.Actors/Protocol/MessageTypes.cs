@@ -37,7 +37,7 @@ internal static class MessageTypes
             [typeof(EvictScripts)] = "evict-scripts",
             [typeof(Failed)] = "failed",
             [typeof(FailuresClosed)] = "failures-closed",
-        [typeof(OnOtherVersion)] = "on-other-version",
+            [typeof(OnOtherVersion)] = "on-other-version",
             [typeof(FetchPiece)] = "fetch-piece",
             [typeof(FollowPrograms)] = "follow-programs",
             [typeof(GetActivity)] = "get-activity",
@@ -95,6 +95,5 @@ internal static class MessageTypes
     public static Dictionary<(Type Type, string Property), string> FormerNames { get; } = [];
 
     /// <summary>Returns the oldest compatibility level that knows a request.</summary>
-    public static int LevelOf(IRequest request) =>
-         Levels.GetValueOrDefault(request.GetType(), 1);
+    public static int LevelOf(IRequest request) => Levels.GetValueOrDefault(request.GetType(), 1);
 }

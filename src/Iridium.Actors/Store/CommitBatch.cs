@@ -217,7 +217,7 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
             PendingCallTable.DeleteAll(transaction, pending.Instance);
             RateLimitTable.DeleteAll(transaction, commit.Program.Id);
         }
-        
+
         if (commit.WakesEvents)
             InboxTable.Wake(transaction, commit.Program.Id, commit.EventPosition);
         if (commit.WakesCallers)

@@ -135,7 +135,9 @@ internal static class DeletionLog
     }
 
     public static ValueTask<bool> IsTenantDeletedAsync(SqlTransaction transaction, string tenant) =>
-        transaction.FindAsync<bool>($"SELECT TRUE FROM iridium_deletion WHERE tenant = {tenant} AND subject = {WholeTenant}");
+        transaction.FindAsync<bool>(
+            $"SELECT TRUE FROM iridium_deletion WHERE tenant = {tenant} AND subject = {WholeTenant}"
+        );
 
     /// <summary>Records the deletion of a deployment or a tenant.</summary>
     public static void Add(SqlTransaction transaction, string tenant, long subject)

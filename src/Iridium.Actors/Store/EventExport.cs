@@ -2,7 +2,13 @@ using Iridium.Actors.Store.Sql;
 
 namespace Iridium.Actors.Store;
 
-internal sealed record ExportedId(long Number, long IdHash, long SourceHash, long ContentHash, DateTimeOffset PublishedAt);
+internal sealed record ExportedId(
+    long Number,
+    long IdHash,
+    long SourceHash,
+    long ContentHash,
+    DateTimeOffset PublishedAt
+);
 
 /// <summary>Reads a tenant's events for an archive.</summary>
 internal sealed class EventExport(SqlDatabase database, string tenant)

@@ -12,9 +12,14 @@ namespace Iridium.Actors.Store;
 internal sealed record EventIdentity(long IdHash, long SourceHash, long ContentHash)
 {
     public static EventIdentity Of(StoredEvent published) =>
-        new(HashOf(published.Id), HashOf($"{published.Source}\n{published.Id}"), HashOf($"{published.Type}\n{published.Subject}"));
+        new(
+            HashOf(published.Id),
+            HashOf($"{published.Source}\n{published.Id}"),
+            HashOf($"{published.Type}\n{published.Subject}")
+        );
 
-    public static long HashOf(string text) => BinaryPrimitives.ReadInt64LittleEndian(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
+    public static long HashOf(string text) =>
+        BinaryPrimitives.ReadInt64LittleEndian(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
 }
 
 /// <summary>What has become of an event that was published.</summary>
@@ -36,7 +41,8 @@ internal sealed class EventLog(SqlDatabase database)
     public const int MaxIdsOfWebhook = 100_000;
 
     /// <summary>The handlers of one event, and about those of one transaction, which delays others on SQLite.</summary>
-    private const int MaxRoutes = 4096, MaxBatchRoutes = 256;
+    private const int MaxRoutes = 4096,
+        MaxBatchRoutes = 256;
 
     /// <summary>About what an event, a run and a row of the inbox each take besides their data.</summary>
     public const int RowBytes = 300;
@@ -65,7 +71,10 @@ internal sealed class EventLog(SqlDatabase database)
     public TimeSpan Retention { get; init; } = IdRetention;
 
     public static SqlQuery<StoredEvent> ReadHeader(SqlTransaction transaction, long tenant, long number) =>
-        transaction.Add($"SELECT {HeaderColumns} FROM iridium_event e WHERE tenant = {tenant} AND number = {number}", ToHeader);
+        transaction.Add(
+            $"SELECT {HeaderColumns} FROM iridium_event e WHERE tenant = {tenant} AND number = {number}",
+            ToHeader
+        );
 
     /// <summary>Returns an expression for the number of an event.</summary>
     public static SqlText NumberOf(long tenant, EventIdentity identity) =>
@@ -85,16 +94,25 @@ internal sealed class EventLog(SqlDatabase database)
             // A late event must not bring back a tenant that has been deleted.
             if (!await DeletionLog.IsTenantDeletedAsync(transaction, tenant))
                 TenantTable.Create(transaction, tenant);
-            return await TryAppendAsync(transaction, tenant, distinct, now) ?? [.. distinct.Select(_ => new Publication(IsDuplicate: false, [], []))];
+            return await TryAppendAsync(transaction, tenant, distinct, now)
+                ?? [.. distinct.Select(_ => new Publication(IsDuplicate: false, [], []))];
         });
 
     /// <summary>Adds an event unless its id is known.</summary>
     /// <param name="whole">The serialized event; null if only its id is kept.</param>
     /// <param name="import">The import that stages it; otherwise null.</param>
-    public void Insert(SqlTransaction transaction, long tenant, EventIdentity identity, StoredEvent? header, byte[]? whole, DateTimeOffset publishedAt, long? import = null)
+    public void Insert(
+        SqlTransaction transaction,
+        long tenant,
+        EventIdentity identity,
+        StoredEvent? header,
+        byte[]? whole,
+        DateTimeOffset publishedAt,
+        long? import = null
+    )
     {
         bool isOfWebhook = header?.Source.StartsWith(EventNames.WebhookSourcePrefix, StringComparison.Ordinal) == true;
-        
+
         (string, SqlValue)[] columns =
         [
             ("tenant", tenant),
@@ -128,7 +146,9 @@ internal sealed class EventLog(SqlDatabase database)
     public async Task<bool> PruneAsync(long tenant, DateTimeOffset before)
     {
         SqlText calls = $"{RunTable.OldestOfCalls(tenant)} LIMIT {RemovalPage}";
-        int runs = await database.DeleteAsync($"DELETE FROM iridium_run WHERE {Db.Rows(calls)} AND started_at < {before}").ConfigureAwait(false);
+        int runs = await database
+            .DeleteAsync($"DELETE FROM iridium_run WHERE {Db.Rows(calls)} AND started_at < {before}")
+            .ConfigureAwait(false);
         SqlText oldest = $"SELECT e.number {History(tenant, before)} LIMIT {RemovalPage}";
         long[] page = [.. await database.QueryAsync<long>(oldest).ConfigureAwait(false)];
         if (page.Length > 0)
@@ -143,16 +163,22 @@ internal sealed class EventLog(SqlDatabase database)
     public async Task<bool> SweepAsync(DateTimeOffset now)
     {
         SqlText aged = $"FROM iridium_event WHERE expires_at <= {now} ORDER BY expires_at LIMIT {RemovalPage}";
-        IReadOnlyList<Aged> page = await database.QueryAsync<Aged>($"SELECT tenant, number {aged}").ConfigureAwait(false);
+        IReadOnlyList<Aged> page = await database
+            .QueryAsync<Aged>($"SELECT tenant, number {aged}")
+            .ConfigureAwait(false);
         foreach (IGrouping<long, long> ofTenant in page.GroupBy(one => one.Tenant, one => one.Number))
-            await database.DeleteAsync(transaction => ExpireAsync(transaction, ofTenant.Key, [.. ofTenant])).ConfigureAwait(false);
+            await database
+                .DeleteAsync(transaction => ExpireAsync(transaction, ofTenant.Key, [.. ofTenant]))
+                .ConfigureAwait(false);
         return page.Count == RemovalPage;
 
         async ValueTask<bool> ExpireAsync(SqlTransaction transaction, long tenant, long[] numbers)
         {
             await RemoveAsync(transaction, tenant, numbers);
             SqlText isInPage = $"tenant = {tenant} AND number IN {numbers}";
-            transaction.Add($"DELETE FROM iridium_event WHERE {isInPage} AND data IS NULL AND published_at <= {now - IdRetention}");
+            transaction.Add(
+                $"DELETE FROM iridium_event WHERE {isInPage} AND data IS NULL AND published_at <= {now - IdRetention}"
+            );
             // What remains is a recent id, or an event that a run still needs.
             transaction.Add($"UPDATE iridium_event SET expires_at = {now.AddDays(1)} WHERE {isInPage}");
             return true;
@@ -174,11 +200,11 @@ internal sealed class EventLog(SqlDatabase database)
 
     private static SqlText History(long tenant, DateTimeOffset before) =>
         $"""
-        FROM iridium_event e {Db.Index("iridium_event_log")}
-        WHERE e.tenant = {tenant} AND e.data IS NOT NULL AND e.published_at < {before} AND {IsFinished}
-            AND {ImportTable.IsPublished("e")}
-        ORDER BY e.published_at
-        """;
+            FROM iridium_event e {Db.Index("iridium_event_log")}
+            WHERE e.tenant = {tenant} AND e.data IS NOT NULL AND e.published_at < {before} AND {IsFinished}
+                AND {ImportTable.IsPublished("e")}
+            ORDER BY e.published_at
+            """;
 
     /// <summary>Leaves only the ids of those of some events that are finished.</summary>
     private static async ValueTask<int> RemoveAsync(SqlTransaction transaction, long tenant, long[] numbers)
@@ -197,7 +223,8 @@ internal sealed class EventLog(SqlDatabase database)
         return finished.Count;
     }
 
-    private static Publication Reject(IridiumException rejection) => new(IsDuplicate: false, [], []) { Rejection = rejection };
+    private static Publication Reject(IridiumException rejection) =>
+        new(IsDuplicate: false, [], []) { Rejection = rejection };
 
     private static SqlQuery<Known> Find(SqlTransaction transaction, SqlText tenant, EventIdentity identity) =>
         transaction.Add(
@@ -210,7 +237,12 @@ internal sealed class EventLog(SqlDatabase database)
         );
 
     /// <returns>Null if there is no such tenant.</returns>
-    private async ValueTask<List<Publication>?> TryAppendAsync(SqlTransaction transaction, string name, StoredEvent[] events, DateTimeOffset now)
+    private async ValueTask<List<Publication>?> TryAppendAsync(
+        SqlTransaction transaction,
+        string name,
+        StoredEvent[] events,
+        DateTimeOffset now
+    )
     {
         SqlQuery<(long Id, bool IsMoved)> locked = transaction.Add(
             $"SELECT id, moved_by FROM iridium_tenant WHERE name = {name} {Db.Lock}",
@@ -245,9 +277,22 @@ internal sealed class EventLog(SqlDatabase database)
                     )
                 );
             if (earlier is [{ HasData: false } or { Deployment: not null }, ..])
-                return new(IsDuplicate: true, [.. earlier.Select(one => one.Deployment).OfType<string>().Distinct().Order(StringComparer.Ordinal)], []);
+                return new(
+                    IsDuplicate: true,
+                    [
+                        .. earlier
+                            .Select(one => one.Deployment)
+                            .OfType<string>()
+                            .Distinct()
+                            .Order(StringComparer.Ordinal),
+                    ],
+                    []
+                );
             long salt = database.Environment.NewAscendingId();
-            (EventRoute Route, long Routing)[] all = [.. subscribers.Rows.SelectMany(one => one.Route(published, salt), (one, route) => (route, one.Routing))];
+            (EventRoute Route, long Routing)[] all =
+            [
+                .. subscribers.Rows.SelectMany(one => one.Route(published, salt), (one, route) => (route, one.Routing)),
+            ];
             if (all.Length > MaxRoutes)
                 return Reject(
                     new QuotaExceededException(
@@ -269,8 +314,10 @@ internal sealed class EventLog(SqlDatabase database)
     private async Task TrimIdsAsync(long tenant)
     {
         SqlText ids = $"FROM iridium_event WHERE tenant = {tenant} AND data IS NULL";
-        SqlText surplus = $"COUNT(*) - CASE WHEN webhook IS NULL THEN {MaxIds:literal} ELSE {MaxIdsOfWebhook:literal} END";
-        SqlText query = $"SELECT COALESCE(webhook, '') AS webhook, {surplus} AS ids {ids} GROUP BY iridium_event.webhook";
+        SqlText surplus =
+            $"COUNT(*) - CASE WHEN webhook IS NULL THEN {MaxIds:literal} ELSE {MaxIdsOfWebhook:literal} END";
+        SqlText query =
+            $"SELECT COALESCE(webhook, '') AS webhook, {surplus} AS ids {ids} GROUP BY iridium_event.webhook";
         foreach ((string webhook, long count) in await database.QueryAsync<Surplus>(query).ConfigureAwait(false))
         {
             for (long left = count; left > 0; left -= 10 * RemovalPage)

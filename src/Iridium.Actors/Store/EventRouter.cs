@@ -43,14 +43,22 @@ internal sealed class EventRouter(SqlDatabase database)
     private sealed record Waiting(EventRoute Route, long Run, long Position, DateTimeOffset PublishedAt);
 
     /// <param name="deployment">Null for all that have handlers.</param>
-    public static SqlQuery<Subscriber> ReadSubscribers(SqlTransaction transaction, SqlText tenant, string? deployment = null) =>
+    public static SqlQuery<Subscriber> ReadSubscribers(
+        SqlTransaction transaction,
+        SqlText tenant,
+        string? deployment = null
+    ) =>
         transaction.Add(
             $"""
             SELECT d.name, d.version, d.handlers, d.canary_percent, s.version AS stable, s.handlers AS stable_handlers
             FROM iridium_deployment d LEFT JOIN iridium_deployment s
                 ON d.canary_percent > 0 AND s.tenant = d.tenant AND s.name = d.name AND s.version = d.stable_version
             WHERE d.tenant = {tenant} AND {ImportTable.IsPublished("d")}
-                AND {SqlText.If(deployment is null, $"(d.handlers <> '' OR s.handlers <> '')", $"d.name = {deployment}")}
+                AND {SqlText.If(
+                deployment is null,
+                $"(d.handlers <> '' OR s.handlers <> '')",
+                $"d.name = {deployment}"
+            )}
                 AND d.version = (
                     SELECT MAX(v.version) FROM iridium_deployment v WHERE v.tenant = d.tenant AND v.name = d.name)
             ORDER BY d.name
@@ -60,7 +68,12 @@ internal sealed class EventRouter(SqlDatabase database)
                 VersionHandlers latest = HandlersOf(row, "version", "handlers");
                 return row.LongOrNull("stable") is null
                     ? new Subscriber(row.Text("name"), latest, latest, CanaryPercent: 0)
-                    : new Subscriber(row.Text("name"), latest, HandlersOf(row, "stable", "stable_handlers"), row.Int("canary_percent"));
+                    : new Subscriber(
+                        row.Text("name"),
+                        latest,
+                        HandlersOf(row, "stable", "stable_handlers"),
+                        row.Int("canary_percent")
+                    );
             }
         );
 
@@ -105,7 +118,9 @@ internal sealed class EventRouter(SqlDatabase database)
             SqlText stale = $"""
                 SELECT target, position, event FROM iridium_inbox n {Db.Index("iridium_inbox_target")}
                 WHERE tenant = {TenantTable.IdOf(tenant)}
-                    AND (target, kind, position) >= ({(after.Event == 0 ? current.Deployment : after.Target)}, 'event', {after.Position})
+                    AND (target, kind, position) >= ({(
+                    after.Event == 0 ? current.Deployment : after.Target
+                )}, 'event', {after.Position})
                     AND target < {current.Deployment + "0"} AND deployment = {current.Deployment}
                     AND routing <> {current.Routing} AND {ImportTable.IsPublished("n")}
                 ORDER BY target, kind, position LIMIT {ReroutePage}
@@ -168,18 +183,23 @@ internal sealed class EventRouter(SqlDatabase database)
 
     private static SqlText Matching(string tenant, EventQuery query) =>
         $"""
-        FROM iridium_run r {Db.Index("iridium_run_status")} CROSS JOIN iridium_event e
-        WHERE r.tenant = {TenantTable.IdOf(tenant)} AND r.status = 'queued' AND r.status <> 'succeeded'
-            AND r.number > {query.After} AND {ImportTable.IsPublished("r")}
-            AND e.tenant = r.tenant AND e.number = r.event
-            {SqlText.If(query.Id is not null, $"AND e.id = {query.Id}")}
-            {SqlText.If(query.Deployment is not null, $"AND r.deployment = {query.Deployment}")}
-            {SqlText.If(query.Program is not null, $"AND r.program = {query.Program}")}
-        ORDER BY r.number
-        """;
+            FROM iridium_run r {Db.Index("iridium_run_status")} CROSS JOIN iridium_event e
+            WHERE r.tenant = {TenantTable.IdOf(tenant)} AND r.status = 'queued' AND r.status <> 'succeeded'
+                AND r.number > {query.After} AND {ImportTable.IsPublished("r")}
+                AND e.tenant = r.tenant AND e.number = r.event
+                {SqlText.If(query.Id is not null, $"AND e.id = {query.Id}")}
+                {SqlText.If(query.Deployment is not null, $"AND r.deployment = {query.Deployment}")}
+                {SqlText.If(query.Program is not null, $"AND r.program = {query.Program}")}
+            ORDER BY r.number
+            """;
 
     /// <remarks>The latest go first, so a queue has no gap if its deletion is given up.</remarks>
-    private static async ValueTask<bool> TryCancelAsync(SqlTransaction transaction, long tenant, SqlText condition, string reason)
+    private static async ValueTask<bool> TryCancelAsync(
+        SqlTransaction transaction,
+        long tenant,
+        SqlText condition,
+        string reason
+    )
     {
         // The last statement finds nothing, because one that has waited for a lock misses the rows added meanwhile.
         for (int left = CancelPage; left > 0; )
@@ -197,7 +217,12 @@ internal sealed class EventRouter(SqlDatabase database)
         return false;
     }
 
-    private static async ValueTask<List<(long Run, string Target)>> CancelAsync(SqlTransaction transaction, long tenant, SqlText keys, string reason)
+    private static async ValueTask<List<(long Run, string Target)>> CancelAsync(
+        SqlTransaction transaction,
+        long tenant,
+        SqlText keys,
+        string reason
+    )
     {
         List<(long Run, string Target)> rows = await transaction.QueryAsync(
             $"DELETE FROM iridium_inbox WHERE tenant = {tenant} AND key IN ({keys}) RETURNING run, target",
@@ -215,17 +240,28 @@ internal sealed class EventRouter(SqlDatabase database)
             RETURNING target, function, is_serial, key, run, position, published_at
             """,
             row => new Waiting(
-                new EventRoute(row.Text("target"), row.Text("function"), row.Bool("is_serial"), row.Text("key")[EventRoute.KeyPrefix.Length..]),
+                new EventRoute(
+                    row.Text("target"),
+                    row.Text("function"),
+                    row.Bool("is_serial"),
+                    row.Text("key")[EventRoute.KeyPrefix.Length..]
+                ),
                 row.Long("run"),
                 row.Long("position"),
                 row.Time("published_at")
             )
         );
 
-    private Task<bool> RerouteAsync(string tenant, Subscriber current, long[] events, (EventRoute Route, int Version)? pin) =>
-        database.WriteAsync("reroute", async transaction =>
+    private Task<bool> RerouteAsync(
+        string tenant,
+        Subscriber current,
+        long[] events,
+        (EventRoute Route, int Version)? pin
+    ) => database.WriteAsync("reroute", async transaction =>
         {
-            SqlQuery<long> locked = transaction.Add<long>($"SELECT id FROM iridium_tenant WHERE name = {tenant} {Db.Lock}");
+            SqlQuery<long> locked = transaction.Add<long>(
+                $"SELECT id FROM iridium_tenant WHERE name = {tenant} {Db.Lock}"
+            );
             SqlText owner = TenantTable.IdOf(tenant);
             SqlQuery<Subscriber> found = ReadSubscribers(transaction, owner, current.Deployment);
             string? handlers = await transaction.FindAsync<string>(
@@ -237,7 +273,9 @@ internal sealed class EventRouter(SqlDatabase database)
             if (found.Rows.SingleOrDefault()?.Routing != current.Routing)
                 return false;
             // A plain handler's instance has no state yet, so the event simply gets another one.
-            VersionHandlers? pinned = pin is ({ IsPlain: false }, int version) ? new(version, [.. Handler.Parse(handlers ?? "")]) : null;
+            VersionHandlers? pinned = pin is ({ IsPlain: false }, int version)
+                ? new(version, [.. Handler.Parse(handlers ?? "")])
+                : null;
             foreach (long number in events)
                 await RerouteAsync(transaction, locked.Rows[0], number, current, pinned, pin?.Route);
             return true;
@@ -245,7 +283,14 @@ internal sealed class EventRouter(SqlDatabase database)
 
     /// <param name="pinned">The version of the subject's instance, if that stays behind or ahead.</param>
     /// <param name="refused">A route that its instance has not accepted.</param>
-    private async ValueTask RerouteAsync(SqlTransaction transaction, long tenant, long number, Subscriber current, VersionHandlers? pinned, EventRoute? refused)
+    private async ValueTask RerouteAsync(
+        SqlTransaction transaction,
+        long tenant,
+        long number,
+        Subscriber current,
+        VersionHandlers? pinned,
+        EventRoute? refused
+    )
     {
         SqlText runs = $"""
             FROM iridium_run {Db.Index("iridium_run_event")}
@@ -256,7 +301,9 @@ internal sealed class EventRouter(SqlDatabase database)
         if (waiting.Count == 0)
             return;
         SqlQuery<StoredEvent> header = EventLog.ReadHeader(transaction, tenant, number);
-        List<string> served = await transaction.QueryAsync<string>($"SELECT handler {runs} AND status NOT IN ('queued', 'skipped')");
+        List<string> served = await transaction.QueryAsync<string>(
+            $"SELECT handler {runs} AND status NOT IN ('queued', 'skipped')"
+        );
 
         long salt = database.Environment.NewAscendingId();
         EventRoute[] wanted = current.Route(header.Rows[0], salt);

@@ -174,7 +174,9 @@ internal sealed class ImportTable(SqlDatabase database)
         string[] tables = ["iridium_inbox", "iridium_run", "iridium_event"];
         SqlStatement[] pages =
         [
-            .. tables.Select(table => transaction.Add(Db.DeletePage(table, $"tenant = {tenant} AND suspension = {id}", PageSize))),
+            .. tables.Select(table =>
+                transaction.Add(Db.DeletePage(table, $"tenant = {tenant} AND suspension = {id}", PageSize))
+            ),
         ];
         List<long> programs = await transaction.QueryAsync<long>(
             $"""

@@ -54,11 +54,11 @@ internal sealed class InboxTable(SqlDatabase database)
     /// <summary>Selects the events <c>n</c> of an instance from a position on, in their order.</summary>
     public static SqlText EventsOf(SqlText tenant, string target, long from = 0) =>
         $"""
-        FROM iridium_inbox n {Db.Index("iridium_inbox_target")}
-        WHERE n.tenant = {tenant} AND n.target = {target} AND n.kind = 'event' AND n.position >= {from}
-            AND {ImportTable.IsPublished("n")}
-        ORDER BY n.position, n.number
-        """;
+            FROM iridium_inbox n {Db.Index("iridium_inbox_target")}
+            WHERE n.tenant = {tenant} AND n.target = {target} AND n.kind = 'event' AND n.position >= {from}
+                AND {ImportTable.IsPublished("n")}
+            ORDER BY n.position, n.number
+            """;
 
     /// <summary>Locks the rows that a commit must delete, and returns a query for each.</summary>
     public static SqlStatement[] LockAccepted(SqlTransaction transaction, ProgramCommit commit)
@@ -138,7 +138,8 @@ internal sealed class InboxTable(SqlDatabase database)
 
     /// <summary>Returns the first event of an instance, as of a time that has passed.</summary>
     public async Task<NextEvent> FindNextEventAsync(ProgramId program, long from, DateTimeOffset now) =>
-        await ReadAsync(new InboxQueue(program), from).ConfigureAwait(false) is { Rows: [var first, ..] } && first.PublishedAt < now
+        await ReadAsync(new InboxQueue(program), from).ConfigureAwait(false) is { Rows: [var first, ..] }
+        && first.PublishedAt < now
             ? new NextEvent(first.PublishedAt, first.Function, first.Key)
             : new NextEvent(now);
 
@@ -203,7 +204,13 @@ internal sealed class InboxTable(SqlDatabase database)
 
     /// <summary>Reads the rows of a range that have been due longest.</summary>
     /// <inheritdoc cref="ListDueRangesAsync" path="/param"/>
-    public Task<IReadOnlyList<DueRow>> ScanAsync(InboxRange range, TimeSpan? window, TimeSpan ahead, DueRow? after, int limit) =>
+    public Task<IReadOnlyList<DueRow>> ScanAsync(
+        InboxRange range,
+        TimeSpan? window,
+        TimeSpan ahead,
+        DueRow? after,
+        int limit
+    ) =>
         database.QueryAsync(
             $"""
             SELECT target, key, position, due_at, number FROM iridium_inbox n {Db.Index("iridium_inbox_range")}
@@ -229,29 +236,32 @@ internal sealed class InboxTable(SqlDatabase database)
 
     private static SqlText IsDue(TimeSpan? window, TimeSpan ahead) =>
         $"""
-        due_at <= (SELECT {Db.NowPlus(ahead)}) AND {ImportTable.IsPublished("n")}
-        {SqlText.If(window is not null, $"AND due_at >= (SELECT {Db.NowPlus(-window ?? default)})")}
-        """;
+            due_at <= (SELECT {Db.NowPlus(ahead)}) AND {ImportTable.IsPublished("n")}
+            {SqlText.If(window is not null, $"AND due_at >= (SELECT {Db.NowPlus(-window ?? default)})")}
+            """;
 
     private static DueRow ReadDue(SqlRow row, string tenant)
     {
         long? position = row.LongOrNull("position");
-        var queue = new InboxQueue(new ProgramId(tenant, row.Text("target")), position is null ? row.Text("key") : null);
+        var queue = new InboxQueue(
+            new ProgramId(tenant, row.Text("target")),
+            position is null ? row.Text("key") : null
+        );
         return new DueRow(queue, position ?? 0, row.Time("due_at"), row.Long("number"));
     }
 
     private static SqlText RowOf(ProgramId program, AcceptedEvent accepted) =>
         $"""
-        FROM iridium_inbox WHERE tenant = {TenantTable.IdOf(program.Tenant)} AND key = {accepted.Key}
-            AND target || '' = {program.Name}
-        """;
+            FROM iridium_inbox WHERE tenant = {TenantTable.IdOf(program.Tenant)} AND key = {accepted.Key}
+                AND target || '' = {program.Name}
+            """;
 
     /// <remarks>It does not wait for a lock, because the changes of all tenants share a transaction.</remarks>
     private static SqlText Unchanged(InboxRow row) =>
         $"""
-        FROM iridium_inbox WHERE tenant = {TenantTable.IdOf(row.Target.Tenant)} AND key = {row.Key}
-            AND number = {row.Number} AND revision = {row.Revision} {Db.SkipLocked}
-        """;
+            FROM iridium_inbox WHERE tenant = {TenantTable.IdOf(row.Target.Tenant)} AND key = {row.Key}
+                AND number = {row.Number} AND revision = {row.Revision} {Db.SkipLocked}
+            """;
 
     private static Func<InboxPage> Read(SqlTransaction transaction, Reading reading)
     {
@@ -264,7 +274,9 @@ internal sealed class InboxTable(SqlDatabase database)
         );
         int maxBytes = reading.IsLarge ? int.MaxValue : MaxSmallBytes;
         SqlQuery<InboxRow> rows = transaction.Add($"SELECT {Columns(maxBytes)} {first}", row => Read(row, target));
-        SqlQuery<Subscriber>? subscriber = notice is null ? EventRouter.ReadSubscribers(transaction, tenant, target.Deployment) : null;
+        SqlQuery<Subscriber>? subscriber = notice is null
+            ? EventRouter.ReadSubscribers(transaction, tenant, target.Deployment)
+            : null;
         return () =>
             new InboxPage(
                 rows.Rows.FindAll(row => row.State is not (InboxState.Waiting or InboxState.Delivered)),

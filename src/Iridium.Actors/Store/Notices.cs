@@ -18,10 +18,19 @@ internal sealed record Notice(InboxKind Kind, ProgramId Target, string Key)
     public long? Call { get; init; }
 
     public static Notice OfWatch(ProgramId target, string key, string watched, string function, byte[] arguments) =>
-        new(InboxKind.Watch, target, key) { Awaits = watched, Function = function, Arguments = arguments };
+        new(InboxKind.Watch, target, key)
+        {
+            Awaits = watched,
+            Function = function,
+            Arguments = arguments,
+        };
 
     public static Notice OfResult(ProgramId callee, CallWatch call) =>
-        new(InboxKind.Result, new ProgramId(callee.Tenant, call.Caller), $"call-{call.Sender:x}-{call.Number:x}") { Awaits = callee.Name, Call = call.Number };
+        new(InboxKind.Result, new ProgramId(callee.Tenant, call.Caller), $"call-{call.Sender:x}-{call.Number:x}")
+        {
+            Awaits = callee.Name,
+            Call = call.Number,
+        };
 
     public static Notice OfDecision(ProgramId program, HostCallRow row) =>
         new(InboxKind.Decision, program, $"decision-{row.Id}-{row.Instance:x}") { Call = row.Number };
@@ -38,7 +47,8 @@ internal sealed class Notices(SqlDatabase database)
     private const int DeletionPage = 10_000;
 
     /// <summary>What <see cref="Read"/> needs from a row <c>n</c>.</summary>
-    public static readonly SqlText Columns = $"n.kind, n.target, n.key, n.awaits, n.function, n.arguments, n.call_number";
+    public static readonly SqlText Columns =
+        $"n.kind, n.target, n.key, n.awaits, n.function, n.arguments, n.call_number";
 
     private static readonly SqlText AwaitsProgram = $"state = 'waiting' AND kind IN ('watch', 'result')";
 
@@ -67,7 +77,12 @@ internal sealed class Notices(SqlDatabase database)
             AND EXISTS (SELECT 1 FROM iridium_deployment d WHERE d.tenant = iridium_tenant.id
                 AND d.name = {program.Origin.Deployment} AND d.handlers IS NOT NULL)
             """;
-        Put(transaction, new Notice(InboxKind.Dismissal, program.Id, $"dismissal-{program.Instance:x}"), isDue: true, usesEvents);
+        Put(
+            transaction,
+            new Notice(InboxKind.Dismissal, program.Id, $"dismissal-{program.Instance:x}"),
+            isDue: true,
+            usesEvents
+        );
     }
 
     /// <summary>Wakes the programs that await a program's calls. One whose call continues waits again.</summary>
@@ -75,7 +90,8 @@ internal sealed class Notices(SqlDatabase database)
         transaction.Add($"{Wake(TenantTable.IdOf(callee.Tenant), callee.Name)} AND kind = 'result'");
 
     /// <summary>Makes everything due that waits for a program.</summary>
-    public static void AnnounceEnd(SqlTransaction transaction, SqlText tenant, string ended) => transaction.Add(Wake(tenant, ended));
+    public static void AnnounceEnd(SqlTransaction transaction, SqlText tenant, string ended) =>
+        transaction.Add(Wake(tenant, ended));
 
     /// <summary>Wakes the notices of resumed programs, also those that await one which was not imported.</summary>
     public static void Resume(SqlTransaction transaction, long[] instances) =>
@@ -127,7 +143,9 @@ internal sealed class Notices(SqlDatabase database)
             {
                 if (caller is null)
                     TenantTable.Create(transaction, tenant);
-                return transaction.ExecuteAsync($"{Insert(watch, hasEnded)} {callerExists} {Db.Share} ON CONFLICT DO NOTHING");
+                return transaction.ExecuteAsync(
+                    $"{Insert(watch, hasEnded)} {callerExists} {Db.Share} ON CONFLICT DO NOTHING"
+                );
             })
             .ConfigureAwait(false);
         database.Storage.Add(tenant, bytes, 0);
@@ -165,17 +183,17 @@ internal sealed class Notices(SqlDatabase database)
 
     private static SqlText Wake(SqlText tenant, string awaited) =>
         $"""
-        UPDATE iridium_inbox {Db.Index("iridium_inbox_awaits")} SET {InboxTable.MakeDue}
-        WHERE {AwaitsProgram} AND tenant = {tenant} AND awaits = {awaited}
-        """;
+            UPDATE iridium_inbox {Db.Index("iridium_inbox_awaits")} SET {InboxTable.MakeDue}
+            WHERE {AwaitsProgram} AND tenant = {tenant} AND awaits = {awaited}
+            """;
 
     private static SqlText Insert(Notice notice, SqlText isDue, long? import = null) =>
         $"""
-        INSERT INTO iridium_inbox
-            (tenant, key, kind, target, awaits, function, arguments, call_number, suspension, state, due_at)
-        SELECT id, {notice.Key}, {notice.Kind}, {notice.Target.Name}, {notice.Awaits}, {notice.Function},
-            {notice.Arguments}, {notice.Call}, {import}, CASE WHEN {isDue} THEN 'due' ELSE 'waiting' END,
-            CASE WHEN {isDue} THEN {Db.Now} END
-        FROM iridium_tenant WHERE name = {notice.Target.Tenant}
-        """;
+            INSERT INTO iridium_inbox
+                (tenant, key, kind, target, awaits, function, arguments, call_number, suspension, state, due_at)
+            SELECT id, {notice.Key}, {notice.Kind}, {notice.Target.Name}, {notice.Awaits}, {notice.Function},
+                {notice.Arguments}, {notice.Call}, {import}, CASE WHEN {isDue} THEN 'due' ELSE 'waiting' END,
+                CASE WHEN {isDue} THEN {Db.Now} END
+            FROM iridium_tenant WHERE name = {notice.Target.Tenant}
+            """;
 }

@@ -116,7 +116,8 @@ internal sealed class RateLimitTable(SqlDatabase database)
             return new Summoned(first.Take(count).Count(call => call.CanRun), first.Count > count);
         });
 
-    public Task RemoveAsync(WaitingCall call) => database.ExecuteAsync(Operation, $"DELETE {RowOf(call.Instance, call.Number)}");
+    public Task RemoveAsync(WaitingCall call) =>
+        database.ExecuteAsync(Operation, $"DELETE {RowOf(call.Instance, call.Number)}");
 
     /// <summary>Counts the calls that wait, and have not been summoned.</summary>
     public Task<IReadOnlyList<WaitingCount>> CountWaitingAsync() =>
@@ -131,7 +132,8 @@ internal sealed class RateLimitTable(SqlDatabase database)
     /// <summary>Returns the limits for which programs wait.</summary>
     public Task<IReadOnlyList<(long Instance, string Limit)>> ListAwaitedAsync(long[] instances) =>
         database.QueryAsync(
-            $"SELECT DISTINCT p.instance, n.awaits {PermitsOf(instances)} AND n.state = 'waiting'", row => (row.Long("instance"), row.Text("awaits"))
+            $"SELECT DISTINCT p.instance, n.awaits {PermitsOf(instances)} AND n.state = 'waiting'",
+            row => (row.Long("instance"), row.Text("awaits"))
         );
 
     private static Task<bool[]> InsertAsync(SqlDatabase database, WaitingCall[] calls) =>
@@ -153,7 +155,10 @@ internal sealed class RateLimitTable(SqlDatabase database)
         });
 
     private static SqlQuery<QueuePlace> FindSummons(SqlTransaction transaction, (long Instance, long Number) call) =>
-        transaction.Add($"SELECT awaits, state {RowOf(call.Instance, call.Number)}", row => new QueuePlace(row.Text("awaits"), row.Named<InboxState>("state") != InboxState.Waiting));
+        transaction.Add($"SELECT awaits, state {RowOf(call.Instance, call.Number)}", row => new QueuePlace(
+            row.Text("awaits"),
+            row.Named<InboxState>("state") != InboxState.Waiting
+        ));
 
     private static string KeyOf(long instance, long number) => $"permit-{instance:x}-{number:x}";
 
@@ -162,15 +167,15 @@ internal sealed class RateLimitTable(SqlDatabase database)
 
     private static SqlText PermitsOf(long[] instances) =>
         $"""
-        FROM iridium_program p CROSS JOIN iridium_inbox n {Db.Index("iridium_inbox_target")}
-        WHERE p.instance IN {instances} AND n.tenant = p.tenant AND n.target = p.name AND n.kind = 'permit'
-        """;
+            FROM iridium_program p CROSS JOIN iridium_inbox n {Db.Index("iridium_inbox_target")}
+            WHERE p.instance IN {instances} AND n.tenant = p.tenant AND n.target = p.name AND n.kind = 'permit'
+            """;
 
     private static SqlText DeleteOf(ProgramId program) =>
         $"""
-        DELETE FROM iridium_inbox
-        WHERE tenant = {TenantTable.IdOf(program.Tenant)} AND target = {program.Name} AND kind = 'permit'
-        """;
+            DELETE FROM iridium_inbox
+            WHERE tenant = {TenantTable.IdOf(program.Tenant)} AND target = {program.Name} AND kind = 'permit'
+            """;
 
     private sealed record Row(long Tenant, string Key, bool CanRun);
 }

@@ -1,7 +1,7 @@
-using Iridium.Runtime.Programs;
 using System.IO.Hashing;
 using System.Security.Cryptography;
 using Iridium.Actors.Store.Sql;
+using Iridium.Runtime.Programs;
 
 namespace Iridium.Actors.Store;
 

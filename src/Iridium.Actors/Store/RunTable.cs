@@ -141,9 +141,9 @@ internal sealed class RunTable(SqlDatabase database)
     /// <summary>Selects a tenant's finished runs of calls and timers, the oldest first.</summary>
     public static SqlText OldestOfCalls(long tenant) =>
         $"""
-        FROM iridium_run {Db.Index("iridium_run_event")}
-        WHERE tenant = {tenant} AND event IS NULL AND ended_at IS NOT NULL ORDER BY event, number
-        """;
+            FROM iridium_run {Db.Index("iridium_run_event")}
+            WHERE tenant = {tenant} AND event IS NULL AND ended_at IS NOT NULL ORDER BY event, number
+            """;
 
     /// <summary>Returns when something expires; null if it has not ended, or is kept for ever.</summary>
     public static DateTimeOffset? After(DateTimeOffset? end, TimeSpan retention) =>
@@ -151,7 +151,9 @@ internal sealed class RunTable(SqlDatabase database)
 
     /// <param name="successor">The key of the call that has been sent in its place.</param>
     public Task MarkRetriedAsync(ProgramRecord program, long key, long successor) =>
-        database.WriteAsync("dismiss", transaction => ValueTask.FromResult(Retry(transaction, program, key, successor)));
+        database.WriteAsync("dismiss", transaction =>
+            ValueTask.FromResult(Retry(transaction, program, key, successor))
+        );
 
     public Task<IReadOnlyList<ListedRun>> ListAsync(string tenant, RunQuery query)
     {
@@ -184,7 +186,11 @@ internal sealed class RunTable(SqlDatabase database)
     private static SqlText Accept(ProgramRecord program, long key, bool isNew)
     {
         const string Reason = "Its instance has handled it before the export.";
-        SqlText change = SqlText.If(isNew, $"status = 'waiting', instance = {program.Instance}", $"status = 'skipped', ended_at = started_at, outcome = {Reason:encoded}");
+        SqlText change = SqlText.If(
+            isNew,
+            $"status = 'waiting', instance = {program.Instance}",
+            $"status = 'skipped', ended_at = started_at, outcome = {Reason:encoded}"
+        );
         return $"UPDATE iridium_run SET {change} WHERE {IsOfCall(program, key)} AND retry = 0 AND status = 'queued'";
     }
 
@@ -244,7 +250,12 @@ internal sealed class RunTable(SqlDatabase database)
     }
 
     private static ProgramRun Read(SqlRow row) =>
-        new(row.Long("key"), RunCause.Parser.ParseFrom(row.Bytes("cause")), row.Time("started_at"), row.Long("output_start"))
+        new(
+            row.Long("key"),
+            RunCause.Parser.ParseFrom(row.Bytes("cause")),
+            row.Time("started_at"),
+            row.Long("output_start")
+        )
         {
             Status = row.Named<RunStatus>("status"),
             EndedAt = row.TimeOrNull("ended_at"),

@@ -14,7 +14,8 @@ internal sealed record VersionHandlers(int Version, Handler[] Handlers)
 internal sealed record Subscriber(string Deployment, VersionHandlers Latest, VersionHandlers Stable, int CanaryPercent)
 {
     /// <summary>Changes whenever an event could get other handlers, but not with a deploy that keeps them.</summary>
-    public long Routing => CanaryPercent == 0 ? Latest.Hash : unchecked((Latest.Hash * 31 + Stable.Hash) * 101 + CanaryPercent);
+    public long Routing =>
+        CanaryPercent == 0 ? Latest.Hash : unchecked((Latest.Hash * 31 + Stable.Hash) * 101 + CanaryPercent);
 
     public VersionHandlers For(string instance) => Rollout.IsInCanary(instance, CanaryPercent) ? Latest : Stable;
 

@@ -1,5 +1,5 @@
-using Iridium.Palladium.Code;
 using System.Text.Json;
+using Iridium.Palladium.Code;
 using Iridium.Palladium.Exchange;
 using Iridium.Runtime.Protocol;
 using Iridium.Vm.Values;
@@ -201,7 +201,8 @@ internal sealed class EventGate(
     {
         Handler[] handlers = context.Template.ParsedHandlers;
         bool isGone = !handlers.Any(one => one.Function == running.Function);
-        return running.Function == handler || (isGone && handlers.Any(one => one.Function == handler && one.Kind == HandlerKind.Serial));
+        return running.Function == handler
+            || (isGone && handlers.Any(one => one.Function == handler && one.Kind == HandlerKind.Serial));
     }
 
     private void Close(long failures) => _state.ClosedFailures = Math.Max(_state.ClosedFailures, failures);
@@ -234,4 +235,3 @@ internal sealed record AcceptedEvent(string Key, bool IsNew);
 /// <summary>The first event that waits for an instance. No event that was published earlier does.</summary>
 /// <param name="Handler">Empty if none was waiting at that time.</param>
 internal sealed record NextEvent(DateTimeOffset PublishedAt, string Handler = "", string Key = "");
-

@@ -41,7 +41,7 @@ internal sealed record ImageSummary(
         if (module.Length == 0)
             sourceHash += Convert.ToHexString(image.SourceHash().Span);
         string handlers = Handler.Format(HandlerReader.Of(image, module));
-        
+
         return new ImageSummary(
             sourceHash,
             isPython,
@@ -52,6 +52,5 @@ internal sealed record ImageSummary(
             Handlers = handlers,
             OldestLevel = Compatibility.OldestForImages,
         };
-
     }
 }

@@ -1,10 +1,10 @@
-using Iridium.Palladium.Code;
 using System.IO.Hashing;
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using System.Text;
 using Google.Protobuf;
 using Iridium.Palladium;
+using Iridium.Palladium.Code;
 using Iridium.Palladium.Errors;
 using Iridium.Palladium.Exchange;
 using Iridium.Palladium.Library.Modules.Programs;

@@ -38,7 +38,13 @@ internal sealed class ProgramClock(ClockReading? restored)
         : FindTimerLimit() is { } limit ? Math.Max(0, (Now - limit).Ticks / TimeSpan.TicksPerMicrosecond)
         : 0;
 
-    public ClockReading Reading => new() { Wall = _wall, Skew = _skew, TimerLag = TimerLag };
+    public ClockReading Reading =>
+        new()
+        {
+            Wall = _wall,
+            Skew = _skew,
+            TimerLag = TimerLag,
+        };
 
     /// <summary>Returns the reading for a snapshot.</summary>
     public ClockReading Save() =>

@@ -1,5 +1,6 @@
-using System.Text;
 using System.IO.Hashing;
+using System.Text;
+
 namespace Iridium.Runtime.Programs;
 
 /// <summary>One call, event or timer of a program, as a customer sees it. No text is needed to recover.</summary>

@@ -251,7 +251,8 @@ internal sealed class ProgramRuntime
     private bool IsHeld(ScheduledCall timer) => HoldsSchedules && timer.Recurrence is not null;
 
     /// <summary>The next timer of the schedule or the event loop. A failed serial handler holds them all.</summary>
-    private long? NextTimer => Host.Events.HoldsTimers && !Host.Ending.HasBegun ? null : Earliest(Host.NextTimer?.Due, Execution.LoopDeadline);
+    private long? NextTimer =>
+        Host.Events.HoldsTimers && !Host.Ending.HasBegun ? null : Earliest(Host.NextTimer?.Due, Execution.LoopDeadline);
 
     /// <summary>An instance that is ending takes no more events, so its timers have none to wait for.</summary>
     private DateTimeOffset? TimerLimit => Host.Ending.HasBegun ? null : Host.Events.TimerLimit;
@@ -356,7 +357,11 @@ internal sealed class ProgramRuntime
 
     /// <summary>Returns whether a timer is due, and fires only once no earlier event is known to wait.</summary>
     public bool AwaitsEvents(DateTimeOffset now) =>
-        TimerLimit is { } limit && NextTimer is { } timer && Journal.Clock.ToWall(timer) is var due && due > limit && due <= now;
+        TimerLimit is { } limit
+        && NextTimer is { } timer
+        && Journal.Clock.ToWall(timer) is var due
+        && due > limit
+        && due <= now;
 
     /// <summary>Continues what has waited for a failure to be closed.</summary>
     public void ReleaseEvents()

@@ -30,9 +30,11 @@ internal sealed class RunLog(ProgramRuntime runtime)
     /// <inheritdoc cref="Step.ListsAllRuns"/>
     public bool ListsAll { get; set; }
 
-    public static long KeyOf(Call call) => call.Event is not null ? ProgramRun.KeyOf(call.IdempotencyKey) :
-        (long)XxHash3.HashToUInt64(MemoryMarshal.AsBytes([call.Sender, call.Number, call.Timer, call.Due]))
-        | long.MinValue;
+    public static long KeyOf(Call call) =>
+        call.Event is not null
+            ? ProgramRun.KeyOf(call.IdempotencyKey)
+            : (long)XxHash3.HashToUInt64(MemoryMarshal.AsBytes([call.Sender, call.Number, call.Timer, call.Due]))
+                | long.MinValue;
 
     public static ProgramRun Describe(ProgramRuntime program, Call call, long outputStart)
     {

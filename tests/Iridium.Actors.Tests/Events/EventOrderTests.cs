@@ -1,7 +1,7 @@
-using Microsoft.Extensions.Time.Testing;
 using System.Collections.Concurrent;
 using Iridium.Actors.Store;
 using Iridium.Palladium;
+using Microsoft.Extensions.Time.Testing;
 using static Iridium.Tests.TestNode;
 
 namespace Iridium.Actors.Tests.Events;
@@ -17,7 +17,11 @@ public sealed class EventOrderTests : EventTest
     [InlineData("", "before", Serial)]
     [InlineData(Serial, "before", "")]
     [InlineData("", "after", Serial)]
-    public async Task Waiting_events_reach_the_handler_that_subscribes_when_they_are_delivered(string form, string name, string newForm)
+    public async Task Waiting_events_reach_the_handler_that_subscribes_when_they_are_delivered(
+        string form,
+        string name,
+        string newForm
+    )
     {
         await ForceAsync($"1 // 0\n{HandlerOf("before", form)}");
         foreach (int number in Enumerable.Range(0, 5))
@@ -56,7 +60,9 @@ public sealed class EventOrderTests : EventTest
         await DeployAsync("app", HandlerOf("before", Serial));
         await PublishAsync("go", 1, "a");
         await NotesAsync("before 1");
-        await ForceAsync($"from iridium import migration\n@migration\ndef bad(old): 1 // 0\n{HandlerOf("after", Serial)}");
+        await ForceAsync(
+            $"from iridium import migration\n@migration\ndef bad(old): 1 // 0\n{HandlerOf("after", Serial)}"
+        );
 
         await PublishAsync("go", 2, "a");
 
@@ -152,7 +158,9 @@ public sealed class EventOrderTests : EventTest
 
         await Client.PublishAsync(early);
         await Client.PublishAsync(early);
-        await Assert.ThrowsAsync<IdempotencyKeyConflictException>(() => Client.PublishAsync(early with { Subject = "a" }));
+        await Assert.ThrowsAsync<IdempotencyKeyConflictException>(() =>
+            Client.PublishAsync(early with { Subject = "a" })
+        );
 
         await NotesAsync("got 1");
         Assert.Equal((1, 1), (Database.Count("iridium_event"), Database.Count("iridium_run")));
@@ -176,11 +184,14 @@ public sealed class EventOrderTests : EventTest
         Assert.Equal((1, 1), (Database.Count("iridium_event"), Runs("failed")));
     }
 
-    private static string HandlerOf(string name, string form) => $"@on('go'{form})\ndef {name}(event): note(f'{name} {{event.data}}')\n";
+    private static string HandlerOf(string name, string form) =>
+        $"@on('go'{form})\ndef {name}(event): note(f'{name} {{event.data}}')\n";
 
-    private static string Alarm(string timer) => $"def ring(): note('ring')\n@on('set', per='subject')\nasync def arm(event): {timer}\n";
+    private static string Alarm(string timer) =>
+        $"def ring(): note('ring')\n@on('set', per='subject')\nasync def arm(event): {timer}\n";
 
     private long Runs(string status) => Database.Count($"iridium_run WHERE status = '{status}' AND event IS NOT NULL");
 
-    private Task ForceAsync(string source) => Client.DeployAsync("app", new(Prelude + source, "app.py"), new DeployOptions { SkipPlan = true });
+    private Task ForceAsync(string source) =>
+        Client.DeployAsync("app", new(Prelude + source, "app.py"), new DeployOptions { SkipPlan = true });
 }

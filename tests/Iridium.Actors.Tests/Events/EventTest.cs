@@ -1,8 +1,8 @@
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Time.Testing;
 using System.Collections.Concurrent;
 using Iridium.Actors.Store;
 using Iridium.Palladium;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Time.Testing;
 using static Iridium.Tests.TestNode;
 
 namespace Iridium.Actors.Tests.Events;
@@ -99,8 +99,11 @@ public abstract class EventTest : IAsyncLifetime
 
     private protected long Alive() => Database.Scalar("SELECT COUNT(*) FROM iridium_program WHERE ended_at IS NULL");
 
-    private protected Task<ProgramHandle> DeployAsync(string name, string source, string tenant = ProgramId.DefaultTenant) =>
-        Host.DeployAsync(name, Prelude + source, tenant);
+    private protected Task<ProgramHandle> DeployAsync(
+        string name,
+        string source,
+        string tenant = ProgramId.DefaultTenant
+    ) => Host.DeployAsync(name, Prelude + source, tenant);
 
     private protected Task PublishAsync(string type, object? data = null, string? subject = null) =>
         Client.PublishAsync(new IridiumEvent(type, data) { Subject = subject });

@@ -228,7 +228,6 @@ public sealed class EventTests : EventTest
         await Until(() => Database.Scalar("SELECT COUNT(*) FROM iridium_inbox WHERE attempts > 0") == 3);
         Notes.Clear();
 
-        
         await Until(() => Database.Scalar("SELECT COUNT(due_at) FROM iridium_inbox") == 3);
         await Client.GetProgram("app", "b").DismissFailuresAsync();
 
@@ -394,7 +393,6 @@ public sealed class EventTests : EventTest
         await Until(() => Database.Scalar("SELECT COALESCE(SUM(unobserved_failures), 0) FROM iridium_program") == 1);
 
         Assert.Equal(20, Notes.Count);
-        
     }
 
     [Fact]
@@ -544,5 +542,4 @@ public sealed class EventTests : EventTest
         Assert.Equal(Enumerable.Range(0, 20), Notes.Select(note => int.Parse(note.Split(' ')[0])).Order());
         Assert.Equal(["new 2", "old 1"], Notes.Select(note => note.Split(' ', 2)[1]).Distinct().Order());
     }
-
 }

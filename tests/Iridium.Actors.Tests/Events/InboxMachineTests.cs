@@ -61,7 +61,12 @@ public sealed class InboxMachineTests : IInboxHost
     [Fact]
     public void A_flood_of_events_holds_up_neither_notices_nor_other_tenants()
     {
-        bool[] taken = [.. from deployment in "abcde" from key in Enumerable.Range(0, InboxMachine.MaxWaiting + 1) select _machine.Nudge(new InboxQueue(new ProgramId("acme", $"{deployment}/{key}")))];
+        bool[] taken =
+        [
+            .. from deployment in "abcde"
+            from key in Enumerable.Range(0, InboxMachine.MaxWaiting + 1)
+            select _machine.Nudge(new InboxQueue(new ProgramId("acme", $"{deployment}/{key}"))),
+        ];
         Assert.Equal((InboxMachine.MaxOfTenant, 5), (_effects.Count, taken.Count(isTaken => !isTaken)));
         _effects.Clear();
 
@@ -74,19 +79,28 @@ public sealed class InboxMachineTests : IInboxHost
     [Fact]
     public void Tenants_take_turns_with_large_payloads()
     {
-        InboxQueue[] queues = [.. from tenant in "abcde" from key in "12" select new InboxQueue(new ProgramId($"{tenant}", $"{tenant}{key}"), "watch")];
+        InboxQueue[] queues =
+        [
+            .. from tenant in "abcde"
+            from key in "12"
+            select new InboxQueue(new ProgramId($"{tenant}", $"{tenant}{key}"), "watch"),
+        ];
         Array.ForEach(queues, queue => _machine.Nudge(queue));
         _effects.Clear();
 
         foreach (InboxQueue queue in queues)
-            _machine.OnRead(queue, new InboxPage([new(queue.Target, "watch", InboxKind.Watch, 1, 0) { Payload = null }]));
+            _machine.OnRead(
+                queue,
+                new InboxPage([new(queue.Target, "watch", InboxKind.Watch, 1, 0) { Payload = null }])
+            );
         Expect("large a1", "large b1", "large c1", "large d1");
         _machine.OnFailed(queues[0]);
 
         Expect("end", "large e1");
     }
 
-    void IInboxHost.Read(InboxQueue queue, long from, bool isLarge) => _effects.Add(isLarge ? $"large {queue.Target.Name}" : $"read {queue.Target.Name} from {from}");
+    void IInboxHost.Read(InboxQueue queue, long from, bool isLarge) =>
+        _effects.Add(isLarge ? $"large {queue.Target.Name}" : $"read {queue.Target.Name} from {from}");
 
     void IInboxHost.Send(InboxQueue queue, InboxRow row, InboxPage page) => _effects.Add($"send {row.Position}");
 
@@ -104,7 +118,13 @@ public sealed class InboxMachineTests : IInboxHost
     {
         var handlers = new VersionHandlers(version, []);
         return new InboxPage(
-            [.. positions.Select(position => new InboxRow(Ticket.Target, "", InboxKind.Event, position, 0) { Position = position, Routing = handlers.Hash })],
+            [
+                .. positions.Select(position => new InboxRow(Ticket.Target, "", InboxKind.Event, position, 0)
+                {
+                    Position = position,
+                    Routing = handlers.Hash,
+                }),
+            ],
             new Subscriber("app", handlers, handlers, CanaryPercent: 0)
         );
     }

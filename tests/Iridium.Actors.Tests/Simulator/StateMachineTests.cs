@@ -1,6 +1,6 @@
-using Iridium.Actors.Events;
 using System.Reflection;
 using Iridium.Actors.Activations;
+using Iridium.Actors.Events;
 using Iridium.Actors.Jobs;
 using Iridium.Actors.Membership;
 using Iridium.Actors.Node;

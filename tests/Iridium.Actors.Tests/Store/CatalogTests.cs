@@ -298,21 +298,16 @@ public sealed class CatalogTests : StoreTest
         {
             await WatchAsync(program.Id.Name, program.Id, "target");
         }
-        Assert.Equal(
-            ["ended", "missing"],
-            await DueNoticesAsync()
-        );
+        Assert.Equal(["ended", "missing"], await DueNoticesAsync());
         await CommitAsync(Checkpoint(programs[0], Completed));
         await Store.Deletions.DeleteProgramAsync(programs[1].Instance);
         await Store.Inbox.CompleteAsync(await ReadAsync("missing"));
-        Assert.Equal(
-            ["deleted", "ended", "ends"],
-            await DueNoticesAsync()
-        );
+        Assert.Equal(["deleted", "ended", "ends"], await DueNoticesAsync());
         InboxRow last = await ReadAsync("ends");
         Assert.Equal((InboxKind.Watch, "f", (byte)1), (last.Kind, last.Function, last.Payload!.Single()));
 
-        async Task<InboxRow> ReadAsync(string key) => Assert.Single((await Store.Inbox.ReadAsync(new InboxQueue(new ProgramId(Tenant, "target"), key))).Rows);
+        async Task<InboxRow> ReadAsync(string key) =>
+            Assert.Single((await Store.Inbox.ReadAsync(new InboxQueue(new ProgramId(Tenant, "target"), key))).Rows);
     }
 
     private static bool Matches(ProgramRecord program, ProgramQuery query) =>

@@ -91,7 +91,6 @@ public sealed class DeletionTests : StoreTest
 
         await Store.DeletionJobs.StepAsync(await StartAsync(isTenant: false), maxPrograms: 1, Now);
 
-        
         Assert.Equal(["cart/a", "cart/b", "cart/c"], await DueNoticesAsync());
     }
 

@@ -76,8 +76,7 @@ public sealed class SchemaTests : StoreTest
     {
         IEnumerable<string> others = StatementsOf(SqlDialect.PostgreSql)
             .Where(sql => Regex.IsMatch(sql, @"\btenant (BIGINT|TEXT)") && !sql.Contains("PRIMARY KEY (tenant"))
-            .Select(sql => sql.Split(' ')[2])
-            ;
+            .Select(sql => sql.Split(' ')[2]);
 
         // The first is the store's own log, and a row of the others need not have a tenant.
         Assert.Equal(["iridium_revision", "iridium_token", "iridium_rate_limit"], others);

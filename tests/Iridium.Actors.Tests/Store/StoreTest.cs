@@ -197,7 +197,9 @@ public abstract class StoreTest : IAsyncLifetime
         Store.Notices.WatchAsync(Notice.OfWatch(new ProgramId(watched.Tenant, target), key, watched.Name, "f", [1]));
 
     private protected async Task<IEnumerable<string?>> DueNoticesAsync() =>
-        (await Store.Inbox.ScanAsync(new InboxRange(Tenant, Deployment: null), null, default, null, 10)).Select(row => row.Queue.Notice).Order();
+        (await Store.Inbox.ScanAsync(new InboxRange(Tenant, Deployment: null), null, default, null, 10))
+            .Select(row => row.Queue.Notice)
+            .Order();
 }
 
 /// <summary>A test that applies only to SQLite.</summary>

@@ -64,7 +64,9 @@ public sealed class HostileTenantTests : IDisposable
             """;
         ProgramHandle watcher = await node.DeployAsync("watcher", Source, tenant: "victim");
         await (await node.DeployAsync("watcher", Source, tenant: Hostile)).SendAsync("arm_and_fire", []);
-        await TestNode.Until(() => _store.Scalar("SELECT COUNT(*) FROM iridium_inbox WHERE kind <> 'event' AND due_at IS NOT NULL") == 2);
+        await TestNode.Until(() =>
+            _store.Scalar("SELECT COUNT(*) FROM iridium_inbox WHERE kind <> 'event' AND due_at IS NOT NULL") == 2
+        );
 
         await watcher.Call("arm_and_fire");
 

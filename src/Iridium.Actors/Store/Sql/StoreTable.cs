@@ -63,7 +63,11 @@ internal sealed partial record StoreTable(string Name, string Size)
             History = ($"@sequence < {HistoryEnd}", "@written_at"),
         },
         new("iridium_output", "64 + #data") { IsPartOfProgram = true, History = ("TRUE", "@written_at") },
-        new("iridium_call", "64 + 2 * #key + #data") { IsPartOfProgram = true, History = ("@handled_at IS NOT NULL", "@handled_at") },
+        new("iridium_call", "64 + 2 * #key + #data")
+        {
+            IsPartOfProgram = true,
+            History = ("@handled_at IS NOT NULL", "@handled_at"),
+        },
         new("iridium_label", "100 + 3 * #key + 3 * #value + 2 * #name") { IsPartOfProgram = true },
         new(
             "iridium_pending",

@@ -114,8 +114,7 @@ internal sealed class EventsBenchmark : IBenchmark
     private static void WaitUntilNoneIsDue(BenchmarkStore store)
     {
         while (
-            store.Execute("SELECT 1 FROM iridium_inbox WHERE due_at IS NOT NULL AND attempts = 0 LIMIT 1")
-                is not null
+            store.Execute("SELECT 1 FROM iridium_inbox WHERE due_at IS NOT NULL AND attempts = 0 LIMIT 1") is not null
         )
             Thread.Sleep(200);
     }
