@@ -131,6 +131,8 @@ items:
   items:
   - name: Architecture
     href: ../project/architecture.md
+  - name: Data model
+    href: ../project/data-model.md
   - name: Performance
     href: ../project/performance.md
   - name: Metering

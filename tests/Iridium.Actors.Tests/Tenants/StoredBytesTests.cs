@@ -107,7 +107,7 @@ public sealed class StoredBytesTests(ITestOutputHelper output) : IDisposable
                 await client.PublishAsync(new IridiumEvent("order", new string('e', 3000)) { Subject = "held" });
                 await TestNode.Until(() => _store.Count("iridium_inbox") == index);
             },
-            index => client.Context.Webhooks.SetAsync(Tenant, $"w{index}", new("none"), [], default),
+            index => client.Context.Webhooks.SetAsync(Tenant, $"w{index}", new("none"), new([]), default),
             _ => node.Get<IIridiumTokens>().CreateAsync("token", IridiumRoles.Call, Tenant),
             index =>
                 client.Secrets.SetAsync(

@@ -92,7 +92,7 @@ public sealed class WebhookRouteTests : IAsyncLifetime
         Assert.DoesNotMatch("private|iru_|sha256", $"{seen}");
         JsonElement activity = (await _app.SendAsync("GET /webhooks/code", null, _owner)).Json.GetProperty("activity");
         Assert.StartsWith(
-            """{"accepted":3,"duplicates":0,"rejected":3,"lastRejection":"The body is larger""",
+            """{"accepted":2,"duplicates":1,"rejected":3,"lastRejection":"The body is larger""",
             $"{activity}"
         );
         Assert.Equal(id, $"{activity.GetProperty("recent")[2].GetProperty("id")}");
