@@ -132,7 +132,10 @@ internal sealed class RoutingWorkload(Simulation world, Clients clients) : Workl
             {
                 await DeployAsync(type, forms, canary: Random.Chance(0.3) ? 50 : null);
             }
-            catch (ProgramRejectedException) { }
+            catch (TenantSuspendedException)
+            {
+                // A paused tenant cannot deploy.
+            }
         }
     }
 
