@@ -351,13 +351,14 @@ public sealed class SharedResourceTests
         node.Tamper(
             (_, answer) =>
             {
-                if (honest is null && answer.Response is StepResult { Commit.Entry: not null } first)
+                // A call that was sent again while its worker started runs only after the first commit.
+                if (honest is null && answer.Response is StepResult { Commit.Entry: not null, State.Calls: > 0 } first)
                     honest = first;
                 if (honest is null)
                     return WorkerNode.Encode(answer);
                 // After the call, it always has one more megabyte to commit.
                 ProgramState state = honest.State with { NeedsCommit = entries < 1000, AwaitsConfirmation = false };
-                if (answer.Response is StepResult { Handled: > 0 } call)
+                if (answer.Response is StepResult call && (call.Handled > 0 || ReferenceEquals(call, honest)))
                     return WorkerNode.Encode(answer with { Response = call with { State = state } });
                 entries++;
                 var commit = new RuntimeCommit(honest.Commit!.SequenceNr + entries, new byte[Megabyte], null, [], []);
