@@ -178,6 +178,22 @@ public sealed class HttpDurabilityTests : IAsyncLifetime
         Assert.EndsWith("did not respond within 0.5 s", late.Message);
     }
 
+    [Fact]
+    public async Task A_caller_does_not_receive_the_headers_of_a_failed_request()
+    {
+        await using TestNode node = await StartAsync();
+        ProgramHandle app = await node.DeployAsync("app", Source);
+
+        foreach (string function in (string[])["checked", "gathered"])
+        {
+            Expect(503);
+            var failure = await Assert.ThrowsAsync<UncaughtException>(() => app.Call(function, _server.Url));
+            string attributes = string.Concat(failure.Attributes.Values);
+            Assert.Contains("503", attributes);
+            Assert.DoesNotContain("user-agent", attributes, StringComparison.OrdinalIgnoreCase);
+        }
+    }
+
     private void Expect(params int[] statuses)
     {
         _server.Keys.Clear();

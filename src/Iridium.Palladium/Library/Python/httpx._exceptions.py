@@ -1,4 +1,8 @@
-class HTTPError(Exception): pass
+from iridium.http import _private_request
+
+
+class HTTPError(Exception):
+    request = _private_request
 
 
 class HTTPStatusError(HTTPError):

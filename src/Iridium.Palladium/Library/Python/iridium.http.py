@@ -15,6 +15,9 @@ _FORM = "application/x-www-form-urlencoded"
 _UNRESERVED = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-._~"
 _handler = None
 
+# A caller receives the public attributes of an exception and of its response. A request can have a key in its headers.
+_private_request = property(lambda self: getattr(self, "_request", None), lambda self, one: setattr(self, "_request", one))
+
 
 class RequestException(_HostError, OSError):
     response = None
@@ -200,6 +203,7 @@ class Response(_Message):
     _lines = None                              # the headers as they arrived, if a name occurs more than once
     _redirect = _step = None                   # as in HttpReply.cs
     _elapsed = 0
+    request = _private_request
 
     def __init__(self, status_code=200, *, headers=None, content=None, text=None, json=None, url="", reason=""):
         self.status_code, self.reason, self.url, self.history = status_code, reason, url, []

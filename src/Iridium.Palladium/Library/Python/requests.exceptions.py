@@ -1,7 +1,11 @@
 from json import JSONDecodeError as _JSONDecodeError
 
+from iridium.http import _private_request
+
 
 class RequestException(OSError):
+    request = _private_request
+
     def __init__(self, *args, request=None, response=None):
         OSError.__init__(self, *args)
         self.request, self.response = request or getattr(response, "request", None), response

@@ -144,7 +144,7 @@ def _multipart(data, files):
 
 
 class Response(_Response):
-    request = _raw = None
+    _raw = None
 
     def __init__(self):
         super().__init__(None, url=None, reason=None)
