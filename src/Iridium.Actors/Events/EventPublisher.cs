@@ -99,8 +99,26 @@ internal sealed class EventPublisher(
     {
         ProgramStore store = await session.GetAsync().ConfigureAwait(false);
         long? maxStoredBytes = (await tenants.GetAsync(tenant).ConfigureAwait(false)).Limits.MaxStoredBytes;
-        long bytes = batch.Sum(one => one.Pending.Bytes);
-        await store.Database.Storage.RequireRoomAsync(tenant, bytes, maxStoredBytes, "The event").ConfigureAwait(false);
+        foreach ((Pending pending, StoredEvent published) in batch.Where(one => !one.Pending.IsAdmitted))
+        {
+            // A handler that publishes must be able to finish, or the backlog of a full tenant could not drain.
+            bool isOfProgram = published.Source.StartsWith("/programs/", StringComparison.Ordinal);
+            long? reserve = isOfProgram && maxStoredBytes < long.MaxValue / 2 ? maxStoredBytes / 4 : 0;
+            try
+            {
+                await store
+                    .Database.Storage.RequireRoomAsync(tenant, pending.Bytes, maxStoredBytes + reserve, "The event")
+                    .ConfigureAwait(false);
+                pending.IsAdmitted = true;
+            }
+            catch (QuotaExceededException full)
+            {
+                pending.SetException(full);
+            }
+        }
+        batch.RemoveAll(one => !one.Pending.IsAdmitted);
+        if (batch.Count == 0)
+            return;
         List<Publication> written = await store
             .Events.AppendAsync(tenant, batch.ConvertAll(one => one.Event), clock.Now)
             .ConfigureAwait(false);
@@ -121,5 +139,7 @@ internal sealed class EventPublisher(
         public StoredEvent? Event { get; set; }
 
         public long Bytes { get; init; }
+
+        public bool IsAdmitted { get; set; }
     }
 }

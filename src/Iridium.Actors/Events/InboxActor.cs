@@ -81,7 +81,7 @@ internal sealed class InboxActor : ReceiveActor, IWithTimers, IInboxHost, IInbox
             {
                 InboxChange.Complete(var row) => store.Inbox.CompleteAsync(row),
                 InboxChange.Postpone(var row, var postponement) => store.Inbox.PostponeAsync(row, postponement),
-                InboxChange.QueueBehind(var row) => store.Inbox.QueueBehindAsync(row),
+                InboxChange.QueueBehind(var row, long from) => store.Inbox.QueueBehindAsync(row, from),
                 InboxChange.Pin(var row, var subscriber, int version) => store.Router.PinAsync(
                     row,
                     subscriber,

@@ -36,7 +36,7 @@ internal abstract record InboxChange
     public sealed record Postpone(InboxRow Row, Postponement Postponement) : InboxChange;
 
     /// <inheritdoc cref="InboxTable.QueueBehindAsync"/>
-    public sealed record QueueBehind(InboxRow Row) : InboxChange;
+    public sealed record QueueBehind(InboxRow Row, long From) : InboxChange;
 
     /// <inheritdoc cref="EventRouter.PinAsync"/>
     public sealed record Pin(InboxRow Row, Subscriber Subscriber, int Version) : InboxChange;
@@ -105,7 +105,8 @@ internal sealed class InboxMachine(IInboxHost host)
         }
         delivery.IsNudged = true;
         delivery.IsEarly |= isEarly;
-        delivery.IsFound |= found is not null;
+        if (found is not null)
+            delivery.FoundAt = Math.Min(found.Position, delivery.FoundAt ?? long.MaxValue);
         OnPaused(queue);
         StartNext(queue.Target.Tenant);
         return true;
@@ -121,8 +122,8 @@ internal sealed class InboxMachine(IInboxHost host)
             Finish(delivery);
         else if (!first.IsEarly || delivery.IsEarly)
             SendNext(delivery);
-        else if (delivery.IsFound && page.Rows.Count > 1)
-            host.Write(queue, new InboxChange.QueueBehind(first));
+        else if (delivery.FoundAt is { } position && page.Rows.Count > 1)
+            host.Write(queue, new InboxChange.QueueBehind(first, position));
         else
             Finish(delivery);
     }
@@ -160,7 +161,7 @@ internal sealed class InboxMachine(IInboxHost host)
                 break;
             case InboxChange.QueueBehind:
                 delivery.HasProgressed |= isApplied;
-                delivery.IsFound = false;
+                delivery.FoundAt = null;
                 Finish(delivery);
                 break;
             case var _ when !isApplied:
@@ -391,8 +392,8 @@ internal sealed class InboxMachine(IInboxHost host)
 
         public bool IsEarly { get; set; }
 
-        /// <summary>Whether a scan has found one of its rows due, and would do so again.</summary>
-        public bool IsFound { get; set; }
+        /// <summary>The first position at which a scan has found a row due, and would do so again.</summary>
+        public long? FoundAt { get; set; }
 
         public bool IsLarge { get; set; }
 

@@ -130,7 +130,8 @@ internal sealed class HttpTransport(HttpOptions options, HttpNetwork network) : 
         var message = new HttpRequestMessage(request.Method, pinned);
         if (!IsAddress(url))
             message.Headers.TryAddWithoutValidation("Host", url.IdnHost + (url.IsDefaultPort ? "" : $":{url.Port}"));
-        if (request.Body.Length > 0)
+        // .NET repeats a request without content by itself, if the connection closes before the response.
+        if (request.Body.Length > 0 || request.Method == HttpMethod.Post || request.Method == HttpMethod.Patch)
             message.Content = new ByteArrayContent(request.Body);
         foreach ((string name, string value) in request.Headers)
         {

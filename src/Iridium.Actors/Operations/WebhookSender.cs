@@ -51,7 +51,8 @@ internal sealed record WebhookSender(WebhookScheme Preset, Func<WebhookCheck, st
         new(new("twilio", "X-Twilio-Signature", null, "base64", "sha1"), check => check.OfUrlAndFields())
         {
             // The same fields in another order have the same signature, so a hash of the body would admit replays.
-            Id = request => Hash($"{request.Query} {WebhookCheck.SignedFieldsOf(request)}"),
+            // So has a delivery whose first field is moved into the query, so the two have no separator here either.
+            Id = request => Hash(request.Query + WebhookCheck.SignedFieldsOf(request)),
             Reply = new(200, "<Response/>", "text/xml"),
         },
         new(new("gitlab", "X-Gitlab-Token"), check => check.OfKeyInHeader())

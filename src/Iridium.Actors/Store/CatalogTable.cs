@@ -125,7 +125,7 @@ internal static class CatalogTable
     public static void Dismiss(SqlTransaction transaction, ProgramRecord program)
     {
         long failures = program.State.UnobservedFailures;
-        Notices.AnnounceDismissal(transaction, program);
+
         transaction.Add(
             $"""
             UPDATE iridium_program SET dismissed_failures = {failures}, status = CASE
@@ -136,6 +136,8 @@ internal static class CatalogTable
                 AND unobserved_failures >= {failures}
             """
         );
+        // A commit also locks the program before this notice.
+        Notices.AnnounceDismissal(transaction, program);
         RunTable.Dismiss(transaction, program.Instance);
     }
 

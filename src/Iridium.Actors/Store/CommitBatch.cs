@@ -275,6 +275,9 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
             ProgramCommit commit = pending.Commit;
             if (pending.IsCheckpoint)
                 CatalogTable.Checkpoint(transaction, commit);
+            // A dismissal that has raced with the retried failure has left its runs as they were.
+            if (commit.ClosesFailure)
+                RunTable.Dismiss(transaction, pending.Instance);
             if (commit.OriginBlobs is not null)
                 OriginTable.Assign(transaction, pending.Origin!, pending.Instance);
             if (commit.State is { Status.IsFinal: true })

@@ -63,6 +63,8 @@ internal sealed class EventLog(SqlDatabase database)
 
     private sealed record Known(long ContentHash, bool HasData, string? Deployment);
 
+    private sealed record Logged(DateTimeOffset PublishedAt, long Number);
+
     private sealed record Aged(long Tenant, long Number);
 
     private sealed record Surplus(string Webhook, long Ids);
@@ -141,21 +143,30 @@ internal sealed class EventLog(SqlDatabase database)
         );
     }
 
-    /// <summary>Removes a page of a tenant's handled events and finished runs from before a time.</summary>
-    /// <returns>Whether there may be more.</returns>
-    public async Task<bool> PruneAsync(long tenant, DateTimeOffset before)
+    /// <summary>Removes a tenant's handled events and finished runs from before a time, in pages.</summary>
+    public async Task PruneAsync(long tenant, DateTimeOffset before)
     {
         SqlText calls = $"{RunTable.OldestOfCalls(tenant)} LIMIT {RemovalPage}";
-        int runs = await database
-            .DeleteAsync($"DELETE FROM iridium_run WHERE {Db.Rows(calls)} AND started_at < {before}")
-            .ConfigureAwait(false);
-        SqlText oldest = $"SELECT e.number {History(tenant, before)} LIMIT {RemovalPage}";
-        long[] page = [.. await database.QueryAsync<long>(oldest).ConfigureAwait(false)];
-        if (page.Length > 0)
+        SqlText deletion = $"DELETE FROM iridium_run WHERE {Db.Rows(calls)} AND started_at < {before}";
+        while (await database.DeleteAsync(deletion).ConfigureAwait(false) > 0)
+            continue;
+        IAsyncEnumerable<Logged> oldest = Paging.ReadAllAsync<Logged>(RemovalPage, ReadAfter, CancellationToken.None);
+        await foreach (long[] page in oldest.Select(one => one.Number).Chunk(RemovalPage).ConfigureAwait(false))
             await database.DeleteAsync(transaction => RemoveAsync(transaction, tenant, page)).ConfigureAwait(false);
-        if (page.Length < RemovalPage)
-            await TrimIdsAsync(tenant).ConfigureAwait(false);
-        return runs == RemovalPage || page.Length == RemovalPage;
+        await TrimIdsAsync(tenant).ConfigureAwait(false);
+
+        Task<IReadOnlyList<Logged>> ReadAfter(Logged? last) =>
+            database.QueryAsync<Logged>(
+                $"""
+                SELECT e.published_at, e.number FROM iridium_event e {Db.Index("iridium_event_log")}
+                WHERE e.tenant = {tenant} AND e.data IS NOT NULL AND e.published_at < {before} AND {IsFinished}
+                    {SqlText.If(
+                    last is not null,
+                    $"AND (published_at, number) > ({last?.PublishedAt}, {last?.Number})"
+                )}
+                ORDER BY e.published_at, e.number LIMIT {RemovalPage}
+                """
+            );
     }
 
     /// <summary>Removes a page of the events and the ids that have passed their age limits.</summary>
@@ -197,14 +208,6 @@ internal sealed class EventLog(SqlDatabase database)
 
     private static SqlText Is(SqlText tenant, EventIdentity identity) =>
         $"e.tenant = {tenant} AND e.id_hash = {identity.IdHash} AND e.source_hash = {identity.SourceHash}";
-
-    private static SqlText History(long tenant, DateTimeOffset before) =>
-        $"""
-            FROM iridium_event e {Db.Index("iridium_event_log")}
-            WHERE e.tenant = {tenant} AND e.data IS NOT NULL AND e.published_at < {before} AND {IsFinished}
-                AND {ImportTable.IsPublished("e")}
-            ORDER BY e.published_at
-            """;
 
     /// <summary>Leaves only the ids of those of some events that are finished.</summary>
     private static async ValueTask<int> RemoveAsync(SqlTransaction transaction, long tenant, long[] numbers)

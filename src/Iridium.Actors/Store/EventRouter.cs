@@ -309,8 +309,11 @@ internal sealed class EventRouter(SqlDatabase database)
         EventRoute[] wanted = current.Route(header.Rows[0], salt);
         if (pinned is not null)
         {
-            IEnumerable<EventRoute> own = header.Rows[0].Route(current.Deployment, pinned.Handlers, salt);
-            IEnumerable<EventRoute> plain = wanted.Where(route => route.IsPlain);
+            EventRoute[] own = [.. header.Rows[0].Route(current.Deployment, pinned.Handlers, salt)];
+            // A handler that is plain only in that version runs with the others.
+            IEnumerable<EventRoute> plain = wanted.Where(route =>
+                route.IsPlain || own.Any(other => other.IsPlain && other.Function == route.Function)
+            );
             wanted = [.. plain.Concat(own.Where(route => !route.IsPlain)).DistinctBy(route => route.Function)];
         }
         EventRoute[] chosen = Subscriber.Reroute(wanted, [.. waiting.Select(row => row.Route)], served);
@@ -325,7 +328,18 @@ internal sealed class EventRouter(SqlDatabase database)
             Waiting? same = dropped.Find(row => IsSame(row.Route, route));
             dropped.Remove(same!);
             int? version = route.IsPlain ? null : pinned?.Version;
-            Add(transaction, routed with { PinnedVersion = version }, same?.Route ?? route, current.Routing);
+            // Readers start at the position that they have last seen for an instance, so it must not go back.
+            long? position = waiting.Where(row => row.Route.Target == route.Target).Min(row => (long?)row.Position);
+            Add(
+                transaction,
+                routed with
+                {
+                    PinnedVersion = version,
+                    Position = position ?? routed.Position,
+                },
+                same?.Route ?? route,
+                current.Routing
+            );
         }
         foreach ((EventRoute route, long run, _, _) in dropped)
         {

@@ -18,8 +18,7 @@ internal sealed class HistoryBudget(SqlDatabase database, StorageScan scan)
         if (await FindCutoffAsync(budget).ConfigureAwait(false) is not { } first)
             return;
         var cutoff = DateTimeOffset.FromUnixTimeMilliseconds(first);
-        while (await new EventLog(database).PruneAsync(scan.Tenant, cutoff).ConfigureAwait(false))
-            continue;
+        await new EventLog(database).PruneAsync(scan.Tenant, cutoff).ConfigureAwait(false);
         await foreach (List<StoredPortion> page in scan.ReadAsync(Millisecond, (first, first)).ConfigureAwait(false))
         {
             IEnumerable<long> programs = page.Where(one => one.Period < first)

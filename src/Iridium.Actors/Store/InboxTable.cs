@@ -157,13 +157,13 @@ internal sealed class InboxTable(SqlDatabase database)
         );
 
     /// <summary>Takes the due times from a page of the events that follow a postponed one.</summary>
-    public Task<bool> QueueBehindAsync(InboxRow first)
+    /// <param name="from">The position of the first that is known to be due.</param>
+    public Task<bool> QueueBehindAsync(InboxRow first, long from)
     {
         SqlText followers = $"""
-            FROM iridium_inbox {Db.Index("iridium_inbox_range")}
-            WHERE tenant = {TenantTable.IdOf(first.Target.Tenant)} AND state = 'due' AND due_at IS NOT NULL
-                AND deployment = {first.Target.Deployment} AND target = {first.Target.Name}
-                AND (position, number) > ({first.Position}, {first.Number})
+            FROM iridium_inbox {Db.Index("iridium_inbox_target")}
+            WHERE tenant = {TenantTable.IdOf(first.Target.Tenant)} AND target = {first.Target.Name} AND kind = 'event'
+                AND position >= {Math.Max(from, first.Position)} AND number <> {first.Number} AND state = 'due'
             LIMIT {MaxChangedRows} {Db.SkipLocked}
             """;
         return WriteAsync(transaction =>

@@ -26,6 +26,8 @@ internal sealed class StorageScan(SqlDatabase database, SemaphoreSlim turns, lon
 {
     private const int PageSize = 256;
 
+    private const int PageRows = 10_000;
+
     /// <summary>What the row of a blob takes besides its data, and what the link to a piece takes.</summary>
     private const int BlobRowBytes = 400;
 
@@ -68,6 +70,18 @@ internal sealed class StorageScan(SqlDatabase database, SemaphoreSlim turns, lon
     {
         var periods = new Periods(period.Ticks, within);
         yield return await MeasureAsync(read => MeasureSharedAsync(read, periods)).ConfigureAwait(false);
+        foreach (StoreTable table in StoreTable.All.Where(table => table.IsPaged))
+        {
+            for (long after = 0; after < long.MaxValue; )
+            {
+                long start = after;
+                (List<StoredPortion> page, after) = await MeasureAsync(read =>
+                        MeasurePageAsync(read, table, periods, start)
+                    )
+                    .ConfigureAwait(false);
+                yield return page;
+            }
+        }
         for (string? after = ""; after is not null; )
         {
             string start = after;
@@ -90,13 +104,33 @@ internal sealed class StorageScan(SqlDatabase database, SemaphoreSlim turns, lon
     private async ValueTask<List<StoredPortion>> MeasureSharedAsync(SqlTransaction transaction, Periods periods)
     {
         List<SqlQuery<StoredPortion>> sums = [Add(SumBlobs(), StorageKind.Code)];
-        foreach (StoreTable table in StoreTable.All.Where(table => !table.IsPartOfProgram))
+        foreach (StoreTable table in StoreTable.All.Where(table => table is { IsPartOfProgram: false, IsPaged: false }))
             sums.Add(Add(Sum(table, table.Deployment, periods, SqlText.Empty), table.Kind));
         await transaction.FlushAsync();
         return [.. sums.SelectMany(sum => sum.Rows)];
 
         SqlQuery<StoredPortion> Add(SqlText sum, StorageKind kind) =>
             transaction.Add(sum, row => Read(row, kind, row.TextOrNull("cause")));
+    }
+
+    /// <returns>The portions, and the number up to which they reach.</returns>
+    private async ValueTask<(List<StoredPortion>, long)> MeasurePageAsync(
+        SqlTransaction transaction,
+        StoreTable table,
+        Periods periods,
+        long after
+    )
+    {
+        SqlText numbers = $"SELECT number FROM {SqlText.Raw(table.Name)} WHERE tenant = {tenant} AND number > {after}";
+        long? last = await transaction.FindAsync<long?>($"{numbers} ORDER BY number LIMIT 1 OFFSET {PageRows - 1}");
+        SqlText isInPage = $"AND r.number > {after} AND r.number <= {last ?? long.MaxValue}";
+        List<StoredPortion> page = await transaction.QueryAsync(Sum(table, table.Deployment, periods, isInPage), row =>
+            Read(row, table.Kind, row.TextOrNull("cause"))
+        );
+        // Rows that count for nothing have still cost time.
+        if (last is not null)
+            page.Add(new StoredPortion(table.Kind, null, null, null, Bytes: 0, PageRows - page.Sum(one => one.Rows)));
+        return (page, last ?? long.MaxValue);
     }
 
     /// <returns>The portions, and the last program's name if more may follow.</returns>

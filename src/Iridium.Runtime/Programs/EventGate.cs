@@ -82,12 +82,13 @@ internal sealed class EventGate(
             )
             : null;
 
-    /// <summary>Notes which event is first in the inbox. Reports can overtake each other.</summary>
-    public void Expect(NextEvent next)
-    {
-        if (!(next.PublishedAt < _next?.PublishedAt))
-            _next = next;
-    }
+    /// <summary>Notes which event is first in the inbox.</summary>
+    /// <remarks>
+    /// An event gets its time before its commit, so that can be earlier than a check that has found nothing. Its
+    /// handler must count all the same, or a serial handler that sleeps would wait for its own next event.
+    /// </remarks>
+    public void Expect(NextEvent next) =>
+        _next = next.PublishedAt < _next?.PublishedAt ? next with { PublishedAt = _next.PublishedAt } : next;
 
     /// <summary>Returns why a new event must wait; null if its handler can start now.</summary>
     /// <param name="current">The call whose code is running, or is blocked.</param>

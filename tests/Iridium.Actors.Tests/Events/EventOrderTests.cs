@@ -116,6 +116,31 @@ public sealed class EventOrderTests : EventTest
     }
 
     [Fact]
+    public async Task A_serial_handler_wakes_up_although_its_next_event_has_an_earlier_time()
+    {
+        FakeTimeProvider time = await RestartWithClockAsync();
+        await DeployAsync(
+            "app",
+            $"@on('go'{Serial})\nasync def go(event):\n await asyncio.sleep(event.data)\n note('up')"
+        );
+        await PublishAsync("go", 3600);
+        await Until(() => Runs("waiting") == 1);
+
+        // The clock of the node that stores it is behind.
+        var next = new StoredEvent
+        {
+            Type = "go",
+            Id = "2",
+            Source = "/",
+            Json = Google.Protobuf.ByteString.CopyFromUtf8("0"),
+        };
+        await Host.Services.Session.Store!.Events.AppendAsync(Client.Tenant, [next], time.GetUtcNow().AddSeconds(-1));
+        time.Advance(TimeSpan.FromHours(2));
+
+        await NotesAsync("up", "up");
+    }
+
+    [Fact]
     public async Task Timers_wait_behind_a_failed_serial_handler()
     {
         FakeTimeProvider time = await RestartWithClockAsync();

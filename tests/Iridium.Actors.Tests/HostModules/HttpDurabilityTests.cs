@@ -82,6 +82,8 @@ public sealed class HttpDurabilityTests : IAsyncLifetime
             ("POST", true, [WebServer.Abort, 503, 201], 201),
         ];
 
+        Expect(WebServer.Abort);
+        Assert.Equal(0, await app.Call<int>("status", "POST", Flaky, new { Retries = 2 }));
         foreach ((string method, bool idempotent, int[] statuses, int result) in cases)
         {
             Expect(statuses);

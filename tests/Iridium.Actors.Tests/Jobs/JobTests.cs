@@ -267,7 +267,7 @@ public sealed class JobTests : IAsyncLifetime
                     "program.last_failure",
                     "program.name",
                     "snapshot.data",
-                    "watch.arguments",
+                    "inbox.arguments",
                 ];
         Assert.Superset(expected.Select(column => $"iridium_{column}").ToHashSet(), _store.Search(Data));
 

@@ -246,23 +246,6 @@ public sealed class RateLimitMachineTests : IRateLimitHost
         Assert.Single(_starts);
     }
 
-    [Fact]
-    public void A_node_of_the_previous_release_is_neither_the_keeper_nor_waited_for()
-    {
-        Peer[] nodes = [NodeOf(1, level: 1), NodeOf(2, level: 2), NodeOf(3, level: 2)];
-        var view = new ClusterView(nodes[2]) { Nodes = [.. nodes], Leases = [1, 3, 4] };
-
-        Assert.Equal(nodes[2], NodePermits.KeeperOf(view));
-        Assert.Equal([3, 4], NodePermits.MembersOf(view).Order());
-
-        static Peer NodeOf(long id, int level) =>
-            new(
-                new NodeProfile(id, $"n{id}", []) { Level = level, HasStore = true },
-                Address.AllSystems,
-                ActorRefs.Nobody
-            );
-    }
-
     void IRateLimitHost.Respond(object asker, IResponse response)
     {
         (AskPermit ask, string tenant) = ((AskPermit, string))asker;

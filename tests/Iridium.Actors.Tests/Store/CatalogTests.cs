@@ -278,7 +278,7 @@ public sealed class CatalogTests : StoreTest
         await SweepAsync(Now);
         Assert.Equal(
             [1, 1, 1, 0, 0],
-            ((string[])["tenant", "program", "journal", "watch", "deployment"]).Select(table =>
+            ((string[])["tenant", "program", "journal", "inbox", "deployment"]).Select(table =>
                 Database.Count($"iridium_{table}")
             )
         );

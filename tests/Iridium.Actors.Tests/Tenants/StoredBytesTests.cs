@@ -91,7 +91,7 @@ public sealed class StoredBytesTests(ITestOutputHelper output) : IDisposable
             async index =>
             {
                 await client.GetProgram("app", $"waits{index}").SendAsync("wait", []);
-                await TestNode.Until(() => _store.Count("iridium_inbox") == index + 1);
+                await TestNode.Until(() => _store.Count("iridium_inbox WHERE kind = 'permit'") == index + 1);
             },
             _ => app.Call("say", 1),
             _ => app.Call("keep", Convert.ToHexString(RandomNumberGenerator.GetBytes(10_000))),
@@ -105,7 +105,7 @@ public sealed class StoredBytesTests(ITestOutputHelper output) : IDisposable
             {
                 // The first event fails, and holds the others in the store.
                 await client.PublishAsync(new IridiumEvent("order", new string('e', 3000)) { Subject = "held" });
-                await TestNode.Until(() => _store.Count("iridium_inbox") == index);
+                await TestNode.Until(() => _store.Count("iridium_inbox WHERE kind = 'event'") == index);
             },
             index => client.Context.Webhooks.SetAsync(Tenant, $"w{index}", new("none"), new([]), default),
             _ => node.Get<IIridiumTokens>().CreateAsync("token", IridiumRoles.Call, Tenant),

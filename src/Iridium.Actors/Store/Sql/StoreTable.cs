@@ -22,6 +22,12 @@ internal sealed partial record StoreTable(string Name, string Size)
             WHERE u.tenant = @tenant AND u.event = @number)
         """;
 
+    private const string RunsOfEvent = """
+        (SELECT COALESCE(SUM(300 + 4 * length(u.program) + length(u.cause)
+            + COALESCE(length(u.outcome), 0) + COALESCE(length(u.traceback), 0)), 0)
+        FROM iridium_run u WHERE u.tenant = @tenant AND u.event = @number)
+        """;
+
     /// <summary>A retry can need all the history of a program that has open failures.</summary>
     private const string HistoryEnd = """
         (SELECT p.history_end FROM iridium_program p
@@ -40,7 +46,7 @@ internal sealed partial record StoreTable(string Name, string Size)
         {
             History = (
                 """
-                @ended_at IS NOT NULL AND @wake_at IS NULL
+                @ended_at IS NOT NULL AND @wake_at IS NULL AND @unobserved_failures <= @dismissed_failures
                     AND (SELECT 1 FROM iridium_call c WHERE c.tenant = @tenant AND c.instance = @instance
                     AND c.handled_at IS NULL LIMIT 1) IS NULL
                 """,
@@ -99,8 +105,10 @@ internal sealed partial record StoreTable(string Name, string Size)
         new("iridium_failure_count", "100"),
         new("iridium_secret", "100 + 2 * #name + #host + #placement + #ciphertext"),
         new("iridium_webhook", "100 + 2 * #name + 2 * #path + #scheme + #ciphertext"),
-        new("iridium_event", "300 + #id + #type + #source + 2 * #subject + #data")
+        // An event's runs can only be removed with it, so they count as a part of it.
+        new("iridium_event", $"300 + #id + #type + #source + 2 * #subject + #data + {RunsOfEvent}")
         {
+            IsPaged = true,
             Kind = StorageKind.Backlog,
             IsCounted = "@data IS NOT NULL",
             History = ($"{UnfinishedDeployment} IS NULL", "@published_at"),
@@ -110,7 +118,9 @@ internal sealed partial record StoreTable(string Name, string Size)
         new("iridium_run", "300 + 2 * #deployment + 2 * #program + #handler + #cause + #outcome + #traceback")
         {
             Kind = StorageKind.Backlog,
-            History = ("@ended_at IS NOT NULL AND (@event IS NULL OR @status <> 'failed')", "@started_at"),
+            IsPaged = true,
+            IsCounted = "@event IS NULL",
+            History = ("@ended_at IS NOT NULL", "@started_at"),
             Deployment = "@deployment",
             IsDeletedWithProgram = true,
             IsDeletedWithTenant = true,
@@ -138,6 +148,9 @@ internal sealed partial record StoreTable(string Name, string Size)
 
     /// <summary>Whether its column <c>tenant</c> has the name instead of the id.</summary>
     public bool HasTenantName { get; init; }
+
+    /// <summary>Whether a tenant can have millions of rows, which are counted in pages of their numbers.</summary>
+    public bool IsPaged { get; init; }
 
     /// <summary>
     /// Whether its rows are counted with their program, become history with it, and are purged after it.

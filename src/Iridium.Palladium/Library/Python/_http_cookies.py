@@ -30,7 +30,8 @@ def _place(url):
 def _parse(line, host, path):
     """Returns None for a Set-Cookie header that is malformed, or is for another host."""
     (name, equals, value), *rest = [part.partition("=") for part in line.split(";")]
-    if not equals or not name.strip():
+    # A cookie that no request can carry would fail all later ones, and the server could never clear it.
+    if not equals or not name.strip() or len(line) > 4096 or not (name + value).isascii():
         return None
     attributes = {key.strip().lower(): text.strip() for key, _, text in rest}
     cookie = Cookie(name.strip(), value.strip(), host, path.rpartition("/")[0] or "/", "secure" in attributes)
@@ -114,6 +115,8 @@ class Jar:
                 self.clear(cookie.domain, cookie.path, cookie.name)
             elif cookie:
                 self.set_cookie(cookie)
+                while sum([len(one.name) + len(_text(one.value)) + 3 for one in self._find()]) > 32768:
+                    del self._cookies[next(iter(self._cookies))]
 
     def _add_to(self, request):
         if not self._cookies:

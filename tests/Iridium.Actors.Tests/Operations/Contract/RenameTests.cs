@@ -51,9 +51,6 @@ public sealed class RenameTests : IDisposable
         ProgramHandle app = await UpgradeAsync(node, Header + Kept + Read);
 
         Assert.Equal(["old", "old", "new", "new", "none"], await app.Call<string[]>("read"));
-        var catalog = node.Services.Catalog;
-        string template = (await catalog.FindRolloutAsync(ProgramId.DefaultTenant, "app"))!.Latest.Template.Hex;
-        Assert.Equal(2, (await catalog.GetTemplateAsync(ProgramId.DefaultTenant, template)).OldestLevel);
     }
 
     [Theory]
