@@ -121,7 +121,7 @@ internal sealed class EventRouter(SqlDatabase database)
                     AND (target, kind, position) >= ({(
                     after.Event == 0 ? current.Deployment : after.Target
                 )}, 'event', {after.Position})
-                    AND target < {current.Deployment + "0"} AND deployment = {current.Deployment}
+                    AND target < {current.Deployment + "0"} AND kind = 'event' AND deployment = {current.Deployment}
                     AND routing <> {current.Routing} AND {ImportTable.IsPublished("n")}
                 ORDER BY target, kind, position LIMIT {ReroutePage}
                 """;

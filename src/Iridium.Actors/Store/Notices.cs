@@ -99,7 +99,7 @@ internal sealed class Notices(SqlDatabase database)
             $"""
             UPDATE iridium_inbox SET {InboxTable.MakeDue}
             WHERE (tenant, target) IN (SELECT tenant, name FROM iridium_program WHERE instance IN {instances})
-                AND (state = 'postponed' OR ({AwaitsProgram} AND NOT EXISTS (
+                AND kind IS NOT NULL AND (state = 'postponed' OR ({AwaitsProgram} AND NOT EXISTS (
                     SELECT 1 FROM iridium_program p WHERE p.tenant = iridium_inbox.tenant
                         AND p.name = iridium_inbox.awaits AND {StoredStatus.IsAlive("p")})))
             """

@@ -54,13 +54,14 @@ public sealed class SchemaTests : StoreTest
     {
         Assert.Equal(ShapeOf(SqlDialect.Sqlite), ShapeOf(SqlDialect.PostgreSql));
 
-        // It keeps all but the names of types, and which of a table's unique keys is the primary one.
+        // It keeps all but the names of types, which unique key is the primary one, and a hint to PostgreSQL's planner.
         static IEnumerable<string> ShapeOf(SqlDialect dialect) =>
             StatementsOf(dialect)
                 .Where(sql => sql.StartsWith("CREATE", StringComparison.Ordinal))
                 .Select(sql =>
                     sql.Replace("BIGINT", "INTEGER")
                         .Replace("BYTEA", "BLOB")
+                        .Replace(" WHERE kind IS NOT NULL", "")
                         .Replace("TIMESTAMPTZ", "TIMESTAMP")
                         .Replace(" COLLATE \"C\"", "")
                         .Replace("PRIMARY KEY", "UNIQUE")

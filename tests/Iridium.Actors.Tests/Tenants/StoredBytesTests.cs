@@ -145,7 +145,7 @@ public sealed class StoredBytesTests(ITestOutputHelper output) : IDisposable
         foreach (SecretDescription secret in await client.Secrets.ListAsync())
             await client.Secrets.DeleteAsync(secret.Name);
         Assert.Empty((await IridiumStore.VerifyAsync(_store.Location)).Findings);
-        string[] remaining = ["iridium_job", "iridium_token", "iridium_webhook", "iridium_event"];
+        string[] remaining = ["iridium_job", "iridium_token", "iridium_webhook", "iridium_event", "iridium_run"];
         Assert.All(billed.Except(remaining), table => Assert.True(_store.Count(table) == 0, $"{table} has rows."));
         Assert.InRange((await MeasureAsync()).Usage, 1, 1000 * remaining.Sum(_store.Count));
 

@@ -25,6 +25,13 @@ internal sealed class PostgreSqlTransaction(
     /// <summary>The index of the statement that follows <c>BEGIN</c>.</summary>
     private const int SettingsStatement = 1;
 
+    /// <summary>One transaction in this many has its connection plan its statements again.</summary>
+    /// <remarks>
+    /// While a table is nearly empty, all indexes that begin with the tenant cost the same, and a plan can search any
+    /// of them by the tenant alone. PostgreSQL would keep that plan until it next analyzes the table.
+    /// </remarks>
+    private const int ReplanInterval = 128;
+
     /// <summary>The slowest transfer of arguments that is not mistaken for silence.</summary>
     private const int MinBytesPerMillisecond = 500;
 
@@ -63,6 +70,8 @@ internal sealed class PostgreSqlTransaction(
     {
         Add($"BEGIN ISOLATION LEVEL {SqlText.Raw(isWrite ? "READ COMMITTED" : "REPEATABLE READ READ ONLY")}");
         Enqueue(LocalSettings(lockTimeout: "1s"));
+        if (_marker % ReplanInterval == 0)
+            Add($"DISCARD PLANS");
     }
 
     /// <summary>Returns whether a transaction was rolled back because of another one's locks.</summary>

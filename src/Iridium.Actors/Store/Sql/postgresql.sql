@@ -660,8 +660,9 @@ CREATE TABLE iridium_inbox (
     arguments BYTEA,
     PRIMARY KEY (tenant, key)
 );
--- The events of an instance in their order, and its notices.
-CREATE INDEX iridium_inbox_target ON iridium_inbox (tenant, target, kind, position, number);
+-- The events of an instance in their order, and its notices. The condition keeps PostgreSQL from choosing it for a
+-- search by key, as it would whenever it has last seen the table empty.
+CREATE INDEX iridium_inbox_target ON iridium_inbox (tenant, target, kind, position, number) WHERE kind IS NOT NULL;
 -- The scheduler's poll for the rows that have become due since its previous one.
 CREATE INDEX iridium_inbox_due ON iridium_inbox (due_at) WHERE due_at IS NOT NULL;
 -- The due rows of one deployment, or a tenant's notices, and the rows that a change to the tenant wakes.
