@@ -55,11 +55,14 @@ internal sealed class EventGate(
         : next.PublishedAt;
 
     /// <summary>Whether the instance exists for one event, and that is done with.</summary>
-    public bool IsFinished => _isInformed && _isOwn && _state.HasStarted && !IsHeld && !inbox.SerialCalls.Any();
+    private bool IsFinished => _isInformed && _isOwn && _state.HasStarted && !IsHeld && !inbox.SerialCalls.Any();
 
     private bool UsesEvents => context.Template.StoredHandlers is not null;
 
-    private long ExpireAfter => _isOwn && !_state.HasStarted ? MaxUnusedMilliseconds : context.Template.ExpireAfter;
+    private long ExpireAfter =>
+        !_isOwn ? context.Template.ExpireAfter
+        : _state.HasStarted ? 0
+        : MaxUnusedMilliseconds;
 
     private bool IsHeld => _state.Failure > _state.ClosedFailures;
 
@@ -81,6 +84,34 @@ internal sealed class EventGate(
                 Math.Clamp(_state.ActiveAt + ExpireAfter, 0, StoredEvent.MaxTime / 1000)
             )
             : null;
+
+    /// <summary>Returns for how long at least a request keeps an event's own instance; null if it does not.</summary>
+    public TimeSpan? FindUse(HostCallRequest request) =>
+        request switch
+        {
+            _ when !_isOwn => null,
+            HostCallRequest.Send { Schedule: null, ReturnsTimer: true } => TimeSpan.Zero,
+            HostCallRequest.Link { Lifetime: var lifetime } link
+                when (link.Program ?? context.Id.Name) == context.Id.Name && !(lifetime > LinkContent.MaxLifetime) =>
+                lifetime ?? LinkContent.DefaultLifetime,
+            _ => null,
+        };
+
+    public void Keep(TimeSpan duration) =>
+        _state.KeptUntil = Math.Max(
+            _state.KeptUntil,
+            clock.Now.ToUnixTimeMilliseconds() + (long)duration.TotalMilliseconds
+        );
+
+    /// <summary>Returns when an event's own instance ends, once it has no timer; null while it has work.</summary>
+    /// <param name="failures">How many it has had. That of a timer or a link must stay open to a retry.</param>
+    public DateTimeOffset? FindEnd(long failures)
+    {
+        bool hasCalls = inbox.Count + inbox.TaskCount > 0 || failures > _state.ClosedFailures;
+        return !IsFinished || (_state.KeptUntil > 0 && hasCalls)
+            ? null
+            : DateTimeOffset.FromUnixTimeMilliseconds(_state.KeptUntil);
+    }
 
     /// <summary>Notes which event is first in the inbox.</summary>
     /// <remarks>

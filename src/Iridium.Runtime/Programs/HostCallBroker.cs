@@ -95,8 +95,11 @@ internal sealed class HostCallBroker(
                 or HostCallRequest.End
                 or HostCallRequest.Call
                 or (LoopRequest and not (LoopRequest.ReadLimit or LoopRequest.Checkpoint));
-        if (seesRecords && !log.TrySynchronize())
+        TimeSpan? use = Events.FindUse(request);
+        if ((seesRecords || use is not null) && !log.TrySynchronize())
             return false;
+        if (use is { } duration)
+            Events.Keep(duration);
         HostResultData? result = request switch
         {
             _ when Cells?.Admit(machine, request) is { } denial => denial,

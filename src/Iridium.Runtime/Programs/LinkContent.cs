@@ -10,10 +10,10 @@ internal sealed partial class LinkContent
     private const int MaxBytes = 4000;
 
     /// <summary>Anyone who has a link can use it, so it expires even if its creator sets no lifetime.</summary>
-    private static readonly TimeSpan DefaultLifetime = TimeSpan.FromDays(7);
+    public static readonly TimeSpan DefaultLifetime = TimeSpan.FromDays(7);
 
     /// <summary>Keeps the expiry time far inside the range of <c>DateTimeOffset</c>.</summary>
-    private static readonly TimeSpan MaxLifetime = TimeSpan.FromDays(3650);
+    public static readonly TimeSpan MaxLifetime = TimeSpan.FromDays(3650);
 
     public ProgramId ProgramId => ProgramId.Parse(Tenant, Program);
 

@@ -173,7 +173,18 @@ internal sealed class ProgramRuntime
     public int Version => Context.Template.Version;
 
     /// <summary>When <see cref="Tick"/> next has something to do.</summary>
-    public DateTimeOffset? NextWakeUp => NextDeadline is { } next ? Journal.Clock.ToWall(next) : Expiry;
+    public DateTimeOffset? NextWakeUp =>
+        NextDeadline is { } next && !(EndOfEvent < Journal.Clock.ToWall(next))
+            ? Journal.Clock.ToWall(next)
+            : EndOfEvent ?? Expiry;
+
+    /// <summary>When an event's own instance ends: its one-time timers have fired, and its links expired.</summary>
+    private DateTimeOffset? EndOfEvent =>
+        Host.Events.FindEnd(Execution.Failures.Count) is { } end
+        && Execution.MayComplete
+        && Host.Schedule.Timers.All(timer => timer.Recurrence is not null)
+            ? (end > Now ? end : Now)
+            : null;
 
     /// <summary>When an instance ends, if it stays without a call, a timer, a task and an open failure.</summary>
     private DateTimeOffset? Expiry =>
@@ -682,7 +693,7 @@ internal sealed class ProgramRuntime
     /// <summary>Ends an instance whose one event is done with, or that has expired. That frees its name.</summary>
     private bool TryComplete()
     {
-        bool isFinished = Host.Events.IsFinished && Execution.MayComplete;
+        bool isFinished = EndOfEvent <= Now;
         // A version that is about to arrive may have another expiry.
         if (Upgrades.IsUntaken || !(isFinished || (!Upgrades.IsPending && Expiry <= Now)))
             return false;

@@ -140,6 +140,29 @@ public sealed class EventOrderTests : EventTest
         await NotesAsync("up", "up");
     }
 
+    [Theory]
+    [InlineData("send(ring, after=3600)", "ring")]
+    [InlineData("link(ring)")]
+    public async Task The_instance_of_an_event_lives_until_its_timer_has_fired_or_its_link_has_expired(
+        string made,
+        params string[] then
+    )
+    {
+        FakeTimeProvider time = await RestartWithClockAsync();
+        await DeployAsync(
+            "app",
+            $"from iridium import link\ndef ring(): note('ring')\n@on('go')\ndef go(event): {made}"
+        );
+        await PublishAsync("go");
+        await Until(() => Runs("succeeded") == 1);
+        Assert.Equal(1, Alive());
+
+        time.Advance(TimeSpan.FromDays(8));
+
+        await Until(() => Alive() == 0);
+        Assert.Equal(then, Notes);
+    }
+
     [Fact]
     public async Task Timers_wait_behind_a_failed_serial_handler()
     {

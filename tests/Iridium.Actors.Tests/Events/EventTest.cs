@@ -57,22 +57,26 @@ public abstract class EventTest : IAsyncLifetime
     }
 
     private protected async Task StartNodeAsync(FaultyStore? faults, TimeProvider? time = null) =>
-        Host = await StartAsync(Database.Location, build: iridium =>
-        {
-            faults?.Install(iridium, Database.Location);
-            if (time is not null)
-                iridium.Services.AddSingleton(time);
-            iridium
-                .AddEvent<Priced>("priced")
-                .AddHostFunctions(host =>
-                    host.Add("note", (string text) => Notes.Enqueue(text))
-                        .Add("relay", (string type) => Client.PublishAsync(new IridiumEvent(type)))
-                        .Add("tell", async (string name) =>
-                            $"{await Client.GetProgram("app", "b").SendAsync(name, [])}"
-                        )
-                        .Add("wait", () => Released.Task)
-                );
-        });
+        Host = await StartAsync(
+            Database.Location,
+            configure: options => options.PublicUrl = "https://example.com",
+            build: iridium =>
+            {
+                faults?.Install(iridium, Database.Location);
+                if (time is not null)
+                    iridium.Services.AddSingleton(time);
+                iridium
+                    .AddEvent<Priced>("priced")
+                    .AddHostFunctions(host =>
+                        host.Add("note", (string text) => Notes.Enqueue(text))
+                            .Add("relay", (string type) => Client.PublishAsync(new IridiumEvent(type)))
+                            .Add("tell", async (string name) =>
+                                $"{await Client.GetProgram("app", "b").SendAsync(name, [])}"
+                            )
+                            .Add("wait", () => Released.Task)
+                    );
+            }
+        );
 
     private protected async Task<FaultyStore> RestartWithFaultsAsync()
     {
