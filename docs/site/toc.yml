@@ -89,6 +89,8 @@ items:
     href: ../operate/finding-and-retrying-failures.md
   - name: Export and import
     href: ../operate/archives.md
+  - name: Split tenants
+    href: ../operate/splitting-tenants.md
   - name: Upgrade Iridium
     href: ../operate/upgrading-iridium.md
 - name: Troubleshooting

@@ -10,8 +10,8 @@ public sealed record ExportOptions
     public string? Program { get; init; }
 
     /// <summary>
-    /// Whether to suspend what is exported first, so that it can continue elsewhere without losing or repeating a call.
-    /// It stays suspended, even if the export fails, until it is resumed or deleted.
+    /// Whether to suspend the tenant first, so that it can continue elsewhere without losing a call or an event. It
+    /// stays suspended, even if the export fails, until it is resumed or deleted. Only a whole tenant can move.
     /// </summary>
     public bool Move { get; init; }
 
@@ -65,4 +65,7 @@ public sealed record ImportSummary
 
     /// <summary>What was imported.</summary>
     public required ArchiveSummary Archive { get; init; }
+
+    /// <summary>A sentence for each setting of a moved tenant that was left out, with the reason.</summary>
+    public IReadOnlyList<string> Omissions { get; init; } = [];
 }

@@ -123,13 +123,14 @@ public interface IIridiumAdmin : IIridiumClient
     /// <summary>Writes the tenant, a deployment or a program to an archive, with its state and its history.</summary>
     /// <remarks>
     /// Programs keep running unless <see cref="ExportOptions.Move"/> is set. Each is exported as of one of its commits,
-    /// but not all as of the same moment. The archive has no limits, usage or tokens, and no unnamed scripts.
+    /// but not all as of the same moment. Only the archive of a move has the tenant's settings and credentials.
     /// </remarks>
     /// <param name="destination">Receives the archive as it is written. It is flushed, and not closed.</param>
     /// <param name="options">What to export; <see langword="null"/> for the whole tenant.</param>
     /// <param name="cancellationToken">Cancels the export, which leaves an archive that no import accepts.</param>
     /// <exception cref="ProgramNotFoundException">There is no such tenant, deployment or program.</exception>
-    /// <exception cref="ProgramRejectedException">A program was resumed during a move.</exception>
+    /// <exception cref="ArgumentException">A move is limited to a deployment or a program.</exception>
+    /// <exception cref="ProgramRejectedException">The tenant was resumed or changed during a move.</exception>
     /// <exception cref="IridiumException">A program is damaged in the store.</exception>
     Task<ArchiveSummary> ExportAsync(
         Stream destination,
@@ -153,7 +154,7 @@ public interface IIridiumAdmin : IIridiumClient
 
     /// <summary>
     /// Reads an archive into this client's tenant, entirely or not at all. Its programs and deployments stay suspended
-    /// until they are resumed.
+    /// until they are resumed. Only <see cref="IIridiumTenants.ImportAsync"/> also imports a tenant's settings.
     /// </summary>
     /// <param name="archive">
     /// The archive, from any store and any tenant. It is read once, and need not be seekable.

@@ -78,6 +78,22 @@ public interface IIridiumTenants
     /// <exception cref="IridiumException">The node has no key.</exception>
     Task<SecretRotation> RotateSecretsAsync(CancellationToken cancellationToken = default);
 
+    /// <summary>
+    /// Imports an archive as <see cref="IIridiumAdmin.ImportAsync"/> does. If it is that of a move, the tenant also
+    /// gets its limits, grants, tokens, secrets and webhooks, unless it has its own.
+    /// </summary>
+    /// <param name="tenant">The tenant's name in this cluster.</param>
+    /// <param name="archive">An archive that you trust, because it decides what the tenant may do.</param>
+    /// <param name="progress">Receives the number of programs that have been read.</param>
+    /// <param name="cancellationToken">Cancels the import, which then imports nothing.</param>
+    /// <inheritdoc cref="IIridiumAdmin.ImportAsync" path="/exception"/>
+    Task<ImportSummary> ImportAsync(
+        string tenant,
+        Stream archive,
+        IProgress<OperationProgress>? progress = null,
+        CancellationToken cancellationToken = default
+    );
+
     /// <summary>Revokes all links that have been made for a tenant's programs. Later ones are valid.</summary>
     /// <param name="tenant">The tenant's name.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
@@ -183,6 +199,18 @@ public sealed record TenantLimits
     /// <see cref="LimitOptions.MaxConcurrentJobsPerTenant"/>, and no limit for the default tenant.
     /// </summary>
     public int? MaxConcurrentJobs { get; init; }
+
+    internal void Validate(string parameter)
+    {
+        foreach (System.Reflection.PropertyInfo limit in typeof(TenantLimits).GetProperties())
+        {
+            if (limit.GetValue(this) is long and <= 0 or int and <= 0)
+                throw new ArgumentException(
+                    $"{limit.Name} must be above zero, or null for its default. To stop a tenant, suspend it.",
+                    parameter
+                );
+        }
+    }
 }
 
 /// <summary>What a tenant has used. Replay is not counted.</summary>

@@ -8,10 +8,16 @@ namespace Iridium.Actors.Activations;
 
 /// <summary>Makes and checks links. It is thread-safe.</summary>
 /// <remarks>
-/// Nothing is stored for a link. Its URL has all of its content, encrypted and authenticated with a key that the store
-/// has for all tenants. So a forged link costs no read, and cannot name a tenant that would be looked up or charged.
+/// Nothing is stored for a link. Its URL has all of its content, encrypted and authenticated with one key for all
+/// tenants. So a forged link costs no read, and cannot name a tenant that would be looked up or charged.
 /// </remarks>
-internal sealed class LinkIssuer(StoreSession session, TenantRegistry tenants, ClusterClock clock, ApiAddress api)
+internal sealed class LinkIssuer(
+    StoreSession session,
+    TenantRegistry tenants,
+    ClusterClock clock,
+    ApiAddress api,
+    IridiumOptions options
+)
 {
     /// <summary>All links use the same nonce, so the salt that derives a link's key must not repeat.</summary>
     private const int SaltBytes = 16;
@@ -21,6 +27,9 @@ internal sealed class LinkIssuer(StoreSession session, TenantRegistry tenants, C
 
     /// <summary>Each link has a key of its own, so the nonce can be the same for all.</summary>
     private static readonly byte[] Nonce = new byte[12];
+
+    /// <summary>The first seals links, which lets them move. Without any, the store's key does.</summary>
+    private readonly byte[][] _configuredKeys = new SecretKeys(options.Secrets).DeriveLinkKeys();
 
     private volatile Tuple<long, byte[]>? _keyOfGeneration;
 
@@ -57,7 +66,10 @@ internal sealed class LinkIssuer(StoreSession session, TenantRegistry tenants, C
         link.Instance = record.Instance;
         link.Restarts = record.State.Restarts;
         link.Epoch = (await tenants.GetAsync(id.Tenant).ConfigureAwait(false)).LinkEpoch;
-        return $"{apiUrl}/links/{Seal(link, await GetKeyAsync(cancellationToken).ConfigureAwait(false))}";
+        byte[] key = _configuredKeys.FirstOrDefault() ?? await GetKeyAsync(cancellationToken).ConfigureAwait(false);
+        // Unlike its instance id, a program's sender id survives an import.
+        var portable = new LinkContent(link) { Instance = record.Sender };
+        return $"{apiUrl}/links/{Seal(portable, key)}";
     }
 
     /// <param name="secret">The last segment of a URL.</param>
@@ -71,7 +83,13 @@ internal sealed class LinkIssuer(StoreSession session, TenantRegistry tenants, C
         // The decoder accepts padding and spaces, which would give one link many URLs.
         if (data.Length < SaltBytes + TagBytes || Base64Url.EncodeToString(data) != text)
             return null;
-        using AesGcm cipher = CipherOf(await GetKeyAsync(cancellationToken).ConfigureAwait(false), data);
+        return _configuredKeys.Select(key => Open(data, key)).FirstOrDefault(link => link is not null)
+            ?? Open(data, await GetKeyAsync(cancellationToken).ConfigureAwait(false));
+    }
+
+    private static LinkContent? Open(byte[] data, byte[] key)
+    {
+        using AesGcm cipher = CipherOf(key, data);
         byte[] plain = new byte[data.Length - SaltBytes - TagBytes];
         try
         {
@@ -89,11 +107,14 @@ internal sealed class LinkIssuer(StoreSession session, TenantRegistry tenants, C
         !link.HasExpired(clock.Now)
         && link.Epoch >= (await tenants.GetAsync(link.Tenant).ConfigureAwait(false)).LinkEpoch;
 
-    /// <summary>Returns whether a link's instance exists. One that has ended can still show an expression.</summary>
-    public async Task<bool> IsAliveAsync(LinkContent link, CancellationToken cancellationToken) =>
+    /// <summary>Gives an opened link the id that its instance has in this store.</summary>
+    /// <returns>Null if the instance is gone. One that has ended can still show an expression.</returns>
+    public async Task<LinkContent?> BindAsync(LinkContent link, CancellationToken cancellationToken) =>
         await FindAsync(link.ProgramId, cancellationToken).ConfigureAwait(false) is { } record
-        && link.Opens(record.Instance, record.Origin.Kind == ProgramKind.Service ? record.State.Restarts + 1 : 0)
-        && (link.IsQuery || !record.State.Status.IsFinal);
+        && link.Opens(record.Sender, record.Origin.Kind == ProgramKind.Service ? record.State.Restarts + 1 : 0)
+        && (link.IsQuery || !record.State.Status.IsFinal)
+            ? new LinkContent(link) { Instance = record.Instance }
+            : null;
 
     /// <summary>Returns the store's key.</summary>
     /// <remarks>A store that has gone back in time may have lost the key, and then gets another.</remarks>

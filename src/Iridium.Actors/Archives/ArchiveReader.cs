@@ -22,7 +22,7 @@ internal sealed class ArchiveReader(Stream source, Stream? copy = null)
 
     public ArchiveRules Rules { get; } = new();
 
-    public int MaxRecordBytes { get; init; } = ArchiveFormat.MaxRecordBytes;
+    public int MaxRecordBytes { get; set; } = ArchiveFormat.MaxRecordBytes;
 
     /// <summary>The offset of the next record.</summary>
     public long Position { get; private set; }

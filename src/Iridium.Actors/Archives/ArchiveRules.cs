@@ -31,6 +31,7 @@ internal sealed class ArchiveRules
     private ArchiveHeader? _header;
     private ProgramRules? _program;
     private bool _hasDeletions;
+    private long _records;
 
     public long Programs { get; private set; }
 
@@ -84,6 +85,7 @@ internal sealed class ArchiveRules
         bool isHeader = record.KindCase == ArchiveRecord.KindOneofCase.Header;
         Require(isHeader ? _header is null : _header is not null, "it must have one header, at its start");
         Identity = null;
+        _records++;
         switch (record.KindCase)
         {
             case ArchiveRecord.KindOneofCase.Header:
@@ -114,6 +116,17 @@ internal sealed class ArchiveRules
                 break;
             case ArchiveRecord.KindOneofCase.EventId:
                 RequireTime(record.EventId.PublishedAt);
+                Require(IsSource(record.EventId.Webhook), "an event is invalid");
+                break;
+            case ArchiveRecord.KindOneofCase.LoggedEvent:
+                CheckEvent(record.LoggedEvent.Event, record.LoggedEvent.PublishedAt);
+                break;
+            case ArchiveRecord.KindOneofCase.Run:
+                record.Run.Check();
+                break;
+            case ArchiveRecord.KindOneofCase.Settings:
+                Require(_header!.IsMove && _records == 2, "settings must follow the header of a move");
+                record.Settings.Check();
                 break;
             case ArchiveRecord.KindOneofCase.End:
                 _program?.CheckEnd();
@@ -134,24 +147,31 @@ internal sealed class ArchiveRules
 
     private static bool IsKey(string key) => key.Length == 32 && key.All(char.IsAsciiHexDigitLower);
 
+    private static bool IsSource(string source) => source.Length <= 4 * Names.MaxBytes && !source.Contains('\0');
+
+    private static void CheckEvent(ByteString whole, long publishedAt)
+    {
+        StoredEvent stored = StoredEvent.Parser.ParseFrom(whole);
+        RequireTime(publishedAt);
+        RequireName("an event", () =>
+        {
+            Names.ValidateNonEmpty(stored.Id, "", "id");
+            Names.ValidateKey(stored.Subject, "", "subject");
+        });
+        bool isValid = EventNames.IsType(stored.Type) && IsSource(stored.Source);
+        Require(isValid && stored.Time is >= StoredEvent.MinTime and <= StoredEvent.MaxTime, "an event is invalid");
+    }
+
     private void CheckDelivery(ArchivedDelivery delivery)
     {
-        StoredEvent stored = StoredEvent.Parser.ParseFrom(delivery.Event);
-        RequireTime(delivery.PublishedAt);
+        CheckEvent(delivery.Event, delivery.PublishedAt);
         ProgramId target = null!;
         RequireName("an event", () =>
         {
             target = ProgramId.Parse(_header!.Tenant, delivery.Target);
             Names.ValidateNonEmpty(delivery.Function, "", "function's name");
-            Names.ValidateNonEmpty(stored.Id, "", "id");
-            Names.ValidateKey(stored.Subject, "", "subject");
         });
-        bool isValid =
-            EventNames.IsType(stored.Type)
-            && stored.Source.Length <= 4 * Names.MaxBytes
-            && !stored.Source.Contains('\0')
-            && IsKey(delivery.Key);
-        Require(isValid && stored.Time is >= StoredEvent.MinTime and <= StoredEvent.MaxTime, "an event is invalid");
+        Require(IsKey(delivery.Key), "an event is invalid");
         bool isInScope =
             target.Name == delivery.Target && (_header!.Program.Length == 0 || _header.Program == target.Name);
         Require(isInScope && _deployments.Contains(target.Deployment), $"an event for '{target}' has no deployment");
@@ -175,6 +195,8 @@ internal sealed class ArchiveRules
         if (header.Program.Length > 0)
             RequireName("the program's name", () => ProgramId.Parse(header.Tenant, header.Program));
         RequireTime(header.ExportedAt);
+        Require(header is { IsMove: false } or { Deployment: "", Program: "" }, "only a whole tenant can move");
+        Require(header.LinkEpoch is >= 0 and < 1L << 60, "its count of revocations is out of range");
         _header = header;
     }
 

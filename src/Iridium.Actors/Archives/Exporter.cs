@@ -24,6 +24,8 @@ internal sealed class Exporter(
     /// <summary>Whether any program of the archive may have an undelivered request.</summary>
     private bool _mayRepeatRequests;
 
+    private string? ProgramName => options.Program is { } name ? ProgramId.Parse(tenant, name).Name : null;
+
     /// <param name="announce">
     /// Tells the nodes that a move has suspended deployments, or has taken the given programs from their owners.
     /// </param>
@@ -59,6 +61,12 @@ internal sealed class Exporter(
         Names.ValidateTenant(tenant, nameof(tenant));
         if (options is { Program: not null, Deployment: not null })
             throw new ArgumentException("Export either a program or a deployment, not both.", nameof(options));
+        if (options is { Move: true } and not { Program: null, Deployment: null })
+            throw new ArgumentException(
+                "Only a whole tenant can move, because its deployments share its events. Move the tenant, or export "
+                    + "this part without a move.",
+                nameof(options)
+            );
         if (options.Program is { } name)
         {
             return await store.FindProgramAsync(ProgramId.Parse(tenant, name)).ConfigureAwait(false) is null
@@ -84,13 +92,8 @@ internal sealed class Exporter(
     private async Task SuspendAsync(DateTimeOffset now, Func<IReadOnlyList<ProgramRecord>, Task> announce)
     {
         long suspension = Suspensions.NewId();
-        if (options.Program is null)
-        {
-            await store
-                .Suspensions.SuspendDeploymentsAsync(tenant, options.Deployment, suspension)
-                .ConfigureAwait(false);
-            await announce([]).ConfigureAwait(false);
-        }
+        await store.Suspensions.SuspendDeploymentsAsync(tenant, deployment: null, suspension).ConfigureAwait(false);
+        await announce([]).ConfigureAwait(false);
 
         // A program that is not suspended yet can still create one that the pass has already gone by.
         for (bool hasFound = true; hasFound; )
@@ -110,21 +113,41 @@ internal sealed class Exporter(
 
     private static bool CanRun(ProgramRecord program) => program.Suspension is null;
 
-    private async Task WriteAllAsync(DateTimeOffset now, long total)
+    private async Task WriteHeaderAsync(DateTimeOffset now, long total)
     {
+        TenantDescription stored = await store.Tenants.FindAsync(tenant).ConfigureAwait(false)
+            ?? throw new ProgramNotFoundException($"There is no tenant '{tenant}'.");
         var header = new ArchiveHeader
         {
             Format = ArchiveFormat.Version,
             Tenant = tenant,
             Deployment = options.Deployment ?? "",
-            Program = options.Program is { } name ? ProgramId.Parse(tenant, name).Name : "",
+            Program = ProgramName ?? "",
+            LinkEpoch = stored.LinkEpoch,
             ExportedAt = ArchiveFormat.TimeOf(now),
             IsMove = options.Move,
             ExpectedPrograms = total,
         };
         await WriteAsync(new() { Header = header }).ConfigureAwait(false);
+        if (!options.Move)
+            return;
+        TenantSettings settings = await TenantSettings.ReadAsync(store, stored).ConfigureAwait(false);
+        await WriteAsync(new() { Settings = ArchivedSettings.Of(settings) }).ConfigureAwait(false);
+    }
+
+    /// <remarks>
+    /// While programs run, the inbox comes before them. An event that is delivered meanwhile is then in both places,
+    /// where its instance recognizes it, and never in neither. In a move it comes last, so its runs stay the newest.
+    /// </remarks>
+    private async Task WriteAllAsync(DateTimeOffset now, long total)
+    {
+        var events = new EventExport(store.Database, tenant, options.Deployment, ProgramName);
+        var log = new LogRecords(events, cancellationToken);
+        await WriteHeaderAsync(now, total).ConfigureAwait(false);
         await WriteDeploymentsAsync().ConfigureAwait(false);
-        await WriteEventsAsync(header).ConfigureAwait(false);
+        await WriteLogAsync(log.ReadEventsAsync()).ConfigureAwait(false);
+        if (!options.Move)
+            await WriteLogAsync(log.ReadDeliveriesAsync()).ConfigureAwait(false);
         await foreach (ProgramRecord[] page in ListAsync().Chunk(Page).ConfigureAwait(false))
         {
             long[] instances = [.. page.Select(program => program.Instance)];
@@ -134,8 +157,14 @@ internal sealed class Exporter(
         }
         if (_mayRepeatRequests)
             await WriteDeletionsAsync().ConfigureAwait(false);
+        var waiting = await events.SummarizeWaitingAsync().ConfigureAwait(false);
+        await WriteLogAsync(log.ReadRunsAsync()).ConfigureAwait(false);
         if (!options.Move)
             return;
+        await WriteLogAsync(log.ReadDeliveriesAsync()).ConfigureAwait(false);
+        // After a deploy, an event can be routed to an instance that the pages have already passed.
+        if (waiting != await events.SummarizeWaitingAsync().ConfigureAwait(false))
+            throw new ProgramRejectedException("Events were routed again or discarded during the move. Export again.");
         var late = await ListAsync().FirstOrDefaultAsync(CanRun, cancellationToken).ConfigureAwait(false);
         if (late is not null)
             throw new ProgramRejectedException(
@@ -143,54 +172,13 @@ internal sealed class Exporter(
             );
     }
 
-    /// <remarks>
-    /// Ids come before events, and events before programs. An event that moves on meanwhile is then in both places,
-    /// where its instance recognizes it, and never in neither.
-    /// </remarks>
-    private async Task WriteEventsAsync(ArchiveHeader header)
+    private async Task WriteLogAsync(IAsyncEnumerable<ArchiveRecord> records)
     {
-        var events = new EventExport(store.Database, tenant);
-        if (header is { Deployment: "", Program: "" })
+        await foreach (ArchiveRecord record in records.ConfigureAwait(false))
         {
-            var ids = ReadAllAsync<ExportedId>(last => events.ListIdsAsync(last?.Number ?? 0, Page));
-            await foreach (ExportedId one in ids.ConfigureAwait(false))
-            {
-                var id = new ArchivedEventId
-                {
-                    IdHash = one.IdHash,
-                    SourceHash = one.SourceHash,
-                    ContentHash = one.ContentHash,
-                    PublishedAt = ArchiveFormat.TimeOf(one.PublishedAt),
-                };
-                await WriteAsync(new() { EventId = id }).ConfigureAwait(false);
-            }
-        }
-        var query = new EventQuery
-        {
-            Deployment = options.Deployment,
-            Program = options.Program is null ? null : header.Program,
-        };
-        InboxRow? after = null;
-        while (await events.ListWaitingAsync(query, after).ConfigureAwait(false) is [_, ..] page)
-        {
-            foreach (InboxRow row in page)
-            {
-                EventRoute route = row.Route;
-                if (!_latestVersions.ContainsKey(route.Deployment))
-                    await WriteVersionsAsync(route.Deployment).ConfigureAwait(false);
-                var delivery = new ArchivedDelivery
-                {
-                    Target = route.Target,
-                    Function = route.Function,
-                    IsSerial = route.IsSerial,
-                    Key = route.Key,
-                    Routing = row.Routing,
-                    Event = row.Payload!.ToByteString(),
-                    PublishedAt = ArchiveFormat.TimeOf(row.PublishedAt),
-                };
-                await WriteAsync(new() { Delivery = delivery }).ConfigureAwait(false);
-            }
-            after = page[^1];
+            if (record.Delivery?.Target.Split('/')[0] is { } deployment && !_latestVersions.ContainsKey(deployment))
+                await WriteVersionsAsync(deployment).ConfigureAwait(false);
+            await WriteAsync(record).ConfigureAwait(false);
         }
     }
 

@@ -11,8 +11,14 @@ namespace Iridium.Actors.Archives;
 /// Every program gets a new instance id, so nothing in an archive can name a row of the store. It keeps its sender id,
 /// which has a meaning only within a tenant.
 /// </remarks>
-/// <param name="programLimits">The limits that the tenant's programs have on this node.</param>
-internal sealed class Importer(ProgramStore store, string tenant, TenantLimits quotas, RecordedLimits programLimits)
+/// <param name="limitsWith">
+/// Returns the limits that the tenant and its programs have on this node, or will have with an archive's settings.
+/// </param>
+internal sealed class Importer(
+    ProgramStore store,
+    string tenant,
+    Func<TenantSettings?, (TenantLimits Quotas, RecordedLimits OfPrograms)> limitsWith
+)
 {
     /// <summary>What a snapshot can hold beside two copies of the heap: queued calls, results and timers.</summary>
     private const long MaxRuntimeBytes = 192 << 20;
@@ -23,8 +29,10 @@ internal sealed class Importer(ProgramStore store, string tenant, TenantLimits q
     /// <summary>What a record can hold beside a payload: names, keys and a traceback.</summary>
     private const int MaxEnvelopeBytes = 4 << 20;
 
-    private readonly ImportSession _session = new(store.Database, tenant, quotas);
+    private readonly ImportSession _session = new(store.Database, tenant, limitsWith(null).Quotas);
+    private readonly List<string> _omissions = [];
     private readonly HashSet<OriginKey> _origins = [];
+    private RecordedLimits _programLimits = limitsWith(null).OfPrograms;
     private ImportBatch _batch = new();
     private StagedProgram? _program;
     private long _historyBytes;
@@ -39,7 +47,10 @@ internal sealed class Importer(ProgramStore store, string tenant, TenantLimits q
 
     public required StoreOptions Retention { get; init; }
 
-    private long MaxSnapshotBytes => 2L * programLimits.HeapBytes + MaxRuntimeBytes;
+    /// <summary>Null unless an operator imports, who alone may give a tenant the settings of an archive.</summary>
+    public SecretKeys? OperatorKeys { get; init; }
+
+    private long MaxSnapshotBytes => 2L * _programLimits.HeapBytes + MaxRuntimeBytes;
 
     public async Task<ImportSummary> RunAsync(
         Stream source,
@@ -47,16 +58,16 @@ internal sealed class Importer(ProgramStore store, string tenant, TenantLimits q
         CancellationToken cancellationToken
     )
     {
-        long maxImageBytes = Vm.Image.ImageFormat.MaxBytes + MaxEnvelopeBytes;
-        long affordable = Math.Max(MemoryBytes / CopiesPerRecord, LargeRecordGate.MinBytes);
-        long needed = Math.Min(Math.Max(MaxSnapshotBytes, maxImageBytes), ArchiveFormat.MaxRecordBytes);
-        var reader = new ArchiveReader(source) { MaxRecordBytes = (int)Math.Min(needed, affordable) };
+        var reader = new ArchiveReader(source) { MaxRecordBytes = FindMaxRecordBytes() };
         ArchiveRules rules = reader.Rules;
         await using (_session.ConfigureAwait(false))
         {
             await _session.BeginAsync(cancellationToken).ConfigureAwait(false);
             ArchiveHeader header = await reader.ReadHeaderAsync(cancellationToken).ConfigureAwait(false);
             _session.JoinsDeployment = header.Program.Length > 0;
+            _session.RoutesOwnEvents = header.IsMove;
+            // A link names its tenant, so under another name none of them arrives.
+            _session.LinkEpoch = header.Tenant == tenant ? header.LinkEpoch : 0;
             while (await TryAddNextAsync(reader, cancellationToken).ConfigureAwait(false))
             {
                 if (_batch.IsEmpty)
@@ -65,7 +76,7 @@ internal sealed class Importer(ProgramStore store, string tenant, TenantLimits q
                     );
             }
             await StageAsync(cancellationToken).ConfigureAwait(false);
-            await _session.PublishAsync().ConfigureAwait(false);
+            _omissions.AddRange(await _session.PublishAsync().ConfigureAwait(false));
         }
         progress?.Report(new OperationProgress(rules.Programs, rules.Programs));
         return new ImportSummary
@@ -73,7 +84,16 @@ internal sealed class Importer(ProgramStore store, string tenant, TenantLimits q
             Id = Suspensions.Format(_session.Id),
             Tenant = tenant,
             Archive = rules.Summary,
+            Omissions = _omissions,
         };
+    }
+
+    private int FindMaxRecordBytes()
+    {
+        long maxImageBytes = Vm.Image.ImageFormat.MaxBytes + MaxEnvelopeBytes;
+        long affordable = Math.Max(MemoryBytes / CopiesPerRecord, LargeRecordGate.MinBytes);
+        long needed = Math.Min(Math.Max(MaxSnapshotBytes, maxImageBytes), ArchiveFormat.MaxRecordBytes);
+        return (int)Math.Min(needed, affordable);
     }
 
     /// <summary>Reads a record, and stages the batch if that fills it, as a large record always does.</summary>
@@ -92,6 +112,8 @@ internal sealed class Importer(ProgramStore store, string tenant, TenantLimits q
             return false;
         CheckSize(record, length);
         Add(record, reader.Rules);
+        if (record.Settings is { } settings)
+            AddSettings(settings, reader);
         foreach (ArchivedDeletion deletion in record.Deletions?.Items ?? [])
         {
             _batch.AddDeletion(new Deletion(deletion.Subject, deletion.Number, deletion.IsReplacement));
@@ -130,7 +152,7 @@ internal sealed class Importer(ProgramStore store, string tenant, TenantLimits q
     private void CheckSize(ArchiveRecord record, int length)
     {
         bool isPayload = record is { Watch: not null } or { Result: not null } or { Output: not null };
-        if (isPayload && length > (long)programLimits.PayloadBytes + MaxEnvelopeBytes)
+        if (isPayload && length > (long)_programLimits.PayloadBytes + MaxEnvelopeBytes)
             throw TooLarge($"a watch, result or output of {length:N0} bytes", "iridium.limits.max-payload-bytes");
         long maxHistoryBytes = 2 * MaxSnapshotBytes + Retention.MaxHistoryBytes + 2L * Retention.MaxPinnedHistoryBytes;
         bool isHistory = record is { Entry: not null } or { Snapshot: not null };
@@ -183,6 +205,12 @@ internal sealed class Importer(ProgramStore store, string tenant, TenantLimits q
             case ArchiveRecord.KindOneofCase.Delivery:
                 AddDelivery(record.Delivery);
                 break;
+            case ArchiveRecord.KindOneofCase.LoggedEvent:
+                AddEvent(record.LoggedEvent.Event.ToArrayWithoutCopy(), record.LoggedEvent.PublishedAt);
+                break;
+            case ArchiveRecord.KindOneofCase.Run:
+                _batch.AddRow(record.CalculateSize(), write => _session.Events.AddRun(write, record.Run.ToRun(tenant)));
+                break;
             case ArchiveRecord.KindOneofCase.EventId:
                 AddEventId(record.EventId);
                 break;
@@ -208,7 +236,7 @@ internal sealed class Importer(ProgramStore store, string tenant, TenantLimits q
     {
         var name = new ProgramId(tenant, program.Name);
         origin = origin with { CreatedAt = ArchiveFormat.ToTime(program.CreatedAt) };
-        var state = program.ToState() with { MemoryBytes = Math.Min(program.MemoryBytes, programLimits.HeapBytes) };
+        var state = program.ToState() with { MemoryBytes = Math.Min(program.MemoryBytes, _programLimits.HeapBytes) };
         var record = new ProgramRecord(_nextInstance++, name, origin, Suspensions.NewId(), state, PreferredNode: null)
         {
             ImportedSender = program.Sender,
@@ -233,18 +261,18 @@ internal sealed class Importer(ProgramStore store, string tenant, TenantLimits q
     private void AddIdentity(Identity identity, ArchiveRules rules)
     {
         RecordedLimits recorded = identity.Limits;
-        CheckLimit(recorded.HeapBytes, programLimits.HeapBytes, "max-program-memory-bytes");
-        CheckLimit(recorded.CallFuel, programLimits.CallFuel, "max-fuel-per-call");
-        CheckLimit(recorded.StackSlots, programLimits.StackSlots, "iridium.vm.max-stack-slots");
-        CheckLimit(recorded.PayloadBytes, programLimits.PayloadBytes, "iridium.limits.max-payload-bytes");
-        CheckLimit(recorded.OutputBytes, programLimits.OutputBytes, "iridium.vm.output.total");
+        CheckLimit(recorded.HeapBytes, _programLimits.HeapBytes, "max-program-memory-bytes");
+        CheckLimit(recorded.CallFuel, _programLimits.CallFuel, "max-fuel-per-call");
+        CheckLimit(recorded.StackSlots, _programLimits.StackSlots, "iridium.vm.max-stack-slots");
+        CheckLimit(recorded.PayloadBytes, _programLimits.PayloadBytes, "iridium.limits.max-payload-bytes");
+        CheckLimit(recorded.OutputBytes, _programLimits.OutputBytes, "iridium.vm.output.total");
         // A longer wait costs the node nothing, so the source may have had another timeout.
         CheckLimit(recorded.CallTimeout, int.MaxValue, "iridium.limits.call-timeout");
-        CheckLimit(recorded.MaxTasks, programLimits.MaxTasks, "iridium.limits.max-tasks");
-        CheckLimit(recorded.MaxTimers, programLimits.MaxTimers, "iridium.limits.max-timers");
-        CheckLimit(recorded.MaxHostCalls, programLimits.MaxHostCalls, "iridium.limits.max-host-calls-in-flight");
+        CheckLimit(recorded.MaxTasks, _programLimits.MaxTasks, "iridium.limits.max-tasks");
+        CheckLimit(recorded.MaxTimers, _programLimits.MaxTimers, "iridium.limits.max-timers");
+        CheckLimit(recorded.MaxHostCalls, _programLimits.MaxHostCalls, "iridium.limits.max-host-calls-in-flight");
         bool isUnboundedScript = _program!.Record.Origin.Kind == ProgramKind.Script && !recorded.BoundsScripts;
-        if (isUnboundedScript && programLimits.BoundsScripts)
+        if (isUnboundedScript && _programLimits.BoundsScripts)
             throw new QuotaExceededException(
                 nameof(TenantLimits.MaxFuelPerCall),
                 $"The script '{_program.Record.Id}' ran without a limit on its fuel, which only the tenant "
@@ -302,28 +330,45 @@ internal sealed class Importer(ProgramStore store, string tenant, TenantLimits q
         var identity = new EventIdentity(id.IdHash, id.SourceHash, id.ContentHash);
         DateTimeOffset at = ArchiveFormat.ToTime(id.PublishedAt);
         _batch.AddRow(0, write =>
-            store.Events.Insert(write, _session.TenantId, identity, header: null, whole: null, at, _session.Id)
+            _session.Events.AddId(write, identity, id.Webhook.Length > 0 ? id.Webhook : null, at)
         );
     }
 
+    private RoutedEvent AddEvent(byte[] whole, long publishedAt)
+    {
+        if (whole.Length > (long)_programLimits.PayloadBytes + MaxEnvelopeBytes)
+            throw TooLarge($"an event of {whole.Length:N0} bytes", "iridium.limits.max-payload-bytes", tenant);
+        StoredEvent header = StoredEvent.Parser.WithDiscardUnknownFields(true).ParseFrom(whole).ToHeader();
+        var identity = EventIdentity.Of(header);
+        DateTimeOffset at = ArchiveFormat.ToTime(publishedAt);
+        _batch.AddRow(whole.Length, write =>
+            store.Events.Insert(write, _session.TenantId, identity, header, whole, at, _session.Id)
+        );
+        return new RoutedEvent(_session.TenantId, EventLog.NumberOf(_session.TenantId, identity), header, at);
+    }
+
+    /// <remarks>It has its event again, because that may have been published after the log was exported.</remarks>
     private void AddDelivery(ArchivedDelivery delivery)
     {
         byte[] whole = delivery.Event.ToArrayWithoutCopy();
-        if (whole.Length > (long)programLimits.PayloadBytes + MaxEnvelopeBytes)
-            throw TooLarge($"an event of {whole.Length:N0} bytes", "iridium.limits.max-payload-bytes", delivery.Target);
-        StoredEvent header = StoredEvent.Parser.WithDiscardUnknownFields(true).ParseFrom(whole).ToHeader();
-        var route = new EventRoute(delivery.Target, delivery.Function, delivery.IsSerial, delivery.Key);
-        _batch.AddRow(whole.Length, write =>
+        RoutedEvent routed = AddEvent(whole, delivery.PublishedAt) with
         {
-            var identity = EventIdentity.Of(header);
-            DateTimeOffset at = ArchiveFormat.ToTime(delivery.PublishedAt);
-            store.Events.Insert(write, _session.TenantId, identity, header, whole, at, _session.Id);
-            var routed = new RoutedEvent(_session.TenantId, EventLog.NumberOf(_session.TenantId, identity), header, at)
-            {
-                Import = _session.Id,
-            };
-            EventRouter.Add(write, routed, route, delivery.Routing);
-        });
+            PinnedVersion = delivery.HasPinnedVersion ? delivery.PinnedVersion : null,
+        };
+        var route = new EventRoute(delivery.Target, delivery.Function, delivery.IsSerial, delivery.Key);
+        _batch.AddRow(0, write => _session.Events.AddDelivery(write, routed, whole, route, delivery.Routing));
+    }
+
+    private void AddSettings(ArchivedSettings settings, ArchiveReader reader)
+    {
+        if (OperatorKeys is null)
+        {
+            _omissions.Add("Only an operator can import limits, grants, tokens, secrets and webhooks.");
+            return;
+        }
+        _session.Settings = settings.ToSettings(reader.Rules.Summary.Tenant, tenant, OperatorKeys, _omissions);
+        (_session.Quotas, _programLimits) = limitsWith(_session.Settings);
+        reader.MaxRecordBytes = FindMaxRecordBytes();
     }
 
     private void AddWatch(ArchivedWatch archived)

@@ -25,19 +25,30 @@ internal sealed class ArchiveClient(string tenant, ClientContext context)
 
     public async Task<ImportSummary> ImportAsync(
         Stream source,
+        bool isOperator,
         IProgress<OperationProgress>? progress,
         CancellationToken cancellationToken
     )
     {
         (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        Tenant target = await node.Tenants.GetAsync(tenant).ConfigureAwait(false);
-        var importer = new Importer(store, tenant, target.Limits, target.ProgramLimits)
+        TenantLimits own = (await store.Tenants.FindAsync(tenant).ConfigureAwait(false))?.Limits ?? new();
+        var importer = new Importer(store, tenant, LimitsWith)
         {
+            OperatorKeys = isOperator ? new SecretKeys(context.Options.Secrets) : null,
             LargeRecords = context.LargeRecords,
             MemoryBytes = node.Memory.BudgetBytes,
             Retention = context.Options.Store,
         };
-        return await importer.RunAsync(source, progress, cancellationToken).ConfigureAwait(false);
+        ImportSummary import = await importer.RunAsync(source, progress, cancellationToken).ConfigureAwait(false);
+        await RefreshAsync().ConfigureAwait(false);
+        return import;
+
+        (TenantLimits, RecordedLimits) LimitsWith(TenantSettings? settings)
+        {
+            var target = new Tenant(tenant, context.Options, context.Node.Environment);
+            target.Update(new TenantDescription { Name = tenant, Limits = settings?.Complete(own) ?? own });
+            return (target.Limits, target.ProgramLimits);
+        }
     }
 
     public async Task<long> ResumeAsync(ResumeOptions options, CancellationToken cancellationToken)

@@ -434,7 +434,7 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
     )
     {
         ArgumentNullException.ThrowIfNull(archive);
-        return new ArchiveClient(tenant, context).ImportAsync(archive, progress, cancellationToken);
+        return new ArchiveClient(tenant, context).ImportAsync(archive, isOperator: false, progress, cancellationToken);
     }
 
     public Task<long> ResumeImportedAsync(

@@ -90,14 +90,7 @@ internal sealed class IridiumTenants(ClientContext context) : IIridiumTenants
     public Task SetLimitsAsync(string tenant, TenantLimits limits, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(limits);
-        foreach (System.Reflection.PropertyInfo limit in typeof(TenantLimits).GetProperties())
-        {
-            if (limit.GetValue(limits) is long and <= 0 or int and <= 0)
-                throw new ArgumentException(
-                    $"{limit.Name} must be above zero, or null for its default. To stop a tenant, suspend it.",
-                    nameof(limits)
-                );
-        }
+        limits.Validate(nameof(limits));
         if (limits.MaxProgramMemoryBytes < MemoryBudget.BaseBytes || limits.MaxMemoryBytes < MemoryBudget.BaseBytes)
             throw new ArgumentException(
                 $"A limit on memory must be at least {MemoryBudget.BaseBytes:N0} bytes.",
@@ -131,6 +124,18 @@ internal sealed class IridiumTenants(ClientContext context) : IIridiumTenants
         (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         var keys = new SecretKeys(context.Options.Secrets, await store.GetLinkKeyAsync().ConfigureAwait(false));
         return await store.Secrets.RotateAsync(keys, cancellationToken).ConfigureAwait(false);
+    }
+
+    public Task<ImportSummary> ImportAsync(
+        string tenant,
+        Stream archive,
+        IProgress<OperationProgress>? progress = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        Names.ValidateTenant(tenant, nameof(tenant));
+        ArgumentNullException.ThrowIfNull(archive);
+        return new ArchiveClient(tenant, context).ImportAsync(archive, isOperator: true, progress, cancellationToken);
     }
 
     public Task RevokeLinksAsync(string tenant, CancellationToken cancellationToken = default) =>

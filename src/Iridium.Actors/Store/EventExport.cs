@@ -2,48 +2,116 @@ using Iridium.Actors.Store.Sql;
 
 namespace Iridium.Actors.Store;
 
-internal sealed record ExportedId(
+/// <param name="HasData">False if only its id is kept.</param>
+/// <param name="Data">Null if it is too large for a page.</param>
+internal sealed record ExportedEvent(
     long Number,
-    long IdHash,
-    long SourceHash,
-    long ContentHash,
-    DateTimeOffset PublishedAt
+    EventIdentity Identity,
+    string? Webhook,
+    DateTimeOffset PublishedAt,
+    bool HasData,
+    byte[]? Data
 );
 
-/// <summary>Reads a tenant's events for an archive.</summary>
-internal sealed class EventExport(SqlDatabase database, string tenant)
-{
-    private const int Page = 200;
+/// <summary>The run of an event, without the numbers that tie it to a store.</summary>
+/// <param name="HasInstance">Whether the end or the deletion of its program can still change it.</param>
+internal sealed record PortableRun(
+    EventIdentity Event,
+    ProgramId Program,
+    string Handler,
+    long Retry,
+    bool HasInstance,
+    ProgramRun Run
+);
 
-    public Task<IReadOnlyList<ExportedId>> ListIdsAsync(long after, int limit) =>
-        database.QueryAsync<ExportedId>(
+internal sealed record ExportedRun(long Number, PortableRun Run);
+
+/// <summary>Reads a tenant's log for an archive, or the part of it that concerns one deployment or program.</summary>
+internal sealed class EventExport(SqlDatabase database, string tenant, string? deployment, string? program)
+{
+    /// <summary>With <see cref="InboxTable.MaxSmallBytes"/>, a page has about three megabytes at most.</summary>
+    public const int Page = 200;
+
+    private SqlText Owner => TenantTable.IdOf(tenant);
+
+    public Task<IReadOnlyList<ExportedEvent>> ListEventsAsync(ExportedEvent? after)
+    {
+        SqlText hasRun = $"""
+            AND EXISTS (SELECT 1 FROM iridium_run r {Db.Index("iridium_run_event")}
+                WHERE r.tenant = e.tenant AND r.event = e.number {InScope($"r.program")})
+            """;
+        return database.QueryAsync(
             $"""
-            SELECT number, id_hash, source_hash, content_hash, published_at FROM iridium_event e
-            WHERE tenant = {TenantTable.IdOf(tenant)} AND number > {after} AND {ImportTable.IsPublished("e")}
-            ORDER BY number LIMIT {limit}
-            """
+            SELECT number, id_hash, source_hash, content_hash, webhook, published_at, data IS NOT NULL AS has_data,
+                CASE WHEN length(data) <= {InboxTable.MaxSmallBytes} THEN data END AS small
+            FROM iridium_event e WHERE tenant = {Owner} AND number > {after?.Number ?? 0}
+                AND {ImportTable.IsPublished("e")} {SqlText.If((deployment ?? program) is not null, hasRun)}
+            ORDER BY number LIMIT {Page}
+            """,
+            row => new ExportedEvent(
+                row.Long("number"),
+                row.As<EventIdentity>(),
+                row.TextOrNull("webhook"),
+                row.Time("published_at"),
+                row.Bool("has_data"),
+                row.BytesOrNull("small")
+            )
+        );
+    }
+
+    /// <returns>Null if the event has been removed meanwhile.</returns>
+    public Task<byte[]?> FindDataAsync(long number) =>
+        database.FindAsync<byte[]>($"SELECT data FROM iridium_event WHERE tenant = {Owner} AND number = {number}");
+
+    /// <summary>Reads the runs of events, except the queued ones, for which the rows of the inbox stand.</summary>
+    public Task<IReadOnlyList<ExportedRun>> ListRunsAsync(ExportedRun? after) =>
+        database.QueryAsync(
+            $"""
+            SELECT r.*, e.id_hash, e.source_hash, e.content_hash FROM iridium_run r CROSS JOIN iridium_event e
+            WHERE r.tenant = {Owner} AND r.number > {after?.Number ?? 0} AND r.status <> 'queued'
+                AND e.tenant = r.tenant AND e.number = r.event AND {ImportTable.IsPublished("r")}
+                {InScope($"r.program")}
+            ORDER BY r.number LIMIT {Page}
+            """,
+            row => new ExportedRun(
+                row.Long("number"),
+                new PortableRun(
+                    row.As<EventIdentity>(),
+                    new ProgramId(tenant, row.Text("program")),
+                    row.Text("handler"),
+                    row.Long("retry"),
+                    row.LongOrNull("instance") is not null,
+                    RunTable.Read(row)
+                )
+            )
         );
 
-    /// <summary>Reads the next events of the inbox: a page of small ones, or one that is large.</summary>
-    public async Task<IReadOnlyList<InboxRow>> ListWaitingAsync(EventQuery query, InboxRow? after)
-    {
-        IReadOnlyList<InboxRow> page = await ReadAsync(InboxTable.MaxSmallBytes, Page).ConfigureAwait(false);
-        return page is [{ Payload: null }, ..]
-            ? await ReadAsync(int.MaxValue, 1).ConfigureAwait(false)
-            : [.. page.TakeWhile(row => row.Payload is not null)];
+    /// <summary>Reads the events of the inbox, those of each instance in their order.</summary>
+    public Task<IReadOnlyList<InboxRow>> ListWaitingAsync(InboxRow? after) =>
+        database.QueryAsync(
+            $"""
+            SELECT n.target, {InboxTable.Columns(InboxTable.MaxSmallBytes)}
+            FROM iridium_inbox n {Db.Index("iridium_inbox_target")}
+            WHERE tenant = {Owner} AND kind = 'event' AND {ImportTable.IsPublished("n")} {InScope($"n.target")}
+                AND (target, kind, position, number)
+                    > ({after?.Target.Name ?? ""}, 'event', {after?.Position ?? 0}, {after?.Number ?? 0})
+            ORDER BY target, kind, position, number LIMIT {Page}
+            """,
+            row => InboxTable.Read(row, new ProgramId(tenant, row.Text("target")))
+        );
 
-        Task<IReadOnlyList<InboxRow>> ReadAsync(int maxBytes, int limit) =>
-            database.QueryAsync(
-                $"""
-                SELECT n.target, {InboxTable.Columns(maxBytes)} FROM iridium_inbox n {Db.Index("iridium_inbox_target")}
-                WHERE tenant = {TenantTable.IdOf(tenant)} AND kind = 'event' AND {ImportTable.IsPublished("n")}
-                    AND (target, kind, position, number)
-                        > ({after?.Target.Name ?? ""}, 'event', {after?.Position ?? 0}, {after?.Number ?? 0})
-                    {SqlText.If(query.Deployment is not null, $"AND deployment = {query.Deployment}")}
-                    {SqlText.If(query.Program is not null, $"AND target = {query.Program}")}
-                ORDER BY target, kind, position, number LIMIT {limit}
-                """,
-                row => InboxTable.Read(row, new ProgramId(tenant, row.Text("target")))
-            );
-    }
+    /// <summary>Returns a value that changes whenever an event enters or leaves the inbox.</summary>
+    public Task<(long Rows, long? Latest)> SummarizeWaitingAsync() =>
+        database.FindAsync(
+            $"""
+            SELECT COUNT(*) AS total, MAX(number) AS latest FROM iridium_inbox WHERE tenant = {Owner} AND kind = 'event'
+            """,
+            row => (row.Long("total"), row.LongOrNull("latest"))
+        );
+
+    private SqlText InScope(SqlText target) =>
+        $"""
+            {SqlText.If(deployment is not null, $"AND deployment = {deployment}")}
+            {SqlText.If(program is not null, $"AND {target} = {program}")}
+            """;
 }

@@ -55,13 +55,14 @@ internal sealed class EventLog(SqlDatabase database)
     /// <summary>For how long after its publication a repeated event is recognized.</summary>
     public static readonly TimeSpan IdRetention = TimeSpan.FromDays(7);
 
-    /// <summary>A condition on an event <c>e</c>: none of its runs can still need it.</summary>
+    /// <summary>A condition on an event <c>e</c>: neither a run nor a move can still need it.</summary>
     private static readonly SqlText IsFinished = $"""
         NOT EXISTS (SELECT 1 FROM iridium_run r {Db.Index("iridium_run_event")}
             WHERE r.tenant = e.tenant AND r.event = e.number AND r.status || '' IN {RunTable.Unfinished})
+            AND (SELECT t.moved_by FROM iridium_tenant t WHERE t.id = e.tenant) IS NULL
         """;
 
-    private sealed record Known(long ContentHash, bool HasData, string? Deployment);
+    private sealed record Known(long ContentHash, bool HasData, string? Deployment, bool IsPublished);
 
     private sealed record Logged(DateTimeOffset PublishedAt, long Number);
 
@@ -101,19 +102,19 @@ internal sealed class EventLog(SqlDatabase database)
         });
 
     /// <summary>Adds an event unless its id is known.</summary>
-    /// <param name="whole">The serialized event; null if only its id is kept.</param>
+    /// <param name="whole">The serialized event.</param>
     /// <param name="import">The import that stages it; otherwise null.</param>
     public void Insert(
         SqlTransaction transaction,
         long tenant,
         EventIdentity identity,
-        StoredEvent? header,
-        byte[]? whole,
+        StoredEvent header,
+        byte[] whole,
         DateTimeOffset publishedAt,
         long? import = null
     )
     {
-        bool isOfWebhook = header?.Source.StartsWith(EventNames.WebhookSourcePrefix, StringComparison.Ordinal) == true;
+        bool isOfWebhook = header.Source.StartsWith(EventNames.WebhookSourcePrefix, StringComparison.Ordinal);
 
         (string, SqlValue)[] columns =
         [
@@ -121,24 +122,21 @@ internal sealed class EventLog(SqlDatabase database)
             ("id_hash", identity.IdHash),
             ("source_hash", identity.SourceHash),
             ("content_hash", identity.ContentHash),
-            ("webhook", isOfWebhook ? header!.Source[EventNames.WebhookSourcePrefix.Length..] : null),
+            ("webhook", isOfWebhook ? header.Source[EventNames.WebhookSourcePrefix.Length..] : null),
             ("published_at", publishedAt),
-            ("expires_at", RunTable.After(publishedAt, whole is null ? IdRetention : Retention)),
+            ("expires_at", RunTable.After(publishedAt, Retention)),
             ("suspension", import),
-            ("id", header?.Id),
-            ("type", header?.Type),
-            ("source", header?.Source),
-            ("subject", header?.Subject is [_, ..] subject ? subject : null),
-            ("happened_at", header?.At),
+            ("id", header.Id),
+            ("type", header.Type),
+            ("source", header.Source),
+            ("subject", header.Subject is [_, ..] subject ? subject : null),
+            ("happened_at", header.At),
             ("data", whole),
         ];
         transaction.Add(
             $"""
             INSERT INTO iridium_event ({columns:names}) VALUES ({columns:values})
-            ON CONFLICT (tenant, id_hash, source_hash) DO UPDATE SET id = excluded.id, type = excluded.type,
-                source = excluded.source, subject = excluded.subject, happened_at = excluded.happened_at,
-                data = excluded.data
-            WHERE iridium_event.data IS NULL
+            ON CONFLICT (tenant, id_hash, source_hash) DO NOTHING
             """
         );
     }
@@ -196,7 +194,7 @@ internal sealed class EventLog(SqlDatabase database)
         }
     }
 
-    private static StoredEvent ToHeader(SqlRow row) =>
+    public static StoredEvent ToHeader(SqlRow row) =>
         new()
         {
             Id = row.Text("id"),
@@ -232,11 +230,18 @@ internal sealed class EventLog(SqlDatabase database)
     private static SqlQuery<Known> Find(SqlTransaction transaction, SqlText tenant, EventIdentity identity) =>
         transaction.Add(
             $"""
-            SELECT e.content_hash, e.data IS NOT NULL AS has_data, r.deployment FROM iridium_event e
+            SELECT e.content_hash, e.data IS NOT NULL AS has_data, r.deployment,
+                {ImportTable.IsPublished("e")} AS is_published
+            FROM iridium_event e
             LEFT JOIN iridium_run r {Db.Index("iridium_run_event")} ON r.tenant = e.tenant AND r.event = e.number
             WHERE {Is(tenant, identity)}
             """,
-            row => new Known(row.Long("content_hash"), row.Bool("has_data"), row.TextOrNull("deployment"))
+            row => new Known(
+                row.Long("content_hash"),
+                row.Bool("has_data"),
+                row.TextOrNull("deployment"),
+                row.Bool("is_published")
+            )
         );
 
     /// <returns>Null if there is no such tenant.</returns>
@@ -272,6 +277,11 @@ internal sealed class EventLog(SqlDatabase database)
 
         Publication Append(StoredEvent published, EventIdentity identity, List<Known> earlier)
         {
+            // If the import failed, the row that has acknowledged this event would be removed.
+            if (earlier is [{ IsPublished: false }, ..])
+                return Reject(
+                    new StoreUnavailableException($"An import is adding the event '{published.Id}'. Publish it again.")
+                );
             if (earlier is [var first, ..] && first.ContentHash != identity.ContentHash)
                 return Reject(
                     new IdempotencyKeyConflictException(

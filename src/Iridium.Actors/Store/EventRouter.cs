@@ -43,17 +43,20 @@ internal sealed class EventRouter(SqlDatabase database)
     private sealed record Waiting(EventRoute Route, long Run, long Position, DateTimeOffset PublishedAt);
 
     /// <param name="deployment">Null for all that have handlers.</param>
+    /// <param name="import">The import whose staged deployments to read; null for the published ones.</param>
     public static SqlQuery<Subscriber> ReadSubscribers(
         SqlTransaction transaction,
         SqlText tenant,
-        string? deployment = null
+        string? deployment = null,
+        long? import = null
     ) =>
         transaction.Add(
             $"""
             SELECT d.name, d.version, d.handlers, d.canary_percent, s.version AS stable, s.handlers AS stable_handlers
             FROM iridium_deployment d LEFT JOIN iridium_deployment s
                 ON d.canary_percent > 0 AND s.tenant = d.tenant AND s.name = d.name AND s.version = d.stable_version
-            WHERE d.tenant = {tenant} AND {ImportTable.IsPublished("d")}
+            WHERE d.tenant = {tenant}
+                AND {SqlText.If(import is null, ImportTable.IsPublished("d"), $"d.suspension = {import}")}
                 AND {SqlText.If(
                 deployment is null,
                 $"(d.handlers <> '' OR s.handlers <> '')",
@@ -88,7 +91,7 @@ internal sealed class EventRouter(SqlDatabase database)
                 position, published_at, is_serial, routing, pinned_version, suspension)
             SELECT tenant, {route.IdempotencyKey}, 'event', program, 'due', {Db.NowPlus(InboxTable.Grace)}, handler,
                 deployment, event, number, COALESCE({routed.Position}, number), started_at, {route.IsSerial},
-                {routing}, {(long?)routed.PinnedVersion}, suspension
+                {routing}, {(long?)routed.PinnedVersion}, {routed.Import}
             FROM iridium_run WHERE {run} ON CONFLICT DO NOTHING
             """
         );

@@ -24,6 +24,20 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
 
     public long TenantId { get; private set; }
 
+    public TenantLimits Quotas { get; set; } = quotas;
+
+    /// <summary>Available once the import has begun.</summary>
+    public EventImport Events => field ??= new EventImport(database, TenantId, Id);
+
+    /// <summary>Whether the events that the tenant has taken before are meant for the imported deployments.</summary>
+    public bool RoutesOwnEvents { get; set; }
+
+    /// <summary>The links of the imported programs have been revoked this often, and must stay revoked.</summary>
+    public long LinkEpoch { get; set; }
+
+    /// <summary>Written when the import is published; null for none.</summary>
+    public TenantSettings? Settings { get; set; }
+
     /// <summary>
     /// Whether the programs may join a deployment that exists, provided that it has the same code in each version.
     /// </summary>
@@ -52,11 +66,20 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
         await RequireRoomAsync().ConfigureAwait(false);
     }
 
-    public async Task PublishAsync()
+    /// <inheritdoc cref="TenantSettings.WriteAsync" path="/returns"/>
+    public async Task<List<string>> PublishAsync()
     {
         try
         {
-            await database.WriteAsync("import", PublishAsync).ConfigureAwait(false);
+            for (long after = 0; ; _stagedBatches++)
+            {
+                (long? next, List<string> omissions) = await database
+                    .WriteAsync("import", transaction => TryPublishAsync(transaction, after))
+                    .ConfigureAwait(false);
+                if (next is null)
+                    return omissions;
+                after = next.Value;
+            }
         }
         catch (StoreUnavailableException outage)
         {
@@ -89,9 +112,18 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
         }
     }
 
-    private async ValueTask<bool> PublishAsync(SqlTransaction transaction)
+    /// <summary>
+    /// Routes a page of the tenant's own events, and publishes the import if that was the last. Publishers take the
+    /// same lock, so each event is routed either here or by its publisher.
+    /// </summary>
+    private async ValueTask<(long? Next, List<string> Omissions)> TryPublishAsync(
+        SqlTransaction transaction,
+        long after
+    )
     {
         await LockAsync(transaction);
+        if (RoutesOwnEvents && await Events.RouteOwnAsync(transaction, after) is { } next)
+            return (next, []);
         long staged = await transaction.FindAsync<long>(
             $"SELECT COUNT(*) FROM iridium_deployment WHERE tenant = {TenantId} AND suspension = {Id}"
         );
@@ -108,9 +140,14 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
                 $"The name '{name}' would belong to both a deployment and a program that another one started. "
                     + $"{Unchanged} Delete one of them, or import under another tenant."
             );
+        Events.Publish(transaction);
+        transaction.Add(
+            $"UPDATE iridium_tenant SET link_epoch = {LinkEpoch} WHERE id = {TenantId} AND link_epoch < {LinkEpoch}"
+        );
+        List<string> omissions = Settings is null ? [] : await Settings.WriteAsync(transaction, TenantId);
         ImportTable.Delete(transaction, Id, TenantId);
         Revisions.Advance(transaction, tenant);
-        return true;
+        return (null, omissions);
     }
 
     private async ValueTask LockAsync(SqlTransaction transaction)
@@ -286,7 +323,7 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
     {
         var added = new TenantUsage { Programs = batch.Parts.Count(part => part.IsFirst) };
         TenantTable.AddUsage(transaction, $"id = {TenantId}", added);
-        if (quotas.MaxPrograms is { } limit && await TenantTable.LockQuotaAsync(transaction, tenant, limit) > limit)
+        if (Quotas.MaxPrograms is { } limit && await TenantTable.LockQuotaAsync(transaction, tenant, limit) > limit)
             throw Exceeded($"{limit:N0} programs (max-programs)");
     }
 
@@ -307,9 +344,9 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
     /// busy tenant is somewhat over its budget when it is exported.
     /// </remarks>
     private string? FindExcess(StorageCount count) =>
-        count.Stored > quotas.MaxStoredBytes ? $"{quotas.MaxStoredBytes:N0} stored bytes (max-stored-bytes)"
-        : count.History / 2 > quotas.MaxHistoryBytes
-            ? $"{quotas.MaxHistoryBytes:N0} bytes of history (max-history-bytes)"
+        count.Stored > Quotas.MaxStoredBytes ? $"{Quotas.MaxStoredBytes:N0} stored bytes (max-stored-bytes)"
+        : count.History / 2 > Quotas.MaxHistoryBytes
+            ? $"{Quotas.MaxHistoryBytes:N0} bytes of history (max-history-bytes)"
         : null;
 
     private QuotaExceededException Exceeded(string limit) =>

@@ -171,6 +171,7 @@ internal sealed class ImportTable(SqlDatabase database)
     /// <returns>Whether there were any.</returns>
     private static async ValueTask<bool> RemoveRowsAsync(SqlTransaction transaction, long id, long tenant)
     {
+        EventImport.Undo(transaction, tenant, id);
         string[] tables = ["iridium_inbox", "iridium_run", "iridium_event"];
         SqlStatement[] pages =
         [

@@ -59,6 +59,7 @@ internal sealed class RunTable(SqlDatabase database)
             VALUES ({routed.Tenant}, {route.Deployment}, {route.Target}, {key}, 'queued', {routed.Number},
                 {route.Function}, {route.IdempotencyKey}, {routed.PublishedAt}, {routed.Import}, {cause.ToByteArray()})
             ON CONFLICT (tenant, program, key, retry) DO UPDATE SET status = 'queued', ended_at = NULL, outcome = NULL
+            WHERE excluded.suspension IS NULL
             """
         );
         return $"tenant = {routed.Tenant} AND program = {route.Target} AND key = {key} AND retry = 0";
@@ -249,7 +250,7 @@ internal sealed class RunTable(SqlDatabase database)
             """;
     }
 
-    private static ProgramRun Read(SqlRow row) =>
+    public static ProgramRun Read(SqlRow row) =>
         new(
             row.Long("key"),
             RunCause.Parser.ParseFrom(row.Bytes("cause")),

@@ -50,6 +50,9 @@ internal sealed class SecretKeys(SecretOptions options, byte[]? storeKey = null)
     /// <summary>The id of the key that encrypts.</summary>
     public long CurrentId => IdOf(_keys[0]);
 
+    /// <summary>Returns a key for links for each of these. None of them decrypts a secret.</summary>
+    public byte[][] DeriveLinkKeys() => Array.ConvertAll(_keys, key => HMACSHA256.HashData(key, "links"u8));
+
     /// <summary>Returns keys that can encrypt.</summary>
     /// <exception cref="SecretRejectedException">There are none.</exception>
     public static SecretKeys Require(SecretOptions options) =>

@@ -48,12 +48,17 @@ internal sealed class SecretTable(SqlDatabase database)
     public static void DeleteAll(SqlTransaction transaction, long tenant) =>
         transaction.Add($"DELETE FROM iridium_secret WHERE tenant = {tenant}");
 
-    private static void Put(SqlTransaction transaction, long tenant, StoredSecret secret) =>
-        transaction.Add(
-            $"""
+    public static SqlText Insert(long tenant, StoredSecret secret) =>
+        $"""
             INSERT INTO iridium_secret (tenant, name, host, placement, updated_at, key_id, ciphertext)
             VALUES ({tenant}, {secret.Name}, {secret.Host}, {secret.Use}, {secret.UpdatedAt}, {secret.KeyId},
                 {secret.Ciphertext})
+            """;
+
+    private static void Put(SqlTransaction transaction, long tenant, StoredSecret secret) =>
+        transaction.Add(
+            $"""
+            {Insert(tenant, secret)}
             ON CONFLICT (tenant, name) DO UPDATE SET host = excluded.host, placement = excluded.placement,
                 updated_at = excluded.updated_at, key_id = excluded.key_id, ciphertext = excluded.ciphertext
             """
@@ -108,6 +113,9 @@ internal sealed class SecretTable(SqlDatabase database)
     /// <param name="host">A name in lower case, without a port.</param>
     public Task<IReadOnlyList<StoredSecret>> ListOfHostAsync(string tenant, string host) =>
         database.QueryAsync($"{Select} WHERE t.name = {tenant} AND {IsOfHost(host)}", Read);
+
+    public Task<IReadOnlyList<StoredSecret>> ListEncryptedAsync(string tenant) =>
+        database.QueryAsync($"{Select} WHERE t.name = {tenant} ORDER BY s.name", Read);
 
     public Task<IReadOnlyList<SecretDescription>> ListAsync(string tenant) =>
         database.QueryAsync(

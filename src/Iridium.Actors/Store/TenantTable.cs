@@ -72,7 +72,10 @@ internal sealed class TenantTable(SqlDatabase database)
         Paging.ReadAllAsync<TenantDescription>(pageSize, last => ListAsync(last?.Name, pageSize), cancellationToken);
 
     public static async ValueTask<TenantUsage> ReadUsageAsync(SqlTransaction transaction, long tenant) =>
-        (await transaction.QueryAsync($"{Select} WHERE id = {tenant}", Read))[0].Usage;
+        (await ReadAsync(transaction, tenant)).Usage;
+
+    public static async ValueTask<TenantDescription> ReadAsync(SqlTransaction transaction, long tenant) =>
+        (await transaction.QueryAsync($"{Select} WHERE id = {tenant}", Read))[0];
 
     /// <summary>
     /// Locks a tenant's row, which serializes the changes to its limits and deployments. Commits do not take the lock.
@@ -174,24 +177,25 @@ internal sealed class TenantTable(SqlDatabase database)
                     $"UPDATE iridium_tenant SET isolation = {change.Isolation?.ToString()} WHERE id = {id}"
                 );
             if (change.Limits is { } limits)
-            {
-                transaction.Add(
-                    $"""
-                    UPDATE iridium_tenant SET max_programs = {limits.MaxPrograms},
-                        max_stored_bytes = {limits.MaxStoredBytes},
-                        max_program_memory_bytes = {(long?)limits.MaxProgramMemoryBytes},
-                        max_history_bytes = {limits.MaxHistoryBytes},
-                        max_memory_bytes = {limits.MaxMemoryBytes}, max_fuel_per_call = {limits.MaxFuelPerCall},
-                        max_fuel_per_second = {limits.MaxFuelPerSecond},
-                        max_calls_per_second = {(long?)limits.MaxCallsPerSecond},
-                        max_concurrent_host_calls = {(long?)limits.MaxConcurrentHostCalls},
-                        max_concurrent_jobs = {(long?)limits.MaxConcurrentJobs}
-                    WHERE id = {id}
-                    """
-                );
-            }
+                SetLimits(transaction, id, limits);
             return Revisions.Advance(transaction, tenant);
         });
+
+    public static void SetLimits(SqlTransaction transaction, long id, TenantLimits limits) =>
+        transaction.Add(
+            $"""
+            UPDATE iridium_tenant SET max_programs = {limits.MaxPrograms},
+                max_stored_bytes = {limits.MaxStoredBytes},
+                max_program_memory_bytes = {(long?)limits.MaxProgramMemoryBytes},
+                max_history_bytes = {limits.MaxHistoryBytes},
+                max_memory_bytes = {limits.MaxMemoryBytes}, max_fuel_per_call = {limits.MaxFuelPerCall},
+                max_fuel_per_second = {limits.MaxFuelPerSecond},
+                max_calls_per_second = {(long?)limits.MaxCallsPerSecond},
+                max_concurrent_host_calls = {(long?)limits.MaxConcurrentHostCalls},
+                max_concurrent_jobs = {(long?)limits.MaxConcurrentJobs}
+            WHERE id = {id}
+            """
+        );
 
     private static TenantDescription Read(SqlRow row) =>
         new()

@@ -15,18 +15,23 @@ internal sealed class TokenTable(SqlDatabase database)
 
     public Task AddAsync(TokenRecord record) => database.WriteAsync("token", async transaction =>
         {
-            AccessToken token = record.Token;
-            if (token.Tenant is { } tenant)
+            if (record.Token.Tenant is { } tenant)
                 await TenantTable.CreateAndLockAsync(transaction, tenant);
-            return transaction.Add(
-                $"""
-                INSERT INTO iridium_token (id, name, roles, tenant, created_at, expires_at, is_revoked, secret_hash)
-                VALUES ({token.Id}, {token.Name}, {(long)token.Roles}, {token.Tenant}, {token.CreatedAt},
-                    {token.ExpiresAt}, {token.IsRevoked}, {record.SecretHash})
-                ON CONFLICT (id) DO NOTHING
-                """
-            );
+            return transaction.Add($"{Insert(record)} ON CONFLICT (id) DO NOTHING");
         });
+
+    public static SqlText Insert(TokenRecord record)
+    {
+        AccessToken token = record.Token;
+        return $"""
+            INSERT INTO iridium_token (id, name, roles, tenant, created_at, expires_at, is_revoked, secret_hash)
+            VALUES ({token.Id}, {token.Name}, {(long)token.Roles}, {token.Tenant}, {token.CreatedAt},
+                {token.ExpiresAt}, {token.IsRevoked}, {record.SecretHash})
+            """;
+    }
+
+    public Task<IReadOnlyList<TokenRecord>> ListUnrevokedAsync(string tenant) =>
+        database.QueryAsync($"SELECT {Columns} FROM iridium_token WHERE tenant = {tenant} AND NOT is_revoked", Read);
 
     public Task<TokenRecord?> FindAsync(string id) =>
         database.FindAsync($"SELECT {Columns} FROM iridium_token WHERE id = {id}", Read);

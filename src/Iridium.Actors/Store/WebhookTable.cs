@@ -124,23 +124,27 @@ internal sealed class WebhookTable(SqlDatabase database)
             return true;
         });
 
-    private static void Put(SqlTransaction transaction, long tenant, StoredSecret webhook)
+    public static SqlText Insert(long tenant, StoredSecret webhook) =>
+        $"""
+            INSERT INTO iridium_webhook (tenant, name, path, {ColumnsOf(webhook):names})
+            VALUES ({tenant}, {webhook.Name}, {webhook.Host}, {ColumnsOf(webhook):values})
+            """;
+
+    private static void Put(SqlTransaction transaction, long tenant, StoredSecret webhook) =>
+        transaction.Add(
+            $"{Insert(tenant, webhook)} ON CONFLICT (tenant, name) DO UPDATE SET {ColumnsOf(webhook):assignments}"
+        );
+
+    private static (string, SqlValue)[] ColumnsOf(StoredSecret webhook)
     {
         bool hasKeys = webhook.Ciphertext.Length > 0;
-        (string, SqlValue)[] columns =
+        return
         [
             ("scheme", webhook.Use),
             ("updated_at", webhook.UpdatedAt),
             ("key_id", hasKeys ? (long?)webhook.KeyId : null),
             ("ciphertext", hasKeys ? webhook.Ciphertext : null),
         ];
-        transaction.Add(
-            $"""
-            INSERT INTO iridium_webhook (tenant, name, path, {columns:names})
-            VALUES ({tenant}, {webhook.Name}, {webhook.Host}, {columns:values})
-            ON CONFLICT (tenant, name) DO UPDATE SET {columns:assignments}
-            """
-        );
     }
 
     private static WebhookActivity ActivityOf(SqlRow row) =>

@@ -150,7 +150,7 @@ internal sealed class LinkRoutes(IServiceProvider services)
         var holder = (Holder)request.Guest!;
         LinkContent link = holder.Link;
         request.AuditDetail = $"{link.Program} {link.Function}";
-        return await holder.Links.IsAliveAsync(link, request.Cancellation) ? link : throw Gone;
+        return await holder.Links.BindAsync(link, request.Cancellation) ?? throw Gone;
     }
 
     private async Task OpenAsync(ApiRequest request)

@@ -20,7 +20,7 @@ internal sealed class StoreRoutes(IServiceProvider services)
 
     private static readonly ApiParameter Program = new("program", "string", "Only this program, such as cart/ada.");
 
-    private static readonly ApiParameter Move = new("move", "boolean", "Whether to suspend what is exported first.");
+    private static readonly ApiParameter Move = new("move", "boolean", "Whether to suspend and move the tenant.");
 
     private static readonly ApiParameter Import = new(
         "import",
@@ -101,14 +101,14 @@ internal sealed class StoreRoutes(IServiceProvider services)
         await RolloutRoutes.RespondAsync(request, operation);
     }
 
-    private static Task ImportAsync(ApiRequest request)
+    private Task ImportAsync(ApiRequest request)
     {
         if (request.Context.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } limit)
             limit.MaxRequestBodySize = null;
         return RespondAsync(request, (progress, cancellation) => ImportAsync(request, progress, cancellation));
     }
 
-    private static async Task<ImportSummary> ImportAsync(
+    private async Task<ImportSummary> ImportAsync(
         ApiRequest request,
         IProgress<OperationProgress>? progress,
         CancellationToken cancellationToken
@@ -117,7 +117,10 @@ internal sealed class StoreRoutes(IServiceProvider services)
         Stream body = request.Context.Request.Body;
         try
         {
-            ImportSummary import = await request.Client.ImportAsync(body, progress, cancellationToken);
+            var tenants = services.GetRequiredService<IIridiumTenants>();
+            ImportSummary import = request.Caller.IsBound
+                ? await request.Client.ImportAsync(body, progress, cancellationToken)
+                : await tenants.ImportAsync(request.Client.Tenant, body, progress, cancellationToken);
             request.AuditDetail =
                 $"import {import.Id}, {import.Archive.Programs} programs of tenant {import.Archive.Tenant}";
             return import;

@@ -20,7 +20,7 @@ internal static class ArchiveCommands
         var program = new TextOption("--program", "deployment/key", "Only this program");
         var move = new FlagOption(
             "--move",
-            "Suspend the programs first, so that they can continue where the archive is imported"
+            "Suspend the whole tenant first, so that it can continue where the archive is imported"
         );
         var store = new TextOption(
             "--store",
@@ -95,6 +95,8 @@ internal static class ArchiveCommands
     {
         if (options is { Deployment: not null, Program: not null })
             throw session.Misuse("--deployment and --program exclude each other", "give one of them");
+        if (options is { Move: true } and not { Deployment: null, Program: null })
+            throw session.Misuse("only a whole tenant can move", "leave out --move, or --deployment and --program");
         ArchiveSummary archive;
         try
         {
@@ -149,13 +151,11 @@ internal static class ArchiveCommands
         string deployments = ClientSession.Count(archive.Deployments, "deployment");
         string target = path == StandardStream ? "standard output" : path;
         List<string> lines = [$"Exported {programs} and {deployments} of the tenant {archive.Tenant} to {target}."];
-        if (archive is { IsMove: true } and not { Deployment: null, Program: null })
-            lines.Add("Messages between these programs and those that stay behind will no longer arrive.");
-        string scope = archive.Program ?? (archive.Deployment is { } name ? $"--deployment {name}" : "--all");
+
         if (archive.IsMove)
             lines.Add(
                 $"They are suspended here. Delete them after the import, or undo the move with `iridium resume "
-                    + $"{scope} --tenant {archive.Tenant}`."
+                    + $"--all --tenant {archive.Tenant}`."
             );
         return string.Join('\n', lines);
     }
@@ -200,7 +200,8 @@ internal static class ArchiveCommands
             ? ""
             : "\nThe export did not suspend the originals. Make sure that they no longer run.";
         string programs = ClientSession.Count(import.Archive.Programs, "program");
-        return $"Imported {programs} into the tenant {import.Tenant}, suspended.{caution}\n"
+        string omissions = string.Concat(import.Omissions.Select(omission => $"\nLeft out: {omission}"));
+        return $"Imported {programs} into the tenant {import.Tenant}, suspended.{caution}{omissions}\n"
             + $"`iridium resume --import {import.Id} --tenant {import.Tenant}` lets them run.";
     }
 

@@ -43,7 +43,7 @@ public sealed class StatusTests : IDisposable
         Assert.All(await node.Client.ListProgramsAsync().ToListAsync(), order => Assert.Null(order.Node));
         Assert.Equal([0, 0, 1, 1], await node.Client.ListProgramsAsync().Select(order => order.Pending).ToListAsync());
 
-        await node.Client.ExportAsync(Stream.Null, new ExportOptions { Deployment = "order", Move = true });
+        await node.Client.ExportAsync(Stream.Null, new ExportOptions { Move = true });
         Assert.Equal(
             [new StatusCount(ProgramStatus.Suspended, 4)],
             (await node.Client.SummarizeProgramsAsync()).Statuses.ToArray()

@@ -538,7 +538,10 @@ public sealed class DashboardAccessTests(DashboardHost host)
     {
         await host.Acme.DeployAsync("moved", new ProgramSource("def ping(): return 1", "moved.py"));
         await host.Acme.GetProgram("moved").StartAsync();
-        await host.Acme.ExportAsync(Stream.Null, new ExportOptions { Deployment = "moved", Move = true });
+        var archive = new MemoryStream();
+        await host.Acme.ExportAsync(archive, new ExportOptions { Program = "moved" });
+        await host.Acme.GetProgram("moved").DeleteAsync();
+        await host.Acme.ImportAsync(new MemoryStream(archive.ToArray()));
         IssuedToken admin = await host
             .Services.GetRequiredService<IIridiumTokens>()
             .CreateAsync("admin", IridiumRoles.Admin, "acme");

@@ -92,7 +92,7 @@ public sealed class FleetPageTests(DashboardHost host) : IAsyncLifetime
             Assert.DoesNotContain("iridium tenants", shown);
         }
         Assert.Contains("Make it do less.", await SpinAsync());
-        await client.ExportAsync(Stream.Null, new ExportOptions { Deployment = "app", Move = true });
+        await client.ExportAsync(Stream.Null, new ExportOptions { Move = true });
         Assert.Contains("is suspended. Contact support.", await SpinAsync());
 
         async Task<string> SpinAsync()

@@ -576,6 +576,7 @@ CREATE TABLE iridium_event (
     published_at TIMESTAMPTZ NOT NULL,
     expires_at TIMESTAMPTZ,                 -- When the sweep next looks at it.
     suspension BIGINT,                      -- The import that has brought it.
+    refilled_by BIGINT,                     -- The import that has given it its data back.
     id TEXT,
     type TEXT,
     source TEXT,

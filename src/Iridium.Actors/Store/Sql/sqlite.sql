@@ -578,6 +578,7 @@ CREATE TABLE iridium_event (
     published_at TIMESTAMP NOT NULL,
     expires_at TIMESTAMP,                   -- When the sweep next looks at it.
     suspension INTEGER,                     -- The import that has brought it.
+    refilled_by INTEGER,                    -- The import that has given it its data back.
     id TEXT,
     type TEXT,
     source TEXT,

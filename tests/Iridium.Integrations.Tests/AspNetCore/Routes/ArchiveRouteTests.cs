@@ -35,6 +35,27 @@ public sealed class ArchiveRouteTests(SecuredApplication app) : IClassFixture<Se
     }
 
     [Fact]
+    public async Task Only_a_whole_tenant_moves_and_only_an_operator_imports_its_limits()
+    {
+        var tenants = new IridiumTenants(app.Client.Context);
+        await tenants.SetLimitsAsync("leaving", new TenantLimits { MaxPrograms = 77 });
+        (await app.SendAsync("POST /export?move=true&deployment=cart", null, app.Admin)).Is(400);
+        var archive = new MemoryStream();
+        await app.Client.ForTenant("leaving").ExportAsync(archive, new ExportOptions { Move = true });
+
+        Assert.Null(await ImportAsync("customer", await app.CreateTokenAsync(IridiumRoles.Admin, "customer")));
+        Assert.Equal(77, await ImportAsync("arriving", app.Admin));
+
+        async Task<long?> ImportAsync(string tenant, string token)
+        {
+            using HttpRequestMessage import = app.Request("POST /import", null, token, $"Iridium-Tenant: {tenant}");
+            import.Content = new ByteArrayContent(archive.ToArray());
+            (await app.SendAsync(import)).Is(200);
+            return (await tenants.GetAsync(tenant))!.Limits.MaxPrograms;
+        }
+    }
+
+    [Fact]
     public async Task An_archive_goes_to_the_callers_tenant_and_each_step_is_audited()
     {
         await app.Client.GetProgram("cart", "ada").CallAsync<int>("add", ["tea"]);
