@@ -23,11 +23,12 @@ internal sealed class Exporter(
 
     /// <summary>Whether any program of the archive may have an undelivered request.</summary>
     private bool _mayRepeatRequests;
+    private long? _move;
 
     private string? ProgramName => options.Program is { } name ? ProgramId.Parse(tenant, name).Name : null;
 
     /// <param name="announce">
-    /// Tells the nodes that a move has suspended deployments, or has taken the given programs from their owners.
+    /// Tells the nodes that a move has paused the tenant, or has taken the given programs from their owners.
     /// </param>
     public async Task<ArchiveSummary> RunAsync(DateTimeOffset now, Func<IReadOnlyList<ProgramRecord>, Task> announce)
     {
@@ -86,32 +87,20 @@ internal sealed class Exporter(
     }
 
     /// <summary>
-    /// Stops the creation of instances, and then suspends the programs. A message between two of them is then either in
+    /// Stops the creation of instances, and then fences the programs. A message between two of them is then either in
     /// the sender's history, which sends it again, or in both, where the recipient recognizes it.
     /// </summary>
     private async Task SuspendAsync(DateTimeOffset now, Func<IReadOnlyList<ProgramRecord>, Task> announce)
     {
-        long suspension = Suspensions.NewId();
-        await store.Suspensions.SuspendDeploymentsAsync(tenant, deployment: null, suspension).ConfigureAwait(false);
+        _move = await store.Pauses.BeginMoveAsync(tenant).ConfigureAwait(false);
         await announce([]).ConfigureAwait(false);
-
-        // A program that is not suspended yet can still create one that the pass has already gone by.
-        for (bool hasFound = true; hasFound; )
+        await foreach (ProgramRecord[] page in ListAsync().Chunk(Page).ConfigureAwait(false))
         {
-            hasFound = false;
-            await foreach (ProgramRecord[] page in ListAsync().Where(CanRun).Chunk(Page).ConfigureAwait(false))
-            {
-                hasFound = true;
-                List<ProgramRecord> active = await store
-                    .Suspensions.SuspendAsync(page, suspension, now)
-                    .ConfigureAwait(false);
-                if (active.Count > 0)
-                    await announce(active).ConfigureAwait(false);
-            }
+            List<ProgramRecord> active = await store.Pauses.FenceAsync(page, now).ConfigureAwait(false);
+            if (active.Count > 0)
+                await announce(active).ConfigureAwait(false);
         }
     }
-
-    private static bool CanRun(ProgramRecord program) => program.Suspension is null;
 
     private async Task WriteHeaderAsync(DateTimeOffset now, long total)
     {
@@ -165,10 +154,9 @@ internal sealed class Exporter(
         // After a deploy, an event can be routed to an instance that the pages have already passed.
         if (waiting != await events.SummarizeWaitingAsync().ConfigureAwait(false))
             throw new ProgramRejectedException("Events were routed again or discarded during the move. Export again.");
-        var late = await ListAsync().FirstOrDefaultAsync(CanRun, cancellationToken).ConfigureAwait(false);
-        if (late is not null)
+        if (_move is null || _move != await store.Pauses.FindMoveAsync(tenant).ConfigureAwait(false))
             throw new ProgramRejectedException(
-                $"'{late.Id}' was created or resumed during the move, so two copies could act. Export again."
+                $"Tenant {tenant} was resumed or deleted during the move, so two copies could act. Export again."
             );
     }
 

@@ -81,7 +81,7 @@ internal sealed class Importer(
         progress?.Report(new OperationProgress(rules.Programs, rules.Programs));
         return new ImportSummary
         {
-            Id = Suspensions.Format(_session.Id),
+            Id = PauseTable.Format(_session.Id),
             Tenant = tenant,
             Archive = rules.Summary,
             Omissions = _omissions,
@@ -237,7 +237,7 @@ internal sealed class Importer(
         var name = new ProgramId(tenant, program.Name);
         origin = origin with { CreatedAt = ArchiveFormat.ToTime(program.CreatedAt) };
         var state = program.ToState() with { MemoryBytes = Math.Min(program.MemoryBytes, _programLimits.HeapBytes) };
-        var record = new ProgramRecord(_nextInstance++, name, origin, Suspensions.NewId(), state, PreferredNode: null)
+        var record = new ProgramRecord(_nextInstance++, name, origin, PauseTable.NewId(), state, PreferredNode: null)
         {
             ImportedSender = program.Sender,
             PreviousDeletion = program.PreviousDeletion,

@@ -266,7 +266,8 @@ internal static class PlacementPolicy
         new Placement.Refuse(
             new Busy(
                 $"{subject} is suspended, because it was imported or moved. If no other copy of it runs, "
-                    + $"`iridium resume {arguments}` lets it continue"
+                    + $"`iridium resume {arguments}` lets it continue after an import, "
+                    + "and `iridium resume --all` after a move"
             )
             {
                 IsSuspended = true,

@@ -177,6 +177,9 @@ internal sealed class ProgramPlacer(
         Rollout? rollout = await FindRolloutAsync(tenant, template).ConfigureAwait(false);
         if (rollout is { Latest.IsSuspended: true })
             return Suspended($"the deployment '{template.Deployment}'", $"--deployment {template.Deployment}");
+        // The store would refuse the creation, without saying why.
+        if (rollout is null && await IsMovedAsync(tenant).ConfigureAwait(false))
+            return Suspended($"the tenant {tenant.Name}", "--all");
         Needs needs = await NeedsOfAsync(tenant, template, creation.Node).ConfigureAwait(false);
         request = Judge(request, needs, membership.View);
         if (FindOtherNode(request, needs, membership.View) is { } elsewhere)
@@ -277,4 +280,10 @@ internal sealed class ProgramPlacer(
         {
             Level = template.OldestLevel,
         };
+
+    private async Task<bool> IsMovedAsync(Tenant tenant) =>
+        await session
+            .ReadAsync(store => store.Pauses.FindMoveAsync(tenant.Name), CancellationToken.None)
+            .ConfigureAwait(false)
+            is not null;
 }

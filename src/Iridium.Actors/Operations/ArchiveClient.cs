@@ -53,20 +53,18 @@ internal sealed class ArchiveClient(string tenant, ClientContext context)
 
     public async Task<long> ResumeAsync(ResumeOptions options, CancellationToken cancellationToken)
     {
-        long? import = options.Import is { } id ? Suspensions.Parse(id, nameof(options)) : null;
+        long? import = options.Import is { } id ? PauseTable.Parse(id, nameof(options)) : null;
         if (options.Deployment is not null)
             Names.ValidateDeployment(options.Deployment, nameof(options));
         (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        bool hasDeployments = await ResumeDeploymentsAsync(store, options.Deployment, import).ConfigureAwait(false);
-        IAsyncEnumerable<ProgramRecord> programs = store
-            .Catalog.ReadAllAsync(tenant, new ProgramQuery { Status = ProgramStatus.Suspended }, cancellationToken)
-            .Where(program => import is null || program.Suspension == import)
-            .Where(program => options.Deployment is null || program.Origin.Deployment == options.Deployment);
-        long resumed = 0;
-        await foreach (ProgramRecord[] page in programs.Chunk(Page).ConfigureAwait(false))
-            resumed += await store.Suspensions.ResumeAsync(page).ConfigureAwait(false);
-        if (resumed > 0 || hasDeployments)
-            return resumed;
+        long? resumed = options.Deployment is { } deployment
+            ? await ResumeAsync(store, deployment, import, cancellationToken).ConfigureAwait(false)
+            : await store.Pauses.EndAsync(tenant, import).ConfigureAwait(false);
+        if (resumed is { } count)
+        {
+            await RefreshAsync().ConfigureAwait(false);
+            return count;
+        }
         // A script that moves a tenant must not go on to delete the source after a misspelled name.
         bool isFiltered = options != new ResumeOptions();
         return isFiltered || await store.Tenants.FindAsync(tenant).ConfigureAwait(false) is null
@@ -80,18 +78,38 @@ internal sealed class ArchiveClient(string tenant, ClientContext context)
     public async Task ResumeAsync(ProgramStore store, ProgramRecord program)
     {
         await ResumeDeploymentsAsync(store, program.Origin.Deployment, import: null).ConfigureAwait(false);
-        await store.Suspensions.ResumeAsync([program]).ConfigureAwait(false);
+        await store.Pauses.ResumeAsync([program]).ConfigureAwait(false);
     }
 
     /// <returns>Whether any was suspended.</returns>
     public async Task<bool> ResumeDeploymentsAsync(ProgramStore store, string? deployment, long? import)
     {
-        long versions = await store
-            .Suspensions.ResumeDeploymentsAsync(tenant, deployment, import)
-            .ConfigureAwait(false);
+        long versions = await store.Pauses.ResumeDeploymentsAsync(tenant, deployment, import).ConfigureAwait(false);
         if (versions > 0)
             await RefreshAsync().ConfigureAwait(false);
         return versions > 0;
+    }
+
+    /// <returns>The number of programs; null if nothing of the deployment was suspended.</returns>
+    private async Task<long?> ResumeAsync(
+        ProgramStore store,
+        string deployment,
+        long? import,
+        CancellationToken cancellationToken
+    )
+    {
+        bool hasDeployments = await ResumeDeploymentsAsync(store, deployment, import).ConfigureAwait(false);
+        IAsyncEnumerable<ProgramRecord> programs = store
+            .Catalog.ReadAllAsync(
+                tenant,
+                new ProgramQuery { Status = ProgramStatus.Suspended, Deployment = deployment },
+                cancellationToken
+            )
+            .Where(program => import is null || program.Suspension == import);
+        long resumed = 0;
+        await foreach (ProgramRecord[] page in programs.Chunk(Page).ConfigureAwait(false))
+            resumed += await store.Pauses.ResumeAsync(page).ConfigureAwait(false);
+        return resumed > 0 || hasDeployments ? resumed : null;
     }
 
     /// <remarks>

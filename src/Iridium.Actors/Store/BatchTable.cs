@@ -227,7 +227,7 @@ internal sealed class BatchTable(SqlDatabase database)
                     CatalogTable.Dismiss(transaction, changes[program.Instance].Row!);
                 break;
             case JobAction.Resume:
-                Suspensions.Resume(transaction, [.. valid]);
+                PauseTable.Resume(transaction, [.. valid]);
                 break;
         }
         return outcomes;

@@ -33,7 +33,7 @@ internal sealed class CatalogFilter
         if (query.HasRejectedUpgrade)
             Where($"p.rejection IS NOT NULL");
         if (query.Status == ProgramStatus.Suspended)
-            Where($"p.suspension IS NOT NULL");
+            Where($"{PauseTable.OfProgram} IS NOT NULL");
         if (query.WaitingAt is { } place)
             Where($"p.waits_at = {place.ToString():encoded} AND p.waits_at IS NOT NULL");
         if (query.CreatedSince is { } since)
@@ -54,7 +54,6 @@ internal sealed class CatalogFilter
             { WaitingAt: not null } => "waiting",
             { HasFailure: true } => "failure",
             { HasRejectedUpgrade: true } => "rejection",
-            { Status: ProgramStatus.Suspended } => "suspended",
             _ => null,
         };
 

@@ -61,6 +61,8 @@ internal sealed class CatalogQueries(SqlDatabase database)
     {
         if (!CatalogFilter.IsPossible(query))
             return [];
+        if (query.Status == ProgramStatus.Suspended && !await PauseTable.HasAnyAsync(transaction, tenant))
+            return [];
         ProgramStatus[] statuses = StoredStatus.Matching(query);
         bool hasStatus = query.IsAlive || query.Status is not (null or ProgramStatus.Suspended);
         List<long>? origins = query.Deployment is null
@@ -133,7 +135,7 @@ internal sealed class CatalogQueries(SqlDatabase database)
     }
 
     /// <summary>Counts the rows that a list finds, without those that show another status.</summary>
-    /// <remarks>The usual filters read nothing but an index, so the few suspended rows are subtracted.</remarks>
+    /// <remarks>The usual filters read nothing but an index, unless the tenant has a pause.</remarks>
     public Task<long> CountAsync(string tenant, ProgramQuery query) =>
         database.ReadAsync(transaction => CountAsync(transaction, tenant, query));
 
@@ -141,27 +143,23 @@ internal sealed class CatalogQueries(SqlDatabase database)
     {
         if (!CatalogFilter.IsPossible(query))
             return 0;
+        bool hasPause = await PauseTable.HasAnyAsync(transaction, tenant);
+        if (query.Status == ProgramStatus.Suspended && !hasPause)
+            return 0;
         SqlText wrong = $"NOT {ImportTable.IsPublished("p")}";
         if (query.Status == ProgramStatus.Suspended)
             wrong = $"{wrong} OR NOT {StoredStatus.CanRun("p")}";
         else if (query.Status is not null)
             wrong = $"{wrong} OR {StoredStatus.CanRun("p")}";
-        SqlQuery<long> all = Count(new CatalogFilter(query), new CatalogFilter(query).NarrowIndex ?? "origin");
-        SqlQuery<long> hidden = Count(
-            new CatalogFilter(query).Where($"p.suspension IS NOT NULL AND ({wrong})"),
-            "suspended"
-        );
-        await transaction.FlushAsync();
-        return Math.Max(0, all.Rows[0] - hidden.Rows[0]);
-
-        SqlQuery<long> Count(CatalogFilter filter, string index)
-        {
-            SqlText status = SqlText.If(IsByOrigin(index), $"p.status", Db.Unindexed("p.status"));
-            RestrictToOrigins(filter, tenant, query, index);
-            if (query.Status is not null || query.IsAlive || index == "origin")
-                filter.Where($"{status} IN {StoredName.List(StoredStatus.Matching(query))}");
-            return transaction.Add<long>($"SELECT COUNT(*) {filter.Rows(index)}");
-        }
+        var filter = new CatalogFilter(query);
+        if (hasPause)
+            filter.Where($"({PauseTable.OfProgram} IS NULL OR NOT ({wrong}))");
+        string index = filter.NarrowIndex ?? "origin";
+        SqlText status = SqlText.If(IsByOrigin(index), $"p.status", Db.Unindexed("p.status"));
+        RestrictToOrigins(filter, tenant, query, index);
+        if (query.Status is not null || query.IsAlive || index == "origin")
+            filter.Where($"{status} IN {StoredName.List(StoredStatus.Matching(query))}");
+        return await transaction.FindAsync<long>($"SELECT COUNT(*) {filter.Rows(index)}");
     }
 
     /// <summary>Limits a filter to the tenant's visible programs of the query's deployment and version.</summary>
@@ -195,13 +193,13 @@ internal sealed class CatalogQueries(SqlDatabase database)
         return order == ProgramOrder.Newest ? ascending.Reverse() : ascending;
     }
 
-    /// <summary>Returns the tenants that have due programs, without reading more than one program of each.</summary>
+    /// <summary>Returns the tenants that have due programs, reading one of each besides the paused ones.</summary>
     /// <remarks>It steps from one tenant to the next in the index.</remarks>
     public Task<IReadOnlyList<string>> ListDueTenantsAsync(DateTimeOffset until)
     {
         SqlText waiting = $"""
             FROM iridium_program p {Db.Index("iridium_program_tenant_wake")}
-            WHERE p.wake_at IS NOT NULL AND p.suspension IS NULL
+            WHERE p.wake_at IS NOT NULL
             """;
         return database.QueryAsync<string>(
             $"""
@@ -210,14 +208,18 @@ internal sealed class CatalogQueries(SqlDatabase database)
                 UNION ALL SELECT (SELECT MIN(p.tenant) {waiting} AND p.tenant > waiting.id) FROM waiting
                     WHERE waiting.id IS NOT NULL)
             SELECT t.name FROM waiting JOIN iridium_tenant t ON t.id = waiting.id
-            WHERE t.is_suspended = FALSE AND (SELECT MIN(p.wake_at) {waiting} AND p.tenant = t.id) <= {until}
+            WHERE t.deleted_by IS NULL AND NOT {PauseTable.IsSuspended($"t.id")} AND {PauseTable.MoveOf(
+                $"t.id"
+            )} IS NULL
+                AND (SELECT 1 {waiting} AND p.tenant = t.id AND p.wake_at <= {until}
+                    AND {PauseTable.OfProgram} IS NULL ORDER BY p.wake_at LIMIT 1) IS NOT NULL
             """
         );
     }
 
     /// <summary>
     /// Reads programs whose <see cref="CatalogState.WakeAt"/> is at or before a time, ordered by that time and
-    /// instance, except those of suspended tenants.
+    /// instance, except the paused ones.
     /// </summary>
     /// <param name="tenant">Null for all.</param>
     public Task<IReadOnlyList<DueProgram>> ListDueProgramsAsync(
@@ -234,8 +236,8 @@ internal sealed class CatalogQueries(SqlDatabase database)
         );
         SqlText due = $"""
             SELECT (SELECT t.name FROM iridium_tenant t WHERE t.id = p.tenant) AS tenant, p.name, p.instance, p.wake_at
-            FROM iridium_program p {rows} (SELECT t.is_suspended FROM iridium_tenant t WHERE t.id = p.tenant) = FALSE
-                AND p.wake_at <= {until} AND p.suspension IS NULL AND {CatalogTable.IsVisible}
+            FROM iridium_program p {rows} NOT {PauseTable.IsSuspended($"p.tenant")}
+                AND p.wake_at <= {until} AND {PauseTable.OfProgram} IS NULL AND {CatalogTable.IsVisible}
             """;
         SqlText page = $"ORDER BY p.wake_at, p.instance LIMIT {limit}";
         DateTimeOffset time = after?.WakeAt ?? DueProgram.Stalled;

@@ -17,6 +17,7 @@ internal static class CatalogSummary
     {
         if (!CatalogFilter.IsPossible(query))
             return ([], []);
+        bool hasPause = await PauseTable.HasAnyAsync(transaction, tenant);
         string? narrow = new CatalogFilter(query).NarrowIndex;
         SqlQuery<Group> placed = GroupRows(new CatalogFilter(query), narrow ?? "waiting");
         // Counting a range of an index is several times faster than grouping its rows.
@@ -29,17 +30,17 @@ internal static class CatalogSummary
                     .Select(stored => (stored, Count(stored))),
             ]
             : [];
-        SqlQuery<Group> unpublished = Suspended($"NOT {ImportTable.IsPublished("p")}");
-        SqlQuery<Group> suspended = Suspended($"{ImportTable.IsPublished("p")} AND {StoredStatus.CanRun("p")}");
+        List<Group> unpublished = Suspended($"NOT {ImportTable.IsPublished("p")}");
+        List<Group> suspended = Suspended($"{ImportTable.IsPublished("p")} AND {StoredStatus.CanRun("p")}");
         await transaction.FlushAsync();
         IEnumerable<Group> all = narrow is null
             ? ranges.Select(range => new Group(null, range.Status, range.Rows.Rows[0]))
             : placed.Rows;
-        IEnumerable<Group> hidden = unpublished.Rows.Select(Negate);
+        IEnumerable<Group> hidden = unpublished.Select(Negate);
         IEnumerable<StatusCount> statuses = all.Concat(hidden)
-            .Concat(suspended.Rows.Select(Negate))
+            .Concat(suspended.Select(Negate))
             .Select(group => new StatusCount(StatusOf(group.Status), group.Count))
-            .Concat(suspended.Rows.Select(group => new StatusCount(ProgramStatus.Suspended, group.Count)));
+            .Concat(suspended.Select(group => new StatusCount(ProgramStatus.Suspended, group.Count)));
         IEnumerable<Group> atLines = placed.Rows.Concat(hidden).Where(group => group.Place is { Line: > 0 });
         return ([.. statuses], [.. atLines.Select(group => new LineCount(group.Place!, group.Count))]);
 
@@ -49,8 +50,13 @@ internal static class CatalogSummary
             return transaction.Add<long>($"SELECT COUNT(*) {filter.Rows("origin")}");
         }
 
-        SqlQuery<Group> Suspended(SqlText condition) =>
-            GroupRows(new CatalogFilter(query).Where($"p.suspension IS NOT NULL AND {condition}"), "suspended");
+        List<Group> Suspended(SqlText condition) =>
+            hasPause
+                ? GroupRows(
+                    new CatalogFilter(query).Where($"{PauseTable.OfProgram} IS NOT NULL AND {condition}"),
+                    narrow ?? "origin"
+                ).Rows
+                : [];
 
         SqlQuery<Group> GroupRows(CatalogFilter filter, string index)
         {

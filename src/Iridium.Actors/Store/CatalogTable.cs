@@ -15,9 +15,8 @@ internal static class CatalogTable
         p.detail, p.tasks, p.last_failure, p.held_version, p.rejection, p.reserved_until, p.unobserved_failures,
             p.waits_at,
         p.labels, p.preferred_node, p.dismissed_failures, p.sender, p.previous_deletion, p.started_by, p.parent,
-        p.parent_sender, p.suspension, p.old_calls,
-        CASE WHEN p.suspension IS NOT NULL THEN (SELECT i.id FROM iridium_import i WHERE i.id = p.suspension) END
-            AS staged_by
+        p.parent_sender, p.old_calls, {PauseTable.OfProgram} AS pause,
+        {ImportTable.IsPublished("p")} AS is_published
         """;
 
     /// <summary>
@@ -42,7 +41,8 @@ internal static class CatalogTable
     /// <remarks>
     /// Since the placement, a namesake may have been created, have run the same request, and have been deleted. If that
     /// deletion is still in flight, the statement cannot see it, and the unique index would only wait for it. So the
-    /// statement also looks for the namesake itself.
+    /// statement also looks for the namesake itself. Likewise, the statement that holds the origin misses a pause for
+    /// whose lock it has waited.
     /// </remarks>
     public static SqlStatement Insert(SqlTransaction transaction, OriginKey origin, ProgramCommit commit)
     {
@@ -63,7 +63,7 @@ internal static class CatalogTable
         return transaction.Add(
             $"""
             INSERT INTO iridium_program (tenant, origin, {columns:names})
-            SELECT o.tenant, o.id, {columns:values} {OriginTable.ByKey(origin)}
+            SELECT o.tenant, o.id, {columns:values} {OriginTable.ByKey(origin)} AND {PauseTable.OfOrigin} IS NULL
                 AND NOT EXISTS (SELECT 1 FROM iridium_tombstone WHERE instance = {program.Instance})
                 AND NOT EXISTS (SELECT 1 FROM iridium_deletion WHERE tenant = {origin.Tenant}
                     AND subject = {DeletionLog.SubjectOf(name)} AND number > {program.PreviousDeletion})
@@ -212,8 +212,8 @@ internal static class CatalogTable
             Parent = (row.LongOrNull("parent"), row.LongOrNull("parent_sender")) is (long name, var sender)
                 ? new Parentage(name, sender)
                 : null,
-            Suspension = row.LongOrNull("suspension"),
-            IsStaged = row.LongOrNull("staged_by") is not null,
+            Suspension = row.LongOrNull("pause"),
+            IsStaged = !row.Bool("is_published"),
         };
 
     /// <summary>Returns what both a creation and an import write to a new row.</summary>

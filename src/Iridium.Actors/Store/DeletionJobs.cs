@@ -14,8 +14,7 @@ internal sealed class DeletionJobs(SqlDatabase database)
     /// <summary>Keeps each transaction short, however large the deployment or tenant is.</summary>
     private const int PageSize = 256;
 
-    private static SqlText HideTenant(long job) =>
-        $"UPDATE iridium_tenant SET deleted_by = {job}, name = NULL, is_suspended = TRUE";
+    private static SqlText HideTenant(long job) => $"UPDATE iridium_tenant SET deleted_by = {job}, name = NULL";
 
     private static SqlText HideOrigins(long job) => $"UPDATE iridium_origin SET deleted_by = {job}, deployment = NULL";
 
@@ -125,7 +124,6 @@ internal sealed class DeletionJobs(SqlDatabase database)
         string tenant = job.Description.Tenant;
         DeletionLog.Hold(transaction, isAlone: true);
 
-        // The suspension keeps the scheduler from the tenant's timers and watches.
         List<long> hidden = await transaction.QueryAsync<long>(
             $"{HideTenant(job.Id)} WHERE name = {tenant} RETURNING id"
         );
@@ -206,6 +204,8 @@ internal sealed class DeletionJobs(SqlDatabase database)
         if (job.Description.Action == JobAction.DeleteTenant)
         {
             transaction.Add($"DELETE FROM iridium_tenant WHERE id = {job.TenantId}");
+            // An unpublished import needs its row to release its blobs.
+            transaction.Add($"DELETE FROM iridium_pause WHERE tenant = {job.TenantId} AND NOT {ImportTable.IsOpen}");
             transaction.Add($"DELETE FROM iridium_usage WHERE tenant = {job.TenantId}");
             transaction.Add($"DELETE FROM iridium_usage_sample WHERE tenant = {job.TenantId}");
             BlobTable.ForgetTenant(transaction, job.TenantId);

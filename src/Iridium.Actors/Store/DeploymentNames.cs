@@ -34,7 +34,7 @@ internal static class DeploymentNames
             $"""
             SELECT d.name FROM iridium_deployment d CROSS JOIN iridium_program p CROSS JOIN iridium_origin o
             WHERE d.tenant = {tenant} AND p.tenant = {tenant} AND p.name = d.name AND o.id = p.origin
-                AND o.deleted_by IS NULL AND (d.suspension = {import} OR p.suspension = {import})
+                AND o.deleted_by IS NULL AND (d.imported_by = {import} OR p.imported_by = {import})
                 AND (o.deployment <> d.name OR p.started_by IS NOT NULL)
             LIMIT 1
             """

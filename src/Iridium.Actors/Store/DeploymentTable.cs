@@ -21,7 +21,7 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
     private static SqlText Select(string tenant) =>
         $"""
             SELECT CAST({tenant} AS TEXT) AS tenant, name, version, template, image, deployed_at, canary_percent,
-                stable_version, suspension
+                stable_version, {PauseTable.OfVersion} AS pause
             FROM iridium_deployment d WHERE tenant = {TenantTable.IdOf(tenant)} AND {ImportTable.IsPublished("d")}
             """;
 
@@ -45,12 +45,12 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
             if (version == 1 && await DeploymentNames.IsTakenAsync(transaction, tenant, name))
                 return false;
             SqlText versions = $"FROM iridium_deployment WHERE tenant = {tenant} AND name = {name}";
-            SqlText suspension = $"""
-                COALESCE((SELECT suspension {versions} AND version = {version - 1}),
-                    (SELECT moved_by FROM iridium_tenant WHERE id = {tenant}))
+            // A deploy must not let an imported deployment run before it is resumed.
+            SqlText import = $"""
+                (SELECT id FROM iridium_pause WHERE id = (SELECT imported_by {versions} AND version = {version - 1}))
                 """;
             SqlText followsLatest = $"{version - 1} = COALESCE((SELECT MAX(version) {versions}), 0)";
-            SqlText insert = $"{Insert(tenant, deployment, suspension)} WHERE {followsLatest}";
+            SqlText insert = $"{Insert(tenant, deployment, import)} WHERE {followsLatest}";
             if (await transaction.ExecuteAsync(insert) == 0)
                 return false;
             VersionPruning.Schedule(transaction, tenant, deployment, options.KeptVersions);
@@ -59,7 +59,7 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
         });
 
     /// <summary>Returns the statement that adds a version. A condition can follow it.</summary>
-    public static SqlText Insert(long tenant, DeploymentRecord version, SqlText suspension)
+    public static SqlText Insert(long tenant, DeploymentRecord version, SqlText import)
     {
         (string, SqlValue)[] columns =
         [
@@ -73,7 +73,7 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
             ("canary_percent", version.Canary?.Percent ?? 0),
             ("stable_version", version.Canary?.StableVersion ?? 0),
         ];
-        return $"INSERT INTO iridium_deployment ({columns:names}, suspension) SELECT {columns:values}, {suspension}";
+        return $"INSERT INTO iridium_deployment ({columns:names}, imported_by) SELECT {columns:values}, {import}";
     }
 
     /// <summary>Changes the size of a canary, or with null gives its version to all keys.</summary>
@@ -194,6 +194,6 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
             Canary = new Canary(row.Int("canary_percent"), row.Int("stable_version")) is { Percent: > 0 } canary
                 ? canary
                 : null,
-            IsSuspended = row.LongOrNull("suspension") is not null,
+            IsSuspended = row.LongOrNull("pause") is not null,
         };
 }

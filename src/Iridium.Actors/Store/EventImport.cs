@@ -24,13 +24,13 @@ internal sealed class EventImport(SqlDatabase database, long tenant, long import
 
     public void AddId(SqlTransaction transaction, EventIdentity identity, string? webhook, DateTimeOffset at)
     {
-        transaction.Add($"SELECT number FROM iridium_event WHERE {Is(identity)} AND suspension IS NULL", row =>
+        transaction.Add($"SELECT number FROM iridium_event WHERE {Is(identity)} AND imported_by IS NULL", row =>
             _handled.Add(row.Long("number"))
         );
         transaction.Add(
             $"""
             INSERT INTO iridium_event
-                (tenant, id_hash, source_hash, content_hash, webhook, published_at, expires_at, suspension)
+                (tenant, id_hash, source_hash, content_hash, webhook, published_at, expires_at, imported_by)
             VALUES ({tenant}, {identity.IdHash}, {identity.SourceHash}, {identity.ContentHash}, {webhook}, {at},
                 {at + EventLog.IdRetention}, {import})
             ON CONFLICT DO NOTHING
@@ -68,7 +68,7 @@ internal sealed class EventImport(SqlDatabase database, long tenant, long import
         transaction.Add(
             $"""
             UPDATE iridium_inbox SET position = {latest}
-            WHERE tenant = {tenant} AND key = {route.IdempotencyKey} AND suspension = {import} AND position < {latest}
+            WHERE tenant = {tenant} AND key = {route.IdempotencyKey} AND imported_by = {import} AND position < {latest}
             """
         );
     }
@@ -80,12 +80,12 @@ internal sealed class EventImport(SqlDatabase database, long tenant, long import
             portable;
         SqlText instance = $"""
             (SELECT p.instance FROM iridium_program p
-                WHERE p.tenant = {tenant} AND p.name = {program.Name} AND p.suspension = {import} AND {hasInstance})
+                WHERE p.tenant = {tenant} AND p.name = {program.Name} AND p.imported_by = {import} AND {hasInstance})
             """;
         transaction.Add(
             $"""
             INSERT INTO iridium_run (tenant, deployment, program, key, retry, status, instance, event, handler,
-                started_at, ended_at, suspension, output_start, output_end, cause, outcome, traceback)
+                started_at, ended_at, imported_by, output_start, output_end, cause, outcome, traceback)
             SELECT tenant, {program.Deployment}, {program.Name}, {run.Key}, {retry}, {run.Status}, {instance}, number,
                 {handler}, {run.StartedAt}, {run.EndedAt}, {import}, {run.OutputStart}, {run.OutputEnd},
                 {run.Cause.ToByteArray()}, {run.Outcome:encoded}, {run.Traceback:encoded}
@@ -101,7 +101,7 @@ internal sealed class EventImport(SqlDatabase database, long tenant, long import
             $"""
             UPDATE iridium_run SET status = 'cancelled', ended_at = started_at, outcome = {Reason:encoded}
             WHERE tenant = {tenant} AND program = {program.Name} AND key = {run.Key} AND retry = {retry}
-                AND suspension = {import} AND instance IS NULL
+                AND imported_by = {import} AND instance IS NULL
             """
         );
     }
@@ -114,11 +114,11 @@ internal sealed class EventImport(SqlDatabase database, long tenant, long import
         List<(long Number, StoredEvent Header, DateTimeOffset At)> page = await transaction.QueryAsync(
             $"""
             SELECT e.number, e.published_at, {EventLog.HeaderColumns} FROM iridium_event e
-            WHERE e.tenant = {tenant} AND e.number > {after} AND e.suspension IS NULL AND e.data IS NOT NULL
+            WHERE e.tenant = {tenant} AND e.number > {after} AND e.imported_by IS NULL AND e.data IS NOT NULL
                 AND NOT EXISTS (SELECT 1 FROM iridium_run r {Db.Index("iridium_run_event")}
-                    WHERE r.tenant = e.tenant AND r.event = e.number AND (r.suspension = {import} OR EXISTS (
+                    WHERE r.tenant = e.tenant AND r.event = e.number AND (r.imported_by = {import} OR EXISTS (
                         SELECT 1 FROM iridium_deployment d
-                        WHERE d.tenant = r.tenant AND d.name = r.deployment AND d.suspension = {import})))
+                        WHERE d.tenant = r.tenant AND d.name = r.deployment AND d.imported_by = {import})))
             ORDER BY e.number LIMIT {RoutePage}
             """,
             row => (row.Long("number"), EventLog.ToHeader(row), row.Time("published_at"))
@@ -158,7 +158,7 @@ internal sealed class EventImport(SqlDatabase database, long tenant, long import
             $"""
             UPDATE iridium_run SET status = 'queued', ended_at = NULL, outcome = NULL, instance = NULL,
                 call_key = n.key
-            FROM iridium_inbox n WHERE n.tenant = {tenant} AND n.suspension = {import}
+            FROM iridium_inbox n WHERE n.tenant = {tenant} AND n.imported_by = {import}
                 AND iridium_run.tenant = n.tenant AND iridium_run.number = n.run AND iridium_run.status <> 'queued'
             """
         );
@@ -172,7 +172,7 @@ internal sealed class EventImport(SqlDatabase database, long tenant, long import
                 data = NULL, refilled_by = NULL
             WHERE tenant = {tenant} AND {condition} AND NOT EXISTS (
                 SELECT 1 FROM iridium_run r {Db.Index("iridium_run_event")}
-                WHERE r.tenant = e.tenant AND r.event = e.number AND (r.suspension = {abandoned}) IS NOT TRUE)
+                WHERE r.tenant = e.tenant AND r.event = e.number AND (r.imported_by = {abandoned}) IS NOT TRUE)
             """
         );
 

@@ -59,7 +59,7 @@ internal sealed class EventLog(SqlDatabase database)
     private static readonly SqlText IsFinished = $"""
         NOT EXISTS (SELECT 1 FROM iridium_run r {Db.Index("iridium_run_event")}
             WHERE r.tenant = e.tenant AND r.event = e.number AND r.status || '' IN {RunTable.Unfinished})
-            AND (SELECT t.moved_by FROM iridium_tenant t WHERE t.id = e.tenant) IS NULL
+            AND {PauseTable.MoveOf($"e.tenant")} IS NULL
         """;
 
     private sealed record Known(long ContentHash, bool HasData, string? Deployment, bool IsPublished);
@@ -125,7 +125,7 @@ internal sealed class EventLog(SqlDatabase database)
             ("webhook", isOfWebhook ? header.Source[EventNames.WebhookSourcePrefix.Length..] : null),
             ("published_at", publishedAt),
             ("expires_at", RunTable.After(publishedAt, Retention)),
-            ("suspension", import),
+            ("imported_by", import),
             ("id", header.Id),
             ("type", header.Type),
             ("source", header.Source),
@@ -252,20 +252,19 @@ internal sealed class EventLog(SqlDatabase database)
         DateTimeOffset now
     )
     {
-        SqlQuery<(long Id, bool IsMoved)> locked = transaction.Add(
-            $"SELECT id, moved_by FROM iridium_tenant WHERE name = {name} {Db.Lock}",
-            row => (row.Long("id"), row.LongOrNull("moved_by") is not null)
-        );
+        SqlQuery<long> locked = transaction.Add<long>($"SELECT id FROM iridium_tenant WHERE name = {name} {Db.Lock}");
+        // A statement that has waited for the lock would not see the pause of the move that held it.
+        SqlQuery<long?> move = transaction.Add<long?>($"SELECT {PauseTable.MoveOf(TenantTable.IdOf(name))}");
         SqlQuery<Subscriber> subscribers = EventRouter.ReadSubscribers(transaction, TenantTable.IdOf(name));
         EventIdentity[] identities = Array.ConvertAll(events, EventIdentity.Of);
         SqlQuery<Known>[] known = Array.ConvertAll(identities, one => Find(transaction, TenantTable.IdOf(name), one));
         await transaction.FlushAsync();
-        if (locked.Rows is not [var (tenant, isMoved)])
+        if (locked.Rows is not [long tenant])
             return null;
-        if (isMoved)
+        if (move.Rows[0] is not null)
             throw new ProgramSuspendedException(
                 $"Tenant {name} has been moved, so the event was not stored. Publish it where the tenant is "
-                    + "now. If no other copy of the tenant runs, `iridium resume` lets this one continue."
+                    + "now. If no other copy of the tenant runs, `iridium resume --all` lets this one continue."
             );
         List<Publication> publications = [];
         for (int index = 0, routes = 0; index < events.Length && routes < MaxBatchRoutes; index++)

@@ -56,7 +56,7 @@ internal sealed class EventRouter(SqlDatabase database)
             FROM iridium_deployment d LEFT JOIN iridium_deployment s
                 ON d.canary_percent > 0 AND s.tenant = d.tenant AND s.name = d.name AND s.version = d.stable_version
             WHERE d.tenant = {tenant}
-                AND {SqlText.If(import is null, ImportTable.IsPublished("d"), $"d.suspension = {import}")}
+                AND {SqlText.If(import is null, ImportTable.IsPublished("d"), $"d.imported_by = {import}")}
                 AND {SqlText.If(
                 deployment is null,
                 $"(d.handlers <> '' OR s.handlers <> '')",
@@ -88,7 +88,7 @@ internal sealed class EventRouter(SqlDatabase database)
         transaction.Add(
             $"""
             INSERT INTO iridium_inbox (tenant, key, kind, target, state, due_at, function, deployment, event, run,
-                position, published_at, is_serial, routing, pinned_version, suspension)
+                position, published_at, is_serial, routing, pinned_version, imported_by)
             SELECT tenant, {route.IdempotencyKey}, 'event', program, 'due', {Db.NowPlus(InboxTable.Grace)}, handler,
                 deployment, event, number, COALESCE({routed.Position}, number), started_at, {route.IsSerial},
                 {routing}, {(long?)routed.PinnedVersion}, {routed.Import}

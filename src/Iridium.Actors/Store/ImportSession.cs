@@ -4,9 +4,9 @@ namespace Iridium.Actors.Store;
 
 /// <summary>Writes one import to the store in short transactions, so that it appears entirely or not at all.</summary>
 /// <remarks>
-/// Programs, versions and watches are written to their ordinary tables, suspended under the import's id. While
-/// <see cref="ImportTable"/> has a row with that id they are staged: they hold their names and count as usage, but no
-/// reader sees them. Deleting that one row publishes them all. Disposing the session before that removes them.
+/// Programs, versions and watches are written to their ordinary tables, under the import's id. While that pause has
+/// the reason <c>staging</c>, they hold their names and count as usage, but no reader sees them. Changing that one row
+/// publishes them all. Disposing the session before that removes them.
 /// </remarks>
 internal sealed class ImportSession(SqlDatabase database, string tenant, TenantLimits quotas) : IAsyncDisposable
 {
@@ -20,7 +20,7 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
     private bool _hasFilledTenant;
     private DeploymentRecord? _joined;
 
-    public long Id { get; } = Suspensions.NewId();
+    public long Id { get; } = PauseTable.NewId();
 
     public long TenantId { get; private set; }
 
@@ -84,7 +84,7 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
         catch (StoreUnavailableException outage)
         {
             throw new StoreUnavailableException(
-                $"{outage.Message} The import {Suspensions.Format(Id)} has happened either entirely or not at all. "
+                $"{outage.Message} The import {PauseTable.Format(Id)} has happened either entirely or not at all. "
                     + "`iridium ps --status suspended` shows which.",
                 outage
             );
@@ -125,7 +125,7 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
         if (RoutesOwnEvents && await Events.RouteOwnAsync(transaction, after) is { } next)
             return (next, []);
         long staged = await transaction.FindAsync<long>(
-            $"SELECT COUNT(*) FROM iridium_deployment WHERE tenant = {TenantId} AND suspension = {Id}"
+            $"SELECT COUNT(*) FROM iridium_deployment WHERE tenant = {TenantId} AND imported_by = {Id}"
         );
         bool hasLostVersions = staged != _stagedVersions;
         if (_joined is not null)
@@ -145,7 +145,7 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
             $"UPDATE iridium_tenant SET link_epoch = {LinkEpoch} WHERE id = {TenantId} AND link_epoch < {LinkEpoch}"
         );
         List<string> omissions = Settings is null ? [] : await Settings.WriteAsync(transaction, TenantId);
-        ImportTable.Delete(transaction, Id, TenantId);
+        ImportTable.Publish(transaction, Id, TenantId);
         Revisions.Advance(transaction, tenant);
         return (null, omissions);
     }
@@ -161,7 +161,7 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
                     + "Import again."
             );
         // Each transaction of the import is counted, which shows whether the store has lost an earlier one.
-        SqlText count = $"UPDATE iridium_import SET steps = steps + 1 WHERE id = {Id} AND steps = {_stagedBatches}";
+        SqlText count = $"UPDATE iridium_pause SET steps = steps + 1 WHERE id = {Id} AND steps = {_stagedBatches}";
         if (await transaction.ExecuteAsync(count) == 0)
             throw new ProgramRejectedException(
                 $"The store has gone back in time, and has lost a part of the import. {Unchanged} Import again."
@@ -260,7 +260,7 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
             ("tenant", TenantId),
             ("origin", origin),
             ("sender", program.Sender),
-            ("suspension", Id),
+            ("imported_by", Id),
             ("proven_sequence", part.Program.LastSequence),
             ("output_end", part.Program.OutputEnd),
             ("oldest_at", OldestOf(part)),
@@ -295,13 +295,13 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
     {
         ProgramRecord program = part.Program.Record;
         SqlText select =
-            $"SELECT name, suspension FROM iridium_program WHERE {CatalogTable.IsVisible} AND tenant = {TenantId}";
-        List<(string Name, long? Suspension)> rivals = await transaction.QueryAsync(
+            $"SELECT name, imported_by FROM iridium_program WHERE {CatalogTable.IsVisible} AND tenant = {TenantId}";
+        List<(string Name, long? Import)> rivals = await transaction.QueryAsync(
             $"""
             {select} AND name = {program.Id.Name} UNION ALL {select} AND sender = {program.Sender}
             UNION ALL {select} AND instance = {program.Sender}
             """,
-            row => (row.Text("name"), row.LongOrNull("suspension"))
+            row => (row.Text("name"), row.LongOrNull("imported_by"))
         );
         if (!part.IsFirst || rivals is not [var rival, ..])
             return new ProgramRejectedException(
@@ -312,7 +312,7 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
             rival.Name == program.Id.Name
                 ? $"The program '{program.Id}' exists already"
                 : $"The program '{program.Id}' has the id of '{rival.Name}', which exists already";
-        return rival.Suspension == Id
+        return rival.Import == Id
             ? new InvalidArchiveException($"{problem} earlier in the archive. {Unchanged} Export it again.")
             : new ProgramRejectedException(
                 $"{problem} in the tenant {tenant}. {Unchanged} Delete it first, or import under another tenant."

@@ -20,13 +20,17 @@ internal sealed class ImportTable(SqlDatabase database)
     /// <summary>Trades how soon a waiting import starts against its transactions on the store.</summary>
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
 
-    private static readonly SqlText HasExpired = $"(is_abandoned OR renewed_at < {Db.NowPlus(-Expiry)})";
+    /// <summary>A condition on a pause: it is that of an import which has not been published.</summary>
+    public static readonly SqlText IsOpen = $"reason IN ('staging', 'abandoned')";
 
-    /// <summary>Returns a condition that is false for the staged rows of a table that has suspensions.</summary>
+    private static readonly SqlText HasExpired =
+        $"(reason = 'abandoned' OR (reason = 'staging' AND renewed_at < {Db.NowPlus(-Expiry)}))";
+
+    /// <summary>Returns a condition that is false for the staged rows of a table.</summary>
     public static SqlText IsPublished(string table)
     {
-        SqlText suspension = $"{SqlText.Raw(table)}.suspension";
-        return $"({suspension} IS NULL OR NOT EXISTS (SELECT 1 FROM iridium_import i WHERE i.id = {suspension}))";
+        SqlText import = $"{SqlText.Raw(table)}.imported_by";
+        return $"({import} IS NULL OR NOT EXISTS (SELECT 1 FROM iridium_pause i WHERE i.id = {import} AND {IsOpen}))";
     }
 
     /// <summary>Registers an import. It waits for an earlier one of the tenant until that would have expired.</summary>
@@ -51,10 +55,15 @@ internal sealed class ImportTable(SqlDatabase database)
     /// <summary>An import holds its blobs under a name that no deployment has, until its rows refer to them.</summary>
     public static BlobOwner OwnerOf(string tenant, long id) => new(tenant, HoldName(id));
 
-    /// <summary>Deletes an import's row, which publishes the rows that it still has.</summary>
-    public static void Delete(SqlTransaction transaction, long id, long tenant)
+    /// <summary>Makes an import's rows visible. They stay paused.</summary>
+    public static void Publish(SqlTransaction transaction, long id, long tenant)
     {
-        transaction.Add($"DELETE FROM iridium_import WHERE id = {id}");
+        transaction.Add($"UPDATE iridium_pause SET reason = 'import' WHERE id = {id}");
+        Release(transaction, id, tenant);
+    }
+
+    private static void Release(SqlTransaction transaction, long id, long tenant)
+    {
         transaction.Add($"UPDATE iridium_tenant SET is_provisional = FALSE WHERE id = {tenant}");
         BlobTable.ReleaseDeployment(transaction, tenant, HoldName(id));
     }
@@ -62,7 +71,7 @@ internal sealed class ImportTable(SqlDatabase database)
     /// <summary>Locks the import's row, unless it has been abandoned.</summary>
     public static async ValueTask<bool> TryRenewAsync(SqlTransaction transaction, long id) =>
         await transaction.ExecuteAsync(
-            $"UPDATE iridium_import SET renewed_at = {Db.Now} WHERE id = {id} AND NOT is_abandoned"
+            $"UPDATE iridium_pause SET renewed_at = {Db.Now} WHERE id = {id} AND reason = 'staging'"
         ) > 0;
 
     /// <summary>Keeps an import alive while its archive arrives slowly.</summary>
@@ -79,7 +88,7 @@ internal sealed class ImportTable(SqlDatabase database)
     /// <summary>Removes the rows of an import, unless it has been published.</summary>
     public async Task AbandonAsync(long id, long tenant)
     {
-        while (await RemovePageAsync(id, $"TRUE").ConfigureAwait(false))
+        while (await RemovePageAsync(id, IsOpen).ConfigureAwait(false))
             continue;
         // Until they are swept, the archive's blobs would count against the tenant's next attempt.
         await new BlobTable(database).SweepAllReleasedAsync(tenant).ConfigureAwait(false);
@@ -90,7 +99,7 @@ internal sealed class ImportTable(SqlDatabase database)
     public async Task<bool> SweepAsync()
     {
         IReadOnlyList<long> expired = await database
-            .QueryAsync<long>($"SELECT id FROM iridium_import WHERE {HasExpired} LIMIT 1")
+            .QueryAsync<long>($"SELECT id FROM iridium_pause WHERE {HasExpired} LIMIT 1")
             .ConfigureAwait(false);
         foreach (long id in expired)
             await RemovePageAsync(id, HasExpired).ConfigureAwait(false);
@@ -109,7 +118,9 @@ internal sealed class ImportTable(SqlDatabase database)
             """;
         long locked = await transaction.FindAsync<long>(upsert);
         SqlText insert = $"""
-            INSERT INTO iridium_import (id, tenant, renewed_at) VALUES ({id}, {locked}, {Db.Now}) ON CONFLICT DO NOTHING
+            INSERT INTO iridium_pause (tenant, id, scope, reason, renewed_at)
+            SELECT {locked}, {id}, 'import', 'staging', {Db.Now}
+            WHERE NOT EXISTS (SELECT 1 FROM iridium_pause WHERE tenant = {locked} AND {IsOpen})
             """;
         return await transaction.ExecuteAsync(insert) > 0 ? locked : null;
     }
@@ -124,6 +135,7 @@ internal sealed class ImportTable(SqlDatabase database)
             DELETE FROM iridium_tenant WHERE id = {tenant} AND deleted_by IS NULL
                 AND NOT EXISTS (SELECT 1 FROM iridium_origin WHERE tenant = {tenant})
                 AND NOT EXISTS (SELECT 1 FROM iridium_inbox WHERE tenant = {tenant})
+                AND NOT EXISTS (SELECT 1 FROM iridium_pause WHERE tenant = {tenant})
                 AND NOT EXISTS (SELECT 1 FROM iridium_event WHERE tenant = {tenant})
                 AND NOT EXISTS (SELECT 1 FROM iridium_usage WHERE tenant = {tenant} AND fuel > 0)
             """
@@ -146,12 +158,12 @@ internal sealed class ImportTable(SqlDatabase database)
             DeletionLog.Hold(transaction);
             transaction.Add<long>(
                 $"""
-                SELECT id FROM iridium_tenant WHERE id = (SELECT tenant FROM iridium_import WHERE id = {id}) {Db.Lock}
+                SELECT id FROM iridium_tenant WHERE id = (SELECT tenant FROM iridium_pause WHERE id = {id}) {Db.Lock}
                 """
             );
             List<long> tenants = await transaction.QueryAsync<long>(
                 $"""
-                UPDATE iridium_import SET is_abandoned = TRUE WHERE id = {id} AND {condition}
+                UPDATE iridium_pause SET reason = 'abandoned' WHERE id = {id} AND {condition}
                 RETURNING tenant
                 """
             );
@@ -162,7 +174,8 @@ internal sealed class ImportTable(SqlDatabase database)
             bool isProvisional = await transaction.FindAsync<bool>(
                 $"SELECT is_provisional FROM iridium_tenant WHERE id = {tenant}"
             );
-            Delete(transaction, id, tenant);
+            transaction.Add($"DELETE FROM iridium_pause WHERE id = {id}");
+            Release(transaction, id, tenant);
             if (isProvisional)
                 RemoveTenantIfUnused(transaction, tenant);
             return false;
@@ -176,14 +189,11 @@ internal sealed class ImportTable(SqlDatabase database)
         SqlStatement[] pages =
         [
             .. tables.Select(table =>
-                transaction.Add(Db.DeletePage(table, $"tenant = {tenant} AND suspension = {id}", PageSize))
+                transaction.Add(Db.DeletePage(table, $"tenant = {tenant} AND imported_by = {id}", PageSize))
             ),
         ];
         List<long> programs = await transaction.QueryAsync<long>(
-            $"""
-            SELECT instance FROM iridium_program {Db.Index("iridium_program_suspended")}
-            WHERE tenant = {tenant} AND suspension = {id} LIMIT {PageSize}
-            """
+            $"SELECT p.instance {PauseTable.ProgramsOf($"{tenant}", $"{id}")} LIMIT {PageSize}"
         );
         if (programs.Count > 0)
         {
@@ -191,11 +201,11 @@ internal sealed class ImportTable(SqlDatabase database)
             return true;
         }
         List<string> deployments = await transaction.QueryAsync<string>(
-            $"SELECT name FROM iridium_deployment WHERE tenant = {tenant} AND suspension = {id} LIMIT {PageSize}"
+            $"SELECT name FROM iridium_deployment WHERE tenant = {tenant} AND imported_by = {id} LIMIT {PageSize}"
         );
         foreach (string name in deployments.Distinct())
         {
-            SqlText isStaged = $"tenant = {tenant} AND name = {name} AND suspension = {id}";
+            SqlText isStaged = $"tenant = {tenant} AND name = {name} AND imported_by = {id}";
             BlobTable.DeleteReferences(transaction, "iridium_deployment", isStaged);
             OriginTable.DeleteUnused(transaction, tenant, name);
         }

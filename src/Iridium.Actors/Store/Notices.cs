@@ -94,11 +94,12 @@ internal sealed class Notices(SqlDatabase database)
         transaction.Add(Wake(tenant, ended));
 
     /// <summary>Wakes the notices of resumed programs, also those that await one which was not imported.</summary>
-    public static void Resume(SqlTransaction transaction, long[] instances) =>
+    /// <param name="isResumed">A condition on a program <c>p</c>.</param>
+    public static void Resume(SqlTransaction transaction, SqlText isResumed) =>
         transaction.Add(
             $"""
             UPDATE iridium_inbox SET {InboxTable.MakeDue}
-            WHERE (tenant, target) IN (SELECT tenant, name FROM iridium_program WHERE instance IN {instances})
+            WHERE (tenant, target) IN (SELECT tenant, name FROM iridium_program p WHERE {isResumed})
                 AND kind IS NOT NULL AND (state = 'postponed' OR ({AwaitsProgram} AND NOT EXISTS (
                     SELECT 1 FROM iridium_program p WHERE p.tenant = iridium_inbox.tenant
                         AND p.name = iridium_inbox.awaits AND {StoredStatus.IsAlive("p")})))
@@ -190,7 +191,7 @@ internal sealed class Notices(SqlDatabase database)
     private static SqlText Insert(Notice notice, SqlText isDue, long? import = null) =>
         $"""
             INSERT INTO iridium_inbox
-                (tenant, key, kind, target, awaits, function, arguments, call_number, suspension, state, due_at)
+                (tenant, key, kind, target, awaits, function, arguments, call_number, imported_by, state, due_at)
             SELECT id, {notice.Key}, {notice.Kind}, {notice.Target.Name}, {notice.Awaits}, {notice.Function},
                 {notice.Arguments}, {notice.Call}, {import}, CASE WHEN {isDue} THEN 'due' ELSE 'waiting' END,
                 CASE WHEN {isDue} THEN {Db.Now} END

@@ -114,7 +114,7 @@ internal static class OriginTable
                 SELECT 1 FROM iridium_deployment d
                 WHERE d.tenant = t.id AND d.name = {key.Deployment} AND d.version = {key.Version}
                 {SqlText.If(key.IsFromDeployment, $"AND d.template = {key.Origin.Template.Hex}")}
-                {SqlText.If(key.IsForCreation, $"AND d.suspension IS NULL")} {Db.Share}))
+                {SqlText.If(key.IsForCreation, $"AND {PauseTable.OfVersion} IS NULL")} {Db.Share}))
             """;
 
     private static void DeleteUnused(SqlTransaction transaction, SqlText condition)

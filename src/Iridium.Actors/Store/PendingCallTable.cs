@@ -37,7 +37,7 @@ internal sealed class PendingCallTable(SqlDatabase database)
     private static readonly SqlText Select = $"""
         SELECT c.instance, c.number, c.id, c.is_settled, c.kind, c.status, c.function, c.arguments, c.description,
             c.created_at, c.expires_at, c.call_key, c.decided_by, c.decided_at, c.message,
-            t.name AS tenant, p.name AS program, p.status AS program_status, p.suspension
+            t.name AS tenant, p.name AS program, p.status AS program_status, {PauseTable.OfProgram} AS pause
         FROM iridium_pending c CROSS JOIN iridium_program p CROSS JOIN iridium_origin o CROSS JOIN iridium_tenant t
         WHERE p.instance = c.instance AND o.id = p.origin AND o.deleted_by IS NULL AND t.id = c.tenant
         """;
@@ -218,7 +218,7 @@ internal sealed class PendingCallTable(SqlDatabase database)
         return database.QueryAsync(
             $"""
             {Select} AND {scope} {SqlText.If(query.After is not null, follows)} AND c.expires_at > {now}
-                AND p.suspension IS NULL AND {StoredStatus.IsAlive("p")}
+                AND {PauseTable.OfProgram} IS NULL AND {StoredStatus.IsAlive("p")}
             ORDER BY c.created_at, c.id LIMIT {limit}
             """,
             row => Read(row, now)
@@ -300,7 +300,7 @@ internal sealed class PendingCallTable(SqlDatabase database)
     {
         var key = new HostCallRow(row.Long("instance"), row.Long("number"), row.Text("id"));
         bool isSettled = row.Bool("is_settled");
-        bool isSuspended = row.LongOrNull("suspension") is not null;
+        bool isSuspended = row.LongOrNull("pause") is not null;
         bool hasProgramEnded = row.Named<ProgramStatus>("program_status").IsFinal;
         string tenant = row.Text("tenant");
         string program = row.Text("program");

@@ -73,7 +73,7 @@ internal sealed class ProgramStore(SqlDatabase database, StoreOptions options, I
 
     public DeletionJobs DeletionJobs { get; } = new(database);
 
-    public Suspensions Suspensions { get; } = new(database);
+    public PauseTable Pauses { get; } = new(database);
 
     public FailureInbox FailureInbox { get; } = new(database);
 

@@ -105,9 +105,10 @@ internal sealed class RateLimitTable(SqlDatabase database)
             List<Row> first = await transaction.QueryAsync<Row>(
                 $"""
                 SELECT n.tenant, n.key, EXISTS (SELECT 1 FROM iridium_program p
-                    WHERE {isOwn} AND {StoredStatus.IsAlive("p")} AND p.suspension IS NULL) AS can_run
+                    WHERE {isOwn} AND {StoredStatus.IsAlive("p")} AND {PauseTable.OfProgram} IS NULL) AS can_run
                 {Waiting} AND n.awaits = {limit}
-                    AND n.tenant = (SELECT id FROM iridium_tenant WHERE name = {tenant} AND NOT is_suspended)
+                    AND n.tenant = (SELECT id FROM iridium_tenant t
+                        WHERE name = {tenant} AND NOT {PauseTable.IsSuspended($"t.id")})
                 ORDER BY n.number LIMIT {count + 1} {Db.SkipLocked}
                 """
             );

@@ -55,11 +55,11 @@ internal sealed class RunTable(SqlDatabase database)
         transaction.Add(
             $"""
             INSERT INTO iridium_run
-                (tenant, deployment, program, key, status, event, handler, call_key, started_at, suspension, cause)
+                (tenant, deployment, program, key, status, event, handler, call_key, started_at, imported_by, cause)
             VALUES ({routed.Tenant}, {route.Deployment}, {route.Target}, {key}, 'queued', {routed.Number},
                 {route.Function}, {route.IdempotencyKey}, {routed.PublishedAt}, {routed.Import}, {cause.ToByteArray()})
             ON CONFLICT (tenant, program, key, retry) DO UPDATE SET status = 'queued', ended_at = NULL, outcome = NULL
-            WHERE excluded.suspension IS NULL
+            WHERE excluded.imported_by IS NULL
             """
         );
         return $"tenant = {routed.Tenant} AND program = {route.Target} AND key = {key} AND retry = 0";

@@ -53,7 +53,7 @@ internal sealed record ProgramRecord(
     /// <summary>Null unless a named program has started it.</summary>
     public Parentage? Parent { get; init; }
 
-    /// <summary>The id of the move or import that has suspended the program; null if it may run.</summary>
+    /// <summary>The id of a pause that suspends the program; null if it may run.</summary>
     public long? Suspension { get; init; }
 
     /// <summary>

@@ -45,6 +45,7 @@ internal sealed class Sweeper(ProgramStore store, StoreOptions options)
         [
             () => DeleteEndedAsync(HistoryRetention.Cutoff(now, endedRetention)),
             () => new ImportTable(store.Database).SweepAsync(),
+            () => store.Pauses.SweepAsync(),
             () => store.Deletions.PurgeAnyPageAsync(),
             () => DeletionLog.SweepAsync(store.Database, HistoryRetention.Cutoff(now, nameRetention)),
             () => store.Results.SweepAsync(now),
@@ -110,8 +111,8 @@ internal sealed class Sweeper(ProgramStore store, StoreOptions options)
     private Task<bool> DeleteEndedAsync(DateTimeOffset cutoff)
     {
         SqlText ended = $"""
-            SELECT instance FROM iridium_program {Db.Index("iridium_program_ended")}
-            WHERE ended_at <= {cutoff} AND owner IS NULL AND wake_at IS NULL AND suspension IS NULL
+            SELECT instance FROM iridium_program p {Db.Index("iridium_program_ended")}
+            WHERE ended_at <= {cutoff} AND owner IS NULL AND wake_at IS NULL AND {PauseTable.OfProgram} IS NULL
             ORDER BY ended_at LIMIT {PageSize}
             """;
         return store.Database.WriteIfAnyAsync("sweep", ended, async (transaction, page) =>

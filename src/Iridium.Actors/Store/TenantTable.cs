@@ -55,7 +55,8 @@ internal sealed class TenantTable(SqlDatabase database)
             {Programs} AS programs,
             (SELECT CAST(COALESCE(SUM(u.calls), 0) AS BIGINT) {OfTenant}) AS calls,
             (SELECT CAST(COALESCE(SUM(u.fuel), 0) AS BIGINT) {OfTenant}) AS fuel,
-            stored_bytes, history_bytes, max_history_bytes, is_suspended, grants, isolation, link_epoch
+            stored_bytes, history_bytes, max_history_bytes, grants, isolation, link_epoch,
+            {PauseTable.IsSuspended($"iridium_tenant.id")} AS is_suspended
         FROM iridium_tenant
         """;
 
@@ -165,7 +166,7 @@ internal sealed class TenantTable(SqlDatabase database)
         {
             long id = await CreateAndLockAsync(transaction, tenant);
             if (change.IsSuspended is { } value)
-                transaction.Add($"UPDATE iridium_tenant SET is_suspended = {value} WHERE id = {id}");
+                new PauseTable(database).SetSuspended(transaction, id, value);
             if (change.RevokesLinks)
                 transaction.Add($"UPDATE iridium_tenant SET link_epoch = link_epoch + 1 WHERE id = {id}");
             if (change.Grants is { } grants)

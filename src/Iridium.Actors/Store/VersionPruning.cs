@@ -64,8 +64,8 @@ internal sealed class VersionPruning(SqlDatabase database, DateTimeOffset now, T
                     WHERE p.tenant = {version.Tenant} AND p.waits_at IS NOT NULL AND {mayHaveRun})
                 OR EXISTS (SELECT 1 FROM iridium_program p {Db.Index("iridium_program_origin")}
                     WHERE p.status IN ('stalled', 'faulted') AND {mayHaveRun})
-                OR EXISTS (SELECT 1 FROM iridium_program p {Db.Index("iridium_program_suspended")}
-                    WHERE p.tenant = {version.Tenant} AND p.suspension IS NOT NULL AND {mayHaveRun})
+                OR CASE WHEN EXISTS (SELECT 1 FROM iridium_pause WHERE tenant = {version.Tenant}) THEN EXISTS (
+                    SELECT 1 FROM iridium_program p WHERE {PauseTable.OfProgram} IS NOT NULL AND {mayHaveRun}) END
             """
         );
     }
@@ -81,7 +81,7 @@ internal sealed class VersionPruning(SqlDatabase database, DateTimeOffset now, T
             $"""
             SELECT unused_since, awaited_at,
                 CASE WHEN EXISTS (SELECT 1 {Origins}) THEN 1 ELSE 0 END AS was_used,
-                CASE WHEN suspension IS NOT NULL OR EXISTS (SELECT 1 {Origins}
+                CASE WHEN {PauseTable.OfVersion} IS NOT NULL OR EXISTS (SELECT 1 {Origins}
                         AND EXISTS (SELECT 1 FROM iridium_program p WHERE p.origin = o.id))
                     OR version = (SELECT CASE WHEN latest.canary_percent > 0 THEN latest.stable_version END
                         FROM iridium_deployment latest WHERE latest.tenant = {version.Tenant}

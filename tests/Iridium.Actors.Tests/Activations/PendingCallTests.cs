@@ -188,7 +188,7 @@ public sealed class PendingCallTests : IDisposable, IPendingCallSubscriber
         await Pending.CompleteAsync(pending.Id);
         await _node.CrashAsync();
         Assert.Empty(_effects);
-        _store.Execute("UPDATE iridium_tenant SET is_suspended = FALSE");
+        _store.Execute("DELETE FROM iridium_pause");
         await RestartAsync();
 
         await TestNode.Until(() => !_effects.IsEmpty);

@@ -299,7 +299,8 @@ public sealed class SuccessorTests : IAsyncLifetime
         _faults.Before = operation => HasCallee(operation) ? FaultyStore.Refuse(operation) : Task.CompletedTask;
         CallId run = await RunAsync();
         ProgramRecord parent = (await _other.FindProgramAsync(ProgramId.Parse(Tenant, "parent")))!;
-        await _other.Suspensions.SuspendAsync([parent], Suspensions.NewId(), _time.GetUtcNow());
+        _store.PauseDeployment(Tenant, "parent");
+        await _other.Pauses.FenceAsync([parent], _time.GetUtcNow());
         _faults.Before = FaultyStore.Pass;
         await RemoveChildAsync(removal);
         IridiumClient moved = _node.Client.ForTenant("globex");

@@ -304,11 +304,11 @@ public sealed class ImportTests : IAsyncLifetime
         await pipe.Writer.CompleteAsync();
         await Assert.ThrowsAsync<StoreUnavailableException>(() => import);
         await _node.DisposeAsync();
-        Assert.Equal(1, _store.Execute($"UPDATE iridium_import SET renewed_at = {TestStore.Time(1)}"));
+        Assert.Equal(1, _store.Execute($"UPDATE iridium_pause SET renewed_at = {TestStore.Time(1)}"));
         _store.ExpireLeases();
         await InitializeAsync();
 
-        await TestNode.Until(() => _store.Count("iridium_import") + _store.Count("iridium_journal") == 0);
+        await TestNode.Until(() => _store.Count("iridium_pause") + _store.Count("iridium_journal") == 0);
         await AssertEmptyAsync();
         Assert.Equal(Many, (await _node.Client.ImportAsync(archive)).Archive.Programs);
         await _node.AssertIntactAsync();
@@ -477,14 +477,7 @@ public sealed class ImportTests : IAsyncLifetime
 
     private async Task AssertEmptyAsync()
     {
-        string[] tables =
-        [
-            "iridium_program",
-            "iridium_deployment",
-            "iridium_origin",
-            "iridium_inbox",
-            "iridium_import",
-        ];
+        string[] tables = ["iridium_program", "iridium_deployment", "iridium_origin", "iridium_inbox", "iridium_pause"];
         Assert.All(tables, table => Assert.Equal(0, _store.Count(table)));
         var none = new TenantUsage();
         Assert.Equal(none, (await _node.Tenants.GetAsync("default"))?.Usage ?? none);

@@ -64,7 +64,7 @@ public sealed class ContentionTests : StoreTest
     {
         DeploymentRecord deployment = await DeployAsync("cart");
         await CreateAsync("cart/first", of: deployment);
-        using (Database.Begin("UPDATE iridium_tenant SET is_suspended = FALSE; UPDATE iridium_usage SET calls = calls"))
+        using (Database.Begin("UPDATE iridium_tenant SET grants = grants; UPDATE iridium_usage SET calls = calls"))
         {
             ProgramRecord program = await CreateAsync("cart/second", of: deployment).WaitAsync(Bound);
             await CommitAsync(Activation(program, 2) with { UsedCalls = 1 }).WaitAsync(Bound);

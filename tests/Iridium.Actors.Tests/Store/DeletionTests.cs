@@ -134,13 +134,13 @@ public sealed class DeletionTests : StoreTest
     public async Task The_store_creates_nothing_in_a_tenant_that_has_moved_until_it_is_resumed()
     {
         DeploymentRecord cart = await DeployAsync("cart");
-        await Store.Suspensions.SuspendDeploymentsAsync(Tenant, null, Suspensions.NewId());
+        await Store.Pauses.BeginMoveAsync(Tenant);
         DeploymentRecord later = await DeployAsync("later");
 
         Assert.Equal(CommitOutcome.Fenced, await Store.CommitAsync(Creation(NewProgram("cart/a", of: cart))));
         Assert.Equal(CommitOutcome.Fenced, await Store.CommitAsync(Creation(NewProgram("later/a", of: later))));
 
-        await Store.Suspensions.ResumeDeploymentsAsync(Tenant, null, null);
+        await Store.Pauses.EndAsync(Tenant, import: null);
         await CreateAsync("later/a", of: later);
         await CreateAsync("last/a", of: await DeployAsync("last"));
     }

@@ -36,7 +36,7 @@ public sealed class StoredBytesTests(ITestOutputHelper output) : IDisposable
         "iridium_node",
         // A tenant has one row, or one for each concurrent transaction.
         "iridium_tenant",
-        "iridium_import",
+        "iridium_pause",
         "iridium_usage",
         // Only operators add rows.
         "iridium_rate_limit",

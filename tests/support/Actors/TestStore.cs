@@ -160,6 +160,14 @@ internal sealed class TestStore : IDisposable
     /// <summary>Stands in for the time that the lease of a crashed node takes to expire.</summary>
     public void ExpireLeases() => Execute("UPDATE iridium_node SET is_revoked = TRUE, has_crashed = TRUE");
 
+    public void PauseDeployment(string tenant, string deployment) =>
+        Execute(
+            $"""
+            INSERT INTO iridium_pause (tenant, id, scope, deployment, reason)
+            SELECT id, 1, 'deployment', '{deployment}', 'operator' FROM iridium_tenant WHERE name = '{tenant}'
+            """
+        );
+
     public void MakeRoom() =>
         Execute(
             IsPostgreSql ? "ALTER TABLE iridium_journal DROP CONSTRAINT disk_is_full" : "DROP TRIGGER disk_is_full"

@@ -65,9 +65,7 @@ CREATE TABLE iridium_tenant (
     id INTEGER PRIMARY KEY AUTOINCREMENT,
     name TEXT UNIQUE,                       -- A deleted tenant gives up its name at once. Its id is never used again.
     deleted_by INTEGER,                     -- The job that removes its rows.
-    is_suspended BOOLEAN NOT NULL DEFAULT FALSE,
     is_provisional BOOLEAN NOT NULL DEFAULT FALSE, -- Only an unpublished import has asked for it.
-    moved_by INTEGER,                       -- The suspension that its new deployments get.
     max_programs INTEGER,
     max_stored_bytes INTEGER,
     max_history_bytes INTEGER,
@@ -162,14 +160,19 @@ CREATE TABLE iridium_rate_limit (
     UNIQUE (tenant, name)
 );
 
--- The imports that have not been published. A row whose suspension is one of these ids is invisible.
-CREATE TABLE iridium_import (
+-- What does not run, and why. The scope is a tenant, a deployment, or the rows whose imported_by is this id. An import
+-- begins as 'staging', and becomes 'import' when it is published or else 'abandoned'. Only published rows are visible.
+CREATE TABLE iridium_pause (
     tenant INTEGER NOT NULL,
     id INTEGER NOT NULL UNIQUE,
-    renewed_at TIMESTAMP NOT NULL,
-    is_abandoned BOOLEAN NOT NULL DEFAULT FALSE, -- It can no longer be published, and its rows are being removed.
-    steps INTEGER NOT NULL DEFAULT 0,       -- The transactions that it has committed.
-    PRIMARY KEY (tenant)
+    scope TEXT NOT NULL CHECK (scope IN ('tenant', 'deployment', 'import')),
+    deployment TEXT,
+    reason TEXT NOT NULL CHECK (reason IN ('operator', 'move', 'staging', 'import', 'abandoned')),
+    renewed_at TIMESTAMP,                   -- When the node that stages an import was last alive.
+    steps INTEGER NOT NULL DEFAULT 0,       -- The transactions that an import has committed.
+    PRIMARY KEY (tenant, id),
+    CHECK ((scope = 'deployment') = (deployment IS NOT NULL)),
+    CHECK ((scope = 'import') = (reason IN ('staging', 'import', 'abandoned')))
 );
 
 -- ============================================================
@@ -220,14 +223,12 @@ CREATE TABLE iridium_deployment (
     check_at TIMESTAMP,                     -- When the sweep next checks whether this old version can be removed.
     unused_since TIMESTAMP,
     awaited_at TIMESTAMP,                   -- When the sweep last found a waiting program that may have run on it.
-    suspension INTEGER,                     -- The move or import that keeps it from creating instances.
+    imported_by INTEGER,                    -- The import that has brought it, unless it was resumed on its own.
     handlers TEXT,                          -- Null unless it has any, or its instances expire.
     PRIMARY KEY (tenant, name, version)
 );
 -- The old versions to check.
 CREATE INDEX iridium_deployment_check ON iridium_deployment (check_at) WHERE check_at IS NOT NULL;
--- The versions that subscribe to events.
-CREATE INDEX iridium_deployment_handlers ON iridium_deployment (tenant, name, version) WHERE handlers IS NOT NULL;
 -- Whether a version refers to a blob.
 CREATE INDEX iridium_deployment_template ON iridium_deployment (template, tenant);
 CREATE INDEX iridium_deployment_image ON iridium_deployment (image, tenant);
@@ -277,7 +278,7 @@ CREATE TABLE iridium_program (
     preferred_node TEXT,
     wake_at TIMESTAMP,                      -- When it is due. A stalled program is due since 1970, before all timers.
     reserved_until TIMESTAMP,               -- A restore keeps it inactive until then.
-    suspension INTEGER,                     -- The move or import that keeps it inactive.
+    imported_by INTEGER,                    -- The import that has brought it, unless it was resumed on its own.
     ended_at TIMESTAMP,
 
     -- Journal and output
@@ -319,22 +320,21 @@ CREATE INDEX iridium_program_waiting ON iridium_program (tenant, waits_at, name,
     WHERE waits_at IS NOT NULL;
 CREATE INDEX iridium_program_failure ON iridium_program (tenant, name) WHERE last_failure IS NOT NULL;
 CREATE INDEX iridium_program_rejection ON iridium_program (origin, name) WHERE rejection IS NOT NULL;
-CREATE INDEX iridium_program_suspended ON iridium_program (tenant, name) WHERE suspension IS NOT NULL;
 CREATE INDEX iridium_program_parent ON iridium_program (tenant, parent, name) WHERE parent IS NOT NULL;
 -- The children to delete with a program.
 CREATE INDEX iridium_program_parent_sender ON iridium_program (tenant, parent_sender) WHERE parent_sender IS NOT NULL;
--- An imported program by its sender id.
+-- An imported program by its sender id, and the programs of an import.
 CREATE UNIQUE INDEX iridium_program_sender ON iridium_program (tenant, sender) WHERE sender IS NOT NULL;
 -- The programs of a node that has lost its lease.
 CREATE INDEX iridium_program_owner ON iridium_program (owner) WHERE owner IS NOT NULL;
 -- The programs that are due: of all tenants, and during a backlog of each tenant in turn.
 CREATE INDEX iridium_program_wake ON iridium_program (wake_at, instance)
-    WHERE wake_at IS NOT NULL AND suspension IS NULL;
+    WHERE wake_at IS NOT NULL;
 CREATE INDEX iridium_program_tenant_wake ON iridium_program (tenant, wake_at, instance)
-    WHERE wake_at IS NOT NULL AND suspension IS NULL;
+    WHERE wake_at IS NOT NULL;
 -- The ended programs, and the histories, that have passed their age limits.
 CREATE INDEX iridium_program_ended ON iridium_program (ended_at)
-    WHERE ended_at IS NOT NULL AND owner IS NULL AND wake_at IS NULL AND suspension IS NULL;
+    WHERE ended_at IS NOT NULL AND owner IS NULL AND wake_at IS NULL;
 CREATE INDEX iridium_program_oldest ON iridium_program (oldest_at) WHERE oldest_at IS NOT NULL;
 
 -- What programs have received, one entry for each commit. Recovery replays the entries after the latest snapshot.
@@ -577,7 +577,7 @@ CREATE TABLE iridium_event (
     webhook TEXT,                           -- The webhook that has received it. Each has its own limit of ids.
     published_at TIMESTAMP NOT NULL,
     expires_at TIMESTAMP,                   -- When the sweep next looks at it.
-    suspension INTEGER,                     -- The import that has brought it.
+    imported_by INTEGER,                    -- The import that has brought it.
     refilled_by INTEGER,                    -- The import that has given it its data back.
     id TEXT,
     type TEXT,
@@ -613,7 +613,7 @@ CREATE TABLE iridium_run (
     started_at TIMESTAMP NOT NULL,          -- When it was queued, until it starts.
     ended_at TIMESTAMP,
     expires_at TIMESTAMP,
-    suspension INTEGER,                     -- The import that has brought it.
+    imported_by INTEGER,                    -- The import that has brought it.
     output_start INTEGER NOT NULL DEFAULT 0,
     output_end INTEGER,
     cause BLOB NOT NULL,                    -- A RunCause of journal.proto.
@@ -646,7 +646,7 @@ CREATE TABLE iridium_inbox (
     attempts INTEGER NOT NULL DEFAULT 0,    -- How often it has been turned away since it was last woken.
     reason TEXT,                            -- Why it was last turned away.
     revision INTEGER NOT NULL DEFAULT 0,    -- Keeps a late refusal from undoing a wake-up.
-    suspension INTEGER,                     -- The import that has brought it.
+    imported_by INTEGER,                    -- The import that has brought it.
     function TEXT,                          -- What an event or a watch calls.
     -- Only an event has these.
     deployment TEXT,

@@ -161,7 +161,8 @@ internal sealed class SimulatedStore : IDisposable
         _session
             .Add(
                 $"""
-                SELECT t.name AS tenant, p.name FROM iridium_program p JOIN iridium_tenant t ON t.id = p.tenant WHERE p.status = 'faulted' AND t.is_suspended = FALSE
+                SELECT t.name AS tenant, p.name FROM iridium_program p JOIN iridium_tenant t ON t.id = p.tenant WHERE p.status = 'faulted' AND t.deleted_by IS NULL
+                    AND NOT EXISTS (SELECT 1 FROM iridium_pause z WHERE z.tenant = t.id)
                 """,
                 row => new ProgramId(row.Text("tenant"), row.Text("name"))
             )

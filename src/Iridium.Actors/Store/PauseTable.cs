@@ -1,0 +1,218 @@
+using System.Globalization;
+using Iridium.Actors.Store.Sql;
+
+namespace Iridium.Actors.Store;
+
+/// <summary>What does not run, and why. <see cref="ImportTable"/> writes the pauses of imports.</summary>
+/// <remarks>
+/// A program in the scope of a pause is never activated, and a deployment in it creates no instances. Whoever adds a
+/// pause then fences the programs. An operator's pause of a whole tenant is the exception: nodes read it with the
+/// tenant's settings, and stop its programs themselves, including the unnamed ones.
+/// </remarks>
+internal sealed class PauseTable(SqlDatabase database)
+{
+    /// <summary>The id of a pause that suspends the program <c>p</c>; null if there is none.</summary>
+    public static readonly SqlText OfProgram = Find($"p.tenant", DeploymentOfProgram, $"p.imported_by");
+
+    /// <summary>The same for the version <c>d</c> of a deployment.</summary>
+    public static readonly SqlText OfVersion = Find($"d.tenant", $"d.name", $"d.imported_by");
+
+    /// <summary>The same for a new program of the origin <c>o</c>.</summary>
+    public static readonly SqlText OfOrigin = Find($"o.tenant", $"o.deployment", $"NULL");
+
+    private static SqlText DeploymentOfProgram =>
+        $"(SELECT own.deployment FROM iridium_origin own WHERE own.id = p.origin)";
+
+    public static long NewId() => Random.Shared.NextInt64(1L << 60, 1L << 62);
+
+    public static string Format(long id) => id.ToString("x", CultureInfo.InvariantCulture);
+
+    /// <exception cref="ArgumentException">The text is not an id.</exception>
+    public static long Parse(string id, string parameter) =>
+        id.Length == 16
+        && long.TryParse(id, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out long value)
+            ? value
+            : throw new ArgumentException("An import's id has 16 hexadecimal digits. The import prints it.", parameter);
+
+    /// <summary>Returns the condition that an operator has suspended a tenant.</summary>
+    public static SqlText IsSuspended(SqlText tenant) => $"({OfTenant(tenant, $"'operator'")} IS NOT NULL)";
+
+    /// <summary>Returns an expression for the id of a tenant's move, which is null if it has not moved.</summary>
+    public static SqlText MoveOf(SqlText tenant) => OfTenant(tenant, $"'move'");
+
+    /// <summary>No index has the suspended programs, so a query asks this before it looks for them.</summary>
+    public static ValueTask<bool> HasAnyAsync(SqlTransaction transaction, string tenant) =>
+        transaction.FindAsync<bool>($"SELECT 1 FROM iridium_pause WHERE tenant = {TenantTable.IdOf(tenant)} LIMIT 1");
+
+    /// <summary>Selects the programs <c>p</c> of an import.</summary>
+    public static SqlText ProgramsOf(SqlText tenant, SqlText import) =>
+        $"""
+            FROM iridium_program p {Db.Index("iridium_program_sender")}
+            WHERE p.tenant = {tenant} AND p.sender IS NOT NULL AND p.imported_by = {import}
+            """;
+
+    /// <summary>Takes programs that the transaction has locked out of the pauses of their imports.</summary>
+    public static void Resume(SqlTransaction transaction, long[] instances)
+    {
+        Notices.Resume(transaction, $"p.instance IN {instances}");
+        transaction.Add($"UPDATE iridium_program SET imported_by = NULL WHERE instance IN {instances}");
+    }
+
+    /// <summary>Adds or ends an operator's pause of a tenant that the transaction has locked.</summary>
+    public void SetSuspended(SqlTransaction transaction, long tenant, bool isSuspended)
+    {
+        if (isSuspended)
+            PauseTenant(transaction, tenant, $"'operator'");
+        else
+            transaction.Add($"DELETE FROM iridium_pause WHERE id = {OfTenant($"{tenant}", $"'operator'")}");
+    }
+
+    /// <summary>Ends a tenant's publications, creations and placements. Its programs must be fenced next.</summary>
+    /// <returns>The id of its move, which can be an earlier one; null if there is no such tenant.</returns>
+    public Task<long?> BeginMoveAsync(string tenant) =>
+        database.WriteAsync("suspend", async ValueTask<long?> (transaction) =>
+        {
+            if (await TenantTable.LockAsync(transaction, tenant) is not { } id)
+                return null;
+            // This waits for the creations in flight, so a later read of the catalog sees their programs.
+            TenantTable.ExcludeCreations(transaction, id);
+            PauseTenant(transaction, id, $"'move'");
+            Revisions.Advance(transaction, tenant);
+            return await transaction.FindAsync<long?>($"SELECT {MoveOf($"{id}")}");
+        });
+
+    public Task<long?> FindMoveAsync(string tenant) =>
+        database.FindAsync<long?>($"SELECT {MoveOf(TenantTable.IdOf(tenant))}");
+
+    /// <summary>Takes paused programs from their nodes.</summary>
+    /// <remarks>An inactive one gets a new epoch too, because a node may have placed it before the pause.</remarks>
+    /// <returns>Those that were active, as they were.</returns>
+    public Task<List<ProgramRecord>> FenceAsync(IEnumerable<ProgramRecord> programs, DateTimeOffset now) =>
+        database.WriteAsync("suspend", async transaction =>
+        {
+            long[] instances = [.. programs.Select(program => program.Instance)];
+            List<LockedProgram> locked = await CatalogTable.LockAsync(transaction, instances);
+            transaction.Add(
+                $"""
+                UPDATE iridium_program SET epoch = {NewId()}, owner = NULL,
+                    wake_at = CASE WHEN owner IS NULL THEN wake_at ELSE {now} END,
+                    status = CASE WHEN status <> 'running' THEN status
+                        WHEN unobserved_failures > dismissed_failures THEN 'failing'
+                        ELSE 'idle' END
+                WHERE instance IN {instances}
+                """
+            );
+            return locked.Select(program => program.Record).Where(program => program.State.Owner is not null).ToList();
+        });
+
+    /// <summary>Ends the pause of one import, or with null those of the tenant's move and of all its imports.</summary>
+    /// <returns>The number of their programs; null if there was no such pause.</returns>
+    /// <exception cref="ProgramRejectedException">Only a part of a moved tenant would be resumed.</exception>
+    public Task<long?> EndAsync(string tenant, long? import) =>
+        database.WriteAsync("resume", async ValueTask<long?> (transaction) =>
+        {
+            long? id = await TenantTable.LockAsync(transaction, tenant);
+            if (import is not null)
+                await RequireNotMovedAsync(transaction, tenant);
+            List<(long Id, bool IsMove)> ended = await transaction.QueryAsync(
+                $"""
+                DELETE FROM iridium_pause
+                WHERE tenant = {id} AND reason IN ('move', 'import') AND id = COALESCE({import}, id)
+                RETURNING id, reason
+                """,
+                row => (row.Long("id"), row.Text("reason") == "move")
+            );
+            if (ended.Count == 0)
+                return null;
+            long[] imports = [.. ended.Select(pause => pause.Id)];
+            SqlText isResumed = $"""
+                p.tenant = {id} AND {CatalogTable.IsVisible} AND {OfProgram} IS NULL
+                {SqlText.If(!ended.Exists(pause => pause.IsMove), $"AND p.imported_by IN {imports}")}
+                """;
+            long programs = await transaction.FindAsync<long>(
+                $"SELECT COUNT(*) FROM iridium_program p WHERE {isResumed}"
+            );
+            Notices.Resume(transaction, isResumed);
+            Revisions.Advance(transaction, tenant);
+            return programs;
+        });
+
+    /// <summary>Takes programs out of the pauses of their imports.</summary>
+    /// <returns>The number of programs that were still suspended.</returns>
+    public Task<int> ResumeAsync(IEnumerable<ProgramRecord> programs) =>
+        database.WriteAsync("resume", async transaction =>
+        {
+            long[] instances = [.. programs.Select(program => program.Instance)];
+            List<LockedProgram> locked = await CatalogTable.LockAsync(transaction, instances);
+            Resume(transaction, instances);
+            return locked.Count(program => program.Record.Suspension is not null);
+        });
+
+    /// <summary>Takes deployments out of the pauses of their imports.</summary>
+    /// <param name="deployment">Null for all of the tenant's.</param>
+    /// <param name="import">Null for any.</param>
+    /// <returns>The number of versions that were suspended.</returns>
+    /// <inheritdoc cref="EndAsync" path="/exception"/>
+    public Task<int> ResumeDeploymentsAsync(string tenant, string? deployment, long? import) =>
+        database.WriteAsync("resume", async transaction =>
+        {
+            long? id = await TenantTable.LockAsync(transaction, tenant);
+            await RequireNotMovedAsync(transaction, tenant);
+            int versions = await transaction.ExecuteAsync(
+                $"""
+                UPDATE iridium_deployment SET imported_by = NULL
+                WHERE tenant = {id} AND name = COALESCE({deployment}, name) AND imported_by IN (
+                    SELECT z.id FROM iridium_pause z
+                    WHERE z.tenant = {id} AND z.reason = 'import' AND z.id = COALESCE({import}, z.id))
+                """
+            );
+            if (versions > 0)
+                Revisions.Advance(transaction, tenant);
+            return versions;
+        });
+
+    /// <summary>Ends the pause of an import whose parts have all been resumed or deleted one by one.</summary>
+    /// <returns>Whether there may be more.</returns>
+    public Task<bool> SweepAsync()
+    {
+        SqlText empty = $"""
+            SELECT z.id FROM iridium_pause z WHERE z.reason = 'import'
+                AND (SELECT 1 FROM iridium_deployment d WHERE d.tenant = z.tenant AND d.imported_by = z.id LIMIT 1)
+                    IS NULL
+                AND (SELECT 1 {ProgramsOf($"z.tenant", $"z.id")} LIMIT 1) IS NULL
+            LIMIT 1
+            """;
+        return database.WriteIfAnyAsync("sweep", empty, async (transaction, ids) =>
+            await transaction.ExecuteAsync($"DELETE FROM iridium_pause WHERE id IN {ids}") > 0
+        );
+    }
+
+    private static SqlText Find(SqlText tenant, SqlText deployment, SqlText import) =>
+        $"""
+            (SELECT z.id FROM iridium_pause z WHERE z.tenant = {tenant} AND CASE z.scope
+                WHEN 'tenant' THEN z.reason <> 'operator' WHEN 'import' THEN z.id = {import}
+                ELSE z.deployment = {deployment} END LIMIT 1)
+            """;
+
+    private static SqlText OfTenant(SqlText tenant, SqlText reason) =>
+        $"(SELECT z.id FROM iridium_pause z WHERE z.tenant = {tenant} AND z.scope = 'tenant' AND z.reason = {reason})";
+
+    private static async ValueTask RequireNotMovedAsync(SqlTransaction transaction, string tenant)
+    {
+        if (await transaction.FindAsync<long?>($"SELECT {MoveOf(TenantTable.IdOf(tenant))}") is not null)
+            throw new ProgramRejectedException(
+                $"Tenant {tenant} has been moved, so no part of it can be resumed on its own. If no other copy of it "
+                    + $"runs, `iridium resume --all --tenant {tenant}` calls the move off."
+            );
+    }
+
+    /// <remarks>The tenant's lock keeps it from getting two pauses for one reason.</remarks>
+    private void PauseTenant(SqlTransaction transaction, long tenant, SqlText reason) =>
+        transaction.Add(
+            $"""
+            INSERT INTO iridium_pause (tenant, id, scope, reason)
+            SELECT {tenant}, {database.Environment.NewAscendingId()}, 'tenant', {reason}
+            WHERE {OfTenant($"{tenant}", reason)} IS NULL
+            """
+        );
+}

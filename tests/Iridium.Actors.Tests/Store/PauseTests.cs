@@ -1,0 +1,74 @@
+using Iridium.Actors.Store;
+
+namespace Iridium.Actors.Tests.Store;
+
+[Trait("Category", "Core")]
+public sealed class PauseTests : StoreTest
+{
+    private static readonly ProgramQuery Suspended = new() { Status = ProgramStatus.Suspended };
+    private static readonly CatalogState Due = Passivated with { WakeAt = Now };
+
+    [Fact]
+    public async Task A_move_is_one_row_that_stops_activations_and_creations_and_ends_only_as_a_whole()
+    {
+        ProgramRecord placed = await CreateAsync("placed", Due);
+        await CreateAsync("elsewhere", Due, tenant: "other");
+
+        Assert.Equal(await Store.Pauses.BeginMoveAsync(Tenant), await Store.Pauses.BeginMoveAsync(Tenant));
+        await Store.Pauses.FenceAsync([placed], Now);
+
+        Assert.Equal(1, Database.Count("iridium_pause"));
+        Assert.False(await Store.OverwriteAsync(placed, Due));
+        Assert.Equal(CommitOutcome.Fenced, await Store.CommitAsync(Creation(NewProgram("late"))));
+        Assert.Equal(["elsewhere"], await DueAsync());
+        Assert.Equal(["other"], await Store.Catalog.ListDueTenantsAsync(Now));
+        await Assert.ThrowsAsync<ProgramRejectedException>(() =>
+            Store.Pauses.ResumeDeploymentsAsync(Tenant, "a", null)
+        );
+        Assert.Equal(1, await Store.Pauses.EndAsync(Tenant, import: null));
+        Assert.Equal(["elsewhere", "placed"], await DueAsync());
+    }
+
+    [Fact]
+    public async Task Each_pause_has_its_own_scope_and_its_own_end()
+    {
+        DeploymentRecord cart = await DeployAsync("cart");
+        await CreateAsync("cart/a", Due, of: cart);
+        await CreateAsync("shop/a", Due, of: await DeployAsync("shop"));
+        Database.PauseDeployment(Tenant, "cart");
+        await Store.Tenants.UpdateAsync(Tenant, new() { IsSuspended = true });
+        await Store.Pauses.BeginMoveAsync(Tenant);
+        Assert.Equal(2, await Store.Catalog.CountAsync(Tenant, Suspended));
+
+        await Store.Pauses.EndAsync(Tenant, import: null);
+        Assert.Empty(await DueAsync());
+        await Store.Tenants.UpdateAsync(Tenant, new() { IsSuspended = false });
+
+        Assert.Equal(["shop/a"], await DueAsync());
+        Assert.Equal("cart/a", Assert.Single(await Store.Catalog.ListAsync(Tenant, Suspended, 10)).Id.Name);
+        Assert.Equal(CommitOutcome.Fenced, await Store.CommitAsync(Creation(NewProgram("cart/b", of: cart))));
+        await DeleteTenantAsync();
+        Assert.Equal(0, Database.Count("iridium_pause"));
+    }
+
+    [Fact]
+    public async Task The_pause_of_an_import_is_swept_when_its_last_program_has_been_resumed()
+    {
+        ProgramRecord program = await CreateAsync("p", Due);
+        await using var import = new ImportSession(Store.Database, Tenant, new TenantLimits());
+        await import.BeginAsync(CancellationToken.None);
+        Database.Execute($"UPDATE iridium_program SET sender = 1, imported_by = {import.Id}");
+        Assert.Null(await Store.Pauses.EndAsync(Tenant, import: null));
+        await import.PublishAsync();
+        await SweepAsync(Now);
+        Assert.Empty(await DueAsync());
+
+        await Store.Pauses.ResumeAsync([program]);
+        await SweepAsync(Now);
+
+        Assert.Equal(0, Database.Count("iridium_pause"));
+    }
+
+    private async Task<IEnumerable<string>> DueAsync() =>
+        (await Store.Catalog.ListDueProgramsAsync(Now, null, 10)).Select(due => due.Id.Name).Order();
+}
