@@ -4,9 +4,9 @@ namespace Iridium.Actors.Store;
 
 /// <summary>Writes one import to the store in short transactions, so that it appears entirely or not at all.</summary>
 /// <remarks>
-/// Programs, versions and watches are written to their ordinary tables, suspended under the import's id. While
-/// <see cref="ImportTable"/> has a row with that id they are staged: they hold their names and count as usage, but no
-/// reader sees them. Deleting that one row publishes them all. Disposing the session before that removes them.
+/// Programs, versions and watches are written to their ordinary tables, under the import's id. While that pause has
+/// the reason <c>staging</c>, they hold their names and count as usage, but no reader sees them. Changing that one row
+/// publishes them all. Disposing the session before that removes them.
 /// </remarks>
 internal sealed class ImportSession(SqlDatabase database, string tenant, TenantLimits quotas) : IAsyncDisposable
 {
@@ -20,9 +20,23 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
     private bool _hasFilledTenant;
     private DeploymentRecord? _joined;
 
-    public long Id { get; } = Suspensions.NewId();
+    public long Id { get; } = PauseTable.NewId();
 
     public long TenantId { get; private set; }
+
+    public TenantLimits Quotas { get; set; } = quotas;
+
+    /// <summary>Available once the import has begun.</summary>
+    public EventImport Events => field ??= new EventImport(database, TenantId, Id);
+
+    /// <summary>Whether the events that the tenant has taken before are meant for the imported deployments.</summary>
+    public bool RoutesOwnEvents { get; set; }
+
+    /// <summary>The links of the imported programs have been revoked this often, and must stay revoked.</summary>
+    public long LinkEpoch { get; set; }
+
+    /// <summary>Written when the import is published; null for none.</summary>
+    public TenantSettings? Settings { get; set; }
 
     /// <summary>
     /// Whether the programs may join a deployment that exists, provided that it has the same code in each version.
@@ -52,16 +66,25 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
         await RequireRoomAsync().ConfigureAwait(false);
     }
 
-    public async Task PublishAsync()
+    /// <inheritdoc cref="TenantSettings.WriteAsync" path="/returns"/>
+    public async Task<List<string>> PublishAsync()
     {
         try
         {
-            await database.WriteAsync("import", PublishAsync).ConfigureAwait(false);
+            for (long after = 0; ; _stagedBatches++)
+            {
+                (long? next, List<string> omissions) = await database
+                    .WriteAsync("import", transaction => TryPublishAsync(transaction, after))
+                    .ConfigureAwait(false);
+                if (next is null)
+                    return omissions;
+                after = next.Value;
+            }
         }
         catch (StoreUnavailableException outage)
         {
             throw new StoreUnavailableException(
-                $"{outage.Message} The import {Suspensions.Format(Id)} has happened either entirely or not at all. "
+                $"{outage.Message} The import {PauseTable.Format(Id)} has happened either entirely or not at all. "
                     + "`iridium ps --status suspended` shows which.",
                 outage
             );
@@ -89,11 +112,20 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
         }
     }
 
-    private async ValueTask<bool> PublishAsync(SqlTransaction transaction)
+    /// <summary>
+    /// Routes a page of the tenant's own events, and publishes the import if that was the last. Publishers take the
+    /// same lock, so each event is routed either here or by its publisher.
+    /// </summary>
+    private async ValueTask<(long? Next, List<string> Omissions)> TryPublishAsync(
+        SqlTransaction transaction,
+        long after
+    )
     {
         await LockAsync(transaction);
+        if (RoutesOwnEvents && await Events.RouteOwnAsync(transaction, after) is { } next)
+            return (next, []);
         long staged = await transaction.FindAsync<long>(
-            $"SELECT COUNT(*) FROM iridium_deployment WHERE tenant = {TenantId} AND suspension = {Id}"
+            $"SELECT COUNT(*) FROM iridium_deployment WHERE tenant = {TenantId} AND imported_by = {Id}"
         );
         bool hasLostVersions = staged != _stagedVersions;
         if (_joined is not null)
@@ -108,9 +140,14 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
                 $"The name '{name}' would belong to both a deployment and a program that another one started. "
                     + $"{Unchanged} Delete one of them, or import under another tenant."
             );
-        ImportTable.Delete(transaction, Id, TenantId);
+        Events.Publish(transaction);
+        transaction.Add(
+            $"UPDATE iridium_tenant SET link_epoch = {LinkEpoch} WHERE id = {TenantId} AND link_epoch < {LinkEpoch}"
+        );
+        List<string> omissions = Settings is null ? [] : await Settings.WriteAsync(transaction, TenantId);
+        ImportTable.Publish(transaction, Id, TenantId);
         Revisions.Advance(transaction, tenant);
-        return true;
+        return (null, omissions);
     }
 
     private async ValueTask LockAsync(SqlTransaction transaction)
@@ -124,7 +161,7 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
                     + "Import again."
             );
         // Each transaction of the import is counted, which shows whether the store has lost an earlier one.
-        SqlText count = $"UPDATE iridium_import SET steps = steps + 1 WHERE id = {Id} AND steps = {_stagedBatches}";
+        SqlText count = $"UPDATE iridium_pause SET steps = steps + 1 WHERE id = {Id} AND steps = {_stagedBatches}";
         if (await transaction.ExecuteAsync(count) == 0)
             throw new ProgramRejectedException(
                 $"The store has gone back in time, and has lost a part of the import. {Unchanged} Import again."
@@ -223,7 +260,7 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
             ("tenant", TenantId),
             ("origin", origin),
             ("sender", program.Sender),
-            ("suspension", Id),
+            ("imported_by", Id),
             ("proven_sequence", part.Program.LastSequence),
             ("output_end", part.Program.OutputEnd),
             ("oldest_at", OldestOf(part)),
@@ -258,13 +295,13 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
     {
         ProgramRecord program = part.Program.Record;
         SqlText select =
-            $"SELECT name, suspension FROM iridium_program WHERE {CatalogTable.IsVisible} AND tenant = {TenantId}";
-        List<(string Name, long? Suspension)> rivals = await transaction.QueryAsync(
+            $"SELECT name, imported_by FROM iridium_program WHERE {CatalogTable.IsVisible} AND tenant = {TenantId}";
+        List<(string Name, long? Import)> rivals = await transaction.QueryAsync(
             $"""
             {select} AND name = {program.Id.Name} UNION ALL {select} AND sender = {program.Sender}
             UNION ALL {select} AND instance = {program.Sender}
             """,
-            row => (row.Text("name"), row.LongOrNull("suspension"))
+            row => (row.Text("name"), row.LongOrNull("imported_by"))
         );
         if (!part.IsFirst || rivals is not [var rival, ..])
             return new ProgramRejectedException(
@@ -275,7 +312,7 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
             rival.Name == program.Id.Name
                 ? $"The program '{program.Id}' exists already"
                 : $"The program '{program.Id}' has the id of '{rival.Name}', which exists already";
-        return rival.Suspension == Id
+        return rival.Import == Id
             ? new InvalidArchiveException($"{problem} earlier in the archive. {Unchanged} Export it again.")
             : new ProgramRejectedException(
                 $"{problem} in the tenant {tenant}. {Unchanged} Delete it first, or import under another tenant."
@@ -286,7 +323,7 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
     {
         var added = new TenantUsage { Programs = batch.Parts.Count(part => part.IsFirst) };
         TenantTable.AddUsage(transaction, $"id = {TenantId}", added);
-        if (quotas.MaxPrograms is { } limit && await TenantTable.LockQuotaAsync(transaction, tenant, limit) > limit)
+        if (Quotas.MaxPrograms is { } limit && await TenantTable.LockQuotaAsync(transaction, tenant, limit) > limit)
             throw Exceeded($"{limit:N0} programs (max-programs)");
     }
 
@@ -307,9 +344,9 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
     /// busy tenant is somewhat over its budget when it is exported.
     /// </remarks>
     private string? FindExcess(StorageCount count) =>
-        count.Stored > quotas.MaxStoredBytes ? $"{quotas.MaxStoredBytes:N0} stored bytes (max-stored-bytes)"
-        : count.History / 2 > quotas.MaxHistoryBytes
-            ? $"{quotas.MaxHistoryBytes:N0} bytes of history (max-history-bytes)"
+        count.Stored > Quotas.MaxStoredBytes ? $"{Quotas.MaxStoredBytes:N0} stored bytes (max-stored-bytes)"
+        : count.History / 2 > Quotas.MaxHistoryBytes
+            ? $"{Quotas.MaxHistoryBytes:N0} bytes of history (max-history-bytes)"
         : null;
 
     private QuotaExceededException Exceeded(string limit) =>
