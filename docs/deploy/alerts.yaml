@@ -41,3 +41,23 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations: { summary: "Timers fire more than 5 s late. The cluster may need more nodes." }
+      - alert: IridiumEventsPilingUp
+        expr: max by (iridium_tenant) (iridium_event_waiting) > 10000
+        for: 10m
+        labels: { severity: warning }
+        annotations: { summary: "Many events of {{ $labels.iridium_tenant }} wait. Run iridium events --waiting." }
+      - alert: IridiumEventsLate
+        expr: max by (iridium_tenant) (iridium_event_waiting_age_seconds) > 900
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: "An event of {{ $labels.iridium_tenant }} has waited for over 15 minutes. Run iridium events --waiting." }
+      - alert: IridiumRunsFailed
+        expr: max by (iridium_tenant) (iridium_run_failed) > 0
+        for: 30m
+        labels: { severity: warning }
+        annotations: { summary: "Handlers of {{ $labels.iridium_tenant }} have failed. Run iridium runs --status failed." }
+      - alert: IridiumTenantNearlyFull
+        expr: max by (iridium_tenant) (iridium_tenant_stored_share) > 0.8
+        for: 10m
+        labels: { severity: warning }
+        annotations: { summary: "{{ $labels.iridium_tenant }} uses over 80% of MaxStoredBytes. When it is full, it cannot publish." }

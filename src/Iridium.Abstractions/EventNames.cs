@@ -9,6 +9,9 @@ internal static class EventNames
     /// <summary>Only the node uses sources with this prefix. An id taken early would suppress its delivery.</summary>
     public const string WebhookSourcePrefix = "/webhooks/";
 
+    /// <summary>Only programs use sources with this prefix, so a handler can trust the name that follows.</summary>
+    public const string ProgramSourcePrefix = "/programs/";
+
     /// <summary>The key of an instance that handles one event starts with this, and no subject does.</summary>
     public const string OwnKeyPrefix = "iridium.event-";
 
@@ -41,10 +44,11 @@ internal static class EventNames
     public static void ValidateSource(string source)
     {
         Names.ValidateNonEmpty(source, null!, "event's source");
-        if (source.StartsWith(WebhookSourcePrefix, StringComparison.Ordinal))
-            throw new ArgumentException(
-                $"Sources that start with '{WebhookSourcePrefix}' are reserved. Choose another."
-            );
+        foreach (string prefix in (ReadOnlySpan<string>)[WebhookSourcePrefix, ProgramSourcePrefix])
+        {
+            if (source.StartsWith(prefix, StringComparison.Ordinal))
+                throw new ArgumentException($"Sources that start with '{prefix}' are reserved. Choose another.");
+        }
     }
 
     public static void ValidateSubject(string subject)

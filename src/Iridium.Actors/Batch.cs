@@ -15,7 +15,8 @@ public sealed record Batch
     /// <summary>The actions that a batch can have. Upgrades and deletions start the other jobs.</summary>
     internal static readonly ImmutableArray<JobAction> Actions =
     [
-        .. Enum.GetValues<JobAction>().Except([JobAction.Upgrade, JobAction.DeleteDeployment, JobAction.DeleteTenant]),
+        .. Enum.GetValues<JobAction>()
+            .Except([JobAction.Upgrade, JobAction.DeleteDeployment, JobAction.DeleteTenant, JobAction.Redeliver]),
     ];
 
     /// <summary>Creates a batch that applies an action to the programs that match a query.</summary>

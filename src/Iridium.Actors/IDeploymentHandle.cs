@@ -78,4 +78,25 @@ public interface IDeploymentHandle
     /// <exception cref="TenantSuspendedException">The tenant is suspended.</exception>
     /// <exception cref="QuotaExceededException">The tenant has 100 running jobs.</exception>
     Task<JobDescription> StartUpgradeAsync(int instancesPerSecond = 100, CancellationToken cancellationToken = default);
+
+    /// <summary>
+    /// Starts a job that delivers the logged events for which the deployment has no run, and repeats the runs that
+    /// never started. It counts an event as succeeded when that is queued, and as skipped if it needs nothing.
+    /// </summary>
+    /// <param name="options">Which events to examine.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>The job, for <see cref="IIridiumAdmin.Jobs"/>.</returns>
+    /// <exception cref="ArgumentException">The options have neither a time nor a subject.</exception>
+    /// <exception cref="TenantSuspendedException">The tenant is suspended.</exception>
+    /// <exception cref="QuotaExceededException">The tenant has too many jobs, or stores too much.</exception>
+    Task<JobDescription> StartRedeliveryAsync(RedeliveryOptions options, CancellationToken cancellationToken = default);
+
+    /// <summary>Returns what <see cref="StartRedeliveryAsync"/> would do, and changes nothing.</summary>
+    /// <param name="options">Which events to examine.</param>
+    /// <param name="cancellationToken">Cancels the preview.</param>
+    /// <exception cref="ArgumentException">The options have neither a time nor a subject.</exception>
+    Task<RedeliveryPreview> PreviewRedeliveryAsync(
+        RedeliveryOptions options,
+        CancellationToken cancellationToken = default
+    );
 }

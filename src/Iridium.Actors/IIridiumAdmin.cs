@@ -137,15 +137,33 @@ public interface IIridiumAdmin : IIridiumClient
         CancellationToken cancellationToken = default
     );
 
-    /// <summary>Lists the events that handlers have yet to accept, the oldest first, with the reasons.</summary>
+    /// <summary>Lists the logged events with their data, the oldest first. Those that wait have a reason.</summary>
     /// <param name="query">Which to list; <see langword="null"/> for all of the tenant's.</param>
     /// <param name="cancellationToken">Cancels the enumeration.</param>
-    IAsyncEnumerable<WaitingEvent> ListEventsAsync(
+    IAsyncEnumerable<LoggedEvent> ListEventsAsync(
         EventQuery? query = null,
         CancellationToken cancellationToken = default
     );
 
-    /// <summary>Drops waiting events for good. One that is being delivered at that moment may still run.</summary>
+    /// <summary>Lists the runs of events, calls and timers, the newest first.</summary>
+    /// <param name="query">Which to list; <see langword="null"/> for all of the tenant's.</param>
+    /// <param name="cancellationToken">Cancels the enumeration.</param>
+    IAsyncEnumerable<RunDescription> ListRunsAsync(
+        RunQuery? query = null,
+        CancellationToken cancellationToken = default
+    );
+
+    /// <summary>
+    /// Removes a subject's events, their runs and instances, those instances' unnamed children, and the messages of
+    /// their failures. A hash of each id stays, so a repeated event brings nothing back.
+    /// </summary>
+    /// <param name="subject">The subject, which need not have any events.</param>
+    /// <param name="cancellationToken">Stops erasing. After that or any failure, call the method again.</param>
+    /// <returns>How many events were removed.</returns>
+    /// <exception cref="ArgumentException">The text is not a valid subject.</exception>
+    Task<long> EraseSubjectAsync(string subject, CancellationToken cancellationToken = default);
+
+    /// <summary>Cancels the runs of waiting events. One that is being delivered at that moment may still run.</summary>
     /// <param name="query">Which to drop. It must name an id, a deployment or a program.</param>
     /// <param name="cancellationToken">Stops discarding.</param>
     /// <returns>How many were dropped. An event counts once for each of its handlers.</returns>

@@ -117,6 +117,9 @@ public enum JobAction
 
     /// <summary>A batch that deletes each program with its data.</summary>
     Delete = 9,
+
+    /// <summary>Delivers the logged events that a deployment has missed. It counts events, not programs.</summary>
+    Redeliver = 10,
 }
 
 /// <summary>Whether a job is running, or how it ended.</summary>

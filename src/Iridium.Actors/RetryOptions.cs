@@ -13,7 +13,8 @@ public sealed record RetryOptions
 
     /// <summary>
     /// Whether to send the same call anew, on the program's present variables, instead of resuming it. Its effects then
-    /// happen again. A failure is sent again at most once.
+    /// happen again. A failure is sent again at most once. Without a <see cref="Call"/>, the oldest failed event
+    /// goes first.
     /// </summary>
     public bool Again { get; init; }
 
@@ -40,6 +41,9 @@ public sealed record RetryOptions
 
     /// <summary>The key of the run to retry, for the dashboard.</summary>
     internal long? Run { get; init; }
+
+    /// <summary>The present name of the handler to which an event is sent again; null for its earlier one.</summary>
+    internal string? Handler { get; init; }
 }
 
 /// <summary>A retry that has been committed, or that a dry run has found possible.</summary>

@@ -66,7 +66,7 @@ public interface IIridiumClient
     T GetProxy<T>(string deployment, string key = "")
         where T : class;
 
-    /// <summary>Publishes an event, and returns its id when it is committed.</summary>
+    /// <summary>Publishes an event, and returns a receipt when it is committed.</summary>
     /// <remarks>
     /// From then on it reaches each handler exactly once, in each deployment whose current version subscribes to it.
     /// After any failure, publish the same object again: its id keeps it from being delivered twice.
@@ -76,7 +76,8 @@ public interface IIridiumClient
     /// <exception cref="PayloadTooLargeException">Its data is too large.</exception>
     /// <exception cref="QuotaExceededException">The tenant stores too much, or publishes too fast.</exception>
     /// <exception cref="ProgramSuspendedException">The tenant has been moved.</exception>
-    Task<string> PublishAsync(IridiumEvent published, CancellationToken cancellationToken = default);
+    /// <exception cref="IdempotencyKeyConflictException">Its id is known with another type or subject.</exception>
+    Task<EventReceipt> PublishAsync(IridiumEvent published, CancellationToken cancellationToken = default);
 
     /// <summary>Waits for the result of a call that was sent, timed out, or had an idempotency key.</summary>
     /// <typeparam name="T">The type to convert the result to.</typeparam>

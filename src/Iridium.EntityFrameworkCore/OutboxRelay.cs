@@ -1,5 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using System.Security.Cryptography;
+using System.Text;
 using System.Text.Json;
 using Iridium.Client.Http;
 using Microsoft.Extensions.DependencyInjection;
@@ -171,9 +173,19 @@ internal sealed partial class OutboxRelay(
         IIridiumClient iridium = services.GetRequiredService<IIridiumClient>();
         try
         {
-            IridiumEvent stored = JsonSerializer.Deserialize<EventBody>(row.CloudEvent, ClientJson.Options)!.ToEvent();
             // If the database ignores case, the pass also finds the rows of another tenant.
-            await iridium.ForTenant(row.Tenant).PublishAsync(stored, _stopping.Token);
+            await iridium.ForTenant(row.Tenant).PublishAsync(Read(), _stopping.Token);
+            return true;
+        }
+        catch (IdempotencyKeyConflictException conflict)
+        {
+            // No attempt can succeed, and the event is not the one that has this id. So it needs another, which is the
+            // same in every replica.
+            IridiumEvent other = Read();
+            byte[] hash = SHA256.HashData(Encoding.UTF8.GetBytes($"{other.Id}\n{other.Type}\n{other.Subject}"));
+            string id = Convert.ToHexStringLower(hash, 0, 16);
+            await iridium.ForTenant(row.Tenant).PublishAsync(other with { Id = id }, _stopping.Token);
+            LogNewId(conflict, row.Number, id);
             return true;
         }
         catch (Exception failure) when (failure is PayloadTooLargeException || !AffectsAllEvents(failure))
@@ -183,6 +195,8 @@ internal sealed partial class OutboxRelay(
             held.Add(row.Subject);
             return false;
         }
+
+        IridiumEvent Read() => JsonSerializer.Deserialize<EventBody>(row.CloudEvent, ClientJson.Options)!.ToEvent();
 
         static bool AffectsAllEvents(Exception failure) =>
             failure is IridiumException or UnauthorizedAccessException or OperationCanceledException;
@@ -221,4 +235,7 @@ internal sealed partial class OutboxRelay(
 
     [LoggerMessage(1, LogLevel.Warning, "{Problem} The relay keeps trying.")]
     private partial void LogProblem(Exception failure, string problem);
+
+    [LoggerMessage(2, LogLevel.Warning, "Outbox row {Row} has the id of another event. It was published as {Id}.")]
+    private partial void LogNewId(Exception conflict, long row, string id);
 }

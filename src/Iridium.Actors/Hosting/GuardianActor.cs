@@ -127,6 +127,7 @@ internal sealed class GuardianActor : ReceiveActor
             node.Transmitter,
             node.Inbox,
             node.Clock,
+            node.Options,
             node.Logger
         );
         return Props.Create(() => new SchedulerActor(parts));

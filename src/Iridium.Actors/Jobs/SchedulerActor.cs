@@ -30,10 +30,12 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers, ISchedulerHost
 
     private readonly Parts _parts;
     private readonly SchedulerMachine _machine;
+    private readonly BacklogGauges _gauges;
 
     public SchedulerActor(Parts parts)
     {
         _parts = parts;
+        _gauges = new BacklogGauges(parts.Clock, parts.Options);
         _machine = new SchedulerMachine(this);
         Receive<Tick>(_ => _machine.OnTick());
         Receive<ClusterView>(_ => _machine.OnTick());
@@ -55,6 +57,7 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers, ISchedulerHost
         Transmitter Transmitter,
         InboxDelivery Inbox,
         ClusterClock Clock,
+        IridiumOptions Options,
         ILogger Logger
     );
 
@@ -92,6 +95,8 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers, ISchedulerHost
         Context.System.EventStream.Subscribe<LeaseChanged>(Self);
         Timers.StartPeriodicTimer(nameof(Tick), new Tick(), TickInterval);
     }
+
+    protected override void PostStop() => _gauges.Dispose();
 
     /// <remarks>Normally one page has all due programs. Only a backlog is read tenant by tenant.</remarks>
     void ISchedulerHost.Survey() => Run(new Surveyed([], []), async store =>
@@ -155,10 +160,14 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers, ISchedulerHost
 
     void ISchedulerHost.DemandLease() => _parts.Session.DemandAsync().PipeTo(Self, success: () => new Maintained());
 
-    void ISchedulerHost.Sweep() =>
-        Run(new Swept(HasMore: false), async store => new Swept(
-            await store.Sweeper.SweepAsync(_parts.Clock.Now, _parts.Clock.StoreNow).ConfigureAwait(false)
-        ));
+    void ISchedulerHost.Sweep() => Run(new Swept(HasMore: false), async store =>
+        {
+            bool hasMore = await store
+                .Sweeper.SweepAsync(_parts.Clock.Now, _parts.Clock.StoreNow)
+                .ConfigureAwait(false);
+            await _gauges.RefreshAsync(store).ConfigureAwait(false);
+            return new Swept(hasMore);
+        });
 
     /// <summary>Runs an operation on the store, and sends its result to this actor.</summary>
     /// <param name="ifFailed">The message to send instead if it fails.</param>

@@ -262,7 +262,32 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
         return started.Description;
     }
 
+    public async Task<JobDescription> StartRedeliveryAsync(
+        RedeliveryOptions options,
+        CancellationToken cancellationToken = default
+    )
+    {
+        Redeliverer redeliverer = await GetRedelivererAsync(cancellationToken).ConfigureAwait(false);
+        return await redeliverer.StartAsync(name, options).WaitAsync(cancellationToken).ConfigureAwait(false);
+    }
+
+    public async Task<RedeliveryPreview> PreviewRedeliveryAsync(
+        RedeliveryOptions options,
+        CancellationToken cancellationToken = default
+    )
+    {
+        Redeliverer redeliverer = await GetRedelivererAsync(cancellationToken).ConfigureAwait(false);
+        return await redeliverer.PreviewAsync(name, options, cancellationToken).ConfigureAwait(false);
+    }
+
     public override string ToString() => name;
+
+    private async Task<Redeliverer> GetRedelivererAsync(CancellationToken cancellationToken)
+    {
+        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        await RequireAsync(store, version: null).WaitAsync(cancellationToken).ConfigureAwait(false);
+        return new Redeliverer(tenant, context, node, store);
+    }
 
     /// <summary>Has the tenant's worker for tools read something from a version's image.</summary>
     private async Task<T> AskAsync<T>(

@@ -37,7 +37,7 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
 
     public IIridiumNotebooks Notebooks => new IridiumNotebooks(this, context);
 
-    private IridiumEvents Events => new(tenant, context);
+    public IridiumEvents Events => new(tenant, context);
 
     public RunLister Runs => new(tenant, context);
 
@@ -47,7 +47,7 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         return new IridiumClient(tenant, context);
     }
 
-    public async Task<string> PublishAsync(IridiumEvent published, CancellationToken cancellationToken = default)
+    public async Task<EventReceipt> PublishAsync(IridiumEvent published, CancellationToken cancellationToken = default)
     {
         try
         {
@@ -60,10 +60,18 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         }
     }
 
-    public IAsyncEnumerable<WaitingEvent> ListEventsAsync(
+    public IAsyncEnumerable<LoggedEvent> ListEventsAsync(
         EventQuery? query = null,
         CancellationToken cancellationToken = default
     ) => Events.ListAsync(query ?? new EventQuery(), cancellationToken);
+
+    public IAsyncEnumerable<RunDescription> ListRunsAsync(
+        RunQuery? query = null,
+        CancellationToken cancellationToken = default
+    ) => Runs.DescribeAsync(query ?? new RunQuery(), cancellationToken);
+
+    public Task<long> EraseSubjectAsync(string subject, CancellationToken cancellationToken = default) =>
+        Events.EraseAsync(subject, cancellationToken);
 
     public Task<long> DiscardEventsAsync(EventQuery query, CancellationToken cancellationToken = default) =>
         Events.DiscardAsync(query, cancellationToken);

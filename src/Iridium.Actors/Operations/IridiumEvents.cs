@@ -1,23 +1,34 @@
+using System.Runtime.CompilerServices;
+using System.Text.Json;
 using Iridium.Actors.Diagnostics;
 using Iridium.Actors.Node;
+using Iridium.Actors.Protocol;
 using Iridium.Actors.Store;
+using Iridium.Palladium;
 using Iridium.Palladium.Exchange;
 
 namespace Iridium.Actors.Operations;
 
-/// <summary>Publishes, lists and discards the events of one tenant.</summary>
+/// <summary>Publishes, lists, discards and erases the events of one tenant.</summary>
 internal sealed class IridiumEvents(string tenant, ClientContext context)
 {
-    public async Task<string> PublishAsync(IridiumEvent published, CancellationToken cancellationToken)
+    public async Task<EventReceipt> PublishAsync(IridiumEvent published, CancellationToken cancellationToken)
     {
         StoredEvent stored = ToStored(published, out string? mismatch);
         NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
         stored.At = published.Time ?? node.Clock.Now;
         CallAdmission.TakeCall(node.Tenants[tenant]);
-        await node.Publisher.PublishAsync(tenant, stored, cancellationToken).ConfigureAwait(false);
+        Publication publication = await node
+            .Publisher.PublishAsync(tenant, stored, cancellationToken)
+            .ConfigureAwait(false);
         if (mismatch is not null && node.Tenants[tenant].Log.Admits(node.Logger, tenant, mismatch))
             node.Logger.EventMismatch(published.Type, tenant, Log.Escape(mismatch));
-        return published.Id;
+        return new EventReceipt
+        {
+            Id = published.Id,
+            IsDuplicate = publication.IsDuplicate,
+            Deployments = publication.Deployments,
+        };
     }
 
     /// <summary>Validates an event, and converts all but its time.</summary>
@@ -45,13 +56,62 @@ internal sealed class IridiumEvents(string tenant, ClientContext context)
         return stored;
     }
 
-    public IAsyncEnumerable<WaitingEvent> ListAsync(EventQuery query, CancellationToken cancellationToken)
+    /// <remarks>A large event is read only in its turn, so that a page takes little memory.</remarks>
+    public async IAsyncEnumerable<LoggedEvent> ListAsync(
+        EventQuery query,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
     {
         query = Validate(query);
-        return context.ReadAllAsync<WaitingEvent>(ReadAfter, cancellationToken);
+        IAsyncEnumerable<ListedEvent> rows = context.ReadAllAsync<ListedEvent>(ReadAfter, cancellationToken);
+        await foreach (ListedEvent row in rows.ConfigureAwait(false))
+        {
+            if (query.OmitsData)
+                yield return row.Event;
+            else if ((row.Whole ?? await ReadLargeAsync(row.Number).ConfigureAwait(false)) is { } whole)
+                yield return row.Event with
+                {
+                    Data = await DataOfAsync(whole, cancellationToken).ConfigureAwait(false),
+                };
+        }
 
-        Task<IReadOnlyList<WaitingEvent>> ReadAfter(ProgramStore store, WaitingEvent? last) =>
-            store.Router.ListAsync(tenant, query with { After = last?.Number ?? query.After }, ClientContext.Page);
+        Task<IReadOnlyList<ListedEvent>> ReadAfter(ProgramStore store, ListedEvent? last)
+        {
+            EventQuery rest = query with { After = last?.Event.Number ?? query.After };
+            return new EventQueries(store.Database).ListAsync(tenant, rest, ClientContext.Page);
+        }
+
+        Task<byte[]?> ReadLargeAsync(long number) =>
+            context.UseStoreAsync(
+                store => new EventQueries(store.Database).ReadAsync(tenant, number),
+                cancellationToken
+            );
+    }
+
+    /// <inheritdoc cref="EventQueries.CountWaitingAsync"/>
+    public Task<long> CountWaitingAsync(EventQuery query, CancellationToken cancellationToken) =>
+        context.UseStoreAsync(
+            store => new EventQueries(store.Database).CountWaitingAsync(tenant, query),
+            cancellationToken
+        );
+
+    public async Task<long> EraseAsync(string subject, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(subject);
+        EventNames.ValidateSubject(subject);
+        // Otherwise an event of a later page would start in a successor of the instance that has held it.
+        await CancelAsync(new EventQuery { Subject = subject }, cancellationToken).ConfigureAwait(false);
+        (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        var eraser = new SubjectEraser(store.Database, tenant, subject);
+        long count = 0;
+        for (bool hasMore = true; hasMore; )
+        {
+            (int events, hasMore) = await eraser.ErasePageAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
+            count += events;
+        }
+        await eraser.PurgeAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
+        await context.EvictAsync(tenant, new EvictDeleted(), cancellationToken).ConfigureAwait(false);
+        return count;
     }
 
     public async Task<long> DiscardAsync(EventQuery query, CancellationToken cancellationToken)
@@ -59,6 +119,28 @@ internal sealed class IridiumEvents(string tenant, ClientContext context)
         query = Validate(query);
         if (query is { Id: null, Deployment: null, Program: null })
             throw new ArgumentException("Say which events to discard: give an id, a program or a deployment.");
+        return await CancelAsync(query, cancellationToken).ConfigureAwait(false);
+    }
+
+    private async ValueTask<JsonElement?> DataOfAsync(byte[] whole, CancellationToken cancellationToken)
+    {
+        StoredEvent stored = StoredEvent.Parser.ParseFrom(whole);
+        if (stored.Value.IsEmpty)
+            return stored.Json.IsEmpty ? null : JsonElement.Parse(stored.Json.Span);
+        try
+        {
+            var data = new Returned(stored.Value.ToByteArray());
+            return await context.ReadResultAsync<JsonElement>(tenant, data, cancellationToken).ConfigureAwait(false);
+        }
+        catch (Exception unreadable) when (unreadable is InvalidResultException or InvalidDataException)
+        {
+            // A program can publish what JSON cannot represent, and that must not hide the rest of the log.
+            return null;
+        }
+    }
+
+    private async Task<long> CancelAsync(EventQuery query, CancellationToken cancellationToken)
+    {
         (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         long count = 0;
         while (
@@ -72,11 +154,15 @@ internal sealed class IridiumEvents(string tenant, ClientContext context)
         return count;
     }
 
-    private EventQuery Validate(EventQuery query)
+    public EventQuery Validate(EventQuery query)
     {
         ArgumentNullException.ThrowIfNull(query);
         if (query.Id is not null)
             Names.ValidateNonEmpty(query.Id, nameof(query), "event's id");
+        if (query.Subject is not null)
+            EventNames.ValidateSubject(query.Subject);
+        if (query.Type is not null && !EventNames.IsType(query.Type))
+            throw new ArgumentException("Give one whole type, such as 'ticket.created', without spaces or '*'.");
         if (query.Deployment is not null)
             Names.ValidateDeployment(query.Deployment, nameof(query));
         return query with { Program = query.Program is null ? null : ProgramId.Parse(tenant, query.Program).Name };

@@ -14,7 +14,7 @@ internal sealed class JobSteps(ClientContext context, NodeServices node)
     /// </summary>
     private const int MaxBatchFailures = 20;
 
-    /// <summary>An upgrade gives up after a few seconds. Starting it again loses nothing.</summary>
+    /// <summary>An upgrade or a redelivery gives up after a few seconds. Starting it again loses nothing.</summary>
     private const int MaxUpgradeFailures = 4;
 
     /// <returns>The number of programs that it acted on; null if the job had ended.</returns>
@@ -56,6 +56,10 @@ internal sealed class JobSteps(ClientContext context, NodeServices node)
         {
             if (job.IsBatch)
                 return await new BatchStep(job, context, node, store).RunAsync(step.MaxPrograms).ConfigureAwait(false);
+            if (job.Description is { Action: JobAction.Redeliver, Tenant: var tenant })
+                return await new Redeliverer(tenant, context, node, store)
+                    .StepAsync(job, step.MaxPrograms)
+                    .ConfigureAwait(false);
             if (!job.IsDeletion)
                 return await new UpgradeStep(job, node, store).RunAsync(step.MaxPrograms).ConfigureAwait(false);
         }

@@ -330,7 +330,7 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
         var retrier = new Retrier(context, node, store, cancellationToken);
         if (!options.Again)
             return (await retrier.RetryAsync(record, options, where: null).ConfigureAwait(false))!;
-        RetryVerdict.Found failed = await retrier.FindAsync(record, options.Call).ConfigureAwait(false);
+        RetryVerdict.Found failed = await retrier.FindAsync(record, options).ConfigureAwait(false);
         RetryResult result = RetryRules.ResultOf(id, failed.Summary, record.Origin.Version);
         if (options.DryRun)
             return result;

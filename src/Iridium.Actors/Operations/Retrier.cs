@@ -97,11 +97,17 @@ internal sealed class Retrier(
 
     /// <summary>Finds a failed call, so that it can be sent again.</summary>
     /// <exception cref="RetryRejectedException">There is none.</exception>
-    public async Task<RetryVerdict.Found> FindAsync(ProgramRecord program, CallId? call)
+    public async Task<RetryVerdict.Found> FindAsync(ProgramRecord program, RetryOptions options)
     {
-        var order = new RetryOrder(RetryMode.Again, call?.Key);
+        long? run = options.Run;
+        if (options.Call is null)
+            run ??= await store.Runs.FindOldestFailedAsync(program.Instance).ConfigureAwait(false);
+        var order = new RetryOrder(RetryMode.Again, options.Call?.Key) { Run = run };
         Trial trial = await TryAsync(program, order).ConfigureAwait(false);
-        return trial.Verdict as RetryVerdict.Found ?? throw FailureOf(trial);
+        RetryVerdict.Found found = trial.Verdict as RetryVerdict.Found ?? throw FailureOf(trial);
+        if (await store.Runs.WasRedeliveredAsync(program, found.Run).ConfigureAwait(false))
+            throw RetryRules.Reject(program.Id, RetryRejection.NoFailure, "its event has been delivered again already");
+        return found with { Summary = found.Summary with { Function = options.Handler ?? found.Summary.Function } };
     }
 
     private static Exception FailureOf(Trial trial) =>

@@ -5,7 +5,7 @@ namespace Iridium.Actors.Operations;
 /// <summary>Lists the runs of one tenant. It activates and replays nothing.</summary>
 internal sealed class RunLister(string tenant, ClientContext context)
 {
-    public async Task<ListedRun[]> ListAsync(RunQuery query, CancellationToken cancellationToken)
+    public async Task<ListedRun[]> ListAsync(RunSelection query, CancellationToken cancellationToken)
     {
         if (query.Deployment is not null)
             Names.ValidateDeployment(query.Deployment, nameof(query));
@@ -26,6 +26,48 @@ internal sealed class RunLister(string tenant, ClientContext context)
             .DescribeAsync(waiting, cancellationToken)
             .ConfigureAwait(false);
         return [.. runs.Select(one => WithWait(one, Array.Find(programs, program => program.Id.Name == one.Program)))];
+    }
+
+    public IAsyncEnumerable<RunDescription> DescribeAsync(RunQuery query, CancellationToken cancellationToken)
+    {
+        if (query.Status is { } status && !Enum.IsDefined(status))
+            throw new ArgumentOutOfRangeException(nameof(query), "The status is not defined.");
+        var events = new EventQuery { Subject = query.Subject, Id = query.Event };
+        var selection = new RunSelection(ClientContext.Page, query.Deployment, Status: query.Status)
+        {
+            Events = query is { Subject: null, Event: null }
+                ? null
+                : new IridiumEvents(tenant, context).Validate(events),
+        };
+        return Paging.ReadAllAsync<ListedRun>(selection.Limit, ReadAfterAsync, cancellationToken).Select(Describe);
+
+        async Task<IReadOnlyList<ListedRun>> ReadAfterAsync(ListedRun? last) =>
+            await ListAsync(selection with { From = (last?.Number ?? query.Before) - 1 }, cancellationToken)
+                .ConfigureAwait(false);
+    }
+
+    private static RunDescription Describe(ListedRun listed)
+    {
+        ProgramRun run = listed.Run;
+        bool hasSucceeded = run.Status == RunStatus.Succeeded;
+        return new RunDescription
+        {
+            Number = listed.Number,
+            Deployment = listed.Program.Split('/')[0],
+            Program = listed.Program,
+            Function = run.Cause.Function,
+            Status = run.Status,
+            Event = OrNull(run.Cause.EventId),
+            EventType = OrNull(run.Cause.EventType),
+            Subject = OrNull(run.Cause.Subject),
+            StartedAt = run.StartedAt,
+            EndedAt = run.EndedAt,
+            Result = hasSucceeded ? run.Outcome : null,
+            Reason = hasSucceeded ? null : listed.WaitsFor ?? OrNull(run.Outcome),
+            Traceback = OrNull(run.Traceback),
+        };
+
+        static string? OrNull(string text) => text.Length > 0 ? text : null;
     }
 
     private static bool Waits(ListedRun listed) => listed.Run.Status == RunStatus.Waiting;

@@ -52,6 +52,10 @@ internal sealed class EventLog(SqlDatabase database)
     /// <summary>What <see cref="ToHeader"/> needs from an event <c>e</c>.</summary>
     public static readonly SqlText HeaderColumns = $"e.id, e.type, e.source, e.subject, e.happened_at";
 
+    /// <summary>The assignments that leave only what recognizes a repetition.</summary>
+    public static readonly SqlText KeepOnlyId =
+        $"id = NULL, type = NULL, source = NULL, subject = NULL, happened_at = NULL, data = NULL";
+
     /// <summary>For how long after its publication a repeated event is recognized.</summary>
     public static readonly TimeSpan IdRetention = TimeSpan.FromDays(7);
 
@@ -196,7 +200,7 @@ internal sealed class EventLog(SqlDatabase database)
         }
     }
 
-    private static StoredEvent ToHeader(SqlRow row) =>
+    public static StoredEvent ToHeader(SqlRow row) =>
         new()
         {
             Id = row.Text("id"),
@@ -217,7 +221,7 @@ internal sealed class EventLog(SqlDatabase database)
         List<long> finished = await transaction.QueryAsync<long>(
             $"""
             UPDATE iridium_event AS e
-            SET id = NULL, type = NULL, source = NULL, subject = NULL, happened_at = NULL, data = NULL
+            SET {KeepOnlyId}
             WHERE tenant = {tenant} AND number IN {numbers} AND {IsFinished} AND {ImportTable.IsPublished("e")}
             RETURNING number
             """

@@ -138,29 +138,6 @@ internal sealed class EventRouter(SqlDatabase database)
     public Task<bool> PinAsync(InboxRow row, Subscriber current, int version) =>
         RerouteAsync(row.Target.Tenant, current, [row.Event], (row.Route, version));
 
-    public Task<IReadOnlyList<WaitingEvent>> ListAsync(string tenant, EventQuery query, int limit) =>
-        database.QueryAsync(
-            $"""
-            SELECT r.number, r.program, r.handler, {EventLog.HeaderColumns},
-                (SELECT n.reason FROM iridium_inbox n {Db.Index("iridium_inbox_target")}
-                    WHERE n.tenant = r.tenant AND n.target = r.program AND n.kind = 'event'
-                    ORDER BY n.position, n.number LIMIT 1) AS reason
-            {Matching(tenant, query)} LIMIT {limit}
-            """,
-            row => new WaitingEvent
-            {
-                Number = row.Long("number"),
-                Id = row.Text("id"),
-                Type = row.Text("type"),
-                Source = row.Text("source"),
-                Subject = row.TextOrNull("subject"),
-                Time = row.Time("happened_at"),
-                Program = row.Text("program"),
-                Handler = row.Text("handler"),
-                Reason = row.TextOrNull("reason") ?? WaitingEvent.OnItsWay,
-            }
-        );
-
     /// <summary>Cancels a page of the waiting events that match.</summary>
     /// <returns>The number of each run.</returns>
     public Task<long[]> DiscardAsync(string tenant, EventQuery query) =>
@@ -168,7 +145,7 @@ internal sealed class EventRouter(SqlDatabase database)
         {
             if (await TenantTable.LockAsync(transaction, tenant) is not { } id)
                 return [];
-            SqlText page = $"SELECT r.call_key {Matching(tenant, query)} LIMIT {CancelPage}";
+            SqlText page = $"SELECT r.call_key {EventQueries.Waiting(tenant, query)} LIMIT {CancelPage}";
             List<(long Run, string Target)> rows = await CancelAsync(transaction, id, page, "It was discarded.");
             foreach (string target in rows.Select(row => row.Target).Distinct())
                 InboxTable.Advance(transaction, $"{id}", target);
@@ -180,18 +157,6 @@ internal sealed class EventRouter(SqlDatabase database)
 
     private static VersionHandlers HandlersOf(SqlRow row, string version, string handlers) =>
         new(row.Int(version), [.. Handler.Parse(row.TextOrNull(handlers) ?? "")]);
-
-    private static SqlText Matching(string tenant, EventQuery query) =>
-        $"""
-            FROM iridium_run r {Db.Index("iridium_run_status")} CROSS JOIN iridium_event e
-            WHERE r.tenant = {TenantTable.IdOf(tenant)} AND r.status = 'queued' AND r.status <> 'succeeded'
-                AND r.number > {query.After} AND {ImportTable.IsPublished("r")}
-                AND e.tenant = r.tenant AND e.number = r.event
-                {SqlText.If(query.Id is not null, $"AND e.id = {query.Id}")}
-                {SqlText.If(query.Deployment is not null, $"AND r.deployment = {query.Deployment}")}
-                {SqlText.If(query.Program is not null, $"AND r.program = {query.Program}")}
-            ORDER BY r.number
-            """;
 
     /// <remarks>The latest go first, so a queue has no gap if its deletion is given up.</remarks>
     private static async ValueTask<bool> TryCancelAsync(
@@ -217,7 +182,8 @@ internal sealed class EventRouter(SqlDatabase database)
         return false;
     }
 
-    private static async ValueTask<List<(long Run, string Target)>> CancelAsync(
+    /// <summary>Takes rows from the inbox, and cancels their runs. The caller must advance their queues.</summary>
+    public static async ValueTask<List<(long Run, string Target)>> CancelAsync(
         SqlTransaction transaction,
         long tenant,
         SqlText keys,

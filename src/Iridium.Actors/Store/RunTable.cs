@@ -12,13 +12,21 @@ internal sealed record ListedRun(long Number, string Program, ProgramRun Run)
 }
 
 /// <summary>Selects the newest runs that match each property that is set.</summary>
-internal sealed record RunQuery(int Limit, string? Deployment = null, string? Program = null, RunStatus? Status = null)
+internal sealed record RunSelection(
+    int Limit,
+    string? Deployment = null,
+    string? Program = null,
+    RunStatus? Status = null
+)
 {
     /// <summary>The highest <see cref="ListedRun.Number"/>.</summary>
     public long? From { get; init; }
 
     /// <summary>Only runs that have failed, whether or not they were retried or dismissed.</summary>
     public bool HasFailed { get; init; }
+
+    /// <summary>Only the runs of these events, which a subject or an id must select.</summary>
+    public EventQuery? Events { get; init; }
 }
 
 /// <summary>The list of runs.</summary>
@@ -30,6 +38,9 @@ internal sealed class RunTable(SqlDatabase database)
 {
     /// <summary>About how many runs of calls and timers a program keeps, apart from those in progress.</summary>
     public const int MaxPerProgram = 1000;
+
+    /// <summary>The only reason for which a skipped run must not be delivered again.</summary>
+    public const string HandledBefore = "Its instance has handled it before the export.";
 
     /// <summary>Pruning reads all runs of a program. Keys are hashes, so one run in this many does it.</summary>
     private const int PruneInterval = 256;
@@ -155,21 +166,38 @@ internal sealed class RunTable(SqlDatabase database)
             ValueTask.FromResult(Retry(transaction, program, key, successor))
         );
 
-    public Task<IReadOnlyList<ListedRun>> ListAsync(string tenant, RunQuery query)
+    /// <summary>Returns the key of the failed run that has a program's oldest event; null if there is none.</summary>
+    public Task<long?> FindOldestFailedAsync(long instance) =>
+        database.FindAsync<long?>(
+            $"""
+            SELECT key FROM {ByInstance} WHERE {Owned.By(instance)} AND status = 'failed' AND +event IS NOT NULL
+            ORDER BY +event, number LIMIT 1
+            """
+        );
+
+    /// <summary>Returns whether a redelivery has replaced a run, which its program's history does not show.</summary>
+    public Task<bool> WasRedeliveredAsync(ProgramRecord program, long key) =>
+        database.FindAsync<bool>(
+            $"SELECT status = 'retried' FROM iridium_run WHERE {IsOfCall(program, key)} AND retry = 0"
+        );
+
+    public Task<IReadOnlyList<ListedRun>> ListAsync(string tenant, RunSelection query)
     {
         // Most runs succeed, so the index of statuses leaves those out.
-        bool isIndexed = query is { Status: not (null or RunStatus.Succeeded), Program: null };
-        SqlText number = SqlText.If(query.Program is null, $"r.number", $"+r.number");
+        bool isIndexed = query is { Status: not (null or RunStatus.Succeeded), Program: null, Events: null };
+        SqlText number = SqlText.If(query is { Program: null, Events: null }, $"r.number", $"+r.number");
+        SqlText ofEvents = $"AND r.event IN (SELECT e.number {EventQueries.Logged(tenant, query.Events ?? new())})";
         // The runs of a deleted program's calls are hidden until they are purged.
         return database.QueryAsync(
             $"""
-            SELECT r.* FROM iridium_run r
+            SELECT r.* FROM iridium_run r {SqlText.If(query.Events is not null, Db.Index("iridium_run_event"))}
             WHERE r.tenant = {TenantTable.IdOf(tenant)} AND {number} <= {query.From ?? long.MaxValue}
                 AND {ImportTable.IsPublished("r")} AND (r.event IS NOT NULL
                     OR (SELECT {CatalogTable.IsVisible} FROM iridium_program p WHERE p.instance = r.instance))
                 {SqlText.If(query.Program is not null, $"AND r.program = {query.Program}")}
                 {SqlText.If(query.Deployment is not null, $"AND r.deployment = {query.Deployment}")}
                 {SqlText.If(query.Status is not null, $"AND r.status = {query.Status}")}
+                {SqlText.If(query.Events is not null, ofEvents)}
                 {SqlText.If(isIndexed, $"AND r.status <> 'succeeded'")}
                 {SqlText.If(query.HasFailed, $"AND r.status IN ('failed', 'retried', 'dismissed')")}
             ORDER BY {number} DESC LIMIT {query.Limit}
@@ -185,11 +213,10 @@ internal sealed class RunTable(SqlDatabase database)
     /// <param name="isNew">False if the program has had it before. The row is then from an import.</param>
     private static SqlText Accept(ProgramRecord program, long key, bool isNew)
     {
-        const string Reason = "Its instance has handled it before the export.";
         SqlText change = SqlText.If(
             isNew,
             $"status = 'waiting', instance = {program.Instance}",
-            $"status = 'skipped', ended_at = started_at, outcome = {Reason:encoded}"
+            $"status = 'skipped', ended_at = started_at, outcome = {HandledBefore:encoded}"
         );
         return $"UPDATE iridium_run SET {change} WHERE {IsOfCall(program, key)} AND retry = 0 AND status = 'queued'";
     }

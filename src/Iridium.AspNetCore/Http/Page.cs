@@ -12,6 +12,9 @@ internal static class Page
     /// <summary>Bounds the items that one request makes the node read and hold in memory.</summary>
     private const int MaxSize = 1000;
 
+    /// <summary>Only a page of one item is larger.</summary>
+    private const int MaxBytes = 4 << 20;
+
     public static readonly ApiParameter After = new("after", "string", "The value of 'next' of the previous page.");
 
     public static readonly ApiParameter Limit = new(
@@ -23,11 +26,25 @@ internal static class Page
     public static int SizeOf(ApiRequest request) => (int)(request.Number(Limit, 1, MaxSize) ?? DefaultSize);
 
     /// <param name="items">The list from the page's first item on.</param>
-    public static async Task<Page<T>> TakeAsync<T>(ApiRequest request, IAsyncEnumerable<T> items, Func<T, string> keyOf)
+    /// <param name="bytesOf">Returns the size of an item that can be large.</param>
+    public static async Task<Page<T>> TakeAsync<T>(
+        ApiRequest request,
+        IAsyncEnumerable<T> items,
+        Func<T, string> keyOf,
+        Func<T, int>? bytesOf = null
+    )
     {
         int limit = SizeOf(request);
-        List<T> page = await items.Take(limit + 1).ToListAsync(request.Cancellation);
-        return page.Count > limit ? new Page<T>(page[..limit], keyOf(page[limit - 1])) : new Page<T>(page, null);
+        List<T> page = [];
+        long bytes = 0;
+        await foreach (T item in items.WithCancellation(request.Cancellation))
+        {
+            bytes += bytesOf?.Invoke(item) ?? 0;
+            if (page.Count == limit || (page.Count > 0 && bytes > MaxBytes))
+                return new Page<T>(page, keyOf(page[^1]));
+            page.Add(item);
+        }
+        return new Page<T>(page, null);
     }
 
     /// <summary>Returns whether a key comes after the previous page.</summary>

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Iridium.AspNetCore.Http;
 using Iridium.AspNetCore.Responses;
 using Iridium.Client.Http;
@@ -5,9 +6,31 @@ using static Iridium.AspNetCore.Http.ApiRoute;
 
 namespace Iridium.AspNetCore.Routes;
 
-/// <summary>Publishes events, and lists and discards those that wait.</summary>
+/// <param name="Events">How many were removed from the log.</param>
+internal sealed record Erasure(long Events);
+
+/// <summary>Publishes, lists, discards and erases events.</summary>
 internal static class EventRoutes
 {
+    /// <summary>The header in which a deletion says how many events were waiting, if any were.</summary>
+    public const string CancelledHeader = "Iridium-Cancelled-Events";
+
+    public static readonly ApiParameter Since = new(
+        "since",
+        "string",
+        "Only events that were stored since this ISO 8601 time, or within this duration, such as 2h."
+    );
+
+    private static readonly ApiParameter Subject = new("subject", "string", "Only events with this subject.");
+
+    private static readonly ApiParameter Type = new("type", "string", "Only events of this type.");
+
+    private static readonly ApiParameter Waiting = new(
+        "waiting",
+        "boolean",
+        "Only events that a handler has yet to get, once for each such handler."
+    );
+
     private static readonly ApiParameter Id = new("id", "string", "Only the event with this id.");
 
     private static readonly ApiParameter Deployment = new("deployment", "string", "Only those for this deployment.");
@@ -18,23 +41,43 @@ internal static class EventRoutes
         [
             Post("publishEvent", "/events", IridiumRoles.Call)
                 .WithSummary(
-                    "Publishes a CloudEvent, and returns its id once it is committed. A repeated id is ignored. "
+                    "Publishes a CloudEvent, and returns a receipt once it is committed. A repeated id is ignored. "
                         + "It also takes binary mode, and a batch, for which it returns an array."
                 )
                 .AsTraffic()
                 .WithStatus(StatusCodes.Status202Accepted)
                 .WithParameters(CloudEventReader.IdempotencyKey)
                 .Accepts<EventBody>()
-                .Writes<Published>(ReceiveAsync),
+                .Writes<EventReceipt>(ReceiveAsync),
             Get("listEvents", "/events", IridiumRoles.Read)
-                .WithSummary("Lists the events that handlers have yet to accept, the oldest first, with the reasons.")
-                .WithParameters(Id, Deployment, Program)
-                .ReturnsPage(ListAsync, waiting => $"{waiting.Number}"),
+                .WithSummary(
+                    "Lists the logged events with their data, the oldest first. Those that wait have a reason."
+                )
+                .WithParameters(Subject, Type, Id, Since, Waiting, Deployment, Program, Page.After, Page.Limit)
+                .Returns(ListAsync),
             Delete("discardEvents", "/events", IridiumRoles.Operate)
-                .WithSummary("Drops waiting events for good. It needs an id, a deployment or a program.")
+                .WithSummary("Cancels the runs of waiting events. It needs an id, a deployment or a program.")
                 .WithParameters(Id, Deployment, Program)
                 .Returns(DiscardAsync),
+            Delete("eraseSubject", "/subjects/{subject}", IridiumRoles.Admin)
+                .WithSummary("Removes a subject's events, runs and instances. Repeat the request if it fails.")
+                .Returns(EraseAsync),
         ];
+
+    /// <summary>Has the response to a deletion say how many events were waiting when it began.</summary>
+    public static async Task ReportCancelledAsync(ApiRequest request, EventQuery deleted)
+    {
+        long count = await request.Client.Events.CountWaitingAsync(deleted, request.Cancellation);
+        if (count > 0)
+            request.Context.Response.Headers[CancelledHeader] = $"{count}";
+    }
+
+    private static async Task<Erasure> EraseAsync(ApiRequest request)
+    {
+        long count = await request.Client.EraseSubjectAsync(request.Segment("subject"), request.Cancellation);
+        request.AuditDetail = $"{count} events";
+        return new Erasure(count);
+    }
 
     private static async Task ReceiveAsync(ApiRequest request)
     {
@@ -45,13 +88,13 @@ internal static class EventRoutes
             await request.WriteAsync(await PublishAsync(request, await reader.ReadAsync()));
     }
 
-    private static async Task<Published> PublishAsync(ApiRequest request, IridiumEvent published) =>
-        new(await request.Client.PublishAsync(published, request.Cancellation));
+    private static Task<EventReceipt> PublishAsync(ApiRequest request, IridiumEvent published) =>
+        request.Client.PublishAsync(published, request.Cancellation);
 
     /// <summary>Stops at the first failure, so that no event overtakes one that its sender must repeat.</summary>
-    private static async Task<List<Published>> PublishAllAsync(ApiRequest request, List<IridiumEvent> events)
+    private static async Task<List<EventReceipt>> PublishAllAsync(ApiRequest request, List<IridiumEvent> events)
     {
-        List<Published> results = [];
+        List<EventReceipt> results = [];
         try
         {
             foreach (IridiumEvent published in events)
@@ -64,10 +107,22 @@ internal static class EventRoutes
         return results;
     }
 
-    private static IAsyncEnumerable<WaitingEvent> ListAsync(ApiRequest request)
+    private static Task<Page<LoggedEvent>> ListAsync(ApiRequest request)
     {
-        EventQuery query = QueryOf(request) with { After = request.Number(Page.After, 0, long.MaxValue) ?? 0 };
-        return request.Client.ListEventsAsync(query, request.Cancellation);
+        EventQuery query = QueryOf(request) with
+        {
+            Subject = request.Text(Subject),
+            Type = request.Text(Type),
+            Since = request.PastTime(Since),
+            Waiting = request.Flag(Waiting),
+            After = request.Number(Page.After, 0, long.MaxValue) ?? 0,
+        };
+        return Page.TakeAsync(
+            request,
+            request.Client.ListEventsAsync(query, request.Cancellation),
+            logged => $"{logged.Number}",
+            logged => logged.Data is { } data ? JsonMarshal.GetRawUtf8Value(data).Length : 0
+        );
     }
 
     private static async Task<Discarded> DiscardAsync(ApiRequest request)

@@ -197,6 +197,8 @@ internal static class ProgramRoutes
     private static async Task DeleteAsync(ApiRequest request)
     {
         ProgramHandle program = await FindAsync(request);
+        if (program.Id.Node is null)
+            await EventRoutes.ReportCancelledAsync(request, new EventQuery { Program = program.Id.Name });
         if (!await program.DeleteAsync(request.Cancellation))
             throw ApiProblem.NotFound($"There is no program '{program.Id}'.");
     }

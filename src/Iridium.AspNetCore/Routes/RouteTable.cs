@@ -23,6 +23,7 @@ internal sealed class RouteTable
             .. FailureRoutes.All,
             .. PendingRoutes.All,
             .. EventRoutes.All,
+            .. RunRoutes.All,
             .. new LinkRoutes(services).All,
             .. FileRoutes.All,
             .. NotebookRoutes.All,

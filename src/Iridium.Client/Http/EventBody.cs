@@ -84,6 +84,7 @@ internal sealed record EventBody
         : throw new ArgumentException("The event's time must be like 2030-01-31T10:00:00Z.");
 }
 
+/// <summary>The reply to a webhook's sender, who must not learn the names of deployments.</summary>
 /// <param name="Id">The event's own id, or the one that it was given.</param>
 internal sealed record Published(string Id);
 

@@ -44,10 +44,10 @@ internal sealed class HttpIridiumClient : IIridiumClient
         return result.Deployment with { Warnings = [.. result.Warnings.Select(warning => warning.ToError())] };
     }
 
-    public async Task<string> PublishAsync(IridiumEvent published, CancellationToken cancellationToken = default)
+    public async Task<EventReceipt> PublishAsync(IridiumEvent published, CancellationToken cancellationToken = default)
     {
         var operation = new ApiOperation(Tenant, HttpMethod.Post, _ => "/events", EventBody.Of(published));
-        return (await _api.SendAsync<Published>(operation, cancellationToken).ConfigureAwait(false)).Value.Id;
+        return (await _api.SendAsync<EventReceipt>(operation, cancellationToken).ConfigureAwait(false)).Value;
     }
 
     public async Task<T> GetResultAsync<T>(CallId id, CancellationToken cancellationToken = default)

@@ -15,8 +15,8 @@ internal static class EventsPage
     /// <remarks>It is not live, so that no event moves under the pointer of someone about to discard it.</remarks>
     public static async Task<Html> RenderAsync(Visit visit)
     {
-        IAsyncEnumerable<WaitingEvent> list = ListAsync(visit, visit.Number("after") ?? 0);
-        (List<WaitingEvent> events, Html pager) = await ReadPageAsync(visit, list, PageSize, one => one.Number);
+        IAsyncEnumerable<LoggedEvent> list = ListAsync(visit, visit.Number("after") ?? 0);
+        (List<LoggedEvent> events, Html pager) = await ReadPageAsync(visit, list, PageSize, one => one.Number);
         Html rows = Each(events, one => Row(visit, one));
         Html table = Table(rows, $"No event waits for its handler.", "Event", "~Waits because", "#~Published", "");
         bool canDiscardAll = events.Count > 0 && (visit.Text("program") ?? visit.Text("deployment")) is not null;
@@ -53,9 +53,9 @@ internal static class EventsPage
                 <li>{Invisible.Escape(same.Key)}: {Count(same.Sum(one => one.Count), "time")}, most recently
                   {Time(same.First().LastAt)}. {Invisible.Escape(visit.Wording.Of(same.First().Reason))}</li>
                 """);
-        List<WaitingEvent> oldest = await ListAsync(visit, after: 0).Take(MaxCounted).ToListAsync(visit.Cancellation);
+        List<LoggedEvent> oldest = await ListAsync(visit, after: 0).Take(MaxCounted).ToListAsync(visit.Cancellation);
         DateTimeOffset overdue = DateTimeOffset.UtcNow.AddMinutes(-1);
-        WaitingEvent[] held = [.. oldest.Where(one => one.Reason != WaitingEvent.OnItsWay || one.Time < overdue)];
+        LoggedEvent[] held = [.. oldest.Where(one => one.Reason != LoggedEvent.OnItsWay || one.Time < overdue)];
         Html reasons = Each(held.CountBy(visit.Wording.Of).Take(ShownReasons), same =>
             $"<li>{same.Value:N0} because {same.Key}</li>"
         );
@@ -78,13 +78,21 @@ internal static class EventsPage
     private static EventQuery QueryOf(Visit visit) =>
         new() { Deployment = visit.Text("deployment"), Program = visit.Text("program") };
 
-    private static IAsyncEnumerable<WaitingEvent> ListAsync(Visit visit, long after) =>
-        visit.Client.ListEventsAsync(QueryOf(visit) with { After = after }, visit.Cancellation);
+    private static IAsyncEnumerable<LoggedEvent> ListAsync(Visit visit, long after) =>
+        visit.Client.ListEventsAsync(
+            QueryOf(visit) with
+            {
+                After = after,
+                Waiting = true,
+                OmitsData = true,
+            },
+            visit.Cancellation
+        );
 
-    private static Html Row(Visit visit, WaitingEvent one)
+    private static Html Row(Visit visit, LoggedEvent one)
     {
         string reason = visit.Wording.Of(one);
-        string deployment = one.Program.Split('/')[0];
+        string deployment = one.Program!.Split('/')[0];
         Html discard = DiscardButton(visit, [("id", one.Id), ("program", one.Program)], "Discard", "this event");
         return $"""
             <tr><td class="name"><a href="{visit.Link("events", ("program", one.Program))}"

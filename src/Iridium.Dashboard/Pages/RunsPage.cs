@@ -15,7 +15,7 @@ internal static class RunsPage
         RunStatus? chosen = Array.Find(statuses, status => $"{status}" == visit.Text("status"));
         if (chosen is null && visit.Text("status") is not null)
             throw new BadHttpRequestException($"'status' must be one of {string.Join(", ", statuses[1..])}.");
-        var query = new RunQuery(ShortPageSize + 1, visit.Text("deployment"), visit.Text("program"), chosen)
+        var query = new RunSelection(ShortPageSize + 1, visit.Text("deployment"), visit.Text("program"), chosen)
         {
             From = visit.Number("from"),
         };
@@ -44,13 +44,21 @@ internal static class RunsPage
 
     public static async Task<Html> RenderAsync(Visit visit)
     {
-        var query = new RunQuery(1, Program: visit.Name) { From = visit.Number("id") };
+        var query = new RunSelection(1, Program: visit.Name) { From = visit.Number("id") };
         if (await visit.Client.Runs.ListAsync(query, visit.Cancellation) is not [var one] || one.Number != query.From)
             throw Visit.NotFound("This run is no longer kept.");
         (ProgramRun run, RunCause cause) = (one.Run, one.Run.Cause);
-        ProgramDescription program = await visit.Program.DescribeAsync(visit.Cancellation);
-        Html retry = RetryActions.RenderButtons(visit, program, run.Key);
-        Html actions = When(run.Status == RunStatus.Failed, $"{retry}{ProgramActions.DismissButton(visit, program)}");
+        ProgramDescription? program = await FindProgramAsync(visit, run);
+        Html actions = None;
+        if (program is not null && run.Status == RunStatus.Failed)
+        {
+            Html retry = RetryActions.RenderButtons(visit, program, run.Key);
+            actions = $"{retry}{ProgramActions.DismissButton(visit, program)}";
+        }
+        Html instance = program is null
+            ? Fact("Instance", Invisible.Escape(one.Program))
+            : Fact("Instance", ProgramLink(visit, one.Program));
+        Html output = program is null ? None : await OutputView.RenderAsync(visit, program, one);
         Html ofEvent = When(
             cause.EventType.Length > 0,
             $"""
@@ -64,11 +72,11 @@ internal static class RunsPage
             {TitleBar(TitleOf(cause), StatusOf(run.Status), $"{siblings}{actions}")}
             <div id="result" data-keep aria-live="polite"></div>
             <dl class="card facts">{Fact("Started by", cause.Trigger)}{ofEvent}{Fact("Function", $"{cause.Function}()")}
-              {Fact("Instance", ProgramLink(visit, one.Program))}{Fact("Started", Time(run.StartedAt))}
+              {instance}{Fact("Started", Time(run.StartedAt))}
               {Fact("Duration", DurationOf(run))}</dl>
             {TextCard(cause.EventType.Length > 0 ? "Data" : "Arguments", Invisible.Escape(cause.Input))}
             {TextCard(run.Status == RunStatus.Succeeded ? "Result" : $"{run.Status}", outcome)}
-            {await OutputView.RenderAsync(visit, program, one)}
+            {output}
             """;
         return Layout.Render(visit, TitleOf(cause), "runs", content, isLive: true);
     }
@@ -77,12 +85,29 @@ internal static class RunsPage
     /// <param name="failedAt">The time of that failure. One of a background task has no run, and gets no badge.</param>
     public static async Task<Html> SettledBadgeAsync(Visit visit, string program, DateTimeOffset failedAt)
     {
-        var query = new RunQuery(1, Program: program) { HasFailed = true };
+        var query = new RunSelection(1, Program: program) { HasFailed = true };
         ListedRun[] latest = program.Length == 0 ? [] : await visit.Client.Runs.ListAsync(query, visit.Cancellation);
         // A group dates a failure by the end of its step, which is a little later than the program's own time.
         return latest is [{ Run: { Status: not RunStatus.Failed } run }] && run.EndedAt > failedAt.AddSeconds(-5)
             ? StatusOf(run.Status)
             : None;
+    }
+
+    /// <returns>Null if the run has not started, or its program is gone. A successor's output is not its own.</returns>
+    private static async Task<ProgramDescription?> FindProgramAsync(Visit visit, ProgramRun run)
+    {
+        if (run.Cause is { Trigger: "Event", Call: "" })
+            return null;
+        try
+        {
+            ProgramDescription program = await visit.Program.DescribeAsync(visit.Cancellation);
+            // A program's own clock has only milliseconds.
+            return program.CreatedAt > run.EndedAt?.AddMilliseconds(1) ? null : program;
+        }
+        catch (ProgramNotFoundException)
+        {
+            return null;
+        }
     }
 
     private static Html Row(Visit visit, ListedRun one)

@@ -52,8 +52,8 @@ internal sealed partial class Wording(bool isForOperator)
     public string OfCluster(string reason) => isForOperator ? reason : Unavailable;
 
     /// <summary>Words why an event waits. A customer reads only reasons about its own code or account.</summary>
-    public string Of(WaitingEvent waiting) =>
-        isForOperator || OwnObstacle().IsMatch(waiting.Reason)
+    public string Of(LoggedEvent waiting) =>
+        isForOperator || OwnObstacle().IsMatch(waiting.Reason!)
             ? Of(waiting.Reason)
             : "the service cannot deliver it at the moment";
 

@@ -46,7 +46,7 @@ internal static class FailureCommand
         await session.PrintTableAsync(
             (await session.Api.GetAsync<FailureList>(path)).Items<FailureGroup>(nameof(FailureList.Items)),
             $"No run has failed in {session.TenantText}{(since is null ? "" : " in that period")}. "
-                + "`iridium events` lists waiting events.",
+                + "`iridium events --waiting` lists waiting events.",
             ("GROUP", row => row.Id),
             ("DEPLOYMENT", row => row.Deployment),
             ("EXCEPTION", row => row.Exception),

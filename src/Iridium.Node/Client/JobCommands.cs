@@ -1,6 +1,5 @@
 using System.CommandLine;
 using Iridium.Actors;
-using Iridium.AspNetCore.Routes;
 using Iridium.Node.Options;
 using Iridium.Node.Terminal;
 
@@ -124,13 +123,15 @@ internal static class JobCommands
         ClientSession session,
         HttpMethod method,
         string path,
-        BatchBody? body = null,
+        object? body = null,
         string? idempotencyKey = null
     )
     {
         try
         {
-            return await session.Api.SendAsync<JobDescription>(method, path, body, idempotencyKey);
+            using HttpResponseMessage response = await session.Api.OpenAsync(method, path, body, idempotencyKey);
+            EventCommands.NoteCancelled(session, response);
+            return await session.Api.ReadAsync<JobDescription>(response);
         }
         catch (OperationCanceledException) when (session.Interrupted.IsCancellationRequested)
         {
@@ -191,6 +192,8 @@ internal static class JobCommands
             var other => $"{other.ToName()} {job.Deployment}",
         };
 
+    private static string UnitOf(JobDescription job) => job.Action == JobAction.Redeliver ? "events" : "programs";
+
     private static string RateOf(JobDescription job) =>
         job.Rate is > 0 and var rate ? $"{rate:N0} a second" : "no limit";
 
@@ -236,7 +239,7 @@ internal static class JobCommands
     {
         try
         {
-            using ProgressBar bar = session.ShowProgress(TitleOf(job.Value), "programs");
+            using ProgressBar bar = session.ShowProgress(TitleOf(job.Value), UnitOf(job.Value));
             for (TimeSpan poll = MinPoll; job.Value.Status == JobStatus.Running; poll *= poll < MaxPoll ? 1.5 : 1)
             {
                 bar.Report(job.Value.Processed, job.Value.Total);
@@ -277,8 +280,8 @@ internal static class JobCommands
         string ending = job.Status == JobStatus.Cancelled ? "was cancelled" : "failed";
         string reason = job.Error is { } error ? $": {error.TrimEnd('.')}" : "";
         throw session.Stopped(
-            $"job {job.Id} {ending} after {ProgressOf(job)} programs{reason}",
-            "what it has done stays done; start it again for the other programs"
+            $"job {job.Id} {ending} after {ProgressOf(job)} {UnitOf(job)}{reason}",
+            $"what it has done stays done; start it again for the other {UnitOf(job)}"
         );
     }
 
@@ -286,6 +289,11 @@ internal static class JobCommands
     {
         if (job.Failed == 0)
             return;
+        if (job.Action == JobAction.Redeliver)
+            throw session.Stopped(
+                $"{ClientSession.Count(job.Failed, "event")} could not be sent again",
+                "`iridium runs --status failed` lists their programs, and `iridium retry PROGRAM --again` says why"
+            );
         bool isUpgrade = job.Action == JobAction.Upgrade;
         throw session.Stopped(
             isUpgrade

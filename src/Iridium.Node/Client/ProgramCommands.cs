@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Text.Json;
 using Iridium.Actors;
 using Iridium.AspNetCore.Http;
 using Iridium.AspNetCore.Routes;
@@ -31,7 +32,9 @@ internal static class ProgramCommands
         string TargetOf(ClientSession session) => $"/programs/{ApiPath.Of(session.Get(target))}";
         async Task ChangeAsync(ClientSession session, HttpMethod method, string action, string done)
         {
-            await session.Api.SendAsync(method, TargetOf(session) + action);
+            using HttpResponseMessage response = await session.Api.OpenAsync(method, TargetOf(session) + action);
+            await session.Api.ReadAsync<JsonElement>(response);
+            EventCommands.NoteCancelled(session, response);
             session.Report($"{done} {session.Get(target)}.");
         }
 

@@ -178,6 +178,18 @@ internal sealed class EventGate(
             (_state.HasStarted, _state.Depth) = (true, call.Depth);
     }
 
+    /// <summary>Returns the result of a call that must not start; otherwise null.</summary>
+    /// <remarks>A caller could otherwise forge any event, such as the verified delivery of a webhook.</remarks>
+    public CallResult? Refuse(Call call)
+    {
+        if (call.Event is { } mark)
+            return mark.Refusal.Length > 0 ? CallResult.Raised("RuntimeError", mark.Refusal) : null;
+        if (call.Sender == 0 || !UsesEvents || !IsHandler(call.Function))
+            return null;
+        string message = $"{call.Function}() is a handler, which only an event can start. Publish that event instead.";
+        return CallResult.Failed(FailureKind.MissingFunction, message, call.Function);
+    }
+
     /// <summary>Notes that a serial handler has caused the program's failure of this number.</summary>
     public void Fail(Call call, long number) => (_state.Handler, _state.Failure) = (call.Function, number);
 
@@ -205,6 +217,8 @@ internal sealed class EventGate(
         return running.Function == handler
             || (isGone && handlers.Any(one => one.Function == handler && one.Kind == HandlerKind.Serial));
     }
+
+    private bool IsHandler(string function) => context.Template.ParsedHandlers.Any(one => one.Function == function);
 
     private void Close(long failures) => _state.ClosedFailures = Math.Max(_state.ClosedFailures, failures);
 

@@ -23,23 +23,3 @@ internal sealed record ProgramRun(long Key, RunCause Cause, DateTimeOffset Start
     public static long KeyOf(string idempotencyKey) =>
         (long)XxHash3.HashToUInt64(Encoding.UTF8.GetBytes(idempotencyKey)) | long.MinValue;
 }
-
-/// <summary>The names are stored, in lower case.</summary>
-internal enum RunStatus
-{
-    Running = 0,
-    Waiting = 1,
-    Succeeded = 2,
-    Failed = 3,
-
-    /// <summary>It has failed or been cancelled, and a later run continues it.</summary>
-    Retried = 4,
-    Dismissed = 5,
-    Cancelled = 6,
-
-    /// <summary>Its event is in the inbox.</summary>
-    Queued = 7,
-
-    /// <summary>It has never started, because the deployment's handlers have changed.</summary>
-    Skipped = 8,
-}

@@ -62,7 +62,7 @@ internal sealed partial class StoredEvent
         {
             Type = request.Type,
             Id = $"{cause:N}",
-            Source = $"/programs/{program}",
+            Source = EventNames.ProgramSourcePrefix + program,
             Subject = request.Subject ?? "",
             At = now,
             Depth = depth,

@@ -60,12 +60,12 @@ public sealed class DeclaredEventTests : IAsyncLifetime
     {
         await _node.DeployAsync("app", Source);
 
-        string id = await PublishAsync(json);
+        string id = (await PublishAsync(json)).Id;
 
         Assert.Equal(id, await _node.Client.GetProgram("app", "a").Call<string>("first"));
         Assert.Single(_node.Log, line => line.Contains("event billed of tenant default"));
     }
 
-    private Task<string> PublishAsync(string json) =>
+    private Task<EventReceipt> PublishAsync(string json) =>
         _node.Client.PublishAsync(new IridiumEvent("billed", JsonElement.Parse(json)) { Subject = "a" });
 }

@@ -66,7 +66,7 @@ public abstract class EventTest : IAsyncLifetime
                 .AddEvent<Priced>("priced")
                 .AddHostFunctions(host =>
                     host.Add("note", (string text) => Notes.Enqueue(text))
-                        .Add("relay", (string type) => Client.PublishAsync(new IridiumEvent(type)))
+                        .Add("relay", (string type) => PublishAsync(type))
                         .Add("tell", async (string name) =>
                             $"{await Client.GetProgram("app", "b").SendAsync(name, [])}"
                         )
@@ -109,7 +109,12 @@ public abstract class EventTest : IAsyncLifetime
         Client.PublishAsync(new IridiumEvent(type, data) { Subject = subject });
 
     private protected Task ReasonAsync(string part) =>
-        Until(async () => await Client.ListEventsAsync().AnyAsync(waiting => waiting.Reason.Contains(part)));
+        Until(async () =>
+            await Client.ListEventsAsync(new() { Waiting = true }).AnyAsync(waiting => waiting.Reason!.Contains(part))
+        );
+
+    private protected Task RunsAsync(RunStatus status, int count) =>
+        Until(async () => await Client.ListRunsAsync(new() { Status = status }).CountAsync() == count);
 
     /// <summary>Expects the next notes, and forgets them.</summary>
     private protected async Task NotesAsync(params string[] expected)

@@ -102,7 +102,10 @@ public sealed class EventTests : EventTest
         await PublishAsync("sync", "other", "b");
         await ReasonAsync("sync() has failed");
         await NotesAsync("begin bad", "begin other", "end other");
-        Assert.Equal(["open_up", "sync"], await Client.ListEventsAsync().Select(one => one.Handler).ToArrayAsync());
+        Assert.Equal(
+            ["open_up", "sync"],
+            await Client.ListEventsAsync(new() { Waiting = true }).Select(one => one.Handler!).ToArrayAsync()
+        );
 
         await DeployAsync("app", Sync.Replace("== \"bad\"", "== \"worse\""));
         await (
@@ -271,7 +274,10 @@ public sealed class EventTests : EventTest
         await DeployAsync("app-2", Sync);
         await PublishAsync("sync", "slow", "a");
         await PublishAsync("sync", "next", "a");
-        await Until(async () => await Client.ListEventsAsync().CountAsync(one => one.Reason.Contains("previous")) == 2);
+        await Until(async () =>
+            await Client.ListEventsAsync(new() { Waiting = true }).CountAsync(one => one.Reason!.Contains("previous"))
+            == 2
+        );
         const string Same = "tenant, kind, deployment, target, function, event, run, position, routing";
         Database.Execute(
             $"""
@@ -299,7 +305,7 @@ public sealed class EventTests : EventTest
 
         await Until(() => counts.Contains(1));
         Assert.Contains(102, counts);
-        Assert.Equal("app-2/a", (await Client.ListEventsAsync().SingleAsync()).Program);
+        Assert.Equal("app-2/a", (await Client.ListEventsAsync(new() { Waiting = true }).SingleAsync()).Program);
         Assert.Equal("app-2/a", (await Client.ListProgramsAsync().SingleAsync()).Id.Name);
     }
 
@@ -405,7 +411,9 @@ public sealed class EventTests : EventTest
 
         await Until(async () =>
             await Client.ListProgramsAsync().AnyAsync(one => one.Status == ProgramStatus.Failed)
-            || await Client.ListEventsAsync().AnyAsync(one => one.Reason.Contains("Event loop"))
+            || await Client
+                .ListEventsAsync(new() { Waiting = true })
+                .AnyAsync(one => one.Reason!.Contains("Event loop"))
         );
         Assert.Equal(21, Database.Count("iridium_event"));
     }
@@ -494,14 +502,14 @@ public sealed class EventTests : EventTest
         await target.ImportAsync(archive);
         await target.ResumeImportedAsync();
         await target.PublishAsync(next);
-        Assert.Equal(3, await target.ListEventsAsync().CountAsync());
+        Assert.Equal(3, await target.ListEventsAsync(new() { Waiting = true }).CountAsync());
         await target.GetProgram("app", "a").DismissFailuresAsync();
         await NotesAsync("begin next", "end next");
 
         await target.GetProgram("app", "b").DeleteAsync();
-        Assert.Equal("app/c", (await target.ListEventsAsync().SingleAsync()).Program);
+        Assert.Equal("app/c", (await target.ListEventsAsync(new() { Waiting = true }).SingleAsync()).Program);
         await target.StartDeleteDeploymentAsync("app");
-        Assert.Empty(await target.ListEventsAsync().ToListAsync());
+        Assert.Empty(await target.ListEventsAsync(new() { Waiting = true }).ToListAsync());
         Assert.Empty((await Host.Cluster.VerifyStoreAsync()).Findings);
         await Host.Tenants.DeleteAsync("source");
         await Host.Tenants.DeleteAsync("target");

@@ -207,7 +207,7 @@ public sealed class RunListTests : IAsyncLifetime
             iridium.AddHostFunctions(host => host.Add("block", () => _unblocked.Task.Wait(Patience)))
         );
 
-    private Task<string> GreetAsync(int divisor) =>
+    private Task<EventReceipt> GreetAsync(int divisor) =>
         Client.PublishAsync(
             new IridiumEvent("ticket.created", new { Name = "Ada", Divisor = divisor })
             {
@@ -216,7 +216,7 @@ public sealed class RunListTests : IAsyncLifetime
             }
         );
 
-    private Task<ListedRun[]> ListAsync(RunQuery query) => Client.Runs.ListAsync(query, CancellationToken.None);
+    private Task<ListedRun[]> ListAsync(RunSelection query) => Client.Runs.ListAsync(query, CancellationToken.None);
 
     /// <summary>Waits until the tenant's runs have these functions and statuses, the newest first.</summary>
     private async Task<ListedRun[]> UntilAsync(params string[] expected)

@@ -175,8 +175,12 @@ public abstract class ClientContractTests(TestApplication node)
             Time = new DateTimeOffset(2030, 1, 1, 2, 0, 0, TimeSpan.FromHours(2)),
         };
 
-        Assert.Equal("7", await Client.PublishAsync(first));
-        Assert.Equal("7", await Client.PublishAsync(first));
+        foreach (bool isDuplicate in new[] { false, true })
+        {
+            EventReceipt receipt = await Client.PublishAsync(first);
+            Assert.Equal(("7", isDuplicate, "rules"), (receipt.Id, receipt.IsDuplicate, receipt.Deployments.Single()));
+        }
+        await Assert.ThrowsAsync<IdempotencyKeyConflictException>(() => Client.PublishAsync(first with { Type = "c" }));
         await Client.PublishAsync(first with { Id = "8", Depth = 20 });
         await Client.PublishAsync(first with { Id = "9", Depth = 19, Data = "hi"u8.ToArray() });
 

@@ -37,6 +37,23 @@ public sealed class OutboxTests
         Assert.Equal(0, shop.Database.CountRows());
     }
 
+    [Fact]
+    public async Task An_event_with_the_id_of_another_is_published_once_and_holds_nothing()
+    {
+        await using Shop shop = await Shop.StartAsync();
+        await shop.Acme.PublishAsync(new IridiumEvent("other") { Id = "41" });
+        var conflicting = new IridiumEvent("counted", new Counted(1)) { Id = "41", Subject = "a" };
+        await using ShopDb db = shop.Open();
+
+        db.Publish("acme", conflicting);
+        db.Publish("acme", conflicting);
+        db.Publish("acme", new Counted(2), "a");
+        await db.SaveChangesAsync();
+
+        Assert.Equal([1, 2], await shop.SeenAsync());
+        Assert.Contains(shop.Warnings, warning => warning.Contains("the id of another event"));
+    }
+
     [Theory]
     [InlineData("plain")]
     [InlineData("pool")]

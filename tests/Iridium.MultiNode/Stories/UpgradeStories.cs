@@ -241,7 +241,7 @@ public sealed class UpgradeStories(ITestOutputHelper output) : StoreStories(outp
             );
             Assert.Equal(Enumerable.Range(1, _published[subject]), handled);
         }
-        Assert.Empty((await Api.Get("events")).GetProperty("items").EnumerateArray());
+        Assert.Empty((await Api.Get("events?waiting=true")).GetProperty("items").EnumerateArray());
     }
 
     /// <summary>

@@ -11,6 +11,7 @@ public sealed class EmptyListTests(Daemon node) : IClassFixture<Daemon>
     [InlineData("pending")]
     [InlineData("ps")]
     [InlineData("ps --status failed")]
+    [InlineData("runs")]
     [InlineData("secrets list")]
     [InlineData("webhooks list")]
     public async Task An_empty_list_names_its_tenant(string command)

@@ -25,7 +25,10 @@ public sealed class EventCommandTests(DaemonTenant daemon) : IClassFixture<Daemo
 
         Assert.Equal("1", await RunAsync("publish", "note", """{"a": 1}""", "--subject", "s", "--id", "1"));
         await RunAsync("publish", "note", "bad", "--subject", "s", "--id", "2");
-        Assert.Equal("""{"id":"3"}""", await RunAsync("publish", "note", "--subject=s", "--id=3", "--output=json"));
+        Assert.Equal(
+            """{"id":"3","isDuplicate":false,"deployments":["rules"]}""",
+            await RunAsync("publish", "note", "--subject=s", "--id=3", "--output=json")
+        );
 
         Assert.Equal(
             """[["1",{"a":1}],["2","bad"]]""",
@@ -34,7 +37,14 @@ public sealed class EventCommandTests(DaemonTenant daemon) : IClassFixture<Daemo
         Assert.Matches("3 +note .* rules/s +note", await RunAsync("events"));
         Assert.Contains("reserved", (await daemon.RunAsync("publish", "webhook.a")).Failed());
         Assert.Equal("Discarded 1 event.", await RunAsync("events", "discard", "--program", "rules/s", "--yes"));
-        Assert.Equal("", await RunAsync("events", "--deployment", "rules"));
+        Assert.Equal("", await RunAsync("events", "--waiting", "--deployment", "rules"));
+        Assert.Matches("rules/s +note +3 +cancelled +It was discarded", await RunAsync("runs", "--event", "3"));
+        Assert.Contains("1 event", await RunAsync("redeliver", "rules", "--since", "1h", "--dry-run"));
+        Assert.Equal("Queued 1 event.", await RunAsync("redeliver", "rules", "--subject", "s", "--yes"));
+        Assert.Contains("cancelled: 1.", (await daemon.RunAsync("deployments", "delete", "rules", "--yes")).Errors);
+        Assert.Contains("--yes", (await daemon.RunAsync("events", "erase", "s")).Errors);
+        Assert.Equal("Erased s, with 3 events.", await RunAsync("events", "erase", "s", "--yes"));
+        Assert.Contains("no deployment", (await daemon.RunAsync("publish", "note")).Errors);
 
         async Task<string> RunAsync(params string[] words) => (await daemon.RunAsync(words)).Succeeded();
     }

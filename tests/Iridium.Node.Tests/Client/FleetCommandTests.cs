@@ -111,7 +111,7 @@ public sealed class FleetCommandTests(DaemonTenant node) : IClassFixture<DaemonT
         try
         {
             Assert.Equal(
-                $"No run has failed in the tenant {node.Name}. `iridium events` lists waiting events.",
+                $"No run has failed in the tenant {node.Name}. `iridium events --waiting` lists waiting events.",
                 await following.StandardError.ReadLineAsync().WaitAsync(Daemon.Patience)
             );
 

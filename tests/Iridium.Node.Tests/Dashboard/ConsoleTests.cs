@@ -48,7 +48,7 @@ public sealed class ConsoleTests(DashboardHost host) : IClassFixture<DashboardHo
         Assert.Matches("ticket.updated ticket-1 .* KeyError.* Failed", await TextAsync("product/runs?status=Failed"));
         Assert.Equal(HttpStatusCode.BadRequest, (await http.GetAsync("product/runs?status=Odd")).StatusCode);
 
-        ListedRun run = (await host.Acme.Runs.ListAsync(new RunQuery(1), default))[0];
+        ListedRun run = (await host.Acme.Runs.ListAsync(new RunSelection(1), default))[0];
         Assert.Equal(
             HttpStatusCode.NotFound,
             (await http.GetAsync($"product/run?name={run.Program}&id={run.Number}")).StatusCode
@@ -57,7 +57,16 @@ public sealed class ConsoleTests(DashboardHost host) : IClassFixture<DashboardHo
         string page = await http.GetStringAsync("product/events");
         string discard = WebUtility.HtmlDecode(Regex.Match(page, "action=\"(discard[^\"]*)").Groups[1].Value);
         (await http.PostAsync($"product/{discard}", new FormUrlEncodedContent([]))).EnsureSuccessStatusCode();
-        Assert.Equal("update-2", (await client.ListEventsAsync().SingleAsync()).Id);
+        Assert.Equal("update-2", (await client.ListEventsAsync(new() { Waiting = true }).SingleAsync()).Id);
+
+        await client.GetProgram("rules", "ticket-1").DeleteAsync();
+        foreach ((string id, string text) in new[] { ("update-0", "KeyError"), ("update-1", "It was discarded") })
+        {
+            RunDescription left = await client.ListRunsAsync(new() { Event = id }).SingleAsync();
+            Assert.Contains(text, await TextAsync($"product/run?name={left.Program}&id={left.Number}"));
+        }
+        RunDescription greeted = await client.ListRunsAsync().LastAsync(one => one.Function == "greet");
+        Assert.Contains("Welcome, Ada", await TextAsync($"product/run?name={greeted.Program}&id={greeted.Number}"));
 
         async Task<string> TextAsync(string address) =>
             WebUtility.HtmlDecode(Regex.Replace(await http.GetStringAsync(address), @"(<[^>]*>|\s)+", " "));
@@ -87,7 +96,7 @@ public sealed class ConsoleTests(DashboardHost host) : IClassFixture<DashboardHo
     [InlineData("its node db-3 cannot reach the store", false)]
     public void A_customer_reads_only_the_reasons_that_are_its_own(string reason, bool isShown)
     {
-        var waiting = new WaitingEvent
+        var waiting = new LoggedEvent
         {
             Number = 1,
             Id = "1",
@@ -133,7 +142,7 @@ public sealed class ConsoleTests(DashboardHost host) : IClassFixture<DashboardHo
         await tab.ReviewAsync("console-events");
         await tab.ClickAsync("button", "Discard");
         await tab.FollowAsync("dialog[open] button", "Confirm");
-        Assert.Equal("update-2", (await client.ListEventsAsync().SingleAsync()).Id);
+        Assert.Equal("update-2", (await client.ListEventsAsync(new() { Waiting = true }).SingleAsync()).Id);
 
         await tab.FollowAsync("nav a", "Runs");
         await tab.FollowAsync("a[rel=next]");
@@ -185,7 +194,7 @@ public sealed class ConsoleTests(DashboardHost host) : IClassFixture<DashboardHo
         tab.AssertNoProblems();
     }
 
-    private static Task<string> PublishTicketAsync(IridiumClient client, string subject) =>
+    private static Task<EventReceipt> PublishTicketAsync(IridiumClient client, string subject) =>
         client.PublishAsync(
             new IridiumEvent("ticket.created", new DashboardHost.TicketCreated(new("Ada"), 2)) { Subject = subject }
         );
@@ -197,13 +206,14 @@ public sealed class ConsoleTests(DashboardHost host) : IClassFixture<DashboardHo
         await client.DeployAsync("rules", new ProgramSource(Rules, "rules.py"));
         for (int ticket = 1; ticket <= 14; ticket++)
             await PublishTicketAsync(client, $"ticket-{ticket}");
-        await Poll.UntilAsync(async () => (await client.Runs.ListAsync(new RunQuery(50), default)).Length == 28);
+        await Poll.UntilAsync(async () => (await client.Runs.ListAsync(new RunSelection(50), default)).Length == 28);
         for (int update = 0; update < 3; update++)
             await client.PublishAsync(
                 new IridiumEvent("ticket.updated", new { }) { Subject = "ticket-1", Id = $"update-{update}" }
             );
         await Poll.UntilAsync(async () =>
-            await client.ListEventsAsync().CountAsync(one => one.Reason.Contains("has failed")) == 2
+            await client.ListEventsAsync(new() { Waiting = true }).CountAsync(one => one.Reason!.Contains("has failed"))
+            == 2
         );
         await client.GetProgram("rules").CallAsync<int>("count", [3]);
         await Assert.ThrowsAnyAsync<Exception>(() => client.GetProgram("rules").CallAsync<int>("missing", []));

@@ -220,6 +220,9 @@ internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IA
             && await WriteAsync(operation, transaction => body(transaction, page)).ConfigureAwait(false);
     }
 
+    /// <summary>Removes the copies of deleted rows from the database's log, if a node can do that.</summary>
+    public Task ScrubAsync() => TranslateErrorsAsync(TruncateLogAsync());
+
     /// <summary>Returns some free space to the file system.</summary>
     /// <returns>Whether there is more.</returns>
     public async Task<bool> ReclaimSpaceAsync()
@@ -243,6 +246,9 @@ internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IA
     protected internal abstract Task ConfigureAsync();
 
     protected internal abstract Task<bool> VacuumAsync();
+
+    /// <returns>Whether the database has such a log.</returns>
+    protected virtual Task<bool> TruncateLogAsync() => Task.FromResult(false);
 
     /// <summary>Says what an operator can do about an error; null if its own message is all that is known.</summary>
     protected internal abstract string? Advise(Exception error);

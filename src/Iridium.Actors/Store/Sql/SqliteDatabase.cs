@@ -78,6 +78,13 @@ internal sealed class SqliteDatabase : SqlDatabase
             return _hasExisted = true;
         });
 
+    protected override Task<bool> TruncateLogAsync() =>
+        _writer.RunAsync(session =>
+        {
+            TryCheckpoint(session);
+            return true;
+        });
+
     protected internal override Task<bool> VacuumAsync() =>
         _writer.RunAsync(session =>
         {
@@ -155,12 +162,15 @@ internal sealed class SqliteDatabase : SqlDatabase
             : _reserve.Lend(() =>
             {
                 TryCheckpoint(session);
+                // Overwriting takes as much room in the log as the deletion frees, which can exceed the reserve.
+                session.Add($"PRAGMA secure_delete = FAST");
                 try
                 {
                     return write();
                 }
                 finally
                 {
+                    session.Add($"PRAGMA secure_delete = ON");
                     TryCheckpoint(session);
                 }
             });

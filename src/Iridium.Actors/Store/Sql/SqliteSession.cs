@@ -45,6 +45,7 @@ internal sealed class SqliteSession : SqlTransaction, IDisposable
             raw.sqlite3_busy_timeout(_handle, BusyMilliseconds);
             Add($"PRAGMA synchronous = FULL");
             Add($"PRAGMA fullfsync = ON"); // On macOS, fsync alone does not flush the drive's cache.
+            Add($"PRAGMA secure_delete = ON"); // An erased subject must not stay in free pages.
             Add($"PRAGMA temp_store = MEMORY");
             Add($"PRAGMA cache_size = -16384");
             Add($"PRAGMA journal_size_limit = 8388608");

@@ -538,7 +538,7 @@ CREATE TABLE iridium_job (
     definition BLOB,
     PRIMARY KEY (tenant, id),
     CHECK (kind IN ('upgrade', 'delete_deployment', 'delete_tenant', 'call', 'retry', 'dismiss',
-        'cancel', 'resume', 'terminate', 'delete')),
+        'cancel', 'resume', 'terminate', 'delete', 'redeliver')),
     CHECK (status IN ('running', 'completed', 'failed', 'cancelled'))
 );
 -- The jobs that run, and those to remove.

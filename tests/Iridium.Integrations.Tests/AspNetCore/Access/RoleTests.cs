@@ -33,7 +33,7 @@ public sealed class RoleTests(SecuredApplication app) : IClassFixture<SecuredApp
         "retryCall retryCallSingleton dismissFailures dismissFailuresSingleton resumeProgram resumeProgramSingleton "
             + "cancel startBatch previewBatch listJobs describeJob listJobOutcomes setJobRate cancelJob "
             + "describeDeployment getDeploymentOpenApi getOpenApi discardEvents revokeLinks resumeRateLimit "
-            + "resumeTenantRateLimit"
+            + "resumeTenantRateLimit redeliver previewRedelivery"
     )]
     [InlineData(IridiumRoles.Monitor, "checkHostContract")]
     [InlineData(IridiumRoles.Read, null)]

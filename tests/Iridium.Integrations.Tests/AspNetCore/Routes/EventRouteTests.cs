@@ -33,6 +33,7 @@ public sealed class EventRouteTests(SecuredApplication app) : IClassFixture<Secu
     [InlineData("""{"type": "a", "data": {"a": ["\ud83d\ude42", "\\ud83d", "\uD83D"]}}""", "data.a[2] has half")]
     [InlineData("""{"type": "a", "subject": "\ude42"}""", "subject has half")]
     [InlineData("""{"type": "a", "data": {"\ud83d": 1}}""", "surrogate")]
+    [InlineData("""{"type": "a", "source": "/programs/rules"}""", "reserved")]
     [InlineData("null", "")]
     public async Task A_malformed_event_is_a_bad_request(string body, string detail)
     {
@@ -68,5 +69,37 @@ public sealed class EventRouteTests(SecuredApplication app) : IClassFixture<Secu
         Assert.Equal("0", (await app.SendAsync("DELETE /events?id=7", null, stranger))["count"]);
         (await app.SendAsync("DELETE /events", null, token)).Is(400);
         Assert.Equal("2", (await app.SendAsync("DELETE /events?deployment=rules", null, token))["count"]);
+    }
+
+    [Fact]
+    public async Task A_page_of_the_log_is_bounded_by_its_bytes()
+    {
+        string token = await app.CreateTokenAsync(IridiumRoles.Read, "large");
+        string data = new('x', 900_000);
+        for (int count = 0; count < 5; count++)
+            await app.Client.ForTenant("large").PublishAsync(new IridiumEvent("a", data));
+
+        Reply first = (await app.SendAsync("GET /events?since=1h&type=a", null, token)).Is(200);
+        Reply second = (await app.SendAsync($"GET /events?after={first["next"]}", null, token)).Is(200);
+
+        Assert.Equal(4, first.Json.GetProperty("items").GetArrayLength());
+        Assert.Equal(data, $"{second.Json.GetProperty("items").EnumerateArray().Single().GetProperty("data")}");
+    }
+
+    [Theory]
+    [InlineData("GET /runs?status=odd", null, 400)]
+    [InlineData("GET /runs?subject=", null, 400)]
+    [InlineData("GET /events?type=a.*", null, 400)]
+    [InlineData("POST /deployments/rules/redeliver", "{}", 400)]
+    [InlineData("POST /deployments/rules/redeliver", """{"since": "1h", "rate": 0}""", 400)]
+    [InlineData("POST /deployments/other/redeliver", """{"since": "1h"}""", 404)]
+    [InlineData("POST /events", """{"type": "c", "id": "taken"}""", 409)]
+    public async Task A_mistake_gets_its_status(string line, string? body, int status)
+    {
+        string token = await app.CreateTokenAsync(IridiumRoles.Admin, "mistaken");
+        await app.Client.ForTenant("mistaken").DeployAsync("rules", new ProgramSource(Stuck, "rules.py"));
+        await app.Client.ForTenant("mistaken").PublishAsync(new IridiumEvent("b") { Id = "taken" });
+
+        (await app.SendAsync(line, body, token)).Is(status);
     }
 }

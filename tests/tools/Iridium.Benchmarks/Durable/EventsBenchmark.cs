@@ -14,6 +14,8 @@ internal sealed class EventsBenchmark : IBenchmark
         @on("counted", per="subject")
         def count(event): print()
 
+        def count_call(data): print()
+
         @on("timed", per="subject")
         def timed(event): host.started()
 
@@ -54,7 +56,7 @@ internal sealed class EventsBenchmark : IBenchmark
         Task Send(int number) =>
             node
                 .Client.GetProgram("desk", $"counted-{number % Subjects}")
-                .SendAsync("count", [new { number }], new CallOptions { IdempotencyKey = $"{Guid.NewGuid():N}" });
+                .SendAsync("count_call", [new { number }], new CallOptions { IdempotencyKey = $"{Guid.NewGuid():N}" });
 
         int count = options.Scaled(20_000);
         List<(Round Events, Round Sends)> rounds = [];

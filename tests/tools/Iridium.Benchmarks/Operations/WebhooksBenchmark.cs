@@ -113,7 +113,7 @@ internal sealed class WebhooksBenchmark : IBenchmark
             double rate = count / Stopwatch.GetElapsedTime(start).TotalSeconds;
             ToolService
                 .PollAsync(async () =>
-                    (await http.GetFromJsonAsync<JsonElement>("/api/events?limit=1"))
+                    (await http.GetFromJsonAsync<JsonElement>("/api/events?waiting=true&limit=1"))
                         .GetProperty("items")
                         .GetArrayLength() == 0
                 )

@@ -1,0 +1,61 @@
+namespace Iridium.Actors.Store;
+
+/// <summary>A run that a deployment has for a logged event, and that no other has replaced.</summary>
+/// <param name="HasStarted">Whether its handler may have had an effect.</param>
+internal sealed record PastRun(long Number, string Program, string Handler, RunStatus Status, bool HasStarted)
+{
+    public long Key { get; init; }
+
+    public long? Instance { get; init; }
+
+    /// <summary>Whether it has failed, and later events wait for its instance.</summary>
+    public bool PrecedesWaiting { get; init; }
+}
+
+/// <summary>A delivery of a logged event to one handler.</summary>
+/// <param name="Replaced">The run whose place it takes; null if the deployment has missed the event.</param>
+internal sealed record Redelivery(EventRoute Route, PastRun? Replaced)
+{
+    /// <summary>Whether it must pass the events that a failure holds, which a new row in the inbox cannot.</summary>
+    public bool PassesInbox => Route is { IsSerial: true, IsPlain: false } && Replaced is { PrecedesWaiting: true };
+}
+
+/// <summary>Decides which handlers get a logged event. It is pure.</summary>
+internal static class RedeliveryRules
+{
+    /// <param name="wanted">The handlers that would get a new event.</param>
+    /// <param name="lastFailed">The highest number of a failed run that starts anew; 0 for none.</param>
+    public static Redelivery[] Choose(EventRoute[] wanted, PastRun[] runs, long lastFailed)
+    {
+        if (runs.Length == 0)
+            return [.. wanted.Select(route => new Redelivery(route, Replaced: null))];
+        HashSet<string> served = [.. runs.Where(run => !IsOpen(run)).Select(run => run.Handler)];
+        // If a handler that has had the event is gone, any other name can be that handler, as after a rollback.
+        bool mayRepeat = !served.All(IsWanted);
+        List<PastRun> open = [.. runs.Where(run => !served.Contains(run.Handler))];
+        List<PastRun> renamed = open.FindAll(run => !mayRepeat && !IsWanted(run.Handler) && !WasRerouted(run));
+        List<Redelivery> chosen = [];
+        foreach (EventRoute route in wanted.Where(route => !served.Contains(route.Function)))
+        {
+            PastRun? replaced = open.FindLast(run => run.Handler == route.Function)
+                ?? renamed.Find(run => EventNames.IsOwnName(run.Program) == route.IsPlain)
+                ?? renamed.FirstOrDefault();
+            if (replaced is null || (mayRepeat && replaced.Status == RunStatus.Skipped))
+                continue;
+            renamed.RemoveAll(run => run.Handler == replaced.Handler);
+            chosen.Add(new Redelivery(route, replaced));
+        }
+        return [.. chosen];
+
+        bool IsWanted(string handler) => wanted.Any(route => route.Function == handler);
+
+        bool IsOpen(PastRun run) =>
+            run is { Status: RunStatus.Skipped or RunStatus.Cancelled, HasStarted: false }
+            || (run.Status == RunStatus.Failed && run.Number <= lastFailed);
+
+        // A rename skips the run of a waiting event, and adds one for the new name.
+        bool WasRerouted(PastRun run) =>
+            run.Status == RunStatus.Skipped
+            && runs.Any(other => other.Number > run.Number && other.Status != RunStatus.Skipped);
+    }
+}

@@ -1,0 +1,167 @@
+using System.Diagnostics.Metrics;
+using System.Text;
+using Iridium.Actors.Jobs;
+using Iridium.Actors.Tests.Archives;
+using Iridium.Palladium;
+using static Iridium.Tests.TestNode;
+
+namespace Iridium.Actors.Tests.Events;
+
+/// <summary>Events and their runs can be found, measured and erased.</summary>
+public sealed class EventLogTests : EventTest
+{
+    [Fact]
+    public async Task Events_and_runs_are_found_by_each_filter()
+    {
+        await DeployAsync("app", Sync);
+        await Client.PublishAsync(new IridiumEvent("sync", "bad") { Id = "1", Subject = "a" });
+        await Client.PublishAsync(new IridiumEvent("sync", "held") { Id = "2", Subject = "a" });
+        await ReasonAsync("has failed");
+        await Client.PublishAsync(new IridiumEvent("sync", "fine") { Id = "3", Subject = "b" });
+        await Client.PublishAsync(new IridiumEvent("unwanted", "hi"u8.ToArray()) { Id = "4" });
+        await RunsAsync(RunStatus.Succeeded, 1);
+
+        LoggedEvent[] log = await Client.ListEventsAsync().ToArrayAsync();
+
+        Assert.Equal(["bad", "held", "fine", "aGk="], log.Select(one => $"{one.Data}"));
+        Assert.Equal("2", log.Single(one => one.Reason is not null).Id);
+        Assert.Equal("12", await EventsAsync(new() { Subject = "a" }));
+        Assert.Equal("2", await EventsAsync(new() { Subject = "a", Waiting = true }));
+        Assert.Equal("4", await EventsAsync(new() { Type = "unwanted" }));
+        Assert.Equal("3", await EventsAsync(new() { Id = "3" }));
+        Assert.Equal("34", await EventsAsync(new() { Since = log[2].PublishedAt }));
+        Assert.Equal("23", await EventsAsync(new() { Deployment = "app", After = log[0].Number }));
+        Assert.Equal("2 Queued, 1 Failed", await ListAsync(new() { Subject = "a" }));
+        Assert.Equal("1 Failed", await ListAsync(new() { Subject = "a", Status = RunStatus.Failed }));
+        Assert.Equal("3 Succeeded", await ListAsync(new() { Event = "3", Deployment = "app" }));
+        Assert.Equal(1, await Client.Events.CountWaitingAsync(new() { Program = "app/a" }, default));
+        Assert.Empty(await Client.ForTenant("other").ListRunsAsync(new() { Subject = "a" }).ToListAsync());
+
+        async Task<string> EventsAsync(EventQuery query) =>
+            string.Concat(await Client.ListEventsAsync(query).Select(one => one.Id).ToListAsync());
+
+        async Task<string> ListAsync(RunQuery query) =>
+            string.Join(
+                ", ",
+                await Client.ListRunsAsync(query).Select(one => $"{one.Event} {one.Status}").ToListAsync()
+            );
+    }
+
+    [Fact]
+    public async Task Data_that_is_not_JSON_hides_no_event()
+    {
+        ProgramHandle app = await DeployAsync(
+            "app",
+            "def go():\n  for data in {(1, 2): 3j}, 1e999, [1]: publish('a', data)"
+        );
+        await app.Call("go");
+
+        Assert.Equal("[1]", $"{(await Client.ListEventsAsync().ToListAsync())[2].Data}");
+    }
+
+    [Fact]
+    public async Task Only_its_own_program_can_call_a_handler()
+    {
+        ProgramHandle app = await DeployAsync(
+            "app",
+            "@on('a')\ndef take(event): note(event)\ndef go(): send(take, 'own')"
+        );
+
+        await Assert.ThrowsAsync<MissingFunctionException>(() => app.Call("take", "forged"));
+        await app.Call("go");
+
+        await NotesAsync("own");
+    }
+
+    [Fact]
+    public async Task An_erased_subject_leaves_nothing_and_does_not_come_back()
+    {
+        const string Rules = """
+            import child
+            from iridium import start
+
+            @on("joined")
+            def greet(event):
+                print(event.data)
+                start(child).keep(event.data)
+
+            @on("joined")
+            async def remind(event): await asyncio.sleep(3600)
+
+            @on("joined", per="subject")
+            @on("moved", per="subject", serial=True)
+            def copy(event): raise ValueError(event.data)
+            """;
+        const string Child = "kept = []\ndef keep(data): kept.append(data)";
+        await Client.DeployAsync("app", Source(Prelude + Rules, "app.py", ("child", Child)));
+        var joined = new IridiumEvent("joined", "Ockham Park") { Subject = "lovelace" };
+        await PublishAsync("joined", "Dorset Street", "babbage");
+        await Client.PublishAsync(joined);
+        await Task.WhenAll(Enumerable.Range(0, 300).Select(_ => PublishAsync("moved", joined.Data, joined.Subject)));
+        await RunsAsync(RunStatus.Failed, 3);
+        await RunsAsync(RunStatus.Succeeded, 4);
+        await Client.Failures.ListAsync();
+        Assert.Contains("iridium_journal.data", Database.Search("Ockham"));
+
+        Assert.Equal(301, await Client.EraseSubjectAsync("lovelace"));
+
+        Assert.True((await Client.PublishAsync(joined)).IsDuplicate);
+        Assert.Empty(Database.Search("Ockham"));
+        Assert.Empty(Database.Search("lovelace"));
+        Assert.Equal(3, await Client.ListRunsAsync(new() { Subject = "babbage" }).CountAsync());
+        await Host.AssertIntactAsync();
+        foreach (string suffix in TestStore.IsPostgreSql ? [] : new[] { "", "-wal" })
+        {
+            using var file = new FileStream(
+                Database.Location + suffix,
+                FileMode.Open,
+                FileAccess.Read,
+                FileShare.ReadWrite
+            );
+            using var reader = new StreamReader(file, Encoding.Latin1);
+            Assert.DoesNotContain("Ockham", await reader.ReadToEndAsync(), StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
+    public async Task An_instance_without_events_is_erased_only_if_its_key_is_a_subject()
+    {
+        await DeployAsync("tickets", $"{Sync}\ndef ping(): pass");
+        await DeployAsync("orders", "@on('a')\ndef take(event): pass\ndef ping(): pass");
+        await Client.GetProgram("tickets", "7").Call("ping");
+        await Client.GetProgram("orders", "7").Call("ping");
+
+        await Client.EraseSubjectAsync("7");
+
+        Assert.Equal(0, Database.Count("iridium_program WHERE name = 'tickets/7'"));
+        Assert.Equal(1, Database.Count("iridium_program WHERE name = 'orders/7'"));
+    }
+
+    [Fact]
+    public async Task Gauges_show_what_waits_and_what_has_failed()
+    {
+        await DeployAsync("app", Sync, "measured");
+        IridiumClient client = Client.ForTenant("measured");
+        for (int count = 0; count < 3; count++)
+            await client.PublishAsync(new IridiumEvent("sync", "bad"));
+        await Until(async () => await client.ListRunsAsync(new() { Status = RunStatus.Failed }).AnyAsync());
+        Dictionary<string, double> values = [];
+        using var gauges = new BacklogGauges(Host.Services.Clock, Host.Services.Options);
+        using var listener = new MeterListener();
+        listener.InstrumentPublished = (instrument, _) =>
+        {
+            if (instrument.Meter.Scope == gauges)
+                listener.EnableMeasurementEvents(instrument);
+        };
+        listener.SetMeasurementEventCallback<double>(
+            (gauge, value, tags, _) => values[$"{tags[0].Value} {gauge.Name}"] = value
+        );
+        listener.Start();
+
+        await gauges.RefreshAsync(Host.Services.Session.Store!);
+        listener.RecordObservableInstruments();
+
+        Assert.Equal((2, 1), (values["measured iridium.event.waiting"], values["measured iridium.run.failed"]));
+        Assert.InRange(values["measured iridium.event.waiting.age"], double.Epsilon, 3600);
+    }
+}

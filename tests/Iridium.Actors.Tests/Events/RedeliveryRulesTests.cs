@@ -1,0 +1,42 @@
+using Iridium.Actors.Store;
+
+namespace Iridium.Actors.Tests.Events;
+
+[Trait("Category", "Core")]
+public sealed class RedeliveryRulesTests
+{
+    /// <param name="history">The event's runs. A plus sign marks one that has started.</param>
+    [Theory]
+    [InlineData("", "a b", false, "a b")]
+    [InlineData("a+Succeeded", "a added", true, "")]
+    [InlineData("a+Succeeded", "renamed", true, "")]
+    [InlineData("a-Queued", "a", true, "")]
+    [InlineData("a+Cancelled", "a", true, "")]
+    [InlineData("a+Dismissed", "a", true, "")]
+    [InlineData("a-Cancelled", "added a", false, "a")]
+    [InlineData("a-Cancelled", "renamed", false, "renamed")]
+    [InlineData("a+Succeeded b-Skipped", "a b", false, "b")]
+    [InlineData("a-Skipped b+Succeeded", "a", false, "")]
+    [InlineData("a-Skipped b+Succeeded", "b added", false, "")]
+    [InlineData("a+Succeeded b-Cancelled", "renamed b", false, "b")]
+    [InlineData("a+Succeeded b-Cancelled", "renamed", false, "")]
+    [InlineData("a+Succeeded b+Failed", "a b", false, "")]
+    [InlineData("a+Succeeded b+Failed", "a renamed", true, "renamed")]
+    public void No_handler_gets_an_event_that_it_may_have_had(
+        string history,
+        string handlers,
+        bool again,
+        string chosen
+    )
+    {
+        EventRoute[] wanted = [.. handlers.Split(' ').Select(name => new EventRoute("app/s", name, false, ""))];
+        PastRun[] runs = [.. history.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(Parse)];
+
+        Redelivery[] deliveries = RedeliveryRules.Choose(wanted, runs, again ? runs.Length : 0);
+
+        Assert.Equal(chosen, string.Join(' ', deliveries.Select(one => one.Route.Function)));
+
+        static PastRun Parse(string run, int index) =>
+            new(index + 1, "app/s", run[..1], Enum.Parse<RunStatus>(run[2..]), HasStarted: run[1] == '+');
+    }
+}

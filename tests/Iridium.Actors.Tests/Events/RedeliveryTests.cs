@@ -1,0 +1,106 @@
+using Iridium.Actors.Tests.Archives;
+using static Iridium.Tests.TestNode;
+
+namespace Iridium.Actors.Tests.Events;
+
+/// <summary>Missed and failed events are delivered from the log, once and in their order.</summary>
+public sealed class RedeliveryTests : EventTest
+{
+    private const string PerSubject = ", per='subject'";
+
+    private static readonly RedeliveryOptions All = new() { Since = DateTimeOffset.UnixEpoch };
+
+    private DeploymentHandle App => Client.GetDeploymentHandle("app");
+
+    [Fact]
+    public async Task Two_jobs_deliver_the_missed_events_once()
+    {
+        await PublishAllAsync("1", "2", "3");
+        await PublishAsync("unwanted", subject: "a");
+        await DeployAsync("app", Handler("copy", PerSubject));
+        await PublishAllAsync("4");
+        await NotesAsync("4");
+        await RunsAsync(RunStatus.Succeeded, 1);
+
+        RedeliveryPreview preview = await App.PreviewRedeliveryAsync(All);
+        long[] queued = await Task.WhenAll(
+            RedeliverAsync(All with { Rate = 8 }),
+            RedeliverAsync(new() { Subject = "a", Rate = 8 })
+        );
+
+        Assert.Equal((3, "a", 3), (preview.Count, preview.SubjectsWithLaterEvents.Single(), queued.Sum()));
+        Assert.Equal((await Client.ListEventsAsync().FirstAsync()).PublishedAt, preview.LogStartsAt);
+        await NotesAsync("1", "2", "3");
+        await DeployAsync("app", Handler("copy", PerSubject) + Handler("added", PerSubject));
+        Assert.Equal(0, await RedeliverAsync(All));
+    }
+
+    [Fact]
+    public async Task A_cancelled_run_is_repeated_only_if_it_has_never_started()
+    {
+        await DeployAsync("app", Sync);
+        await PublishAllAsync("slow", "next");
+        await NotesAsync("begin slow");
+        await RunsAsync(RunStatus.Waiting, 1);
+        await Client.GetProgram("app", "a").DeleteAsync();
+
+        Assert.Equal(1, await RedeliverAsync(All));
+
+        await NotesAsync("begin next", "end next");
+    }
+
+    [Theory, InlineData("", 3), InlineData(PerSubject, 3), InlineData(PerSubject + ", serial=True", 1)]
+    public async Task Failed_runs_start_anew_only_on_request_and_under_their_new_name(string form, int failed)
+    {
+        await DeployAsync("app", Handler("copy", form, "1 / 0"));
+        await PublishAllAsync("1", "2", "3");
+        await RunsAsync(RunStatus.Failed, failed);
+        await DeployAsync("app", Handler("renamed", form));
+
+        Assert.Equal(0, await RedeliverAsync(All));
+        Assert.Equal(failed, await RedeliverAsync(All with { Again = true }));
+
+        await RunsAsync(RunStatus.Succeeded, 3);
+        Assert.Equal("123", form is "" ? string.Concat(Notes.Order()) : string.Concat(Notes));
+        Assert.Equal(0, Database.Count("iridium_program WHERE unobserved_failures > dismissed_failures"));
+        Assert.Equal(0, await RedeliverAsync(All with { Again = true }));
+        if (form is not "")
+            await Assert.ThrowsAsync<RetryRejectedException>(SendAgainAsync);
+        await Host.AssertIntactAsync();
+    }
+
+    [Fact]
+    public async Task The_failed_events_of_a_program_are_sent_again_from_the_oldest()
+    {
+        await DeployAsync("app", Handler("copy", PerSubject, "1 / 0"));
+        await PublishAllAsync("1", "2", "3");
+        await RunsAsync(RunStatus.Failed, 3);
+        await DeployAsync("app", Handler("copy", PerSubject));
+
+        for (int count = 0; count < 3; count++)
+            await SendAgainAsync();
+
+        await NotesAsync("1", "2", "3");
+        await Assert.ThrowsAsync<RetryRejectedException>(SendAgainAsync);
+        Assert.Equal(0, await RedeliverAsync(All with { Again = true }));
+    }
+
+    private static string Handler(string name, string form, string body = "note(event.data)") =>
+        $"@on('sync'{form})\ndef {name}(event): {body}\n";
+
+    private Task<RetryResult> SendAgainAsync() => Client.GetProgram("app", "a").RetryAsync(new() { Again = true });
+
+    private async Task PublishAllAsync(params string[] all)
+    {
+        foreach (string data in all)
+            await PublishAsync("sync", data, "a");
+    }
+
+    private async Task<long> RedeliverAsync(RedeliveryOptions options)
+    {
+        JobDescription job = await App.StartRedeliveryAsync(options);
+        job = await Client.Jobs.WaitAsync(job.Id).WaitAsync(Patience);
+        Assert.Equal((JobStatus.Completed, null, 0), (job.Status, job.Error, job.Failed));
+        return job.Succeeded;
+    }
+}
