@@ -136,7 +136,8 @@ internal sealed class StepCheck(bool isDurable, long sequenceNr, long outputEnd,
 
     private static bool IsValid(ProgramRun run) =>
         run.Key < 0
-        && run.Status is >= RunStatus.Running and < RunStatus.Queued
+        && Enum.IsDefined(run.Status)
+        && run.Status is not (RunStatus.Queued or RunStatus.Skipped)
         && run.Cause.CalculateSize() + run.Outcome.Length + run.Traceback.Length <= MaxText
         // The row of a run that has not ended is billed once, and so must not grow.
         && run is { EndedAt: not null } or { Outcome: "", Traceback: "" };

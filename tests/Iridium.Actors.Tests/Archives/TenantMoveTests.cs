@@ -204,7 +204,10 @@ public sealed class TenantMoveTests : IAsyncLifetime
 
         await Old.ImportAsync(archive);
 
-        Assert.Equal(["first", "second"], await Old.ListEventsAsync().Select(one => one.Id).ToListAsync());
+        Assert.Equal(
+            ["first", "second"],
+            await Old.ListEventsAsync(new() { Waiting = true }).Select(one => one.Id).ToListAsync()
+        );
         await Old.ResumeImportedAsync();
         await Old.GetProgram("app", "a").Call("open_up");
         await UntilRunsAsync(_sourceStore, "succeeded", 3);
@@ -295,7 +298,7 @@ public sealed class TenantMoveTests : IAsyncLifetime
 
     /// <summary>Describes the runs, the newest first.</summary>
     private static async Task<IEnumerable<string>> RunsAsync(TestNode node) =>
-        (await node.Services.Session.Store!.Runs.ListAsync(Tenant, new RunQuery(100))).Select(one =>
+        (await node.Services.Session.Store!.Runs.ListAsync(Tenant, new RunSelection(100))).Select(one =>
             $"{one.Program} {one.Run}"
         );
 

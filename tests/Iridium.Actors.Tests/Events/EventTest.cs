@@ -59,7 +59,7 @@ public abstract class EventTest : IAsyncLifetime
     private protected async Task StartNodeAsync(FaultyStore? faults, TimeProvider? time = null) =>
         Host = await StartAsync(
             Database.Location,
-            configure: options => options.PublicUrl = "https://example.com",
+            configure: options => options.Node.PublicUrl = "https://example.com",
             build: iridium =>
             {
                 faults?.Install(iridium, Database.Location);

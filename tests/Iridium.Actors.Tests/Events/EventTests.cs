@@ -73,12 +73,12 @@ public sealed class EventTests : EventTest
     [Fact]
     public async Task A_serial_handler_gets_its_next_event_when_the_previous_one_has_succeeded()
     {
-        await DeployAsync("app", Sync);
+        await DeployAsync("app", $"{Sync}\ndef release(): open_up(None)");
 
         await PublishAsync("sync", "slow", "a");
         await PublishAsync("sync", "next", "a");
         await ReasonAsync("sync() is still handling the previous event");
-        await Client.GetProgram("app", "a").Call("open_up", 0);
+        await Client.GetProgram("app", "a").Call("release");
         await NotesAsync("begin slow", "open", "end slow", "begin next", "end next");
 
         await PublishAsync("sync", "slow", "b");

@@ -18,7 +18,8 @@ public sealed class CompletionTests
 
         foreach (System.CommandLine.Command command in ClientCommand.CreateAll())
         {
-            Assert.Contains(command.Name, Complete(command.Name[..^1]));
+            // "run" is a command of its own.
+            Assert.Contains(command.Name, Complete(command.Name is "runs" ? "ru" : command.Name[..^1]));
             foreach (string line in LinesOf(command))
                 Assert.Superset(
                     new HashSet<string> { "--server", "--tenant", "--output" },
