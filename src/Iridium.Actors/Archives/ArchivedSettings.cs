@@ -1,4 +1,6 @@
+using System.Text;
 using System.Text.Json;
+using Google.Protobuf;
 using Iridium.Actors.Store;
 using static Iridium.Actors.Archives.ArchiveFormat;
 
@@ -7,6 +9,13 @@ namespace Iridium.Actors.Archives;
 /// <summary>Converts between a tenant's settings and their record. Nothing is decrypted for an export.</summary>
 internal sealed partial class ArchivedSettings
 {
+    /// <summary>Returns what the signature covers.</summary>
+    public byte[] ToSigned(string tenant) =>
+        [
+            .. Encoding.UTF8.GetBytes($"{tenant}\n"),
+            .. new ArchivedSettings(this) { Signature = ByteString.Empty }.ToByteArray(),
+        ];
+
     public static ArchivedSettings Of(TenantSettings settings) =>
         new()
         {

@@ -23,6 +23,9 @@ internal sealed class Exporter(
 
     /// <summary>Whether any program of the archive may have an undelivered request.</summary>
     private bool _mayRepeatRequests;
+
+    /// <summary>Sign the settings of a tenant that moves; null if no node makes the export.</summary>
+    public SecretKeys? Keys { get; init; }
     private long? _move;
 
     private string? ProgramName => options.Program is { } name ? ProgramId.Parse(tenant, name).Name : null;
@@ -121,7 +124,9 @@ internal sealed class Exporter(
         if (!options.Move)
             return;
         TenantSettings settings = await TenantSettings.ReadAsync(store, stored).ConfigureAwait(false);
-        await WriteAsync(new() { Settings = ArchivedSettings.Of(settings) }).ConfigureAwait(false);
+        var archived = ArchivedSettings.Of(settings);
+        archived.Signature = ByteString.CopyFrom(Keys?.Sign(archived.ToSigned(tenant)) ?? []);
+        await WriteAsync(new() { Settings = archived }).ConfigureAwait(false);
     }
 
     /// <remarks>

@@ -36,6 +36,7 @@ internal sealed class Importer(
     private ImportBatch _batch = new();
     private StagedProgram? _program;
     private long _historyBytes;
+    private long _eventIds;
 
     // The ids of created programs ascend with time, and stay below this range for about a century.
     private long _nextInstance = Random.Shared.NextInt64(1L << 62, long.MaxValue - (1L << 40));
@@ -63,6 +64,7 @@ internal sealed class Importer(
         await using (_session.ConfigureAwait(false))
         {
             await _session.BeginAsync(cancellationToken).ConfigureAwait(false);
+            await store.Events.TrimIdsAsync(_session.TenantId).ConfigureAwait(false);
             ArchiveHeader header = await reader.ReadHeaderAsync(cancellationToken).ConfigureAwait(false);
             _session.JoinsDeployment = header.Program.Length > 0;
             _session.RoutesOwnEvents = header.IsMove;
@@ -328,10 +330,16 @@ internal sealed class Importer(
     private void AddEventId(ArchivedEventId id)
     {
         var identity = new EventIdentity(id.IdHash, id.SourceHash, id.ContentHash);
-        DateTimeOffset at = ArchiveFormat.ToTime(id.PublishedAt);
-        _batch.AddRow(0, write =>
-            _session.Events.AddId(write, identity, id.Webhook.Length > 0 ? id.Webhook : null, at)
-        );
+        // No quota counts ids, so an archive must not choose how long they stay, or how many limits they get.
+        long now = ArchiveFormat.TimeOf(store.Database.Environment.Time.GetUtcNow());
+        DateTimeOffset at = ArchiveFormat.ToTime(Math.Min(id.PublishedAt, now));
+        string? webhook = OperatorKeys is not null && id.Webhook.Length > 0 ? id.Webhook : null;
+        _eventIds++;
+        if (OperatorKeys is null && _eventIds > EventLog.MaxIds)
+            throw new QuotaExceededException(
+                $"The archive has over {EventLog.MaxIds:N0} ids of events. Have an operator import it."
+            );
+        _batch.AddRow(0, write => _session.Events.AddId(write, identity, webhook, at));
     }
 
     private RoutedEvent AddEvent(byte[] whole, long publishedAt)
@@ -364,6 +372,14 @@ internal sealed class Importer(
         if (OperatorKeys is null)
         {
             _omissions.Add("Only an operator can import limits, grants, tokens, secrets and webhooks.");
+            return;
+        }
+        if (!OperatorKeys.Verify(settings.ToSigned(reader.Rules.Summary.Tenant), settings.Signature.ToByteArray()))
+        {
+            _omissions.Add(
+                "The limits, grants, tokens, secrets and webhooks were left out, because no key of this cluster has "
+                    + "signed them. Give both clusters the same iridium.secrets.keys, and move the tenant again."
+            );
             return;
         }
         _session.Settings = settings.ToSettings(reader.Rules.Summary.Tenant, tenant, OperatorKeys, _omissions);

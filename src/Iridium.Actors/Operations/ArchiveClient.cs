@@ -19,7 +19,10 @@ internal sealed class ArchiveClient(string tenant, ClientContext context)
     )
     {
         (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        var exporter = new Exporter(store, tenant, options, destination, cancellationToken);
+        var exporter = new Exporter(store, tenant, options, destination, cancellationToken)
+        {
+            Keys = new SecretKeys(context.Options.Secrets),
+        };
         return await exporter.RunAsync(node.Clock.Now, AnnounceAsync).ConfigureAwait(false);
     }
 

@@ -279,6 +279,30 @@ public sealed class TenantMoveTests : IAsyncLifetime
         await AssertNoSettingsAsync();
     }
 
+    [Fact]
+    public async Task An_operator_imports_no_settings_that_were_changed_after_the_export()
+    {
+        await ConfigureAsync();
+        var records = await ArchiveFiles.RecordsOfAsync(await Old.ExportAsync(Move));
+        records.Single(one => one.Settings is not null).Settings.Tokens[0].Name = "forged";
+
+        ImportSummary import = await _target.Tenants.ImportAsync(
+            Tenant,
+            new MemoryStream(await ArchiveFiles.ForgeAsync(records))
+        );
+
+        Assert.Contains("no key of this cluster has signed", Assert.Single(import.Omissions));
+        await AssertNoSettingsAsync();
+    }
+
+    [Fact]
+    public async Task A_subject_cannot_be_erased_where_its_tenant_no_longer_is()
+    {
+        await Old.ExportAsync(Move);
+
+        await Assert.ThrowsAsync<ProgramSuspendedException>(() => Old.EraseSubjectAsync("a"));
+    }
+
     private static string NewKey() => Convert.ToBase64String(RandomNumberGenerator.GetBytes(32));
 
     private static async Task PublishAsync(IridiumClient client, string subject, params string[] ids)

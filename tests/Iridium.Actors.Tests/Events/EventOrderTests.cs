@@ -155,7 +155,8 @@ public sealed class EventOrderTests : EventTest
         );
         await PublishAsync("go");
         await Until(() => Runs("succeeded") == 1);
-        Assert.Equal(1, Alive());
+        await Host.Services.Session.Store!.Events.SweepAsync(time.GetUtcNow().AddDays(100));
+        Assert.Equal((1, 1), (Alive(), Runs("succeeded")));
 
         time.Advance(TimeSpan.FromDays(8));
 

@@ -138,17 +138,13 @@ public sealed class SchemaTests : StoreTest
         const int Count = 4000;
         DeploymentRecord counter = await DeployAsync("counter");
         long before = Database.Scalar("PRAGMA page_count");
-        ProgramRecord[] programs = await Task.WhenAll(
-            Enumerable
-                .Range(0, Count)
-                .Select(i =>
-                    CreateAsync(
-                        $"counter/key-{i}",
-                        new CatalogState { Status = ProgramStatus.Running, Owner = long.MaxValue },
-                        counter
-                    )
-                )
-        );
+        var active = new CatalogState { Status = ProgramStatus.Running, Owner = long.MaxValue };
+        ProgramRecord[] programs =
+        [
+            .. Enumerable.Range(0, Count).Select(i => NewProgram($"counter/key-{i}", active, counter)),
+        ];
+        // The order of the rows decides how full the pages get, and lookups of their names would shuffle it.
+        await Task.WhenAll(programs.Select(program => CommitAsync(Creation(program))));
         await Task.WhenAll(
             programs.Select(program =>
                 CommitAsync(Checkpoint(program, Passivated with { Calls = 1, Fuel = 500, MemoryBytes = 70_000 }))

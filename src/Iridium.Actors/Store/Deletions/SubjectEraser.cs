@@ -36,6 +36,7 @@ internal sealed class SubjectEraser(SqlDatabase database, string tenant, string 
         List<LockedProgram> programs = await Deletions.LockAsync(transaction, expected);
         if (await TenantTable.LockAsync(transaction, tenant) is not { } id)
             return (0, false);
+        await PauseTable.RequireNoTransferAsync(transaction, tenant);
         events = [.. await transaction.QueryAsync<long>(page)];
         // This waits for a commit that starts one of their handlers, so the next query sees its instance.
         SqlText keys = $"SELECT call_key {RunsOf(events)}";

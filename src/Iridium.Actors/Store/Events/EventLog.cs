@@ -61,8 +61,8 @@ internal sealed class EventLog(SqlDatabase database)
 
     /// <summary>A condition on an event <c>e</c>: neither a run nor a move can still need it.</summary>
     private static readonly SqlText IsFinished = $"""
-        NOT EXISTS (SELECT 1 FROM iridium_run r {Db.Index("iridium_run_event")}
-            WHERE r.tenant = e.tenant AND r.event = e.number AND r.status || '' IN {RunTable.Unfinished})
+        NOT EXISTS (SELECT 1 FROM iridium_run u {Db.Index("iridium_run_event")}
+            WHERE u.tenant = e.tenant AND u.event = e.number AND {SqlText.Raw(StoreTable.KeepsEvent)})
             AND {PauseTable.MoveOf($"e.tenant")} IS NULL
         """;
 
@@ -327,7 +327,7 @@ internal sealed class EventLog(SqlDatabase database)
     }
 
     /// <summary>Deletes the oldest ids of each webhook, and of the other events, that exceed their limits.</summary>
-    private async Task TrimIdsAsync(long tenant)
+    public async Task TrimIdsAsync(long tenant)
     {
         SqlText ids = $"FROM iridium_event WHERE tenant = {tenant} AND data IS NULL";
         SqlText surplus =

@@ -271,7 +271,7 @@ internal sealed class EventRouter(SqlDatabase database)
             return;
         SqlQuery<StoredEvent> header = EventLog.ReadHeader(transaction, tenant, number);
         List<string> served = await transaction.QueryAsync<string>(
-            $"SELECT handler {runs} AND status NOT IN ('queued', 'skipped')"
+            $"SELECT handler {runs} AND status NOT IN ('queued', 'skipped', 'retried')"
         );
 
         long salt = database.Environment.NewAscendingId();

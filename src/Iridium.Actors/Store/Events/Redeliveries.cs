@@ -57,6 +57,7 @@ internal sealed class Redeliveries(SqlDatabase database)
         database.WriteAsync("job", async transaction =>
         {
             await TenantTable.LockAsync(transaction, scope.Tenant);
+            await PauseTable.RequireNoTransferAsync(transaction, scope.Tenant);
             await JobTable.RequireRoomAsync(transaction, job, maxRunning);
             JobTable.Insert(transaction, job);
             byte[] definition = JsonSerializer.SerializeToUtf8Bytes(scope);
@@ -86,6 +87,7 @@ internal sealed class Redeliveries(SqlDatabase database)
             // A deletion also locks programs before their tenant.
             List<LockedProgram> programs = await CatalogTable.LockAsync(transaction, failing);
             long? locked = await TenantTable.LockAsync(transaction, scope.Tenant);
+            await PauseTable.RequireNoTransferAsync(transaction, scope.Tenant);
             SqlText take = $"""
                 UPDATE iridium_job SET step = step + 1 WHERE id = {job.Id} AND step = {job.Step} AND status = 'running'
                 """;

@@ -45,9 +45,6 @@ internal sealed class RunTable(SqlDatabase database)
     /// <summary>Pruning reads all runs of a program. Keys are hashes, so one run in this many does it.</summary>
     private const int PruneInterval = 256;
 
-    /// <inheritdoc cref="StoreTable.UnfinishedRuns"/>
-    public static readonly SqlText Unfinished = SqlText.Raw(StoreTable.UnfinishedRuns);
-
     private static readonly SqlText ByInstance = $"iridium_run {Db.Index("iridium_run_instance")}";
 
     /// <summary>Adds the run of an event at one handler, unless it exists.</summary>

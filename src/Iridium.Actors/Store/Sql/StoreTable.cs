@@ -13,12 +13,18 @@ namespace Iridium.Actors.Store.Sql;
 /// <param name="Size">An expression for a row's size, including its index entries.</param>
 internal sealed partial record StoreTable(string Name, string Size)
 {
-    /// <summary>The statuses of the runs that keep their events.</summary>
-    public const string UnfinishedRuns = "('queued', 'running', 'waiting', 'failed')";
+    /// <summary>
+    /// The condition that a run <c>u</c> keeps its event. A finished one does while the event's own instance lives,
+    /// because only the run leads an erasure there.
+    /// </summary>
+    public const string KeepsEvent = $"""
+        (u.status || '' IN ('queued', 'running', 'waiting', 'failed') OR (u.program LIKE '%/{EventNames.OwnKeyPrefix}%'
+            AND (SELECT k.ended_at IS NULL FROM iridium_program k WHERE k.tenant = u.tenant AND k.name = u.program)))
+        """;
 
     /// <summary>A deployment that still needs an event; null if the event is history.</summary>
     private const string UnfinishedDeployment = $"""
-        (SELECT MAX(CASE WHEN u.status IN {UnfinishedRuns} THEN u.deployment END) FROM iridium_run u
+        (SELECT MAX(CASE WHEN {KeepsEvent} THEN u.deployment END) FROM iridium_run u
             WHERE u.tenant = @tenant AND u.event = @number)
         """;
 

@@ -215,4 +215,16 @@ internal sealed class PauseTable(SqlDatabase database)
             WHERE {OfTenant($"{tenant}", reason)} IS NULL
             """
         );
+
+    /// <summary>Fails a change to a tenant's log that an archive on its way would miss, or would undo.</summary>
+    /// <exception cref="ProgramSuspendedException">The tenant has been moved, or is being imported.</exception>
+    public static async ValueTask<bool> RequireNoTransferAsync(SqlTransaction transaction, string tenant)
+    {
+        SqlText isTransfer = $"tenant = {TenantTable.IdOf(tenant)} AND (reason = 'move' OR {ImportTable.IsOpen})";
+        if (await transaction.FindAsync<bool>($"SELECT TRUE FROM iridium_pause WHERE {isTransfer} LIMIT 1"))
+            throw new ProgramSuspendedException(
+                $"Tenant {tenant} has been moved, or is being imported. Repeat this where it runs afterward."
+            );
+        return true;
+    }
 }

@@ -96,6 +96,19 @@ internal sealed class SecretKeys(SecretOptions options, byte[]? storeKey = null)
         }
     }
 
+    /// <summary>Signs a tenant's settings with each key, because two clusters can be amid a rotation.</summary>
+    public byte[] Sign(byte[] settings) => [.. _keys.SelectMany(key => Sign(key, settings))];
+
+    /// <summary>Returns whether one of the keys has made a signature. Without keys, nothing can be checked.</summary>
+    public bool Verify(byte[] settings, byte[] signature) =>
+        _keys.Length == 0
+        || _keys
+            .Select(key => Sign(key, settings))
+            .Any(own => signature.Chunk(own.Length).Any(one => CryptographicOperations.FixedTimeEquals(own, one)));
+
+    private static byte[] Sign(byte[] key, byte[] data) =>
+        HMACSHA256.HashData(HMACSHA256.HashData(key, "archives"u8), data);
+
     private static long IdOf(byte[] key) => BinaryPrimitives.ReadInt64LittleEndian(HMACSHA256.HashData(key, "id"u8));
 
     /// <remarks>Only the last part can contain a space.</remarks>
