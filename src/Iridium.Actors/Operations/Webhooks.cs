@@ -178,7 +178,9 @@ internal sealed class Webhooks(ClientContext context)
         var shown = headers.Where(one => !webhook.Scheme.Conceals(one.Key) && !one.Value.Contains(webhook.Path));
         ReceivedRequest data = request with { Headers = shown.ToDictionary(), Body = sender.ShownBody(body) };
         StoredEvent stored = data.ToEvent(webhook.Name, id, now);
-        Publication published = await node.Publisher.PublishAsync(webhook.Tenant, stored, cancellationToken).ConfigureAwait(false);
+        Publication published = await node
+            .Publisher.PublishAsync(webhook.Tenant, stored, cancellationToken)
+            .ConfigureAwait(false);
         Note(webhook, WebhookActivity.Of(new(Excerpt.Of(id, 80, "..."), now, body.Length, published.IsDuplicate)));
         return sender.Reply with { EventId = id };
     }

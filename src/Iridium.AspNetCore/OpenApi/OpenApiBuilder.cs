@@ -145,7 +145,7 @@ internal sealed class OpenApiBuilder
         }
         if (schema["additionalProperties"] is JsonValue)
             schema.Remove("additionalProperties");
-        InterfaceWriter.DescribeDefaults(schema);
+        SchemaDefaults.Describe(schema);
         foreach ((_, JsonNode? child) in schema)
             Normalize(child, root);
     }

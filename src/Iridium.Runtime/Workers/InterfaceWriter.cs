@@ -32,20 +32,6 @@ internal sealed class InterfaceWriter(PythonInterface code)
 
     private long _bytes;
 
-    /// <summary>Moves the defaults of a schema's properties into their descriptions, for OpenAPI.</summary>
-    /// <remarks>The generator openapi-typescript makes a property required if it has a <c>default</c>.</remarks>
-    public static void DescribeDefaults(JsonObject schema)
-    {
-        foreach ((_, JsonNode? node) in schema["properties"] as JsonObject ?? [])
-        {
-            if (node is not JsonObject property)
-                continue;
-            if (property["default"]?.ToJsonString(Format) is { } value)
-                property["description"] = $"{property["description"]} The default is {value}.".TrimStart();
-            property.Remove("default");
-        }
-    }
-
     public DeploymentInterface Describe() => new(code.Documentation, [.. code.Functions.Select(Describe)]);
 
     /// <summary>Returns the schemas of the first functions, as far as the budget reaches.</summary>
@@ -80,7 +66,7 @@ internal sealed class InterfaceWriter(PythonInterface code)
         foreach ((string name, JsonNode? schema) in classes)
         {
             JsonObject copy = schema!.DeepClone().AsObject();
-            DescribeDefaults(copy);
+            SchemaDefaults.Describe(copy);
             schemas[name] = Admit(copy);
         }
         HashSet<string> names = [];
@@ -96,7 +82,7 @@ internal sealed class InterfaceWriter(PythonInterface code)
                 body = schemas.ContainsKey($"{name}Arguments")
                     ? $"{name}Arguments-{schemas.Count}"
                     : $"{name}Arguments";
-                DescribeDefaults(arguments);
+                SchemaDefaults.Describe(arguments);
                 schemas[body] = Admit(arguments);
             }
             foreach ((string pattern, JsonNode? item) in patterns)

@@ -179,7 +179,8 @@ public sealed class ClientCommandTests(Daemon node) : IClassFixture<Daemon>
             (await node.RunAsync("tenants", "limits", "acme", "max-calls-per-second=1000")).Succeeded()
         );
         Assert.Contains(
-            "max-stored-bytes=default (1073741824)\nmax-program-memory-bytes=default (67108864)\n",
+            "max-stored-bytes=default (1073741824)\nmax-history-bytes=default (1073741824)\n"
+                + "max-program-memory-bytes=default (67108864)\n",
             (await node.RunAsync("tenants", "limits", "acme")).Succeeded()
         );
         (await node.RunAsync("call", "theirs/1", "add", "1", "--tenant", "acme")).Succeeded();

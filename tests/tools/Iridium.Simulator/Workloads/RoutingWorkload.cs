@@ -166,6 +166,10 @@ internal sealed class RoutingWorkload(Simulation world, Clients clients) : Workl
         await Clients.RepeatAsync(null, "the pause", node => node.Tenants.SuspendAsync(Tenant));
         await World.DelayAsync(6, 15);
         await Clients.RepeatAsync(null, "the resumption", node => node.Tenants.UnsuspendAsync(Tenant));
+        // A rewind can bring the pause back, with rows that name owners. Those run them only after a resumption.
+        await World.FaultsOver;
+        if (World.Store.Read($"SELECT COUNT(*) FROM iridium_pause WHERE {OfTenant}", Tenant) > 0)
+            await Clients.RepeatAsync(null, "the resumption", node => node.Tenants.UnsuspendAsync(Tenant));
     }
 
     private Task PublishAsync(string type, string subject, string item)
