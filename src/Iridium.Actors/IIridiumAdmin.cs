@@ -164,6 +164,12 @@ public interface IIridiumAdmin : IIridiumClient
     /// <exception cref="ArgumentException">The text is not a valid subject.</exception>
     Task<long> EraseSubjectAsync(string subject, CancellationToken cancellationToken = default);
 
+    /// <summary>Counts the events that wait. Deleting what they wait for would cancel their runs.</summary>
+    /// <param name="query">Which to count, such as those of a deployment or a program; null for all.</param>
+    /// <param name="cancellationToken">Stops the wait.</param>
+    /// <returns>The number of events. One that waits for several handlers counts once.</returns>
+    Task<long> CountWaitingEventsAsync(EventQuery? query = null, CancellationToken cancellationToken = default);
+
     /// <summary>Cancels the runs of waiting events. One that is being delivered at that moment may still run.</summary>
     /// <param name="query">Which to drop. It must name an id, a deployment or a program.</param>
     /// <param name="cancellationToken">Stops discarding.</param>

@@ -177,6 +177,9 @@ public sealed record JobDescription
     /// <summary>The programs that were left alone, such as those that no longer matched the filter.</summary>
     public long Skipped { get; init; }
 
+    /// <summary>The events that were waiting for what the job has deleted. Their runs are cancelled.</summary>
+    public long CancelledEvents { get; init; }
+
     /// <summary>The most programs that it acts on in a second; <see langword="null"/> for no limit.</summary>
     public int? Rate { get; init; }
 

@@ -161,6 +161,7 @@ internal sealed class CatalogRow(
         // A workflow can set a label and then only wait, which needs no commit otherwise.
         _hasNewLabels |= activation.IsNamed && program.IsLive && program.Labels != _state.Labels;
         _isStateChanged |= activation.IsNamed && program.IsLive && program.OldCalls != _state.OldCalls;
+        _isStateChanged |= program.IsLive && IsDormant(program) != _state.IsDormant;
         return fuel;
     }
 
@@ -216,10 +217,11 @@ internal sealed class CatalogRow(
         if (failed.IsUnobserved)
             CountUnobserved();
         string function = failure.Function.Length > 0 ? $"{Log.Escape(failure.Function)}()" : "its top-level code";
-        string message = Log.Escape(failure.Message);
+        // The message can quote an event, which an erasure could not remove from the log.
+        string type = Log.Escape(failure.Type);
         // An unnamed script reports to the client that spawned it.
-        if (activation.IsNamed && MayLog(function + message))
-            logger.ProgramFailed(activation.Id.Tenant, activation.Id.Name, function, message);
+        if (activation.IsNamed && MayLog(function + type))
+            logger.ProgramFailed(activation.Id.Tenant, activation.Id.Name, function, type);
     }
 
     /// <summary>
@@ -253,11 +255,10 @@ internal sealed class CatalogRow(
         int heldVersion = upgraded.Rejection is null ? 0 : offer.Version;
         Change(_state with { HeldVersion = heldVersion, Rejection = upgraded.Rejection });
         Bill(upgraded.Fuel);
-        if (upgraded.Rejection is { } reason)
+        if (upgraded.Rejection is not null)
         {
-            string escaped = Log.Escape(reason);
-            if (MayLog(escaped))
-                logger.UpgradeRejected(activation.Id.Tenant, activation.Id.Name, offer.Version, escaped);
+            if (MayLog(""))
+                logger.UpgradeRejected(activation.Id.Tenant, activation.Id.Name, offer.Version);
             return;
         }
         (Template template, Blob? linked, _originBlobs) = Upgrade(
@@ -330,6 +331,8 @@ internal sealed class CatalogRow(
         bool hasJustEnded = program.End is not null && _state.Status != program.Status;
         // Its events go to a successor. After failed top-level code they keep their pause, or that would run in a loop.
         if (hasJustEnded && kind != CommitKind.Create && !program.End!.HasFailedToInitialize)
+            commit = commit with { WakesEvents = true };
+        if (kind != CommitKind.Create && IsDormant(program) && !_state.IsDormant)
             commit = commit with { WakesEvents = true };
         bool hasStartedAgain = program.End is null && _state.Status.IsFinal;
         if (hasStartedAgain)
@@ -409,6 +412,9 @@ internal sealed class CatalogRow(
         return program.NextWakeUp < again ? program.NextWakeUp : again;
     }
 
+    /// <summary>A worker must not be able to exempt other programs from their tenant's limit.</summary>
+    private bool IsDormant(ProgramState program) => program.IsDormant && EventNames.IsOwnName(activation.Id.Name);
+
     private bool MayLog(string text) => activation.Tenant.Log.Admits(logger, activation.Id.Tenant, text);
 
     private void Tally(ProgramFailure failure, DateTimeOffset now)
@@ -442,6 +448,7 @@ internal sealed class CatalogRow(
             Tasks = null,
             WaitsAt = null,
             OldCalls = program.OldCalls,
+            IsDormant = IsDormant(program),
             Labels = program.Labels,
             MemoryBytes = MemoryBytes < MemoryBudget.BaseBytes ? 0 : MemoryBytes,
             ExitCode = program.End?.Code ?? _state.ExitCode,

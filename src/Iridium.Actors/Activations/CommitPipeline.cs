@@ -74,7 +74,7 @@ internal sealed class CommitPipeline(
         if (commit.CallWatches.Any(watch => watch.IsDue))
             host.DeliverNotices();
         if (commit.WakesEvents)
-            host.DeliverEvents(hasEnded: commit.State is { Status.IsFinal: true });
+            host.DeliverEvents(makesRoom: commit.State is { TakesRoom: false });
     }
 
     /// <summary>Drops the held effects, whether or not their commit still succeeds.</summary>

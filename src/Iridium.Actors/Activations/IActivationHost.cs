@@ -190,8 +190,8 @@ internal interface ICommitHost : IActivationClock
     void DeliverNotices();
 
     /// <summary>Delivers the program's events, which a commit has woken.</summary>
-    /// <param name="hasEnded">Whether that commit has ended the program, which makes room for another.</param>
-    void DeliverEvents(bool hasEnded);
+    /// <param name="makesRoom">Whether the program has ended or become dormant with that commit.</param>
+    void DeliverEvents(bool makesRoom);
 }
 
 /// <summary>What <see cref="MemoryUse"/> needs from its host.</summary>

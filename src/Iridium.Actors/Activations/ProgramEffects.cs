@@ -149,11 +149,11 @@ internal sealed class ProgramEffects(
 
     public void DeliverNotices() => outlets.Inbox.NudgeNotices(activation.Id.Tenant);
 
-    public void DeliverEvents(bool hasEnded)
+    public void DeliverEvents(bool makesRoom)
     {
-        if (hasEnded)
+        if (makesRoom)
             outlets.Inbox.OfferRoom(activation.Id.Tenant);
-        if (!hasEnded || (activation.Template.Handlers.Length > 0 && !EventNames.IsOwnName(activation.Id.Name)))
+        if (!makesRoom || (activation.Template.Handlers.Length > 0 && !EventNames.IsOwnName(activation.Id.Name)))
             outlets.Inbox.NudgeEvents(activation.Id);
     }
 

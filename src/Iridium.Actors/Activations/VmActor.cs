@@ -302,7 +302,7 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
 
     void ICommitHost.DeliverNotices() => _parts.Effects.DeliverNotices();
 
-    void ICommitHost.DeliverEvents(bool hasEnded) => _parts.Effects.DeliverEvents(hasEnded);
+    void ICommitHost.DeliverEvents(bool makesRoom) => _parts.Effects.DeliverEvents(makesRoom);
 
     void ICommitHost.Announce(ProgramChange change) => _parts.Effects.Changes.Announce(change);
 

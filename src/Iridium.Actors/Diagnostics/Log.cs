@@ -24,7 +24,7 @@ internal static partial class Log
         return Excerpt.Of(text, MaxLength, "...");
     }
 
-    [LoggerMessage(1, LogLevel.Warning, "Program {Program} of tenant {Tenant} failed in {Function}: {Failure}")]
+    [LoggerMessage(1, LogLevel.Warning, "Program {Program} of tenant {Tenant} failed in {Function} with {Failure}")]
     public static partial void ProgramFailed(
         this ILogger logger,
         string tenant,
@@ -129,15 +129,10 @@ internal static partial class Log
     [LoggerMessage(
         40,
         LogLevel.Warning,
-        "Program {Program} of tenant {Tenant} rejected version {Version}, and continues unchanged: {Reason}"
+        "Program {Program} of tenant {Tenant} rejected version {Version}, and continues unchanged. "
+            + "Its description has the reason"
     )]
-    public static partial void UpgradeRejected(
-        this ILogger logger,
-        string tenant,
-        string program,
-        int version,
-        string reason
-    );
+    public static partial void UpgradeRejected(this ILogger logger, string tenant, string program, int version);
 
     [LoggerMessage(
         50,

@@ -102,7 +102,7 @@ internal sealed class EventPublisher(
         foreach ((Pending pending, StoredEvent published) in batch.Where(one => !one.Pending.IsAdmitted))
         {
             // A handler that publishes must be able to finish, or the backlog of a full tenant could not drain.
-            bool isOfProgram = published.Source.StartsWith("/programs/", StringComparison.Ordinal);
+            bool isOfProgram = published.Source.StartsWith(EventNames.ProgramSourcePrefix, StringComparison.Ordinal);
             long? reserve = isOfProgram && maxStoredBytes < long.MaxValue / 2 ? maxStoredBytes / 4 : 0;
             try
             {

@@ -272,10 +272,10 @@ internal sealed class BatchActions(
                     .ConfigureAwait(false);
             case JobAction.Resume when row.Suspension is not null:
                 return Change(program, row);
-            case var _ when BatchDefinition.HasEnded(row):
-                return Decided(program, JobOutcomeStatus.Skipped, BatchReceipt.Ended.Detail);
             case JobAction.Dismiss when row.OpenFailures > 0:
                 return Change(program, row);
+            case var _ when BatchDefinition.HasEnded(row):
+                return Decided(program, JobOutcomeStatus.Skipped, BatchReceipt.Ended.Detail);
             case JobAction.Terminate:
                 return await OverwriteAsync(program, row, Quarantine.Terminate(row.State, now)).ConfigureAwait(false);
             case JobAction.Call or JobAction.Cancel:

@@ -109,7 +109,7 @@ internal sealed record BatchDefinition(JobAction Action, ProgramQuery Query)
             JobAction.Retry when Waiting => isLiveService
                 && (MayBeInCall(program, now) || program.Description.Status == ProgramStatus.Waiting),
             JobAction.Retry => isLiveService && (Instances is not null || !HasClosedItsFailures(row)),
-            JobAction.Dismiss => isLiveService && row.OpenFailures > 0,
+            JobAction.Dismiss => row.OpenFailures > 0,
             JobAction.Cancel => isLiveService && MayBeInCall(program, now),
             JobAction.Resume => row.State.Status == ProgramStatus.Faulted || row.Suspension is not null,
             JobAction.Terminate => !HasEnded(row),

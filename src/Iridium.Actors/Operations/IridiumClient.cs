@@ -73,6 +73,11 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
     public Task<long> EraseSubjectAsync(string subject, CancellationToken cancellationToken = default) =>
         Events.EraseAsync(subject, cancellationToken);
 
+    public Task<long> CountWaitingEventsAsync(
+        EventQuery? query = null,
+        CancellationToken cancellationToken = default
+    ) => Events.CountWaitingAsync(query ?? new EventQuery(), cancellationToken);
+
     public Task<long> DiscardEventsAsync(EventQuery query, CancellationToken cancellationToken = default) =>
         Events.DiscardAsync(query, cancellationToken);
 

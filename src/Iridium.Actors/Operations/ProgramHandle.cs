@@ -287,7 +287,7 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
         if (id.Node is not null)
             throw new ProgramRejectedException($"{id} is an unnamed script, and only services have open failures.");
         ProgramRecord record = await FindAsync(cancellationToken).ConfigureAwait(false);
-        if (record.State.Status.IsFinal)
+        if (record is { State.Status.IsFinal: true, OpenFailures: 0 })
             throw new ProgramRejectedException(
                 $"The program '{id}' has ended, so its status is final. Delete it if you no longer need it."
             );

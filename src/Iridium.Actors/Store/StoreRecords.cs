@@ -151,6 +151,12 @@ internal sealed record CatalogState
     /// <summary>Null for a program whose last activation closed gracefully.</summary>
     public CrashRecord? Crashes { get; init; }
 
+    /// <inheritdoc cref="ProgramState.IsDormant"/>
+    public bool IsDormant { get; init; }
+
+    /// <summary>Whether the program counts toward its tenant's <c>MaxPrograms</c>.</summary>
+    public bool TakesRoom => !Status.IsFinal && !IsDormant;
+
     /// <inheritdoc cref="ProgramState.OldCalls"/>
     public long OldCalls { get; init; }
 

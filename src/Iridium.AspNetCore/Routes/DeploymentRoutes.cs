@@ -208,7 +208,6 @@ internal static class DeploymentRoutes
         JobRoutes.DeleteAsync(request, request.Client.Jobs, async rate =>
         {
             string name = request.Segment("deployment");
-            await EventRoutes.ReportCancelledAsync(request, new EventQuery { Deployment = name });
             JobDescription? job = await request.Client.StartDeleteDeploymentAsync(name, rate, request.Cancellation);
             return job ?? throw NotFound(request);
         });

@@ -65,9 +65,8 @@ internal static class EventRoutes
         ];
 
     /// <summary>Has the response to a deletion say how many events were waiting when it began.</summary>
-    public static async Task ReportCancelledAsync(ApiRequest request, EventQuery deleted)
+    public static void ReportCancelled(ApiRequest request, long count)
     {
-        long count = await request.Client.Events.CountWaitingAsync(deleted, request.Cancellation);
         if (count > 0)
             request.Context.Response.Headers[CancelledHeader] = $"{count}";
     }

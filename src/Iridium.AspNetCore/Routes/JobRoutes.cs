@@ -66,6 +66,7 @@ internal sealed class JobRoutes(IServiceProvider services)
         JobDescription job = await start((int?)request.Number(Rate, 1, MaxRate));
         request.AuditDetail = $"job {job.Id}";
         request.Context.Response.Headers.Location = $"{request.BasePath}/jobs/{job.Id}";
+        EventRoutes.ReportCancelled(request, job.CancelledEvents);
         if (waits)
             return job;
         request.Context.Response.StatusCode = StatusCodes.Status202Accepted;

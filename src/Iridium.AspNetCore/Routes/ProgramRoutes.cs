@@ -198,7 +198,13 @@ internal static class ProgramRoutes
     {
         ProgramHandle program = await FindAsync(request);
         if (program.Id.Node is null)
-            await EventRoutes.ReportCancelledAsync(request, new EventQuery { Program = program.Id.Name });
+        {
+            var waiting = new EventQuery { Program = program.Id.Name };
+            EventRoutes.ReportCancelled(
+                request,
+                await request.Client.CountWaitingEventsAsync(waiting, request.Cancellation)
+            );
+        }
         if (!await program.DeleteAsync(request.Cancellation))
             throw ApiProblem.NotFound($"There is no program '{program.Id}'.");
     }

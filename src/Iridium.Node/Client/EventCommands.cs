@@ -134,6 +134,9 @@ internal static class EventCommands
     public static void NoteCancelled(ClientSession session, HttpResponseMessage response)
     {
         if (response.Headers.TryGetValues(EventRoutes.CancelledHeader, out IEnumerable<string>? count))
-            session.Warn($"Waiting events that were cancelled: {count.First()}. `iridium runs` lists them.");
+            NoteCancelled(session, count.First());
     }
+
+    public static void NoteCancelled(ClientSession session, string count) =>
+        session.Warn($"Waiting events that were cancelled: {count}.");
 }

@@ -246,6 +246,9 @@ internal static class JobCommands
                 await Task.Delay(poll, session.Interrupted);
                 job = await ReadAgainAsync(session, job.Value.Id);
             }
+            // The other deletions have reported theirs as they began.
+            if (job.Value is { Action: JobAction.Delete, CancelledEvents: > 0 and var events })
+                EventCommands.NoteCancelled(session, $"{events}");
             return job;
         }
         catch (Exception stopped) when (stopped is OperationCanceledException || ClientSession.IsOutage(stopped))

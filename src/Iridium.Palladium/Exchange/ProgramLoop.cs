@@ -134,6 +134,21 @@ internal sealed class ProgramLoop
     /// </summary>
     public bool IsInTaskOfCall => Instance?.GetAttribute("_current").Ref is InstanceObject task && IsTaskOfCall(task);
 
+    /// <summary>Whether a timer has fired that the executing task or its call had set for an hour or more.</summary>
+    public bool HasSlept =>
+        Instance?.GetAttribute("_current").Ref is InstanceObject task
+        && task.GetAttribute("_has_slept") is { IsBoolean: true, Bits: not 0 };
+
+    /// <summary>Sets <see cref="HasSlept"/>, for a sleep that blocks.</summary>
+    /// <returns>False if no task is executing.</returns>
+    public bool TryNoteSleep()
+    {
+        if (Instance?.GetAttribute("_current").Ref is not InstanceObject task)
+            return false;
+        task.SetAttribute(Heap.Unlimited(), "_has_slept", true);
+        return true;
+    }
+
     /// <summary>
     /// Finds who waits for the executing task, directly or through other tasks, <c>gather</c> and the like.
     /// </summary>

@@ -25,6 +25,9 @@ internal sealed class EventGate(
     /// <summary>How long an instance waits for its one event, which a deploy may have routed elsewhere.</summary>
     private const long MaxUnusedMilliseconds = 60_000;
 
+    /// <summary>A longer wait resets the depth, so that a monthly renewal is no loop. See <c>_loop.py</c>.</summary>
+    private static readonly TimeSpan LongWait = TimeSpan.FromSeconds(3599);
+
     private readonly bool _isOwn = EventNames.IsOwnName(context.Id.Name);
     private readonly EventState _state = restored ?? new EventState();
 
@@ -112,6 +115,13 @@ internal sealed class EventGate(
             ? null
             : DateTimeOffset.FromUnixTimeMilliseconds(_state.KeptUntil);
     }
+
+    /// <summary>Returns whether links or open failures keep an event's own instance, and none of its calls.</summary>
+    /// <param name="failures">How many it has had.</param>
+    public bool IsKept(long failures) =>
+        _isOwn
+        && inbox.Count + inbox.TaskCount == 0
+        && (failures > _state.ClosedFailures || _state.KeptUntil > clock.Now.ToUnixTimeMilliseconds());
 
     /// <summary>Notes which event is first in the inbox.</summary>
     /// <remarks>
@@ -215,10 +225,19 @@ internal sealed class EventGate(
     {
         if (call.Event is { } mark)
             return mark.Refusal.Length > 0 ? CallResult.Raised("RuntimeError", mark.Refusal) : null;
-        if (call.Sender == 0 || !UsesEvents || !IsHandler(call.Function))
+        // An upgrade can make a handler of a function whose call has been accepted.
+        return call.Sender != 0 && RefuseCall(call.Function) is { } refusal
+            ? CallResult.Failed(refusal.Kind, refusal.Message, call.Function)
+            : null;
+    }
+
+    /// <summary>Returns the response to a call from outside if its function is a handler; otherwise null.</summary>
+    public Failed? RefuseCall(string function)
+    {
+        if (!UsesEvents || !IsHandler(function))
             return null;
-        string message = $"{call.Function}() is a handler, which only an event can start. Publish that event instead.";
-        return CallResult.Failed(FailureKind.MissingFunction, message, call.Function);
+        string message = $"{function}() is a handler, which only an event can start. Publish that event instead.";
+        return new Failed(FailureKind.MissingFunction, message, function);
     }
 
     /// <summary>Notes that a serial handler has caused the program's failure of this number.</summary>
@@ -231,13 +250,37 @@ internal sealed class EventGate(
 
     /// <summary>Returns the depth of an event that the running code publishes.</summary>
     /// <remarks>A task can outlive the handler that has created it.</remarks>
-    public int DepthOf(RuntimeMachine machine) =>
-        inbox.RunningCall(machine)?.Depth ?? (_isOwn || machine.Loop.CurrentCall != 0 ? _state.Depth : 0);
+    public int DepthOf(RuntimeMachine machine)
+    {
+        if (machine.Loop.HasSlept || (_state.HasSleptAfter && _state.SleptAfter == machine.HostCallsBefore))
+            return 0;
+        return inbox.RunningCall(machine)?.Depth ?? (_isOwn || machine.Loop.CurrentCall != 0 ? _state.Depth : 0);
+    }
+
+    /// <summary>Returns the depth of a call that the running code sends.</summary>
+    /// <remarks>A schedule goes on by itself, whatever has set it.</remarks>
+    public int DepthOf(RuntimeMachine machine, HostCallRequest.Send send)
+    {
+        double delay = send.At is { } at ? (double)at - clock.Reading.Wall : send.Delay.TotalMicroseconds;
+        return send.Schedule is null && delay <= LongWait.TotalMicroseconds ? DepthOf(machine) : 0;
+    }
+
+    /// <summary>Resets the depth of the running code if it is about to block for long.</summary>
+    public void NoteSleep(RuntimeMachine machine, TimeSpan duration)
+    {
+        if (duration > LongWait && DepthOf(machine) > 0 && !machine.Loop.TryNoteSleep())
+            _state.SleptAfter = machine.HostCallsBefore;
+    }
 
     /// <summary>The instance starts again, and its predecessor's failure holds nothing.</summary>
-    public void Restart() => (_state.Failure, _state.HasStarted) = (0, false);
+    public void Restart()
+    {
+        (_state.Failure, _state.HasStarted) = (0, false);
+        _state.ClearSleptAfter();
+    }
 
-    public void Save(ProgramSnapshot snapshot) => snapshot.Events = UsesEvents || _state.HasStarted ? _state : null;
+    public void Save(ProgramSnapshot snapshot) =>
+        snapshot.Events = UsesEvents || _state.HasStarted || _state.HasSleptAfter ? _state : null;
 
     /// <summary>Returns whether a running serial handler keeps a handler from starting.</summary>
     /// <remarks>One that the version no longer has may have been renamed to any of its serial handlers.</remarks>

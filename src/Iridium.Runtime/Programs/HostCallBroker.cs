@@ -100,6 +100,8 @@ internal sealed class HostCallBroker(
             return false;
         if (use is { } duration)
             Events.Keep(duration);
+        if (request is HostCallRequest.Sleep { Duration: var length })
+            Events.NoteSleep(machine, length);
         HostResultData? result = request switch
         {
             _ when Cells?.Admit(machine, request) is { } denial => denial,
@@ -598,8 +600,7 @@ internal sealed class HostCallBroker(
             Arguments = send.Arguments.ToByteString(),
             Mode = (int)CallMode.OneWay,
             TraceParent = TraceParentOf(machine) ?? "",
-            // A schedule goes on by itself, whatever has set it.
-            Depth = send.Schedule is null ? Events.DepthOf(machine) : 0,
+            Depth = Events.DepthOf(machine, send),
         };
         // A timer gets another cause when it fires.
         if (!isOwn)

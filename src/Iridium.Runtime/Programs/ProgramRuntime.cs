@@ -178,11 +178,14 @@ internal sealed class ProgramRuntime
             ? Journal.Clock.ToWall(next)
             : EndOfEvent ?? Expiry;
 
+    /// <summary>Whether it is an event's own instance that only its links or a failed run keep from ending.</summary>
+    public bool IsDormant => Host.Events.IsKept(Execution.Failures.Count) && !HasOneTimeTimers;
+
+    private bool HasOneTimeTimers => Host.Schedule.Timers.Any(timer => timer.Recurrence is null);
+
     /// <summary>When an event's own instance ends: its one-time timers have fired, and its links expired.</summary>
     private DateTimeOffset? EndOfEvent =>
-        Host.Events.FindEnd(Execution.Failures.Count) is { } end
-        && Execution.MayComplete
-        && Host.Schedule.Timers.All(timer => timer.Recurrence is not null)
+        Host.Events.FindEnd(Execution.Failures.Count) is { } end && Execution.MayComplete && !HasOneTimeTimers
             ? (end > Now ? end : Now)
             : null;
 

@@ -174,6 +174,12 @@ internal sealed class RequestHandler(
         // If the call that ends the program is undone, the program continues.
         if (host.Ending.HasBegun)
             return new Busy("it is ending");
+        if (
+            invoke.Event is null
+            && !runtime.Upgrades.IsPending
+            && host.Events.RefuseCall(invoke.Function) is { } forged
+        )
+            return forged;
         // A call that may close a deadlock must be queued to be found, and a blocked program's queue never shrinks.
         bool isSuspect = invoke.Chain?.Contains(context.Id.Name) == true;
         if (inbox.IsFull(isSuspect ? CallMode.OneWay : invoke.Mode, context.Options.MaxQueuedCalls))

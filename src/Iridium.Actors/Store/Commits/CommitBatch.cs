@@ -64,7 +64,7 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
         {
             transaction.Subject = creations;
             long limit = creations.Min(one => one.Commit.MaxPrograms);
-            int spare = creations.Any(one => one.HasEnded) ? 1 : 0;
+            int spare = creations.All(one => one.KeepsRoom) ? 0 : 1;
             TenantTable.RequireAtMost(transaction, creations[0].Tenant, limit, spare);
         }
     }
@@ -120,7 +120,7 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
             foreach (PendingCommit creation in tried)
                 Guard(creation);
             await transaction.FlushAsync();
-            room -= tried.Count(creation => creation is { Outcome: CommitOutcome.Committed, HasEnded: false });
+            room -= tried.Count(creation => creation is { Outcome: CommitOutcome.Committed, KeepsRoom: true });
         }
         foreach (PendingCommit creation in creations)
             creation.Namesake = CatalogTable.Find(transaction, creation.Commit.Program.Id);

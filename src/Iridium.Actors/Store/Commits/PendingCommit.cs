@@ -82,7 +82,9 @@ internal sealed class PendingCommit : TaskCompletionSource<CommitOutcome>
     public bool IsLimited =>
         Commit is { MaxPrograms: < long.MaxValue } and ({ Kind: CommitKind.Create } or { StartsAgain: true });
 
-    /// <summary>Whether its program has ended. One that ends as it is created needs room, but keeps none.</summary>
+    /// <summary>A program that ends or becomes dormant as it is created needs room, but keeps none.</summary>
+    public bool KeepsRoom => Commit.State is not { TakesRoom: false };
+
     public bool HasEnded => Commit.State is { Status.IsFinal: true };
 
     /// <summary>

@@ -42,6 +42,7 @@ internal sealed class DeletionJobs(SqlDatabase database)
         long count = await database.FindAsync<long>(programs).ConfigureAwait(false);
         long id = database.Environment.NewAscendingId();
         JobRecord job = JobRecord.New(id, JobAction.DeleteDeployment, tenant, name, rate, count, now);
+        job = await CountEventsAsync(job).ConfigureAwait(false);
         while (true)
         {
             (bool isDone, JobRecord? started) = await database
@@ -61,6 +62,7 @@ internal sealed class DeletionJobs(SqlDatabase database)
         long id = database.Environment.NewAscendingId();
         long count = found?.Usage.Programs ?? 0;
         JobRecord job = JobRecord.New(id, JobAction.DeleteTenant, tenant, deployment: null, rate, count, now);
+        job = await CountEventsAsync(job).ConfigureAwait(false);
         return await database.DeleteAsync(transaction => HideTenantAsync(transaction, job)).ConfigureAwait(false);
     }
 
@@ -87,6 +89,15 @@ internal sealed class DeletionJobs(SqlDatabase database)
         await database.DeleteAsync(transaction => CompleteAsync(transaction, job, now)).ConfigureAwait(false);
         database.Storage.NoteChange(job.Description.Tenant);
         return deleted;
+    }
+
+    private async Task<JobRecord> CountEventsAsync(JobRecord job)
+    {
+        JobDescription deletion = job.Description;
+        long waiting = await new EventQueries(database)
+            .CountWaitingAsync(deletion.Tenant, new EventQuery { Deployment = deletion.Deployment })
+            .ConfigureAwait(false);
+        return job with { Description = deletion with { CancelledEvents = waiting } };
     }
 
     /// <returns>It is not done if it has only deleted a page of the events.</returns>

@@ -32,7 +32,7 @@ internal sealed class SubjectEraser(SqlDatabase database, string tenant, string 
         SqlText logged = EventQueries.Logged(tenant, new EventQuery { Subject = subject });
         SqlText page = $"SELECT e.number {logged} {EventQueries.InOrder} LIMIT {PageSize}";
         long[] events = [.. await transaction.QueryAsync<long>(page)];
-        long[] expected = await FindInstancesAsync(transaction, events);
+        (long[] expected, bool isComplete) = await FindInstancesAsync(transaction, events);
         List<LockedProgram> programs = await Deletions.LockAsync(transaction, expected);
         if (await TenantTable.LockAsync(transaction, tenant) is not { } id)
             return (0, false);
@@ -43,15 +43,17 @@ internal sealed class SubjectEraser(SqlDatabase database, string tenant, string 
         var cancelled = await EventRouter.CancelAsync(transaction, id, keys, "Its subject was erased.");
         foreach (string target in cancelled.Select(row => row.Target).Distinct())
             InboxTable.Advance(transaction, _tenant, target);
-        if ((await FindInstancesAsync(transaction, events)).Except(expected).Any())
+        if ((await FindInstancesAsync(transaction, events)).Instances.Except(expected).Any())
             return (0, true);
 
         Deletions.DeleteWithChildren(transaction, programs);
-        RunTable.DeleteOfEvents(transaction, id, events);
-        transaction.Add($"UPDATE iridium_event SET {EventLog.KeepOnlyId} WHERE tenant = {id} AND number IN {events}");
         // Nodes find the activations of deleted programs with their next leases.
         if (programs.Exists(program => program.Record.State.Owner is not null))
             Revisions.Advance(transaction, tenant);
+        if (!isComplete)
+            return (0, true);
+        RunTable.DeleteOfEvents(transaction, id, events);
+        transaction.Add($"UPDATE iridium_event SET {EventLog.KeepOnlyId} WHERE tenant = {id} AND number IN {events}");
         return (events.Length, events.Length == PageSize);
     }
 
@@ -62,23 +64,34 @@ internal sealed class SubjectEraser(SqlDatabase database, string tenant, string 
     /// A subject's instance outlives its events. In a deployment without handlers for subjects, the same key can mean
     /// something else, such as order 7 instead of ticket 7.
     /// </remarks>
-    private async ValueTask<long[]> FindInstancesAsync(SqlTransaction transaction, long[] events)
+    private async ValueTask<(long[] Instances, bool IsComplete)> FindInstancesAsync(
+        SqlTransaction transaction,
+        long[] events
+    )
     {
+        SqlQuery<string> ofRuns = transaction.Add<string>($"SELECT DISTINCT program {RunsOf(events)}");
+        List<(string Name, string Handlers)> versions = await transaction.QueryAsync(
+            $"SELECT DISTINCT name, handlers FROM iridium_deployment WHERE tenant = {_tenant} AND handlers IS NOT NULL",
+            row => (row.Text("name"), row.Text("handlers"))
+        );
+        versions.RemoveAll(one => Handler.Parse(one.Handlers).All(handler => handler.Kind == HandlerKind.Own));
+        string[] names = [.. ofRuns.Rows.Union(versions.Select(one => $"{one.Name}/{subject}"))];
+
         SqlText isProgram = $"p.tenant = {_tenant} AND {ImportTable.IsPublished("p")}";
-        SqlQuery<long> ofRuns = transaction.Add<long>(
+        SqlQuery<long>[] instances = Array.ConvertAll(names, name =>
+            transaction.Add<long>(
+                $"SELECT instance FROM iridium_program p {Db.ByName} WHERE {isProgram} AND name = {name}"
+            )
+        );
+        // Children follow their parent's deletion, unless that parent has expired or was replaced.
+        long[] parents = Array.ConvertAll(names, DeletionLog.SubjectOf);
+        List<long> children = await transaction.QueryAsync<long>(
             $"""
-            SELECT p.instance FROM iridium_program p {Db.ByName}
-            WHERE {isProgram} AND p.name IN (SELECT program {RunsOf(events)})
+            SELECT instance FROM iridium_program p {Db.Index("iridium_program_parent")}
+            WHERE {isProgram} AND parent IN {parents} AND parent IS NOT NULL AND +parent_sender IS NOT NULL
+            ORDER BY instance LIMIT {PageSize}
             """
         );
-        List<(long Instance, string Handlers)> keyed = await transaction.QueryAsync(
-            $"""
-            SELECT DISTINCT p.instance, d.handlers FROM iridium_deployment d CROSS JOIN iridium_program p {Db.ByName}
-            WHERE d.tenant = {_tenant} AND d.handlers IS NOT NULL AND {isProgram} AND p.name = d.name || {"/" + subject}
-            """,
-            row => (row.Long("instance"), row.Text("handlers"))
-        );
-        keyed.RemoveAll(one => Handler.Parse(one.Handlers).All(handler => handler.Kind == HandlerKind.Own));
-        return [.. ofRuns.Rows.Union(keyed.Select(one => one.Instance))];
+        return ([.. children.Union(instances.SelectMany(found => found.Rows))], children.Count < PageSize);
     }
 }

@@ -113,6 +113,7 @@ internal sealed class Sweeper(ProgramStore store, StoreOptions options)
         SqlText ended = $"""
             SELECT instance FROM iridium_program p {Db.Index("iridium_program_ended")}
             WHERE ended_at <= {cutoff} AND owner IS NULL AND wake_at IS NULL AND {PauseTable.OfProgram} IS NULL
+                AND NOT {RunTable.HasFailedEvent}
             ORDER BY ended_at LIMIT {PageSize}
             """;
         return store.Database.WriteIfAnyAsync("sweep", ended, async (transaction, page) =>

@@ -66,6 +66,15 @@ internal sealed class EventLog(SqlDatabase database)
             AND {PauseTable.MoveOf($"e.tenant")} IS NULL
         """;
 
+    private static readonly SqlText RunsWithPrograms =
+        $"iridium_run r {Db.Index("iridium_run_event")} CROSS JOIN iridium_program p {Db.ByName}";
+
+    /// <summary>The condition that <c>p</c> is the instance of the plain run <c>r</c> of an event <c>e</c>.</summary>
+    private static readonly SqlText IsOwnInstance = $"""
+        r.tenant = e.tenant AND r.event = e.number AND r.program LIKE '%/{SqlText.Raw(EventNames.OwnKeyPrefix)}%'
+            AND p.tenant = r.tenant AND p.name = r.program
+        """;
+
     private sealed record Known(long ContentHash, bool HasData, string? Deployment, bool IsPublished);
 
     private sealed record Logged(DateTimeOffset PublishedAt, long Number);
@@ -90,6 +99,7 @@ internal sealed class EventLog(SqlDatabase database)
     /// <summary>Stores and routes the first of some events, in their order.</summary>
     /// <returns>What has become of those that fit into one transaction, which is at least one.</returns>
     /// <exception cref="ProgramSuspendedException">The tenant has been moved.</exception>
+    /// <exception cref="ProgramNotFoundException">The tenant has been deleted recently.</exception>
     public Task<List<Publication>> AppendAsync(string tenant, IReadOnlyList<StoredEvent> events, DateTimeOffset now) =>
         database.WriteAsync("publish", async transaction =>
         {
@@ -102,7 +112,10 @@ internal sealed class EventLog(SqlDatabase database)
             if (!await DeletionLog.IsTenantDeletedAsync(transaction, tenant))
                 TenantTable.Create(transaction, tenant);
             return await TryAppendAsync(transaction, tenant, distinct, now)
-                ?? [.. distinct.Select(_ => new Publication(IsDuplicate: false, [], []))];
+                ?? throw new ProgramNotFoundException(
+                    $"Tenant {tenant} has been deleted, so the event was not stored. If it has moved, publish it "
+                        + "where it is now. To use its name again, deploy something or set its limits."
+                );
         });
 
     /// <summary>Adds an event unless its id is known.</summary>
@@ -214,13 +227,27 @@ internal sealed class EventLog(SqlDatabase database)
     /// <summary>Leaves only the ids of those of some events that are finished.</summary>
     private static async ValueTask<int> RemoveAsync(SqlTransaction transaction, long tenant, long[] numbers)
     {
+        // An event's own instances have copies of it, and only its runs lead an erasure to them.
+        List<long> own = await transaction.QueryAsync<long>(
+            $"""
+            SELECT p.instance FROM iridium_event e CROSS JOIN {RunsWithPrograms}
+            WHERE e.tenant = {tenant} AND e.number IN {numbers} AND {IsFinished} AND {IsOwnInstance}
+            """
+        );
+        List<LockedProgram> ended = await Deletions.LockAsync(transaction, own);
+        // An instance that has ended can still have messages to deliver.
+        ended.RemoveAll(one =>
+            one.Record is not { Suspension: null, State: { EndedAt: not null, Owner: null, WakeAt: null } }
+        );
         // The lock keeps an event from being routed again meanwhile.
         TenantTable.Lock(transaction, tenant);
+        Deletions.Delete(transaction, ended);
         List<long> finished = await transaction.QueryAsync<long>(
             $"""
             UPDATE iridium_event AS e
             SET {KeepOnlyId}
             WHERE tenant = {tenant} AND number IN {numbers} AND {IsFinished} AND {ImportTable.IsPublished("e")}
+                AND NOT EXISTS (SELECT 1 FROM {RunsWithPrograms} WHERE {IsOwnInstance})
             RETURNING number
             """
         );

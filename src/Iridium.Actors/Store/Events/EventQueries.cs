@@ -53,7 +53,8 @@ internal sealed class EventQueries(SqlDatabase database)
         SqlText withFirstQueuedRun = $"""
             FROM (SELECT e.tenant, e.number {Logged(tenant, query)} {InOrder} LIMIT {limit}) page
             CROSS JOIN iridium_event e LEFT JOIN iridium_run r ON r.tenant = e.tenant
-                AND r.number = (SELECT MIN(+u.number) {RunsOfEvent} AND u.status || '' = 'queued' {IsFor("u", query)})
+                AND r.number = (SELECT MIN(+u.number) {RunsOfEvent}
+                    AND {Db.Unindexed("u.status")} = 'queued' {IsFor("u", query)})
             WHERE e.tenant = page.tenant AND e.number = page.number {InOrder}
             """;
         int maxBytes = query.OmitsData ? 0 : InboxTable.MaxSmallBytes;
@@ -76,13 +77,10 @@ internal sealed class EventQueries(SqlDatabase database)
             $"SELECT data FROM iridium_event WHERE tenant = {TenantTable.IdOf(tenant)} AND number = {number}"
         );
 
-    /// <summary>Counts the events that wait for the deployment or the program of a query.</summary>
+    /// <summary>Counts the waiting events that match.</summary>
     public Task<long> CountWaitingAsync(string tenant, EventQuery query) =>
         database.FindAsync<long>(
-            $"""
-            SELECT COUNT(DISTINCT r.event) FROM iridium_run r {Db.Index("iridium_run_status")}
-            WHERE {IsQueued(tenant, query)}
-            """
+            $"SELECT COUNT(DISTINCT event) FROM (SELECT r.event {Waiting(tenant, query)}) waiting"
         );
 
     /// <summary>Returns when the oldest event of a tenant's log was stored.</summary>

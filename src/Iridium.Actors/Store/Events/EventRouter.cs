@@ -105,7 +105,7 @@ internal sealed class EventRouter(SqlDatabase database)
             return ValueTask.FromResult(true);
         long[] instances = [.. programs.Select(program => program.Instance)];
         SqlText isTarget = $"target IN (SELECT p.name FROM iridium_program p WHERE p.instance IN {instances})";
-        return TryCancelAsync(transaction, programs[0].Tenant, isTarget, "Its instance was deleted.");
+        return TryCancelAsync(transaction, programs[0].Tenant, isTarget, RunTable.InstanceDeleted);
     }
 
     /// <summary>The same for all instances of a deployment. The transaction must hold the tenant's lock.</summary>

@@ -189,7 +189,7 @@ internal sealed class Redeliveries(SqlDatabase database)
                     WHERE n.tenant = r.tenant AND n.target = r.program AND n.kind = 'event' AND n.event >= r.event))
                 AS precedes_waiting
             FROM iridium_run r {Db.Index("iridium_run_event")}
-            WHERE tenant = {tenant} AND event IN {numbers} AND deployment || '' = {scope.Deployment}
+            WHERE tenant = {tenant} AND event IN {numbers} AND {Db.Unindexed("deployment")} = {scope.Deployment}
                 AND status <> 'retried'
             ORDER BY event, number
             """,

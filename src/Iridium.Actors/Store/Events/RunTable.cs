@@ -42,10 +42,20 @@ internal sealed class RunTable(SqlDatabase database)
     /// <summary>The only reason for which a skipped run must not be delivered again.</summary>
     public const string HandledBefore = "Its instance has handled it before the export.";
 
+    public const string InstanceDeleted = "Its instance was deleted.";
+
     /// <summary>Pruning reads all runs of a program. Keys are hashes, so one run in this many does it.</summary>
     private const int PruneInterval = 256;
 
     private static readonly SqlText ByInstance = $"iridium_run {Db.Index("iridium_run_instance")}";
+
+    /// <summary>A condition on a program <c>p</c>: it has an open failure of an event's run.</summary>
+    public static readonly SqlText HasFailedEvent = $"""
+        (p.unobserved_failures > p.dismissed_failures AND EXISTS (
+            SELECT 1 FROM iridium_run f {Db.Index("iridium_run_instance")}
+            WHERE f.tenant = p.tenant AND f.instance = p.instance
+                AND {Db.Unindexed("f.status")} = 'failed' AND +f.event IS NOT NULL))
+        """;
 
     /// <summary>Adds the run of an event at one handler, unless it exists.</summary>
     /// <returns>The condition that finds it.</returns>
@@ -132,13 +142,12 @@ internal sealed class RunTable(SqlDatabase database)
     /// <summary>Finishes the runs of deleted programs' events, and keeps them from being purged with those.</summary>
     public static void Detach(SqlTransaction transaction, long tenant, long[] instances)
     {
-        const string Reason = "Its instance was deleted.";
         transaction.Add(
             $"""
             UPDATE {ByInstance} SET instance = NULL, ended_at = COALESCE(ended_at, {Db.Now}),
                 status = CASE WHEN ended_at IS NULL THEN 'cancelled' WHEN status = 'failed' THEN 'dismissed'
                     ELSE status END,
-                outcome = CASE WHEN ended_at IS NULL THEN {Reason:encoded} ELSE outcome END
+                outcome = CASE WHEN ended_at IS NULL THEN {InstanceDeleted:encoded} ELSE outcome END
             WHERE tenant = {tenant} AND instance IN {instances} AND instance IS NOT NULL AND event IS NOT NULL
             """
         );

@@ -210,7 +210,7 @@ internal sealed class BatchTable(SqlDatabase database)
         List<LockedProgram> locked = await CatalogTable.LockAsync(transaction, changes.Keys);
         locked.RemoveAll(program => HasChanged(program.Record, changes[program.Instance]));
         bool deletes = job.Description.Action == JobAction.Delete;
-        if (deletes && !await EventRouter.TryCancelAsync(transaction, locked))
+        if (deletes && !await TryCancelEventsAsync(transaction, job, locked))
             locked.Clear();
         HashSet<long> valid = [.. locked.Select(program => program.Instance)];
         outcomes.RemoveAll(decision => decision.Row is not null && !valid.Contains(decision.Program.Instance));
@@ -278,5 +278,29 @@ internal sealed class BatchTable(SqlDatabase database)
             WHERE id = {job.Id} AND ended_at IS NULL
             """
         );
+    }
+
+    /// <summary>Cancels a page of the events of programs that a job deletes, and adds them to its count.</summary>
+    /// <returns>False if there may be more.</returns>
+    private static async ValueTask<bool> TryCancelEventsAsync(
+        SqlTransaction transaction,
+        JobRecord job,
+        List<LockedProgram> programs
+    )
+    {
+        long[] instances = [.. programs.Select(program => program.Instance)];
+        SqlText waiting = $"""
+            SELECT COUNT(DISTINCT n.event) FROM iridium_program p {Db.ByKey}
+                CROSS JOIN iridium_inbox n {Db.Index("iridium_inbox_target")}
+            WHERE p.instance IN {instances} AND n.tenant = p.tenant AND n.target = p.name AND n.kind = 'event'
+            """;
+        long before = await transaction.FindAsync<long>(waiting);
+        bool isDone = await EventRouter.TryCancelAsync(transaction, programs);
+        long left = isDone ? 0 : await transaction.FindAsync<long>(waiting);
+        if (before > left)
+            transaction.Add(
+                $"UPDATE iridium_job SET cancelled_events = cancelled_events + {before - left} WHERE id = {job.Id}"
+            );
+        return isDone;
     }
 }

@@ -21,7 +21,7 @@ internal sealed class JobTable(SqlDatabase database)
     /// <summary>What <see cref="Read"/> needs.</summary>
     public static readonly SqlText Columns = $"""
         id, kind, tenant, deployment, status, total, succeeded, failed, skipped, rate, created_at, ended_at, error,
-        filter_text, function, tenant_id, step, after_name, selected
+        cancelled_events, filter_text, function, tenant_id, step, after_name, selected
         """;
 
     private static readonly SqlText Select = $"SELECT {Columns} FROM iridium_job";
@@ -152,9 +152,11 @@ internal sealed class JobTable(SqlDatabase database)
         JobDescription added = job.Description;
         transaction.Add(
             $"""
-            INSERT INTO iridium_job (id, kind, tenant, tenant_id, deployment, goal, total, rate, created_at)
+            INSERT INTO iridium_job
+                (id, kind, tenant, tenant_id, deployment, goal, total, rate, created_at, cancelled_events)
             VALUES ({job.Id}, {added.Action}, {added.Tenant}, NULLIF({job.TenantId}, 0),
-                {added.Deployment}, {goal}, {added.Total}, {(long?)added.Rate}, {added.CreatedAt})
+                {added.Deployment}, {goal}, {added.Total}, {(long?)added.Rate}, {added.CreatedAt},
+                {added.CancelledEvents})
             """
         );
     }
@@ -240,6 +242,7 @@ internal sealed class JobTable(SqlDatabase database)
             Succeeded = row.Long("succeeded"),
             Failed = row.Long("failed"),
             Skipped = row.Long("skipped"),
+            CancelledEvents = row.Long("cancelled_events"),
             Rate = (int?)row.LongOrNull("rate"),
             CreatedAt = row.Time("created_at"),
             EndedAt = row.TimeOrNull("ended_at"),

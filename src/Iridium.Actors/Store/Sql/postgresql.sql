@@ -278,6 +278,7 @@ CREATE TABLE iridium_program (
     reserved_until TIMESTAMPTZ,             -- A restore keeps it inactive until then.
     imported_by BIGINT,                     -- The import that has brought it, unless it was resumed on its own.
     ended_at TIMESTAMPTZ,
+    is_dormant BOOLEAN NOT NULL DEFAULT FALSE, -- Only links or a failed run keep this instance of one event.
 
     -- Journal and output
     -- An entry that was written, so that the loss of the last ones is noticed.
@@ -308,8 +309,8 @@ CREATE TABLE iridium_program (
     CHECK (status IN ('running', 'idle', 'waiting', 'failing', 'stalled', 'faulted', 'completed',
         'failed', 'terminated', 'lost'))
 );
--- Lists and counts by deployment and version.
-CREATE INDEX iridium_program_origin ON iridium_program (origin, status, name, old_calls);
+-- Lists and counts by deployment and version, and the count for MaxPrograms.
+CREATE INDEX iridium_program_origin ON iridium_program (origin, status, name, old_calls, is_dormant);
 -- Lists in the order of time.
 CREATE INDEX iridium_program_created ON iridium_program (tenant, created_at, origin);
 -- Lists by a condition that few programs meet. An idle program is usually in none of the remaining indexes.
@@ -526,6 +527,7 @@ CREATE TABLE iridium_job (
     succeeded BIGINT NOT NULL DEFAULT 0,
     failed BIGINT NOT NULL DEFAULT 0,
     skipped BIGINT NOT NULL DEFAULT 0,
+    cancelled_events BIGINT NOT NULL DEFAULT 0, -- Those that were waiting for what it has deleted.
     created_at TIMESTAMPTZ NOT NULL,
     ended_at TIMESTAMPTZ,
     error TEXT,

@@ -9,6 +9,7 @@ from _types import GenericAlias
 from time import monotonic, sleep as _sleep
 
 _MAX_UNRETRIEVED = 100                         # a long-running loop must not keep every failure
+_LONG_WAIT = 3599                              # an hour, less what the clock can gain while a timer is set
 _MAX_SILENCE = 60                              # seconds for which a call that is still running may yet retrieve a failure
 _MAX_WAIT = 1e9                                # seconds; time.sleep rejects much more
 _MAX_JUMPS = 100                               # times that until() may overtake the ready tasks, before it queues behind them
@@ -123,6 +124,8 @@ class Task(Future):
     _was_aborted = False                       # whether one of its steps has exceeded a limit
     _was_asked = False                         # whether its caller has cancelled its call
 
+    _has_slept = False                         # whether a long wait has ended, so that its events continue no loop of handlers
+
     # Each is 0, or the value of _cancelling that a cancellation has, so that uncancel() can tell which one it withdraws.
     _passed_on = 0                             # to the future that the task waits for
     _deferred = 0                              # it came too late, and now waits in _cancel for the next await, if there is one
@@ -136,6 +139,8 @@ class Task(Future):
             raise self._loop._exceeded("tasks")
         Task._count += name is None
         self._call = _current.task._call if _current.task else 0
+        if self._call and _current.task._has_slept:
+            self._has_slept = True
         self._coro = coro
         self._variables = _current.capture(context)
         self._name = f"Task-{Task._count}" if name is None else str(name)
@@ -226,6 +231,7 @@ class Task(Future):
 
 class Handle:
     _timer_of = None                           # the loop, while the handle is among its timers
+    _sleeper = None                            # the task that has set it, if that was for a long wait
 
     def __init__(self, callback, args, when=0, context=None):
         self._variables = _current.capture(context)
@@ -304,7 +310,10 @@ class EventLoop:
             raise self._exceeded("timers")
         if when != when:
             raise ValueError("Invalid delay: NaN (not a number)")
-        return self._add_timer(when, callback, args, context)
+        handle = self._add_timer(when, callback, args, context)
+        if self is program and self._current and when - self.time() > _LONG_WAIT:
+            handle._sleeper = self._current
+        return handle
 
     def _add_timer(self, when, callback, args, context):
         handle = Handle(callback, args, when, context)
@@ -348,6 +357,8 @@ class EventLoop:
         while self._timers and self._timers[0][0] <= time:
             handle = heappop(self._timers)[2]
             handle._timer_of = None
+            if task := handle._sleeper:
+                task._has_slept = self._calls.get(task._call, task)._has_slept = True
             self._ready.append(handle)
             self._drop_dead_timers()
 

@@ -1,0 +1,187 @@
+using Iridium.Actors.Store;
+using Iridium.Actors.Tests.Archives;
+using Iridium.Palladium;
+using Microsoft.Extensions.Time.Testing;
+using static Iridium.Tests.TestNode;
+
+namespace Iridium.Actors.Tests.Events;
+
+/// <summary>What a run keeps after its handler has ended, and what removes that.</summary>
+public sealed class RunLifetimeTests : EventTest
+{
+    private const string Closing = """
+        @on("close", per="subject")
+        def close(event): end(me())
+
+        @on("go", per="subject")
+        def go(event): note(f"{1 // event.data}")
+        """;
+
+    private ProgramStore Store => Host.Services.Session.Store!;
+
+    [Theory]
+    [InlineData("1 / 0", RunStatus.Failed)]
+    [InlineData("note('x'); 1 / 0", RunStatus.Failed)]
+    [InlineData("link(ring)", RunStatus.Succeeded)]
+    public async Task Failed_runs_and_links_take_no_room(string body, RunStatus status)
+    {
+        await DeployAsync("app", $"from iridium import link\ndef ring(): pass\n@on('go')\ndef go(event): {body}");
+        await Host.Tenants.SetLimitsAsync(ProgramId.DefaultTenant, new TenantLimits { MaxPrograms = 1 });
+
+        for (int count = 0; count < 4; count++)
+            await PublishAsync("go");
+
+        await RunsAsync(status, 4);
+        Assert.Equal(4, Alive());
+    }
+
+    [Fact]
+    public async Task A_timer_takes_room()
+    {
+        await DeployAsync("app", "def ring(): pass\n@on('go')\ndef go(event): send(ring, after=3600)");
+        await Host.Tenants.SetLimitsAsync(ProgramId.DefaultTenant, new TenantLimits { MaxPrograms = 1 });
+        await PublishAsync("go");
+        await RunsAsync(RunStatus.Succeeded, 1);
+
+        await PublishAsync("go");
+
+        await ReasonAsync("MaxPrograms");
+    }
+
+    [Theory]
+    [InlineData("def go(event): send(renew, after=SECONDS)")]
+    [InlineData("def go(event): time.sleep(SECONDS); renew()")]
+    [InlineData("async def go(event): time.sleep(SECONDS); renew()")]
+    [InlineData("async def go(event): await asyncio.sleep(SECONDS); renew()")]
+    [InlineData("async def go(event): await asyncio.gather(asyncio.sleep(SECONDS)); renew()")]
+    [InlineData("async def go(event): await asyncio.wait([asyncio.Future()], timeout=SECONDS); renew()")]
+    public async Task Only_a_wait_of_an_hour_resets_the_depth(string handler)
+    {
+        FakeTimeProvider time = await RestartWithClockAsync();
+        const string Renewal = """
+            import time
+            def renew(): publish("renewed", SECONDS, subject="SECONDS")
+            @on("go")
+
+            """;
+        await DeployAsync("ledger", "@on('renewed')\ndef take(event): note(f'{event.data}')");
+        await DeployAsync("hourly", (Renewal + handler).Replace("SECONDS", "3600"));
+        await DeployAsync("hasty", (Renewal + handler).Replace("SECONDS", "3000"));
+        await Client.PublishAsync(new IridiumEvent("go", null) { Depth = 19 });
+        await Until(() => Database.Count("iridium_inbox") == 0);
+
+        time.Advance(TimeSpan.FromHours(2));
+
+        await NotesAsync("3600");
+        await RunsAsync(RunStatus.Failed, 1);
+        Assert.Contains("Event loop", (await Client.ListRunsAsync(new() { Subject = "3000" }).SingleAsync()).Reason);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_failed_run_outlives_the_end_of_its_instance_until_it_is_dismissed(bool hasSuccessor)
+    {
+        ProgramHandle app = await DeployAsync("app", Closing);
+        await PublishAsync("go", 0);
+        await CloseAsync(subject: null);
+
+        await Store.Sweeper.SweepAsync(DateTimeOffset.UtcNow.AddDays(100));
+        if (hasSuccessor)
+        {
+            await PublishAsync("go", 1);
+            await NotesAsync("1");
+        }
+
+        await RunsAsync(RunStatus.Failed, 1);
+        Assert.Equal(1, await Client.GetProgram(app.Id).DismissFailuresAsync());
+        await RunsAsync(RunStatus.Dismissed, 1);
+    }
+
+    [Fact]
+    public async Task The_instance_of_a_plain_handler_leaves_with_its_event()
+    {
+        await DeployAsync("app", "@on('go')\ndef go(event): print(event.data)");
+        await PublishAsync("go", "Ockham Park", "lovelace");
+        await RunsAsync(RunStatus.Succeeded, 1);
+        await RestartAsync();
+
+        await Store.Events.SweepAsync(DateTimeOffset.UtcNow.AddDays(100));
+        await Client.EraseSubjectAsync("lovelace");
+
+        Assert.Empty(Database.Search("Ockham"));
+    }
+
+    [Fact]
+    public async Task An_erasure_finds_the_children_of_an_instance_that_has_expired()
+    {
+        const string Rules = """
+            import child
+            from iridium import start
+            @on("joined", per="subject")
+            def greet(event): start(child).keep(event.data)
+
+            """;
+        const string Child = "kept = []\ndef keep(data): kept.append(data)";
+        await Client.DeployAsync("app", Source(Prelude + Rules + Closing, "app.py", ("child", Child)));
+        await PublishAsync("joined", "Ockham Park", "lovelace");
+        await CloseAsync("lovelace");
+        await Store.Sweeper.SweepAsync(DateTimeOffset.UtcNow.AddDays(100));
+        Assert.Equal((1, 1), (Alive(), Database.Count("iridium_program")));
+
+        await Client.EraseSubjectAsync("lovelace");
+
+        Assert.Equal(0, Alive());
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_deletion_says_how_many_events_it_has_cancelled(bool isBatch)
+    {
+        await DeployAsync("app", Sync);
+        foreach (string data in (string[])["bad", "held", "held"])
+            await PublishAsync("sync", data, "a");
+        await ReasonAsync("has failed");
+        Assert.Equal(2, await Client.CountWaitingEventsAsync());
+
+        JobDescription? job = isBatch
+            ? await Client.Jobs.StartAsync(new Batch(JobAction.Delete, new() { Deployment = "app" }))
+            : await Client.StartDeleteDeploymentAsync("app");
+
+        Assert.Equal(2, (await Client.Jobs.WaitAsync(job!.Id)).CancelledEvents);
+    }
+
+    [Fact]
+    public async Task A_send_to_a_handler_is_rejected()
+    {
+        ProgramHandle app = await DeployAsync("app", Closing);
+
+        await Assert.ThrowsAsync<MissingFunctionException>(() => app.SendAsync("go", ["forged"]));
+    }
+
+    [Fact]
+    public async Task A_deleted_tenant_acknowledges_no_event()
+    {
+        await DeployAsync("app", Closing, "gone");
+        await Host.Tenants.DeleteAsync("gone");
+
+        await Assert.ThrowsAsync<ProgramNotFoundException>(() =>
+            Client.ForTenant("gone").PublishAsync(new IridiumEvent("go", 1))
+        );
+    }
+
+    private async Task RestartAsync()
+    {
+        await RestartWithFaultsAsync();
+        await Host.Services.Session.GetAsync();
+    }
+
+    /// <summary>Ends a subject's instance, and takes it out of memory.</summary>
+    private async Task CloseAsync(string? subject)
+    {
+        await PublishAsync("close", null, subject);
+        await Until(() => Database.Count("iridium_program WHERE ended_at IS NOT NULL") == 1);
+        await RestartAsync();
+    }
+}
