@@ -35,10 +35,14 @@ public sealed class RunLifetimeTests : EventTest
         Assert.Equal(4, Alive());
     }
 
-    [Fact]
-    public async Task A_timer_takes_room()
+    [Theory]
+    [InlineData("send(ring, after=3600)")]
+    [InlineData("link(ring); schedule(ring, every=3600)")]
+    [InlineData("link(ring); asyncio.create_task(asyncio.sleep(3600))")]
+    public async Task Timers_and_tasks_take_room(string body)
     {
-        await DeployAsync("app", "def ring(): pass\n@on('go')\ndef go(event): send(ring, after=3600)");
+        const string Ring = "from iridium import link, schedule\ndef ring(): pass";
+        await DeployAsync("app", $"{Ring}\n@on('go')\nasync def go(event): {body}");
         await Host.Tenants.SetLimitsAsync(ProgramId.DefaultTenant, new TenantLimits { MaxPrograms = 1 });
         await PublishAsync("go");
         await RunsAsync(RunStatus.Succeeded, 1);
