@@ -12,6 +12,12 @@ internal static class EventNames
     /// <summary>Only programs use sources with this prefix, so a handler can trust the name that follows.</summary>
     public const string ProgramSourcePrefix = "/programs/";
 
+    /// <summary>The type of a schedule's occurrences. No subscription matches one: it has a single handler.</summary>
+    public const string ScheduleType = "iridium.schedule";
+
+    /// <summary>Only occurrences have sources with this prefix. The deployment and the handler follow.</summary>
+    public const string ScheduleSourcePrefix = "/schedules/";
+
     /// <summary>The key of an instance that handles one event starts with this, and no subject does.</summary>
     public const string OwnKeyPrefix = "iridium.event-";
 
@@ -44,7 +50,7 @@ internal static class EventNames
     public static void ValidateSource(string source)
     {
         Names.ValidateNonEmpty(source, null!, "event's source");
-        foreach (string prefix in (ReadOnlySpan<string>)[WebhookSourcePrefix, ProgramSourcePrefix])
+        foreach (string prefix in (ReadOnlySpan<string>)[WebhookSourcePrefix, ProgramSourcePrefix, ScheduleSourcePrefix])
         {
             if (source.StartsWith(prefix, StringComparison.Ordinal))
                 throw new ArgumentException($"Sources that start with '{prefix}' are reserved. Choose another.");

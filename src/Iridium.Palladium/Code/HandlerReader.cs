@@ -18,7 +18,7 @@ internal sealed class HandlerReader(SourceModule module)
 
     private const string Package = LibrarySources.NativePackage;
 
-    private readonly Origins _origins = new(module, name => name == Package);
+    private readonly Origins _origins = new(module, name => name is Package or "datetime");
 
     /// <param name="name">One of the image's modules; empty for the first.</param>
     public static IEnumerable<Handler> Of(VerifiedImage image, string name) =>
@@ -41,6 +41,7 @@ internal sealed class HandlerReader(SourceModule module)
             declared ??= DeclaredIn(findHost()?.Text ?? "");
             bool isKnown =
                 declared.Length == 0
+                || handler.Times is not null
                 || handler.Pattern.StartsWith(EventNames.WebhookPrefix, StringComparison.Ordinal)
                 || declared.Any(type => EventNames.Matches(handler.Pattern, type));
             if (!maySubscribe)
@@ -102,6 +103,8 @@ internal sealed class HandlerReader(SourceModule module)
 
     private Handler? Read(Expression.Call call, string function)
     {
+        if (ScheduleReader.IsSchedule(call))
+            return new ScheduleReader(module, _origins).Read(call, function);
         if (
             call.Arguments is not [{ Kind: ArgumentKind.Positional } first, .. var options]
             || _origins.StringOf(first.Value) is not { } pattern
@@ -109,7 +112,7 @@ internal sealed class HandlerReader(SourceModule module)
         )
             return Reject(
                 call,
-                "@on takes a literal type such as \"ticket.created\", or a prefix such as \"ticket.*\""
+                "@on takes a literal type such as \"ticket.created\", a prefix such as \"ticket.*\", cron= or every="
             );
         (bool isPerSubject, bool isSerial) = (false, false);
         foreach (Argument option in options)

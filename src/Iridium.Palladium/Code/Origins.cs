@@ -59,14 +59,13 @@ internal sealed class Origins(SourceModule module, Func<string, bool> isOfLibrar
             : null;
 
     /// <summary>Returns a string that is a literal or the only value of a name.</summary>
-    public string? StringOf(Expression expression)
-    {
-        object? source =
-            expression is Expression.Name name && _bindings[name.Id].Take(2).ToArray() is [var only]
-                ? only.Source
-                : expression;
-        return (source as Expression.Constant)?.Value as string;
-    }
+    public string? StringOf(Expression expression) => (ValueOf(expression) as Expression.Constant)?.Value as string;
+
+    /// <summary>Returns the only value of a name, or else the expression itself.</summary>
+    public Expression ValueOf(Expression expression) =>
+        expression is Expression.Name name && _bindings[name.Id].Take(2).ToArray() is [{ Source: Expression only }]
+            ? only
+            : expression;
 
     private static string? ResultOf(string? function) =>
         function switch

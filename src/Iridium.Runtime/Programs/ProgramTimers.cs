@@ -183,7 +183,7 @@ internal sealed class ProgramTimers(ProgramId id, ProgramClock clock, Schedule s
         if (rule.Interval > 0)
             return previous + (Math.Max(0, clock.Monotonic - previous) / rule.Interval + 1) * rule.Interval;
         var latest = DateTimeOffset.FromUnixTimeSeconds(rule.Occurrence);
-        if (rule.Next(latest > clock.Now ? latest : clock.Now) is not { } next)
+        if (rule.Times.Next(latest > clock.Now ? latest : clock.Now) is not { } next)
             return null;
         rule.Occurrence = next.ToUnixTimeSeconds();
         return clock.After(next - clock.Now);

@@ -41,6 +41,8 @@ internal sealed partial class StoredEvent
         set => Time = (value - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
     }
 
+    public bool IsOccurrence => Source.StartsWith(EventNames.ScheduleSourcePrefix, StringComparison.Ordinal);
+
     /// <summary>Returns the event of a program's <c>publish()</c>.</summary>
     /// <param name="cause">Identifies the request, so that its repetition has the same id.</param>
     /// <exception cref="ArgumentException">The type or the subject is invalid, or it continues a loop.</exception>
@@ -70,6 +72,20 @@ internal sealed partial class StoredEvent
         };
     }
 
+    /// <summary>Returns the event of a schedule's occurrence. Whoever makes it gives it the same id.</summary>
+    /// <param name="due">Its time in the schedule, which <see cref="Timetable.After"/> has returned.</param>
+    public static StoredEvent OfOccurrence(string deployment, string function, DateTimeOffset due) =>
+        new()
+        {
+            Type = EventNames.ScheduleType,
+            Id = FormattableString.Invariant($"{function}-{due.UtcDateTime:yyyyMMdd'T'HHmmss.FFFFFF'Z'}"),
+            Source = SourceOfSchedule(deployment, function),
+            At = due,
+        };
+
+    public static string SourceOfSchedule(string deployment, string function) =>
+        $"{EventNames.ScheduleSourcePrefix}{deployment}/{function}";
+
     /// <summary>Returns a copy without the data.</summary>
     public StoredEvent ToHeader() => new(this) { Json = ByteString.Empty, Value = ByteString.Empty };
 
@@ -77,7 +93,7 @@ internal sealed partial class StoredEvent
     /// <param name="salt">Makes the keys differ from those of an earlier event that has had the same id.</param>
     public IEnumerable<EventRoute> Route(string deployment, IEnumerable<Handler> handlers, long salt) =>
         handlers
-            .Where(handler => EventNames.Matches(handler.Pattern, Type))
+            .Where(handler => IsFor(deployment, handler))
             .DistinctBy(handler => handler.Function)
             .Select(handler =>
             {
@@ -99,6 +115,11 @@ internal sealed partial class StoredEvent
             Depth = Math.Clamp(Depth, 0, MaxDepth) + 1,
             Event = mark with { Refusal = Depth < MaxDepth ? null : DescribeLoop(route) },
         };
+
+    private bool IsFor(string deployment, Handler handler) =>
+        handler.Times is null
+            ? !IsOccurrence && EventNames.Matches(handler.Pattern, Type)
+            : Source == SourceOfSchedule(deployment, handler.Function);
 
     private string DescribeLoop(EventRoute route) =>
         $"Event loop: '{Type}' from {Source} was not delivered to {route.Function}() of '{route.Target}', because it "

@@ -112,7 +112,7 @@ internal sealed class TopLevelSchedules(Schedule schedule)
         $"schedule {(timer.Recurrence.HasName ? $"'{timer.Recurrence.Name}' " : "")}for {timer.Call.Function}()";
 
     private static string RuleOf(ScheduledCall timer) =>
-        timer.Recurrence.ToText()
+        timer.Recurrence.Times.ToText()
         + ((Overlap)timer.Call.Overlap) switch
         {
             Overlap.Queue => ", overlap queue",

@@ -28,6 +28,7 @@ internal sealed class TestEnvironment : VirtualEnvironment
         _began = cluster.Now;
         _schedule = new Schedule(new ProgramSnapshot(), _clock);
         _timers = new ProgramTimers(Id, _clock, _schedule, new Inbox(new OutputGate(isDurable: false)));
+        cluster.StartSchedules();
     }
 
     public override long TimestampFrequency => TimeSpan.TicksPerSecond;

@@ -56,6 +56,7 @@ internal sealed class VirtualCluster(
 
     private readonly PriorityQueue<Action, DateTimeOffset> _alarms = new();
 
+    private long _latestSender = Test;
     private long _requests;
     private long _answers;
     private long _fuel;
@@ -69,6 +70,13 @@ internal sealed class VirtualCluster(
 
     /// <inheritdoc cref="VirtualEnvironment.UnobservedFailure"/>
     public string? UnobservedFailure { get; private set; }
+
+    private (string Name, Handler[] Handlers)[] Deployments =>
+        field ??= [
+            .. from module in image.Values!.ModulesByName.Keys
+            where PythonListing.HasOwnModule(image, module)
+            select (module, Handler.Parse(ImageSummary.Of(image, module).Handlers).ToArray()),
+        ];
 
     private DateTimeOffset? NextAlarm => _alarms.TryPeek(out _, out DateTimeOffset due) ? due : null;
 
@@ -172,14 +180,35 @@ internal sealed class VirtualCluster(
         }
     }
 
+    /// <summary>Starts the schedules of all deployments now, as their deploys do.</summary>
+    public void StartSchedules()
+    {
+        foreach ((string deployment, Handler[] handlers) in Deployments)
+        foreach (var schedules in handlers.Where(one => one.Times is not null).GroupBy(one => one.Function))
+            new VirtualSchedule(this, deployment, [.. schedules]).SetAlarm();
+    }
+
+    /// <summary>Returns whether the handler of an event has yet to start, or to end.</summary>
+    public bool IsUnfinished(EventRoute route)
+    {
+        Inbox? inbox = _programs.GetValueOrDefault(route.Target)?.Inbox;
+        return inbox?.Queued.Concat(inbox.Tasks).Any(call => call.IdempotencyKey == route.IdempotencyKey) == true
+            || _events[route.Target].Any(call => call.IdempotencyKey == route.IdempotencyKey);
+    }
+
+    /// <summary>Drops an event's own instance if it has ended, because each step looks at all programs.</summary>
+    public void Forget(EventRoute route)
+    {
+        if (!route.IsPlain || IsRunning(route.Target))
+            return;
+        _events.Remove(route.Target);
+        if (_programs.Remove(route.Target, out ProgramRuntime? program))
+            _senders.Remove(program);
+    }
+
     public HostResultData Publish(StoredEvent published)
     {
-        IEnumerable<EventRoute> routes =
-            from module in image.Values!.ModulesByName.Keys
-            where PythonListing.HasOwnModule(image, module)
-            from route in published.Route(module, Handler.Parse(ImageSummary.Of(image, module).Handlers), salt: 0)
-            select route;
-        foreach (EventRoute route in routes)
+        foreach (EventRoute route in Deployments.SelectMany(one => published.Route(one.Name, one.Handlers, salt: 0)))
         {
             _events.TryAdd(route.Target, []);
             var mark = new EventMark(++_requests, route.IsSerial) { Version = 1, PublishedAt = Now };
@@ -235,7 +264,7 @@ internal sealed class VirtualCluster(
         );
         program.Activate(Now);
         program.Host.Events.CloseFailures(0);
-        _senders[program] = Test + 1 + _senders.Count;
+        _senders[program] = ++_latestSender;
         return _programs[name] = program;
     }
 
@@ -293,7 +322,10 @@ internal sealed class VirtualCluster(
             Now = time;
         Settle();
         while (NextAlarm <= Now)
+        {
             _alarms.Dequeue()();
+            Settle();
+        }
         for (long answers = -1; _retries.Count > 0 && answers != _answers; )
         {
             answers = _answers;

@@ -469,6 +469,14 @@ public sealed class EventTests : EventTest
     [InlineData("@on('a')\ndef _f(event): pass", "top-level function")]
     [InlineData("@on('a')\ndef f(event): pass\n@on('b')\ndef f(event): pass", "name of its own")]
     [InlineData("def g():\n  @on('a')\n  def f(event): pass", "top-level function")]
+    [InlineData("@on(cron='0 25 * * *')\ndef f(event): pass", "is invalid")]
+    [InlineData("@on(cron='0 0 30 2 *')\ndef f(event): pass", "never occurs")]
+    [InlineData("@on(cron='@daily', tz='Berlin')\ndef f(event): pass", "no time zone")]
+    [InlineData("@on(cron='@daily', every=5)\ndef f(event): pass", "either every=")]
+    [InlineData("@on('a', every=5)\ndef f(event): pass", "second @on")]
+    [InlineData("@on(every=0)\ndef f(event): pass", "positive constant")]
+    [InlineData("n = 1\nn += 1\n@on(every=n)\ndef f(event): pass", "positive constant")]
+    [InlineData("@on(every=5, overlap='no')\ndef f(event): pass", "options of a schedule")]
     [InlineData("import other", "only the main module")]
     public async Task A_subscription_that_would_not_work_is_an_error(string source, string message)
     {

@@ -106,7 +106,7 @@ public sealed class TimerTests : IDisposable
     public void Cron_follows_changes_of_the_clocks(string expression, string after, string expected) =>
         Assert.Equal(
             DateTimeOffset.Parse(expected, CultureInfo.InvariantCulture),
-            new Recurrence { Expression = expression, Zone = "Europe/Berlin" }.Next(
+            new Recurrence { Expression = expression, Zone = "Europe/Berlin" }.Times.Next(
                 DateTimeOffset.Parse(after, CultureInfo.InvariantCulture)
             )
         );
@@ -122,7 +122,7 @@ public sealed class TimerTests : IDisposable
     public void Either_the_day_or_the_weekday_matches(string expression, string after, string expected) =>
         Assert.Equal(
             DateTimeOffset.Parse(expected, CultureInfo.InvariantCulture),
-            new Recurrence { Expression = expression, Zone = "UTC" }.Next(
+            new Recurrence { Expression = expression, Zone = "UTC" }.Times.Next(
                 DateTimeOffset.Parse(after, CultureInfo.InvariantCulture)
             )
         );

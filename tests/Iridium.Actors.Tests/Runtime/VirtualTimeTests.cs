@@ -37,6 +37,42 @@ public sealed class VirtualTimeTests
         );
 
     [Fact]
+    public void The_schedules_of_a_deployment_start_with_the_test() =>
+        AssertPass(
+            1,
+            """
+            import other
+            from iridium import instance, testing
+            def test_day():
+                testing.advance(24 * 3600)
+                assert instance("other").state() == {"at 3:30": 1, "skip": 4, "queue": 5, "allow": 12}
+            """,
+            other: """
+            import asyncio
+            from datetime import timedelta
+            from iridium import instance, on, send
+            HOUR = 60 * 60
+            seen = {}
+            def state(): return seen
+            def note(name): seen[name] = seen.get(name, 0) + 1
+            async def work(name):
+                send(instance("other").note, name)
+                await asyncio.sleep(5 * HOUR)
+            @on(cron="0 9 * * *", tz="Asia/Kolkata")
+            @on(cron="30 3 * * *")
+            def daily(event): send(instance("other").note, f"at {event.time.hour}:{event.time.minute}")
+            @on(every=2 * HOUR)
+            async def skip(event): await work("skip")
+            @on(every=timedelta(hours=2), overlap="allow")
+            async def allow(event): await work("allow")
+            @on(every=7200, overlap="queue")
+            async def queue(event): await work("queue")
+            @on("*", per="subject")
+            def anything(event): note("anything")
+            """
+        );
+
+    [Fact]
     public void Advancing_completes_the_work_that_is_due_at_its_very_end() =>
         AssertPass(
             1,

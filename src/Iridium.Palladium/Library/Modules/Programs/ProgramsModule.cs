@@ -106,12 +106,16 @@ internal static class ProgramsModule
             A schedule replaces the one that has the same `name`, or without a name, the same function and arguments.
             These five options are not passed to the function.
             """
-        def on(type: str, /, *, per: Literal["subject"] | None = None,
-               serial: bool = False) -> Callable[[_Handler], _Handler]:
+        def on(type: str | None = None, /, *, per: Literal["subject"] | None = None, serial: bool = False,
+               cron: str | None = None, tz: str = "UTC", every: float | timedelta | None = None,
+               overlap: Literal["skip", "queue", "allow"] = "skip") -> Callable[[_Handler], _Handler]:
             """Subscribes a top-level function of the main module to a type of events, or with `"ticket.*"` to a prefix.
 
             Each event gets an instance of its own. With `per="subject"`, the events of a subject share one, and start
             in order. With `serial=True` too, each waits until the previous one has succeeded or was dismissed.
+
+            With `cron` or `every` in place of a type, the deployment has a schedule, which starts at the deploy. Each
+            occurrence is one event for this function. The options are those of `schedule`, and must be constants.
             """
 
         def publish(type: str, data: Any = None, subject: str | None = None) -> str:
@@ -276,7 +280,7 @@ internal static class ProgramsModule
                 { "Event", Event },
                 { nameof(WebhookRequest), WebhookRequest.Type },
                 // Subscriptions are read from the source, so the decorator has nothing to do.
-                { "on", "type, /, *, per=None, serial=False", (ref call) => Module!.Members.Members["_handler"] },
+                { "on", "type=None, /, *, per=None, serial=False, cron=None, tz='UTC', every=None, overlap='skip'", (ref call) => Module!.Members.Members["_handler"] },
                 { "_handler", "function, /", (ref call) => call[0] },
                 {
                     "publish",
