@@ -87,6 +87,8 @@ items:
     href: ../operate/dashboard.md
   - name: Find and retry failures
     href: ../operate/finding-and-retrying-failures.md
+  - name: Pause a deployment
+    href: ../operate/pausing-deployments.md
   - name: Export and import
     href: ../operate/archives.md
   - name: Split tenants

@@ -50,7 +50,9 @@ internal static class EventNames
     public static void ValidateSource(string source)
     {
         Names.ValidateNonEmpty(source, null!, "event's source");
-        foreach (string prefix in (ReadOnlySpan<string>)[WebhookSourcePrefix, ProgramSourcePrefix, ScheduleSourcePrefix])
+        foreach (
+            string prefix in (ReadOnlySpan<string>)[WebhookSourcePrefix, ProgramSourcePrefix, ScheduleSourcePrefix]
+        )
         {
             if (source.StartsWith(prefix, StringComparison.Ordinal))
                 throw new ArgumentException($"Sources that start with '{prefix}' are reserved. Choose another.");

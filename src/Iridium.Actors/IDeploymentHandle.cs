@@ -3,7 +3,7 @@ using Iridium.Palladium;
 namespace Iridium.Actors;
 
 /// <summary>
-/// Manages the versions of one deployment, and their rollout. <see cref="IIridiumClient.DeployAsync"/> adds versions.
+/// Manages the state and the versions of one deployment. <see cref="IIridiumClient.DeployAsync"/> adds versions.
 /// </summary>
 /// <remarks>
 /// It is thread-safe. Every operation can throw <see cref="StoreUnavailableException"/>, and those that take no
@@ -13,6 +13,26 @@ public interface IDeploymentHandle
 {
     /// <summary>The deployment's name.</summary>
     string Name { get; }
+
+    /// <summary>
+    /// Pauses, disables or activates the deployment. It returns when every node has confirmed the change or has lost
+    /// its lease. After a pause or a disabling, no new effect starts from then on. It can be repeated.
+    /// </summary>
+    /// <param name="state">
+    /// The new state. <see cref="DeploymentState.Disabled"/> ends all instances without running their code, and cancels
+    /// their runs, which cannot be undone.
+    /// </param>
+    /// <param name="cancellationToken">Cancels the wait. A change that has been stored still takes effect.</param>
+    /// <returns>The latest version.</returns>
+    /// <exception cref="ProgramSuspendedException">The tenant has been moved.</exception>
+    Task<Deployment> SetStateAsync(DeploymentState state, CancellationToken cancellationToken = default);
+
+    /// <summary>
+    /// Counts the runs that are queued, running or waiting. Disabling the deployment cancels them, a pause holds them,
+    /// and its end releases them.
+    /// </summary>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    Task<long> CountUnfinishedRunsAsync(CancellationToken cancellationToken = default);
 
     /// <summary>
     /// Returns the versions that are kept, the oldest first; see <see cref="StoreOptions.KeptVersions"/>.

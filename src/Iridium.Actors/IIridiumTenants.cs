@@ -101,6 +101,7 @@ public interface IIridiumTenants
 
     /// <summary>
     /// Stops a tenant's programs from running, and rejects calls to them. Their state and timers are kept.
+    /// It returns when every node has confirmed that, or has lost its lease.
     /// </summary>
     /// <param name="tenant">The tenant's name.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>

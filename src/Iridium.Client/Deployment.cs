@@ -58,6 +58,50 @@ public sealed record Deployment
 
     /// <summary>How long an instance may be idle before it ends; <see langword="null"/> for ever.</summary>
     public TimeSpan? ExpireAfter { get; init; }
+
+    /// <summary>Whether the deployment runs. All its versions have the same state, which no deploy changes.</summary>
+    public DeploymentState State { get; init; }
+
+    /// <summary>The version's subscriptions and schedules, in the order of its source.</summary>
+    public ImmutableArray<DeploymentTrigger> Triggers { get; init; } = [];
+
+    /// <summary>
+    /// For the latest version, when a schedule next occurs; <see langword="null"/> if none will. During a pause this
+    /// can be in the past, and that occurrence then runs when the pause ends.
+    /// </summary>
+    public DateTimeOffset? NextOccurrence { get; init; }
+}
+
+/// <summary>Whether a deployment runs.</summary>
+public enum DeploymentState
+{
+    /// <summary>It handles events, timers and calls.</summary>
+    Active,
+
+    /// <summary>Nothing runs. Its events, timers and schedules wait, and clients' calls are rejected.</summary>
+    Paused,
+
+    /// <summary>Its instances have ended. It gets no events and rejects calls, and keeps its history.</summary>
+    Disabled,
+}
+
+/// <summary>One <c>@on</c> of a deployment: a subscription to events, or a schedule.</summary>
+public sealed record DeploymentTrigger
+{
+    /// <summary>The name of the function that it starts.</summary>
+    public required string Handler { get; init; }
+
+    /// <summary>A type of events, or a prefix that ends in <c>*</c>; <see langword="null"/> for a schedule.</summary>
+    public string? EventType { get; init; }
+
+    /// <summary>The cron expression of a schedule that has one; otherwise <see langword="null"/>.</summary>
+    public string? Cron { get; init; }
+
+    /// <summary>The IANA time zone of <see cref="Cron"/>; <see langword="null"/> without that.</summary>
+    public string? TimeZone { get; init; }
+
+    /// <summary>The interval of a schedule that has one; otherwise <see langword="null"/>.</summary>
+    public TimeSpan? Every { get; init; }
 }
 
 /// <summary>

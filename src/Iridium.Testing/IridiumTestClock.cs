@@ -129,9 +129,11 @@ public sealed class IridiumTestClock
         CancellationToken cancellationToken
     )
     {
+        if (await node.Schedules.PublishDueAsync(store).ConfigureAwait(false))
+            return (UtcNow, "The schedules of deployments are still being published.");
         // An event that was turned away waits for an operator, or for a commit that wakes it.
         TimeSpan ever = TimeSpan.FromDays(1);
-        IReadOnlyList<InboxRange> ranges = await store.Inbox.ListDueRangesAsync(ahead: ever).ConfigureAwait(false);
+        (InboxRange[] ranges, _) = await store.Inbox.PollAsync(UtcNow, ahead: ever).ConfigureAwait(false);
         if (ranges.FirstOrDefault(one => one.State == InboxState.Due) is { } range)
         {
             await node
@@ -147,7 +149,11 @@ public sealed class IridiumTestClock
             .ConfigureAwait(false);
         DueProgram[] due = [.. programs.TakeWhile(program => program.WakeAt <= UtcNow)];
         if (due.Length == 0)
-            return (programs.Count > 0 ? programs[0].WakeAt : DateTimeOffset.MaxValue, null);
+        {
+            DateTimeOffset timer = programs.Count > 0 ? programs[0].WakeAt : DateTimeOffset.MaxValue;
+            DateTimeOffset? occurrence = await store.Schedules.FindNextAsync(UtcNow).ConfigureAwait(false);
+            return (occurrence < timer ? occurrence.Value : timer, null);
+        }
         // The transmitter repeats these until they succeed, and the next probe waits for that.
         foreach (DueProgram program in due)
             node.Transmitter.Submit(new PendingRequest(program.Id, new Wake()));

@@ -35,6 +35,12 @@ internal sealed record Activation(ProgramRecord Record, bool IsNew, Template Tem
     /// <summary>A named program is durable. An unnamed script or a prompt has no row and no journal.</summary>
     public bool IsNamed => Id.Node is null;
 
+    /// <summary>Null for an unnamed script, which stays in memory while its tenant is suspended.</summary>
+    public PauseGate? Gate { get; } = Record.Id.Node is null ? new PauseGate(Tenant, Template.Deployment) : null;
+
+    /// <summary>Whether a pause keeps the program from computing and calling, and makes it leave.</summary>
+    public bool IsPaused => Gate is { IsClosed: true };
+
     /// <summary>
     /// Identifies it among the activations of its node. The NodeActor sets it before the VmActor starts.
     /// </summary>

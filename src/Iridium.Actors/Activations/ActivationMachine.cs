@@ -435,6 +435,12 @@ internal sealed class ActivationMachine
     {
         if (IsClosed)
             return;
+        if (_phase <= Phase.Running && _activation.IsPaused)
+        {
+            if (_activation.Gate!.IsDrained)
+                OnPassivate(Passivation.Ordinary);
+            return;
+        }
         if (!_memory.TryHold())
         {
             Fail(new ActivationFailure("the node holds too much for its tenant (MaxMemoryBytes)"), Backoff);

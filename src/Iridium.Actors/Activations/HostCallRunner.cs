@@ -103,6 +103,7 @@ internal sealed class HostCallRunner(
         {
             Hold(-bytes);
             _functions.Remove(call.Number);
+            activation.Gate?.NoteOutcome(call.Number);
         }
         long resultBytes = input switch
         {

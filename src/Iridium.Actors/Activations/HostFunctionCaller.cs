@@ -14,6 +14,7 @@ namespace Iridium.Actors.Activations;
 /// </summary>
 internal sealed class HostFunctionCaller(
     TenantHosts hosts,
+    TenantRegistry tenants,
     LedgerServices ledgers,
     NodePermits rateLimits,
     LimitOptions limits,
@@ -74,8 +75,25 @@ internal sealed class HostFunctionCaller(
         async Task<HostResultData> RunAsync(HostFunctions host)
         {
             HostFunctionOptions? options = function.Target is null ? host.Function(function.Name)?.Options : null;
-            return await permits.AdmitAsync(function, options, context, ledger.IsApproved).ConfigureAwait(false)
-                ?? await HostCalls.CallAsync(host, function, context, heapBytes, cancelled).ConfigureAwait(false);
+            if (
+                await permits.AdmitAsync(function, options, context, ledger.IsApproved).ConfigureAwait(false) is
+                { } waits
+            )
+                return waits;
+            if (activation.Gate is not { } gate)
+                return await StartAsync().ConfigureAwait(false);
+            // A pause does not wait for a node that has lost its lease.
+            while (!ledgers.Session.HasLease)
+                await ledgers.Session.PauseAsync(cancelled).ConfigureAwait(false);
+            if (gate.TryStart(effect.Number))
+                return await tenants.TrackAsync(gate, StartAsync).ConfigureAwait(false);
+            // The activation is about to leave, and the next one makes this call.
+            permits.Dispose();
+            await Task.Delay(Timeout.InfiniteTimeSpan, time, cancelled)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            return HostResultData.Cancelled;
+
+            Task<HostResultData> StartAsync() => HostCalls.CallAsync(host, function, context, heapBytes, cancelled);
         }
     }
 

@@ -35,7 +35,7 @@ internal sealed class Passivator(
     }
 
     /// <summary>Whether the program must leave its further calls to the next activation.</summary>
-    public bool DefersCalls => _lastCommit is not null || _eviction == Eviction.Overdue;
+    public bool DefersCalls => _lastCommit is not null || _eviction == Eviction.Overdue || activation.IsPaused;
 
     /// <summary>Whether the program has been evicted, and has finished its work.</summary>
     public bool IsReadyForEviction => _eviction != Eviction.None && !work.NeedsWorker;

@@ -48,6 +48,7 @@ internal sealed class PendingWork(
     /// <summary>Whether only an input or a later time can make the program continue.</summary>
     public bool IsWaiting =>
         steps.Program is { IsLive: true, CanRun: false, WantedRoom: 0 }
+        && !activation.IsPaused
         && IsSettled
         && requests.IsEmpty
         && !(NextWakeUp <= host.Now);

@@ -72,6 +72,13 @@ internal sealed class RequestIntake(
             Coverage.Reach(RareBranch.RequestFromLostHistory);
             return new Busy("the store has gone back in time");
         }
+        if (activation.IsPaused)
+        {
+            string deployment = activation.Template.Deployment;
+            return activation.Tenant.StateOf(deployment) is DeploymentState.Paused and var state
+                ? new Busy(DeploymentStates.Explain(deployment, state)) { IsSuspended = true }
+                : new Busy("it is being paused");
+        }
         // No commit fences these, and another node may have taken the program and changed it.
         if (request.Body is Query or Inspect or ReadVariables or ReadCells && activation.IsNamed && !host.HasLease)
         {

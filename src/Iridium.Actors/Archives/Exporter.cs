@@ -236,6 +236,8 @@ internal sealed class Exporter(
                 DeployedAt = ArchiveFormat.TimeOf(version.DeployedAt),
                 CanaryPercent = canary?.Percent ?? 0,
                 StableVersion = canary?.StableVersion ?? 0,
+                State = version.State == DeploymentState.Active ? "" : Store.Sql.StoredName.Of(version.State),
+                Schedules = version.Schedules ?? "",
             };
             await WriteAsync(new() { Version = record }).ConfigureAwait(false);
             _latestVersions[deployment] = version.Version;

@@ -230,8 +230,32 @@ internal sealed class Importer(
         {
             Handlers = rules.HandlersOf(archived.Template),
             Canary = archived.CanaryPercent > 0 ? new Canary(archived.CanaryPercent, archived.StableVersion) : null,
+            Schedules = archived.Schedules.Length == 0 ? null : ReadSchedules(),
+            State = archived.State switch
+            {
+                "" => DeploymentState.Active,
+                "paused" => DeploymentState.Paused,
+                "disabled" => DeploymentState.Disabled,
+                _ => throw Invalid(),
+            },
         };
         _batch.AddVersion(version);
+
+        string? ReadSchedules()
+        {
+            try
+            {
+                bool fits = archived.Schedules.Length <= ScheduleState.MaxLength;
+                return fits ? ScheduleState.Format(ScheduleState.Parse(archived.Schedules)) : throw Invalid();
+            }
+            catch (System.Text.Json.JsonException)
+            {
+                throw Invalid();
+            }
+        }
+
+        InvalidArchiveException Invalid() =>
+            new($"The state or the schedules of '{name}' are invalid. Nothing was imported. Export it again.");
     }
 
     private void AddProgram(ArchivedProgram program, ProgramOrigin origin)

@@ -47,10 +47,11 @@ internal sealed class InboxDelivery(StoreSession session, NodeEnvironment enviro
     public void SweepNext() => Volatile.Write(ref _sweepAt, long.MinValue);
 
     /// <summary>Scans each range that has due rows. Only the scheduler calls it, one call at a time.</summary>
-    public async Task PollAsync()
+    /// <returns>Whether a schedule occurs by <paramref name="horizon"/>.</returns>
+    public async Task<bool> PollAsync(DateTimeOffset horizon)
     {
         if (session.Store is not { } store)
-            return;
+            return false;
         long now = environment.Milliseconds;
         TimeSpan? window = TimeSpan.FromMilliseconds(now - _polledAt) + CommitTime;
         if (now >= Volatile.Read(ref _sweepAt))
@@ -58,10 +59,12 @@ internal sealed class InboxDelivery(StoreSession session, NodeEnvironment enviro
             window = null;
             Volatile.Write(ref _sweepAt, now + SweepMilliseconds);
         }
+        (InboxRange[] ranges, bool hasOccurrences) = await store.Inbox.PollAsync(horizon, window).ConfigureAwait(false);
         // A scan of rows that have been turned away can stop early, so the next one starts with the oldest.
-        foreach (InboxRange range in await store.Inbox.ListDueRangesAsync(window).ConfigureAwait(false))
+        foreach (InboxRange range in ranges)
             Start(new InboxScan(range, range.State == InboxState.Due ? window : null));
         _polledAt = now;
+        return hasOccurrences;
     }
 
     private void Start(InboxScan scan, TaskCompletionSource? done = null) =>

@@ -126,6 +126,7 @@ internal sealed class GuardianActor : ReceiveActor
             node.Membership,
             node.Transmitter,
             node.Inbox,
+            node.Schedules,
             node.Clock,
             node.Options,
             node.Logger

@@ -112,6 +112,7 @@ internal sealed class NodeFactory(ClientContext clients, ILogger logger, IServic
             .AddSingleton<NodePermits>()
             .AddSingleton<InboxDelivery>()
             .AddSingleton<EventPublisher>()
+            .AddSingleton<SchedulePublisher>()
             .AddSingleton<ChangeNotices>()
             .AddSingleton<LinkIssuer>()
             .AddSingleton<HostFunctionCaller>()

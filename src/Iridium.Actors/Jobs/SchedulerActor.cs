@@ -47,6 +47,8 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers, ISchedulerHost
         Receive<Released>(released => _machine.OnReleased(released.Programs));
         Receive<WorkFound>(found => _machine.OnWorkFound(found.Nodes, found.HasDueWork));
         Receive<Maintained>(_ => _machine.OnMaintained());
+        Receive<Polled>(polled => _machine.OnPolled(polled.HasOccurrences));
+        Receive<OccurrencesPublished>(_ => _machine.OnOccurrencesPublished());
         Receive<Swept>(swept => _machine.OnSwept(swept.HasMore));
     }
 
@@ -56,6 +58,7 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers, ISchedulerHost
         ClusterMembership Membership,
         Transmitter Transmitter,
         InboxDelivery Inbox,
+        SchedulePublisher Schedules,
         ClusterClock Clock,
         IridiumOptions Options,
         ILogger Logger
@@ -76,6 +79,10 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers, ISchedulerHost
     private sealed record WorkFound(IReadOnlyList<NodeRecord> Nodes, bool HasDueWork);
 
     private sealed record Maintained;
+
+    private sealed record Polled(bool HasOccurrences);
+
+    private sealed record OccurrencesPublished;
 
     private sealed record Swept(bool HasMore);
 
@@ -141,10 +148,13 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers, ISchedulerHost
             return new Released(programs);
         });
 
-    void ISchedulerHost.PollInbox() => Run(new Maintained(), async _ =>
+    void ISchedulerHost.PollInbox() =>
+        Run(new Polled(false), async _ => new Polled(await _parts.Inbox.PollAsync(Horizon).ConfigureAwait(false)));
+
+    void ISchedulerHost.PublishOccurrences() => Run(new OccurrencesPublished(), async store =>
         {
-            await _parts.Inbox.PollAsync().ConfigureAwait(false);
-            return new Maintained();
+            await _parts.Schedules.PublishDueAsync(store).ConfigureAwait(false);
+            return new OccurrencesPublished();
         });
 
     void ISchedulerHost.FindWork() => Run(new Maintained(), async store =>
@@ -153,8 +163,8 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers, ISchedulerHost
                 return new Maintained();
             var due = await store.Catalog.ListDueProgramsAsync(Horizon, DueProgram.Start, 1).ConfigureAwait(false);
             IReadOnlyList<JobRecord> jobs = await store.Jobs.ListRunningAsync().ConfigureAwait(false);
-            IReadOnlyList<InboxRange> inbox = await store.Inbox.ListDueRangesAsync().ConfigureAwait(false);
-            bool hasDueWork = due.Count + inbox.Count > 0 || jobs.Any(job => !job.IsDeletion);
+            (InboxRange[] inbox, bool hasOccurrences) = await store.Inbox.PollAsync(Horizon).ConfigureAwait(false);
+            bool hasDueWork = due.Count + inbox.Length > 0 || hasOccurrences || jobs.Any(job => !job.IsDeletion);
             return new WorkFound(_parts.Session.Status.Nodes, hasDueWork);
         });
 

@@ -34,8 +34,11 @@ internal interface ISchedulerHost
     /// <summary>Releases a page of a node's programs, and calls <see cref="SchedulerMachine.OnReleased"/>.</summary>
     void Release(NodeRecord node);
 
-    /// <summary>Delivers what is due in the inbox, and calls <see cref="SchedulerMachine.OnMaintained"/>.</summary>
+    /// <summary>Delivers what is due in the inbox, and calls <see cref="SchedulerMachine.OnPolled"/>.</summary>
     void PollInbox();
+
+    /// <summary>Calls <see cref="SchedulerMachine.OnOccurrencesPublished"/>.</summary>
+    void PublishOccurrences();
 
     /// <summary>Calls <see cref="SchedulerMachine.OnWorkFound"/>.</summary>
     void FindWork();
@@ -49,8 +52,8 @@ internal interface ISchedulerHost
 
 /// <summary>
 /// Decides the cluster's background work: it activates passivated programs for their timers, recovers the programs of
-/// nodes that have lost their leases, delivers watches, and applies retention. It has no I/O, clock or
-/// threads.
+/// nodes that have lost their leases, delivers watches, runs schedules, and applies retention. It has no I/O,
+/// clock or threads.
 /// </summary>
 /// <remarks>
 /// Only the oldest node with a lease does this work. Everything is idempotent, so an overlap does no harm. Timers,
@@ -73,6 +76,8 @@ internal sealed class SchedulerMachine(ISchedulerHost host)
     private int _maintenanceInFlight;
     private bool _hasMoreToRelease;
     private bool _isSurveying;
+    private bool _isOccurrenceNear;
+    private bool _isPublishing;
     private bool _isSweeping;
     private bool _isRetrying;
     private bool _isInFullPass;
@@ -168,6 +173,15 @@ internal sealed class SchedulerMachine(ISchedulerHost host)
             OnMaintained();
     }
 
+    /// <param name="hasOccurrences">Whether a deployment's schedule occurs within <see cref="ReadAhead"/>.</param>
+    public void OnPolled(bool hasOccurrences)
+    {
+        _isOccurrenceNear = hasOccurrences;
+        OnMaintained();
+    }
+
+    public void OnOccurrencesPublished() => _isPublishing = false;
+
     public void OnMaintained()
     {
         Invariant.Require(_maintenanceInFlight > 0, "Maintenance ends only after it has been started.");
@@ -192,6 +206,11 @@ internal sealed class SchedulerMachine(ISchedulerHost host)
         {
             _isSurveying = true;
             host.Survey();
+        }
+        if (_isOccurrenceNear && !_isPublishing)
+        {
+            _isPublishing = true;
+            host.PublishOccurrences();
         }
         if (_maintenanceInFlight == 0)
             ReleaseNodes(store.Nodes);

@@ -233,6 +233,9 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers, IPlacementHost
             case RefreshTenant:
                 _parts.Reconciler.ReloadAsync(tenant).PipeTo(sender, success: () => done.Message);
                 break;
+            case ConfirmRevision:
+                _parts.Reconciler.ConfirmAsync().PipeTo(sender, success: () => done.Message);
+                break;
             case RefreshDeployment refresh:
                 _parts.Changes.OnDeployed(tenant, refresh.Name);
                 _machine.OnDeploymentsChanged(tenant);

@@ -29,7 +29,7 @@ internal sealed class NodeResources(
             if (tenant.IsFarOverCpuShare && worker.Key is { Kind: IsolationKind.Dedicated, Role: WorkerRole.Programs })
                 workers.Fail(worker, "it used far more CPU time than its tenant's fuel per second allows");
         }
-        tenants.RefreshActive();
+        tenants.RefreshChanged();
     }
 
     public void OnTenantChanged(Tenant tenant)

@@ -31,6 +31,7 @@ internal sealed record NodeServices(
     Transmitter Transmitter,
     InboxDelivery Inbox,
     EventPublisher Publisher,
+    SchedulePublisher Schedules,
     ChangeNotices Changes,
     LinkIssuer Links,
     UpgradeSource Upgrades,

@@ -243,13 +243,7 @@ internal sealed class PlacementMachine(ActivationTable programs, IPlacementHost 
     public void OnTenantChanged(Tenant tenant)
     {
         foreach (ActiveProgram program in programs.All.Where(program => program.Activation.Tenant == tenant))
-        {
-            ActivationCommand command =
-                tenant.IsSuspended && program.IsNamed
-                    ? new ActivationCommand.Passivate(Passivation.Ordinary)
-                    : new ActivationCommand.Continue();
-            host.Tell(program.Address, command);
-        }
+            host.Tell(program.Address, new ActivationCommand.Continue());
     }
 
     private void Place(Attempt attempt)

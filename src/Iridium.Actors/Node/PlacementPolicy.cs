@@ -257,6 +257,19 @@ internal static class PlacementPolicy
         };
     }
 
+    /// <summary>Refuses a program whose deployment is not active. Its callers wait only for a pause.</summary>
+    /// <param name="stored">The state in the store, which the node's copy of the tenant can lag behind.</param>
+    /// <returns>Null if it may run.</returns>
+    public static Placement? CheckState(Tenant tenant, string deployment, DeploymentState stored) =>
+        stored switch
+        {
+            DeploymentState.Paused => new Placement.Refuse(
+                new Busy(DeploymentStates.Explain(deployment, stored)) { IsSuspended = true }
+            ),
+            DeploymentState.Disabled => Fail(FailureKind.Suspended, $"{DeploymentStates.Explain(deployment, stored)}."),
+            _ => tenant.StateOf(deployment) == stored ? null : Wait("the state of its deployment is changing"),
+        };
+
     public static Placement Wait(string reason) => new Placement.Refuse(new Busy(reason));
 
     public static Placement Fail(FailureKind kind, string message) => new Placement.Refuse(new Failed(kind, message));
@@ -300,12 +313,17 @@ internal static class PlacementPolicy
     /// <summary>
     /// A service that never started does not keep its name, and <c>start()</c> takes over the name of one that has
     /// ended. So does an event, if the program cannot start again by itself because it has ended without running.
+    /// An instance that has ended because its deployment was disabled makes room for any call.
     /// </summary>
     private static bool GivesUpName(ProgramRecord record, Request request) =>
         record.Origin.Kind == ProgramKind.Service
         && request.Creation is { } creation
         && (
             record.State.Status == ProgramStatus.Failed
+            || (
+                record.State is { Status.IsFinal: true, Detail: DeploymentStates.WasDisabled }
+                && record.Id.Deployment == record.Origin.Deployment
+            )
             || (
                 record.State is { Status.IsFinal: true, Detail: not null } && request.Body is Invoke { Event: not null }
             )

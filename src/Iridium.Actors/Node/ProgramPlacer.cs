@@ -43,6 +43,8 @@ internal sealed class ProgramPlacer(
             if (!session.HasLease || session.Store is not { } store)
                 return WithoutStore(request, membership.View, session.Status);
             Tenant tenant = await tenants.GetAsync(request.Program.Tenant).ConfigureAwait(false);
+            if (!await tenants.CatchUpAsync(tenant).ConfigureAwait(false))
+                return Wait($"the settings of tenant {tenant.Name} are being read");
             return tenant.IsSuspended
                 ? Wait($"tenant {tenant.Name} is suspended")
                 : await PlaceAsync(request, tenant, store).ConfigureAwait(false);
@@ -97,6 +99,8 @@ internal sealed class ProgramPlacer(
                 .ConfigureAwait(false);
             if (record is null)
                 return await CreateAsync(request, tenant, deletions).ConfigureAwait(false);
+            if (CheckState(tenant, record.Origin.Deployment, record.DeploymentState) is { } paused)
+                return paused;
             request = Disown(request, record, membership.View);
             OwnerStatus owner = FindDoubtfulOwner(request, record, membership.View) is { } doubtful
                 ? await store.Leases.FindOwnerAsync(doubtful).ConfigureAwait(false)
@@ -175,6 +179,8 @@ internal sealed class ProgramPlacer(
         if (template.ProgramKind == ProgramKind.Script && id.Key.Length > 0)
             return Fail(FailureKind.NotFound, $"There is no program '{id}'.");
         Rollout? rollout = await FindRolloutAsync(tenant, template).ConfigureAwait(false);
+        if (CheckState(tenant, template.Deployment, rollout?.Latest.State ?? DeploymentState.Active) is { } paused)
+            return paused;
         if (rollout is { Latest.IsSuspended: true })
             return Suspended($"the deployment '{template.Deployment}'", $"--deployment {template.Deployment}");
         // The store would refuse the creation, without saying why.

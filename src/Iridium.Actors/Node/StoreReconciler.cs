@@ -42,6 +42,14 @@ internal sealed class StoreReconciler(
         return tenants.ReloadAsync(tenants[tenant]);
     }
 
+    /// <inheritdoc cref="Protocol.ConfirmRevision"/>
+    public async Task ConfirmAsync()
+    {
+        await session.RefreshAsync().ConfigureAwait(false);
+        await tenants.ApplyRevisionsAsync().ConfigureAwait(false);
+        await session.RefreshAsync().ConfigureAwait(false);
+    }
+
     /// <summary>Notes an announced deletion, so that this node's next request is one for the successor.</summary>
     public void NoteDeletion(long number)
     {

@@ -137,7 +137,12 @@ internal sealed class BatchActions(
             return (JobOutcomeStatus.Skipped, nothing.Message);
         }
         catch (Exception rejected)
-            when (rejected is RetryRejectedException or ProgramRejectedException or InsufficientMemoryException)
+            when (rejected
+                    is RetryRejectedException
+                        or ProgramRejectedException
+                        or ProgramSuspendedException
+                        or InsufficientMemoryException
+            )
         {
             return (JobOutcomeStatus.Failed, rejected.Message);
         }
@@ -153,7 +158,7 @@ internal sealed class BatchActions(
     private bool ChecksItself(ProgramRecord row)
     {
         bool isActive = row.State is { Owner: not null, Status.CanRun: true };
-        bool canRun = row is { Suspension: null, State.Status.CanRun: true };
+        bool canRun = row is { Suspension: null, DeploymentState: DeploymentState.Active, State.Status.CanRun: true };
         return batch.Action switch
         {
             JobAction.Call or JobAction.Cancel => canRun,
@@ -278,6 +283,8 @@ internal sealed class BatchActions(
                 return Change(program, row);
             case JobAction.Terminate:
                 return await OverwriteAsync(program, row, Quarantine.Terminate(row.State, now)).ConfigureAwait(false);
+            case JobAction.Call or JobAction.Cancel when row.DeploymentState != DeploymentState.Active:
+                return Decided(program, JobOutcomeStatus.Failed, "Its deployment is paused. Activate it first.");
             case JobAction.Call or JobAction.Cancel:
                 string status = isFaulted ? "quarantined" : "suspended";
                 return Decided(program, JobOutcomeStatus.Failed, $"It is {status}. Resume it first.");

@@ -137,7 +137,7 @@ internal sealed class Deployer(
             return await OnOvertakenAsync(record, template).ConfigureAwait(false);
         if (record.Version > 1)
             await AnnounceAsync().ConfigureAwait(false);
-        return await node.Catalog.DescribeAsync(record).ConfigureAwait(false) with
+        return await DescribeAsync(record).ConfigureAwait(false) with
         {
             IsNew = true,
             Plan = record.Version > 1 ? plan : null,
@@ -156,12 +156,12 @@ internal sealed class Deployer(
                     + $"cannot be a canary."
             );
         bool isChange = latest.Canary?.Percent != percent;
-        if (isChange && !await store.Deployments.SetCanaryAsync(latest, percent).ConfigureAwait(false))
+        if (isChange && !await store.Deployments.SetCanaryAsync(latest, percent, node.Clock.Now).ConfigureAwait(false))
             throw Overtaken();
         if (latest.Version > 1)
             await AnnounceAsync().ConfigureAwait(false);
         Canary? canary = percent is { } share ? latest.Canary! with { Percent = share } : null;
-        return await node.Catalog.DescribeAsync(latest with { Canary = canary }).ConfigureAwait(false);
+        return await DescribeAsync(latest with { Canary = canary }).ConfigureAwait(false);
     }
 
     /// <summary>Waits until every node that may run programs has offered them the stored versions.</summary>
@@ -193,6 +193,15 @@ internal sealed class Deployer(
         string author = options.Author ?? "";
         template.Author = author[..Math.Min(author.Length, MaxAuthorLength)];
         template.Note = options.Note ?? "";
+    }
+
+    /// <summary>Reads a version back, because only the store knows the state and the next occurrence.</summary>
+    private async Task<Deployment> DescribeAsync(DeploymentRecord written)
+    {
+        DeploymentRecord? stored = await store
+            .Deployments.FindAsync(tenant, name, written.Version)
+            .ConfigureAwait(false);
+        return await node.Catalog.DescribeAsync(stored ?? written).ConfigureAwait(false);
     }
 
     private Task<Rollout?> FindAsync() => Rollout.ReadAsync(store, tenant, name).WaitAsync(cancellationToken);

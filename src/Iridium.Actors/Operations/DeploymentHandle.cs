@@ -18,6 +18,42 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
 
     public string Name => name;
 
+    public Task<Deployment> SetStateAsync(DeploymentState state, CancellationToken cancellationToken = default) =>
+        SetStateAsync(state, authorize: null, cancellationToken);
+
+    /// <param name="authorize">Gets the state that is replaced, and throws if the caller must not replace it.</param>
+    public async Task<Deployment> SetStateAsync(
+        DeploymentState state,
+        Action<DeploymentState>? authorize,
+        CancellationToken cancellationToken
+    )
+    {
+        if (!Enum.IsDefined(state))
+            throw new ArgumentOutOfRangeException(nameof(state), "The state must be Active, Paused or Disabled.");
+        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        var pauses = new PauseSwitch(tenant, context, node, store);
+        for (bool isSet = false; ; )
+        {
+            DeploymentRecord latest = await RequireAsync(store, null)
+                .WaitAsync(cancellationToken)
+                .ConfigureAwait(false);
+            if (isSet)
+                return await node.Catalog.DescribeAsync(latest).ConfigureAwait(false);
+            authorize?.Invoke(latest.State);
+            isSet = await pauses
+                .TrySetStateAsync(latest, state, cancellationToken)
+                .WaitAsync(cancellationToken)
+                .ConfigureAwait(false);
+        }
+    }
+
+    public async Task<long> CountUnfinishedRunsAsync(CancellationToken cancellationToken = default)
+    {
+        (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        await RequireAsync(store, null).WaitAsync(cancellationToken).ConfigureAwait(false);
+        return await store.Runs.CountUnfinishedAsync(tenant, name).WaitAsync(cancellationToken).ConfigureAwait(false);
+    }
+
     public async Task<IReadOnlyList<Deployment>> ListVersionsAsync(CancellationToken cancellationToken = default)
     {
         (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
@@ -242,6 +278,7 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
             .ConfigureAwait(false);
         Deployer deployer = await OpenAsync(options: null, cancellationToken).ConfigureAwait(false);
         DeploymentRecord latest = (await deployer.ReadAsync().ConfigureAwait(false)).Latest;
+        DeploymentStates.RequireActive(name, latest.State);
         // Active instances that try again need the watches that they have now.
         await deployer.AnnounceAsync().ConfigureAwait(false);
         if (node.Session is { IsStandalone: true, HasLease: false })
@@ -285,7 +322,9 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
     private async Task<Redeliverer> GetRedelivererAsync(CancellationToken cancellationToken)
     {
         (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        await RequireAsync(store, version: null).WaitAsync(cancellationToken).ConfigureAwait(false);
+        DeploymentRecord latest = await RequireAsync(store, null).WaitAsync(cancellationToken).ConfigureAwait(false);
+        if (latest.State == DeploymentState.Disabled)
+            DeploymentStates.RequireActive(name, latest.State);
         return new Redeliverer(tenant, context, node, store);
     }
 

@@ -142,10 +142,10 @@ internal sealed class IridiumTenants(ClientContext context) : IIridiumTenants
         UpdateAsync(tenant, new TenantChange { RevokesLinks = true }, cancellationToken);
 
     public Task SuspendAsync(string tenant, CancellationToken cancellationToken = default) =>
-        UpdateAsync(tenant, new TenantChange { IsSuspended = true }, cancellationToken);
+        SetSuspendedAsync(tenant, isSuspended: true, cancellationToken);
 
     public Task UnsuspendAsync(string tenant, CancellationToken cancellationToken = default) =>
-        UpdateAsync(tenant, new TenantChange { IsSuspended = false }, cancellationToken);
+        SetSuspendedAsync(tenant, isSuspended: false, cancellationToken);
 
     public async Task<bool> DeleteAsync(string tenant, CancellationToken cancellationToken = default)
     {
@@ -190,6 +190,16 @@ internal sealed class IridiumTenants(ClientContext context) : IIridiumTenants
     {
         if (await store.Tenants.FindAsync(tenant).ConfigureAwait(false) is { } found)
             await store.Database.Storage[tenant].CountIfSmallAsync(found.Usage).ConfigureAwait(false);
+    }
+
+    private async Task SetSuspendedAsync(string tenant, bool isSuspended, CancellationToken cancellationToken)
+    {
+        Names.ValidateTenant(tenant, nameof(tenant));
+        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        await new PauseSwitch(tenant, context, node, store)
+            .SetSuspendedAsync(isSuspended, cancellationToken)
+            .WaitAsync(cancellationToken)
+            .ConfigureAwait(false);
     }
 
     private async Task UpdateAsync(string tenant, TenantChange change, CancellationToken cancellationToken)

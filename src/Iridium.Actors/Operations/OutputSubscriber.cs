@@ -113,7 +113,8 @@ internal sealed class OutputSubscriber(ProgramId id, ClientContext context)
         int run = Math.Max(1, last?.Run ?? 1);
         bool meansExit = (response as Failed)?.Kind switch
         {
-            FailureKind.Ended => true,
+            // It waits during a pause, so only a disabled deployment rejects it.
+            FailureKind.Ended or FailureKind.Suspended => true,
             FailureKind.NotFound => last is not null,
             // An unnamed script is lost with its node, even if that happens before the first poll.
             FailureKind.NodeUnavailable => id.Node is not null,

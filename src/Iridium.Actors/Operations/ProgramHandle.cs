@@ -421,6 +421,7 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
             return false;
         bool cannotRun =
             record.State.Status is ProgramStatus.Faulted or ProgramStatus.Stalled
+            || record is { DeploymentState: DeploymentState.Paused, State.Status: StoredStatus.Passivated }
             || record is { Suspension: not null, State.Status: StoredStatus.Passivated }
             || (
                 record.State.Status == StoredStatus.Passivated

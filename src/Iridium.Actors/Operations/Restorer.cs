@@ -25,6 +25,7 @@ internal sealed class Restorer(
     {
         Tenant tenant = await node.Tenants.GetAsync(id.Tenant).ConfigureAwait(false);
         await CallAdmission.CheckAsync(tenant, StorageNeed.Repair).ConfigureAwait(false);
+        DeploymentStates.RequireActive(program.Origin.Deployment, program.DeploymentState);
         var tools = new TenantTools(node.Workers, tenant);
         RecordedHistory? history = null;
         try

@@ -70,6 +70,7 @@ internal sealed class Retrier(
             RetryResult? result = await PlanAsync(plan, program, order).ConfigureAwait(false);
             if (result is null || options.DryRun)
                 return result;
+            DeploymentStates.RequireActive(program.Origin.Deployment, program.DeploymentState);
             // Taking the row would interrupt a parallel step, which would then be called a second time.
             bool interrupts = await InterruptsHostCallAsync(plan).ConfigureAwait(false);
             if (interrupts && node.Clock.Now < deadline)

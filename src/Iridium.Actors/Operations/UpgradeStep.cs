@@ -25,6 +25,9 @@ internal sealed class UpgradeStep(JobRecord job, NodeServices node, ProgramStore
         if ((await node.Tenants.GetAsync(Tenant).ConfigureAwait(false)).IsSuspended)
             return await EndAsync(JobStatus.Failed, "The tenant was suspended. Resume it, and upgrade again.")
                 .ConfigureAwait(false);
+        if (rollout.Latest.State != DeploymentState.Active)
+            return await EndAsync(JobStatus.Failed, $"{DeploymentStates.Explain(Deployment, rollout.Latest.State)}.")
+                .ConfigureAwait(false);
         IReadOnlyList<ProgramRecord> selected = await store
             .Jobs.ReadProgramsAsync(Tenant, [.. job.Selected])
             .ConfigureAwait(false);

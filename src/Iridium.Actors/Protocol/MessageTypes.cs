@@ -27,6 +27,7 @@ internal static class MessageTypes
             [typeof(CellOfRequest)] = "cell-of-request",
             [typeof(CheckCall)] = "check-call",
             [typeof(CheckHostCall)] = "check-host-call",
+            [typeof(ConfirmRevision)] = "confirm-revision",
             [typeof(Deactivated)] = "deactivated",
             [typeof(Describe)] = "describe",
             [typeof(Descriptions)] = "descriptions",

@@ -32,6 +32,9 @@ internal sealed record EvictScripts : INodeRequest;
 /// <summary>Reloads the tenant's limits and suspension, and drops its cached deployments.</summary>
 internal sealed record RefreshTenant : INodeRequest;
 
+/// <summary>Has a node apply the store's latest revision, and confirm that, before its next renewals would.</summary>
+internal sealed record ConfirmRevision : INodeRequest;
+
 /// <summary>
 /// Offers the active programs of a deployment its stored versions. After <see cref="Done"/>, the node starts no call on
 /// an older one.

@@ -75,6 +75,10 @@ internal sealed class ProgramStore(SqlDatabase database, StoreOptions options, I
 
     public PauseTable Pauses { get; } = new(database);
 
+    public DeploymentStates States { get; } = new(database);
+
+    public ScheduleTable Schedules => new(database, Events);
+
     public FailureInbox FailureInbox { get; } = new(database);
 
     public FailureTable Failures { get; } = new(database);

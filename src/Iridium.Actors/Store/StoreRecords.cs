@@ -53,8 +53,10 @@ internal sealed record ProgramRecord(
     /// <summary>Null unless a named program has started it.</summary>
     public Parentage? Parent { get; init; }
 
-    /// <summary>The id of a pause that suspends the program; null if it may run.</summary>
+    /// <summary>The id of the move or the import that suspends the program; null if there is none.</summary>
     public long? Suspension { get; init; }
+
+    public DeploymentState DeploymentState { get; init; }
 
     /// <summary>
     /// How many of the <see cref="CatalogState.UnobservedFailures"/> an operator has dismissed or retried. No
@@ -373,6 +375,11 @@ internal sealed record DeploymentRecord(
 
     /// <summary>The <see cref="Template.StoredHandlers"/> of a version that is added. It is not read back.</summary>
     public string? Handlers { get; init; }
+
+    public DeploymentState State { get; init; }
+
+    /// <summary>What <see cref="ScheduleState.Format"/> has returned. Only the latest version has it.</summary>
+    public string? Schedules { get; init; }
 
     /// <summary>Whether a move or an import keeps the deployment from creating instances.</summary>
     public bool IsSuspended { get; init; }

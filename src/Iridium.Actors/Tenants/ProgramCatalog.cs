@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Iridium.Actors.Store;
+using Iridium.Palladium.Code;
 
 namespace Iridium.Actors.Tenants;
 
@@ -111,6 +112,9 @@ internal sealed class ProgramCatalog(StoreSession session, TenantRegistry tenant
             Kind = template.ProgramKind,
             DeployedAt = record.DeployedAt,
             Canary = record.Canary,
+            State = record.State,
+            Triggers = [.. template.ParsedHandlers.Select(Describe)],
+            NextOccurrence = ScheduleState.Parse(record.Schedules).Min(schedule => schedule.Next),
             RolledBackTo = template.RolledBackTo > 0 ? template.RolledBackTo : null,
             Author = template.Author.Length > 0 ? template.Author : null,
             Note = template.Note.Length > 0 ? template.Note : null,
@@ -123,6 +127,23 @@ internal sealed class ProgramCatalog(StoreSession session, TenantRegistry tenant
     }
 
     public void InvalidateDeployments() => Interlocked.Increment(ref _generation);
+
+    private static DeploymentTrigger Describe(Handler handler) =>
+        handler.Times switch
+        {
+            null => new() { Handler = handler.Function, EventType = handler.Pattern },
+            { Interval: > 0 and var every } => new()
+            {
+                Handler = handler.Function,
+                Every = TimeSpan.FromMicroseconds(every),
+            },
+            var (cron, zone, _) => new()
+            {
+                Handler = handler.Function,
+                Cron = cron,
+                TimeZone = zone,
+            },
+        };
 
     private static long SizeOf(Template template)
     {

@@ -22,6 +22,7 @@ internal sealed class Tenant
     private readonly IridiumOptions _options;
     private readonly long _budgetBytes;
     private TenantLimits _configured = new();
+    private volatile Dictionary<string, DeploymentState> _states = [];
     private long _heldBytes;
     private long _unrecordedCalls;
     private long _unrecordedFuel;
@@ -264,6 +265,17 @@ internal sealed class Tenant
         IsSuspended = stored.IsSuspended;
         ChooseWorkers();
         return true;
+    }
+
+    public DeploymentState StateOf(string deployment) => _states.GetValueOrDefault(deployment);
+
+    /// <param name="states">Those of its deployments that are not active.</param>
+    /// <returns>Whether any has changed.</returns>
+    public bool UpdateStates(Dictionary<string, DeploymentState> states)
+    {
+        bool hasChanged = states.Count != _states.Count || states.Any(one => StateOf(one.Key) != one.Value);
+        _states = states;
+        return hasChanged;
     }
 
     /// <summary>Returns the worker that its programs would use with an isolation.</summary>

@@ -21,9 +21,16 @@ internal sealed class TenantRegistry(
     /// </summary>
     private const int MaxRecentNames = 5000;
 
+    /// <summary>
+    /// How long the confirmation of a pause waits for running host functions. Without that, the request of one that has
+    /// only just started would arrive after the pause has returned.
+    /// </summary>
+    private static readonly TimeSpan HostCallGrace = TimeSpan.FromMilliseconds(500);
+
     private readonly ConcurrentDictionary<string, Tenant> _tenants = [];
     private readonly ConcurrentQueue<Tenant> _recent = [];
-    private long _checkedRevision;
+    private readonly ConcurrentDictionary<Task, PauseGate> _hostCalls = [];
+    private readonly SemaphoreSlim _applying = new(1);
 
     /// <summary>Published on the event stream when a tenant's settings or suspension have changed.</summary>
     public sealed record Changed(Tenant Tenant);
@@ -56,21 +63,23 @@ internal sealed class TenantRegistry(
             _ = ReloadAsync(tenant, onlyIfStale: true);
     }
 
-    public async Task ReloadAsync(Tenant tenant, bool onlyIfStale = false)
+    /// <returns>False if the store is unavailable.</returns>
+    public async Task<bool> ReloadAsync(Tenant tenant, bool onlyIfStale = false)
     {
         RequestMeter.Exempt();
         using var turn = await SemaphoreTurn.TakeAsync(tenant.Loading, default).ConfigureAwait(false);
         try
         {
-            if (onlyIfStale && !IsStale(tenant))
-                return;
             if (session.ReachableStore is not { } reachable)
-                return;
+                return false;
+            if (onlyIfStale && !HasChanged(tenant) && !IsStale(tenant))
+                return true;
             long revision = session.Revisions.Of(tenant.Name);
-            TenantDescription? found = await session
-                .ReadAsync(store => store.Tenants.FindAsync(tenant.Name), CancellationToken.None)
+            (TenantDescription? found, var states) = await session
+                .ReadAsync(store => store.Tenants.FindWithStatesAsync(tenant.Name), CancellationToken.None)
                 .ConfigureAwait(false);
             bool hasChanged = tenant.Update(found);
+            hasChanged |= tenant.UpdateStates(states);
             if (found is not null)
             {
                 long? defaultLimit = Tenant.EffectiveLimitsOf(tenant.Name, new TenantLimits(), options).MaxStoredBytes;
@@ -81,28 +90,67 @@ internal sealed class TenantRegistry(
             tenant.LoadedAt = environment.Milliseconds;
             if (hasChanged)
                 system.EventStream.Publish(new Changed(tenant));
+            return true;
         }
         catch (StoreUnavailableException)
         {
-            // The tenant stays stale, and is read again at its next use. Programs that only run on timers make none.
-            Volatile.Write(ref _checkedRevision, -1);
+            // The tenant stays stale, and is read again at its next use or with the next revisions.
+            return false;
         }
     }
 
-    /// <summary>
-    /// Reloads the tenants with active programs that have changed, in case this node missed the announcement.
-    /// </summary>
-    public void RefreshActive()
+    /// <summary>Reads a tenant if it has changed, and returns whether no pause can be missing from it.</summary>
+    public async ValueTask<bool> CatchUpAsync(Tenant tenant)
     {
-        Revisions revisions = session.Revisions;
-        if (_checkedRevision == revisions.Latest || session.ReachableStore is null)
-            return;
-        _checkedRevision = revisions.Latest;
-        foreach (
-            Tenant tenant in _tenants.Values.Where(one => one.Memory.Used > 0 && one.Revision != revisions.Of(one.Name))
-        )
-            _ = ReloadAsync(tenant, onlyIfStale: true);
+        if (HasChanged(tenant))
+            await ReloadAsync(tenant, onlyIfStale: true).ConfigureAwait(false);
+        return !HasChanged(tenant);
     }
+
+    /// <summary>Applies new revisions in the background, in case this node has missed an announcement.</summary>
+    public void RefreshChanged()
+    {
+        if (_applying.CurrentCount > 0 && session.ReachableStore?.Leases.AppliedRevision != session.Revisions.Latest)
+            _ = ApplyRevisionsAsync();
+    }
+
+    /// <summary>Reloads the tenants that have changed, and then has the next renewal confirm their pauses.</summary>
+    /// <remarks>A tenant that it has never read is no exception, because a placement catches up first.</remarks>
+    public async Task ApplyRevisionsAsync()
+    {
+        using var turn = await SemaphoreTurn.TakeAsync(_applying, default).ConfigureAwait(false);
+        long latest = session.Revisions.Latest;
+        if (session.ReachableStore is not { } store || store.Leases.AppliedRevision == latest)
+            return;
+        foreach (Tenant tenant in _tenants.Values.Where(one => (one.IsStored || one.HasHosted) && HasChanged(one)))
+        {
+            if (!await ReloadAsync(tenant, onlyIfStale: true).ConfigureAwait(false))
+                return;
+        }
+        IEnumerable<Task> paused = from call in _hostCalls where call.Value.IsClosed select call.Key;
+        await Task.WhenAll(paused)
+            .WaitAsync(HostCallGrace, environment.Time)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        store.Leases.AppliedRevision = latest;
+    }
+
+    /// <summary>Runs a host function that has passed its gate. A pause gives it a moment to have its effect.</summary>
+    public async Task<T> TrackAsync<T>(PauseGate gate, Func<Task<T>> call)
+    {
+        var ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _hostCalls[ended.Task] = gate;
+        try
+        {
+            return await call().ConfigureAwait(false);
+        }
+        finally
+        {
+            _hostCalls.TryRemove(ended.Task, out _);
+            ended.SetResult();
+        }
+    }
+
+    private bool HasChanged(Tenant tenant) => tenant.Revision != session.Revisions.Of(tenant.Name);
 
     private Tenant Add(string name)
     {
@@ -121,7 +169,7 @@ internal sealed class TenantRegistry(
         if (session.ReachableStore is null)
             return false;
         bool needsUsage = tenant.Limits.MaxStoredBytes is not null && IsOld(tenant);
-        return tenant.Revision != session.Revisions.Of(tenant.Name) || needsUsage;
+        return HasChanged(tenant) || needsUsage;
     }
 
     private bool IsOld(Tenant tenant) => environment.Milliseconds - tenant.LoadedAt > MaxAgeMilliseconds;

@@ -18,6 +18,11 @@ internal sealed record DeploymentDetails(
 
 internal sealed record FunctionDetails(string Name, string Signature, string? Documentation);
 
+internal sealed record StateRequest(DeploymentState State);
+
+/// <param name="UnfinishedRuns">The runs that disabling cancels, that a pause holds, and that its end releases.</param>
+internal sealed record StateDetails(DeploymentState State, long UnfinishedRuns);
+
 internal sealed record SourceFile(string File, string Text);
 
 /// <summary>Deploys, lists and describes deployments.</summary>
@@ -64,6 +69,22 @@ internal static class DeploymentRoutes
                 .AsCostly()
                 .Accepts<DeployRequest>()
                 .Writes<PlanResult>(PlanAsync),
+            Get(
+                    "getDeploymentState",
+                    $"{Deployment}/state",
+                    IridiumRoles.Read | IridiumRoles.Operate | IridiumRoles.Deploy
+                )
+                .WithSummary("Returns a deployment's state, and how many runs a change would release or cancel.")
+                .Returns(async request => new StateDetails(
+                    (await FindAsync(request)).State,
+                    await RolloutRoutes.HandleOf(request).CountUnfinishedRunsAsync(request.Cancellation)
+                )),
+            Put("setDeploymentState", $"{Deployment}/state", IridiumRoles.Operate | IridiumRoles.Deploy)
+                .WithSummary(
+                    "Makes a deployment active, paused or disabled, and waits until all nodes obey. "
+                        + "A change to or from disabled needs the role deploy, and any other the role operate."
+                )
+                .Returns<StateRequest, Deployment>(SetStateAsync),
             Delete("deleteDeployment", Deployment, IridiumRoles.Admin)
                 .WithSummary("Deletes a deployment and all its instances, and runs a job that removes their data.")
                 .WithParameters(JobRoutes.Wait, JobRoutes.Rate)
@@ -88,6 +109,26 @@ internal static class DeploymentRoutes
             found.Documentation,
             [.. found.Functions.Select(one => new FunctionDetails(one.Name, one.Signature, one.Documentation))]
         );
+    }
+
+    private static Task<Deployment> SetStateAsync(ApiRequest request, StateRequest body)
+    {
+        request.AuditDetail = body.State.ToName();
+        return RolloutRoutes.HandleOf(request).SetStateAsync(body.State, Authorize, request.Cancellation);
+
+        void Authorize(DeploymentState current)
+        {
+            bool isOfDisabled = current == DeploymentState.Disabled || body.State == DeploymentState.Disabled;
+            IridiumRoles role = isOfDisabled ? IridiumRoles.Deploy : IridiumRoles.Operate;
+            // Whoever has activated it can repeat that request.
+            if (
+                !request.Caller.HasAny(role)
+                && (current, body.State) != (DeploymentState.Active, DeploymentState.Active)
+            )
+                throw ApiProblem.Forbidden(
+                    $"A change from {current.ToName()} to {body.State.ToName()} needs the role {role.ToName()}."
+                );
+        }
     }
 
     private static async Task GetOpenApiAsync(ApiRequest request)

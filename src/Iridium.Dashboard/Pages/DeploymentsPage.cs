@@ -21,6 +21,7 @@ internal static class DeploymentsPage
             EmptyHint(visit),
             new("Name", one => DeploymentLink(visit, one.Name), "name"),
             new("Version", VersionBadge),
+            new("State", StateOf),
             new("~Kind", one => one.Kind),
             new("~File", one => (Html)$"""<code class="muted">{one.File}</code>""", "grow"),
             new("Deployed", one => Time(one.DeployedAt)),
@@ -59,9 +60,10 @@ internal static class DeploymentsPage
             ? None
             : Card("Instances that rejected the upgrade", $"""<ul class="list">{rejections}</ul>""");
         bool canCall = visit.Can(IridiumRoles.Call) && current.Kind == ProgramKind.Service && shown == current.Version;
+        Html badges = $"{VersionBadge(current)} {StateOf(current)}";
         Html heading = Breadcrumb(visit, "deployments", "Deployments", current.Name);
         Html content = $"""
-            {TitleBar(heading, VersionBadge(current), Buttons(visit, current, isPython: modules.Count > 0))}
+            {TitleBar(heading, badges, Buttons(visit, current, isPython: modules.Count > 0))}
             {When(code.Documentation is not null, $"""<p class="muted">{code.Documentation}</p>""")}
             <div id="result" data-keep aria-live="polite"></div>
             <div class="totals">{summary.RenderStatuses()}</div>
@@ -80,6 +82,16 @@ internal static class DeploymentsPage
     {
         Deployment promoted = await visit.Client.GetDeploymentHandle(visit.Name).PromoteAsync(visit.Cancellation);
         return Done($"All keys now get version {promoted.Version}.");
+    }
+
+    private static Html StateOf(Deployment deployment)
+    {
+        bool isActive = deployment.State == DeploymentState.Active;
+        Html next = When(
+            isActive && deployment.NextOccurrence is not null,
+            $""" <span class="muted">next run {Time(deployment.NextOccurrence)}</span>"""
+        );
+        return $"{Badge($"{deployment.State}", isActive ? "good" : "warn")}{next}";
     }
 
     private static Html EmptyHint(Visit visit)

@@ -51,7 +51,22 @@ internal static partial class DeploymentCommands
             new ClientCommand(
                 "deployments",
                 "List deployments, and the versions that their instances are on",
-                [show, versions, delete],
+                [
+                    show,
+                    versions,
+                    DefineSwitch(
+                        "pause",
+                        "Stop a deployment, and let its events and timers wait",
+                        DeploymentState.Paused
+                    ),
+                    DefineSwitch(
+                        "disable",
+                        "End a deployment's instances, and cancel its runs",
+                        DeploymentState.Disabled
+                    ),
+                    DefineSwitch("activate", "Let a paused or disabled deployment run", DeploymentState.Active),
+                    delete,
+                ],
                 ListAsync
             ),
             new ClientCommand(
@@ -63,8 +78,29 @@ internal static partial class DeploymentCommands
         ];
     }
 
+    private static ClientCommand DefineSwitch(string verb, string description, DeploymentState state)
+    {
+        var deployment = new TextArgument("deployment", "The deployment's name");
+        FlagOption yes = ClientCommand.NewYesOption();
+        bool disables = state == DeploymentState.Disabled;
+        return new ClientCommand(verb, description, disables ? [deployment, yes] : [deployment], async session =>
+        {
+            string name = session.Get(deployment);
+            string path = $"{RolloutCommands.PathOf(name)}/state";
+            long unfinished = (await session.Api.GetAsync<StateDetails>(path)).Value.UnfinishedRuns;
+            string runs = ClientSession.Count(unfinished, "unfinished run");
+            if (disables && session.CanAsk && !session.Get(yes))
+                await session.ConfirmAsync($"End all instances of {name}, and cancel its {runs}");
+            session.Print(await session.Api.SendAsync<Deployment>(HttpMethod.Put, path, new StateRequest(state)), now =>
+                $"{name} is {now.State.ToName()}. {(disables ? "That has cancelled" : "It has")} {runs}."
+            );
+        });
+    }
+
     private static string Describe(DeploymentDetails details) =>
         $"{details.Deployment.Name}, version {details.Deployment.Version}"
+        + (details.Deployment.State == DeploymentState.Active ? "" : $", {details.Deployment.State.ToName()}")
+        + (details.Deployment.NextOccurrence is { } next ? $", next scheduled for {ClientSession.Format(next)}" : "")
         + string.Concat(details.Functions.Select(function => $"\n  {function.Signature}"));
 
     private static async Task ListAsync(ClientSession session)
@@ -75,6 +111,7 @@ internal static partial class DeploymentCommands
             $"There are no deployments in {session.TenantText}. `iridium deploy FILE` creates one.",
             ("NAME", row => row.Name),
             ("VERSION", VersionOf),
+            ("STATE", row => row.State),
             ("KIND", row => row.Kind),
             ("FILE", row => row.File),
             ("DEPLOYED", row => row.DeployedAt),

@@ -31,7 +31,8 @@ internal sealed record Handler(string Pattern, string Function, HandlerKind Kind
     /// <summary>An occurrence is skipped while this many earlier ones of the function have not ended.</summary>
     public int MaxUnfinished => Overlap == Overlap.Skip ? 1 : 101;
 
-    private string StoredSchedule => Times is null ? "" : $" {Overlap} {Times.Interval} {Times.Zone} {Times.Expression}";
+    private string StoredSchedule =>
+        Times is null ? "" : $" {Overlap} {Times.Interval} {Times.Zone} {Times.Expression}";
 
     /// <summary>Returns the stored form of a version's handlers: a line for each.</summary>
     public static string Format(IEnumerable<Handler> handlers) =>
@@ -66,6 +67,7 @@ internal sealed record Handler(string Pattern, string Function, HandlerKind Kind
             [var name, var digits, { Length: <= Timetable.MaxLength } zone, { Length: <= Timetable.MaxLength } cron]
                 when Enum.TryParse(name, out Overlap overlap)
                     && long.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out long interval)
+                    && interval <= Timetable.MaxInterval
                     && !(zone + cron).Any(char.IsControl) => this with
             {
                 Times = new Timetable(cron, zone, interval),

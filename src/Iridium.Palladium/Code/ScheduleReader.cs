@@ -8,8 +8,7 @@ namespace Iridium.Palladium.Code;
 /// <summary>Reads <c>@on(cron=…)</c> and <c>@on(every=…)</c>, which start before any code has run.</summary>
 internal sealed class ScheduleReader(SourceModule module, Origins origins)
 {
-    /// <summary>About 300 years.</summary>
-    private const double MaxSeconds = 1e10;
+    private const double MaxSeconds = Timetable.MaxInterval / 1e6;
 
     /// <summary>Bounds the evaluation of an interval, whose names can refer to each other.</summary>
     private int _stepsLeft = 32;

@@ -15,6 +15,9 @@ internal sealed record Timetable(string Expression, string Zone, long Interval)
     /// <summary>No real rule or name is longer, and parsing one costs no fuel.</summary>
     public const int MaxLength = 200;
 
+    /// <summary>About 300 years.</summary>
+    public const long MaxInterval = 10_000_000_000_000_000;
+
     /// <summary>A node's alarms are no finer.</summary>
     private const long MinInterval = TimeSpan.MicrosecondsPerMillisecond;
 

@@ -306,6 +306,7 @@ public sealed class SuccessorTests : IAsyncLifetime
         IridiumClient moved = _node.Client.ForTenant("globex");
 
         ImportSummary import = await moved.ImportAsync(await Client.ExportAsync());
+        await moved.GetDeploymentHandle("parent").SetStateAsync(DeploymentState.Active);
         await moved.ResumeImportedAsync(new ResumeOptions { Import = import.Id });
 
         await AssertEndedAsync(moved, run, hasSuccessor: removal == Removal.DeletionAndSuccessor);

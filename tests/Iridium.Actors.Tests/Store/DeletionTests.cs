@@ -246,7 +246,7 @@ public sealed class DeletionTests : StoreTest
         Assert.Equal("1 2 4 5 6", await KeptAsync());
         await SweepAsync(Now.AddDays(6));
         Assert.Equal("1 2 4 5 6", await KeptAsync());
-        await Store.Deployments.SetCanaryAsync(versions[3] with { Version = 6 }, null);
+        await Store.Deployments.SetCanaryAsync(versions[3] with { Version = 6 }, null, Now);
         await SweepAsync(Now.AddDays(8));
         Assert.Equal("1 5 6", await KeptAsync());
         Assert.Equal(1, Database.Count("iridium_origin"));

@@ -45,7 +45,10 @@ public sealed class PauseTests : StoreTest
         await Store.Tenants.UpdateAsync(Tenant, new() { IsSuspended = false });
 
         Assert.Equal(["shop/a"], await DueAsync());
-        Assert.Equal("cart/a", Assert.Single(await Store.Catalog.ListAsync(Tenant, Suspended, 10)).Id.Name);
+        Assert.Equal(
+            [DeploymentState.Paused, DeploymentState.Active],
+            (await Store.Catalog.ListAsync(Tenant, new(), 10)).Select(program => program.DeploymentState)
+        );
         Assert.Equal(CommitOutcome.Fenced, await Store.CommitAsync(Creation(NewProgram("cart/b", of: cart))));
         await DeleteTenantAsync();
         Assert.Equal(0, Database.Count("iridium_pause"));
@@ -67,6 +70,25 @@ public sealed class PauseTests : StoreTest
         await SweepAsync(Now);
 
         Assert.Equal(0, Database.Count("iridium_pause"));
+    }
+
+    [Fact]
+    public async Task The_sweep_finishes_a_disabling_and_a_late_step_ends_nothing_newer()
+    {
+        DeploymentRecord cart = await DeployAsync("cart");
+        DeploymentRecord disabled = cart with { State = DeploymentState.Disabled };
+        ProgramRecord old = await CreateAsync("cart/a", Due, of: cart);
+        Assert.True(await Store.States.TrySetAsync(cart, DeploymentState.Disabled, Now));
+        Assert.False(await Store.States.TrySetAsync(disabled, DeploymentState.Active, Now));
+        StoredPause? pause = await Store.Database.FindAsync<StoredPause>($"SELECT * FROM iridium_pause");
+
+        await SweepAsync(Now);
+
+        Assert.False(await Store.OverwriteAsync(old, Due));
+        Assert.True(await Store.States.TrySetAsync(disabled, DeploymentState.Active, Now));
+        await CreateAsync("cart/b", Due, of: cart);
+        Assert.False(await Store.States.ContinueDisablingAsync(pause!, Now));
+        Assert.Equal(["cart/b"], await DueAsync());
     }
 
     private async Task<IEnumerable<string>> DueAsync() =>

@@ -58,6 +58,25 @@ public sealed class TestClockTests(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task The_clock_stops_at_each_occurrence_of_a_deployment_that_is_active()
+    {
+        await StartAsync();
+        await DeployAsync(
+            "app",
+            "from iridium import on\n@on(cron='0 9 * * *', tz='Europe/Berlin')\ndef f(e): note('x')"
+        );
+        IDeploymentHandle app = _host.Client.GetDeploymentHandle("app");
+        await AdvanceAsync(days: 2);
+        await app.SetStateAsync(DeploymentState.Paused);
+        await AdvanceAsync(days: 2);
+        await app.SetStateAsync(DeploymentState.Active);
+
+        await AdvanceAsync(days: 1);
+
+        Assert.Equal("8 x,32 x,96 x,104 x", string.Join(',', _notes));
+    }
+
+    [Fact]
     public async Task The_time_until_an_expiry_counts_from_the_end_of_a_blocking_call_also_in_a_replay()
     {
         const string Source = "def run(): instance('app', 'callee').work()\ndef work(): time.sleep(8)";

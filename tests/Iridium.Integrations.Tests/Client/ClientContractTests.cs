@@ -282,6 +282,22 @@ public abstract class ClientContractTests(TestApplication node)
     }
 
     [Fact]
+    public async Task A_deploy_reports_the_state_and_the_schedules()
+    {
+        IProgramHandle shop = await DeployAsync();
+        await node.Client.ForTenant(Client.Tenant).GetDeploymentHandle("shop").SetStateAsync(DeploymentState.Paused);
+
+        Deployment next = await Client.DeployAsync(
+            "shop",
+            new("from iridium import on\n@on(every=60)\ndef f(event): pass", "shop.py")
+        );
+
+        Assert.Equal((DeploymentState.Paused, next.DeployedAt.AddMinutes(1)), (next.State, next.NextOccurrence));
+        Assert.Equal(TimeSpan.FromMinutes(1), Assert.Single(next.Triggers).Every);
+        await Assert.ThrowsAsync<ProgramSuspendedException>(() => shop.CallAsync<int>("add", [1]));
+    }
+
+    [Fact]
     public async Task A_caller_that_stops_waiting_does_not_stop_the_call()
     {
         IProgramHandle shop = await DeployAsync();

@@ -105,7 +105,7 @@ internal sealed class RateLimitTable(SqlDatabase database)
             List<Row> first = await transaction.QueryAsync<Row>(
                 $"""
                 SELECT n.tenant, n.key, EXISTS (SELECT 1 FROM iridium_program p
-                    WHERE {isOwn} AND {StoredStatus.IsAlive("p")} AND {PauseTable.OfProgram} IS NULL) AS can_run
+                    WHERE {isOwn} AND {StoredStatus.IsAlive("p")} AND {PauseTable.ProgramMayRun}) AS can_run
                 {Waiting} AND n.awaits = {limit}
                     AND n.tenant = (SELECT id FROM iridium_tenant t
                         WHERE name = {tenant} AND NOT {PauseTable.IsSuspended($"t.id")})

@@ -212,7 +212,7 @@ internal sealed class CatalogQueries(SqlDatabase database)
                 $"t.id"
             )} IS NULL
                 AND (SELECT 1 {waiting} AND p.tenant = t.id AND p.wake_at <= {until}
-                    AND {PauseTable.OfProgram} IS NULL ORDER BY p.wake_at LIMIT 1) IS NOT NULL
+                    AND {PauseTable.ProgramMayRun} ORDER BY p.wake_at LIMIT 1) IS NOT NULL
             """
         );
     }
@@ -236,8 +236,8 @@ internal sealed class CatalogQueries(SqlDatabase database)
         );
         SqlText due = $"""
             SELECT (SELECT t.name FROM iridium_tenant t WHERE t.id = p.tenant) AS tenant, p.name, p.instance, p.wake_at
-            FROM iridium_program p {rows} NOT {PauseTable.IsSuspended($"p.tenant")}
-                AND p.wake_at <= {until} AND {PauseTable.OfProgram} IS NULL AND {CatalogTable.IsVisible}
+            FROM iridium_program p {rows} p.wake_at <= {until}
+                AND {PauseTable.ProgramMayRun} AND {CatalogTable.IsVisible}
             """;
         SqlText page = $"ORDER BY p.wake_at, p.instance LIMIT {limit}";
         DateTimeOffset time = after?.WakeAt ?? DueProgram.Stalled;

@@ -16,6 +16,7 @@ internal static class CatalogTable
             p.waits_at,
         p.labels, p.preferred_node, p.dismissed_failures, p.sender, p.previous_deletion, p.started_by, p.parent,
         p.parent_sender, p.old_calls, {PauseTable.OfProgram} AS pause,
+        {DeploymentStates.Of($"p.tenant", $"o.deployment")} AS deployment_state,
         {ImportTable.IsPublished("p")} AS is_published
         """;
 
@@ -64,6 +65,7 @@ internal static class CatalogTable
             $"""
             INSERT INTO iridium_program (tenant, origin, {columns:names})
             SELECT o.tenant, o.id, {columns:values} {OriginTable.ByKey(origin)} AND {PauseTable.OfOrigin} IS NULL
+                AND {DeploymentStates.Of($"o.tenant", $"o.deployment")} IS NULL
                 AND NOT EXISTS (SELECT 1 FROM iridium_tombstone WHERE instance = {program.Instance})
                 AND NOT EXISTS (SELECT 1 FROM iridium_deletion WHERE tenant = {origin.Tenant}
                     AND subject = {DeletionLog.SubjectOf(name)} AND number > {program.PreviousDeletion})
@@ -213,6 +215,7 @@ internal static class CatalogTable
                 ? new Parentage(name, sender)
                 : null,
             Suspension = row.LongOrNull("pause"),
+            DeploymentState = DeploymentStates.Read(row),
             IsStaged = !row.Bool("is_published"),
         };
 

@@ -21,7 +21,8 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
     private static SqlText Select(string tenant) =>
         $"""
             SELECT CAST({tenant} AS TEXT) AS tenant, name, version, template, image, deployed_at, canary_percent,
-                stable_version, {PauseTable.OfVersion} AS pause
+                stable_version, schedules, {PauseTable.OfVersion} AS pause,
+                {DeploymentStates.Of($"d.tenant", $"d.name")} AS deployment_state
             FROM iridium_deployment d WHERE tenant = {TenantTable.IdOf(tenant)} AND {ImportTable.IsPublished("d")}
             """;
 
@@ -53,6 +54,7 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
             SqlText insert = $"{Insert(tenant, deployment, import)} WHERE {followsLatest}";
             if (await transaction.ExecuteAsync(insert) == 0)
                 return false;
+            await ScheduleTable.AlignAsync(transaction, tenant, name, deployment.DeployedAt);
             VersionPruning.Schedule(transaction, tenant, deployment, options.KeptVersions);
             Revisions.Advance(transaction, deployment.Tenant);
             return true;
@@ -70,6 +72,8 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
             ("image", version.Image.Hex),
             ("deployed_at", version.DeployedAt),
             ("handlers", version.Handlers),
+            ("schedules", version.Schedules),
+            ("occurs_at", ScheduleState.Parse(version.Schedules).Min(schedule => schedule.Next)),
             ("canary_percent", version.Canary?.Percent ?? 0),
             ("stable_version", version.Canary?.StableVersion ?? 0),
         ];
@@ -78,7 +82,7 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
 
     /// <summary>Changes the size of a canary, or with null gives its version to all keys.</summary>
     /// <returns>False if the version is no longer the latest, or cannot be limited because all keys have it.</returns>
-    public Task<bool> SetCanaryAsync(DeploymentRecord deployment, int? percent) =>
+    public Task<bool> SetCanaryAsync(DeploymentRecord deployment, int? percent, DateTimeOffset now) =>
         database.WriteAsync("deploy", async transaction =>
         {
             if (await TenantTable.LockAsync(transaction, deployment.Tenant) is not { } tenant)
@@ -92,6 +96,7 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
                 """;
             if (await transaction.ExecuteAsync(update) == 0)
                 return false;
+            await ScheduleTable.AlignAsync(transaction, tenant, deployment.Name, now);
             Revisions.Advance(transaction, deployment.Tenant);
             return true;
         });
@@ -184,6 +189,7 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
             $"tenant = {tenant} AND name = {name}"
         );
         OriginTable.DeleteUnused(transaction, tenant, name);
+        DeploymentStates.Delete(transaction, tenant, name);
         BlobTable.ReleaseDeployment(transaction, tenant, name);
         return deletion;
     }
@@ -194,6 +200,8 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
             Canary = new Canary(row.Int("canary_percent"), row.Int("stable_version")) is { Percent: > 0 } canary
                 ? canary
                 : null,
+            State = DeploymentStates.Read(row),
+            Schedules = row.TextOrNull("schedules"),
             IsSuspended = row.LongOrNull("pause") is not null,
         };
 }

@@ -65,7 +65,8 @@ internal sealed class VersionPruning(SqlDatabase database, DateTimeOffset now, T
                 OR EXISTS (SELECT 1 FROM iridium_program p {Db.Index("iridium_program_origin")}
                     WHERE p.status IN ('stalled', 'faulted') AND {mayHaveRun})
                 OR CASE WHEN EXISTS (SELECT 1 FROM iridium_pause WHERE tenant = {version.Tenant}) THEN EXISTS (
-                    SELECT 1 FROM iridium_program p WHERE {PauseTable.OfProgram} IS NOT NULL AND {mayHaveRun}) END
+                    SELECT 1 FROM iridium_program p WHERE NOT {PauseTable.ProgramMayRun} AND {mayHaveRun}
+                        AND (p.ended_at IS NULL OR {PauseTable.OfProgram} IS NOT NULL)) END
             """
         );
     }

@@ -100,7 +100,7 @@ internal sealed class DeletionJobs(SqlDatabase database)
         DeletionLog.Hold(transaction, isAlone: true);
         if (await TenantTable.LockAsync(transaction, job.Description.Tenant) is not { } id)
             return (true, null);
-        if (!await EventRouter.TryCancelAsync(transaction, id, name))
+        if (!await EventRouter.TryCancelAsync(transaction, id, name, "Its deployment was deleted."))
         {
             await JobTable.RequireRoomAsync(transaction, job, maxJobs);
             return (false, null);

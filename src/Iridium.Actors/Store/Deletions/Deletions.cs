@@ -226,7 +226,7 @@ internal sealed class Deletions(SqlDatabase database)
     }
 
     /// <summary>Notifies the program's watchers, and drops the calls that a successor would otherwise get.</summary>
-    private static void EndWatches(SqlTransaction transaction, LockedProgram program)
+    public static void EndWatches(SqlTransaction transaction, LockedProgram program)
     {
         Notices.AnnounceEnd(transaction, $"{program.Tenant}", program.Record.Id.Name);
         Notices.DeleteByTarget(transaction, $"{program.Tenant}", program.Record.Id.Name);

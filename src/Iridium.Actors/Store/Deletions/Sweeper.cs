@@ -45,7 +45,7 @@ internal sealed class Sweeper(ProgramStore store, StoreOptions options)
         [
             () => DeleteEndedAsync(HistoryRetention.Cutoff(now, endedRetention)),
             () => new ImportTable(store.Database).SweepAsync(),
-            () => store.Pauses.SweepAsync(),
+            () => store.Pauses.SweepAsync(now),
             () => store.Deletions.PurgeAnyPageAsync(),
             () => DeletionLog.SweepAsync(store.Database, HistoryRetention.Cutoff(now, nameRetention)),
             () => store.Results.SweepAsync(now),

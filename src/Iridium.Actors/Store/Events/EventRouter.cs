@@ -42,6 +42,7 @@ internal sealed class EventRouter(SqlDatabase database)
 
     private sealed record Waiting(EventRoute Route, long Run, long Position, DateTimeOffset PublishedAt);
 
+    /// <summary>Reads the deployments that get events, which the disabled ones do not.</summary>
     /// <param name="deployment">Null for all that have handlers.</param>
     /// <param name="import">The import whose staged deployments to read; null for the published ones.</param>
     public static SqlQuery<Subscriber> ReadSubscribers(
@@ -62,6 +63,7 @@ internal sealed class EventRouter(SqlDatabase database)
                 $"(d.handlers <> '' OR s.handlers <> '')",
                 $"d.name = {deployment}"
             )}
+                AND COALESCE({DeploymentStates.Of($"d.tenant", $"d.name")}, 'active') <> 'disabled'
                 AND d.version = (
                     SELECT MAX(v.version) FROM iridium_deployment v WHERE v.tenant = d.tenant AND v.name = d.name)
             ORDER BY d.name
@@ -109,8 +111,12 @@ internal sealed class EventRouter(SqlDatabase database)
     }
 
     /// <summary>The same for all instances of a deployment. The transaction must hold the tenant's lock.</summary>
-    public static ValueTask<bool> TryCancelAsync(SqlTransaction transaction, long tenant, string deployment) =>
-        TryCancelAsync(transaction, tenant, IsOf(deployment), "Its deployment was deleted.");
+    public static ValueTask<bool> TryCancelAsync(
+        SqlTransaction transaction,
+        long tenant,
+        string deployment,
+        string reason
+    ) => TryCancelAsync(transaction, tenant, IsOf(deployment), reason);
 
     /// <summary>Routes all rows of a deployment again whose handlers were chosen from others than it has now.</summary>
     /// <returns>False if the deployment has changed meanwhile.</returns>
@@ -275,7 +281,13 @@ internal sealed class EventRouter(SqlDatabase database)
         );
 
         long salt = database.Environment.NewAscendingId();
-        EventRoute[] wanted = current.Route(header.Rows[0], salt);
+        StoredEvent addressed = await ScheduleTable.ReaddressAsync(
+            transaction,
+            tenant,
+            current.Deployment,
+            header.Rows[0]
+        );
+        EventRoute[] wanted = current.Route(addressed, salt);
         if (pinned is not null)
         {
             EventRoute[] own = [.. header.Rows[0].Route(current.Deployment, pinned.Handlers, salt)];

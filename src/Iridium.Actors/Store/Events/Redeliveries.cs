@@ -153,7 +153,7 @@ internal sealed class Redeliveries(SqlDatabase database)
         // Only its program gives a run's cause a call, when the handler starts.
         bool hasStarted =
             RunCause.Parser.ParseFrom(row.Bytes("cause")).Call.Length > 0
-            || row.DecodedOrNull("outcome") == RunTable.HandledBefore;
+            || row.DecodedOrNull("outcome") is RunTable.HandledBefore or RunTable.Overlapped;
         RunStatus status = row.Named<RunStatus>("status");
         return new PastRun(row.Long("number"), row.Text("program"), row.Text("handler"), status, hasStarted)
         {
@@ -180,7 +180,7 @@ internal sealed class Redeliveries(SqlDatabase database)
             row => new ExaminedEvent(row.Long("number"), EventLog.ToHeader(row), row.Long("bytes"))
         );
         if (found.Rows is not [var subscriber])
-            return [];
+            throw new ProgramSuspendedException($"The deployment '{scope.Deployment}' has been disabled or deleted.");
         long[] numbers = [.. page.Select(logged => logged.Number)];
         List<(long Event, PastRun Run)> rows = await transaction.QueryAsync(
             $"""

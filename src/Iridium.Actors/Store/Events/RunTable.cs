@@ -39,8 +39,9 @@ internal sealed class RunTable(SqlDatabase database)
     /// <summary>About how many runs of calls and timers a program keeps, apart from those in progress.</summary>
     public const int MaxPerProgram = 1000;
 
-    /// <summary>The only reason for which a skipped run must not be delivered again.</summary>
-    public const string HandledBefore = "Its instance has handled it before the export.";
+    /// <summary>The only reasons for which a skipped run must not be delivered again.</summary>
+    public const string HandledBefore = "Its instance has handled it before the export.",
+        Overlapped = "An earlier occurrence of its schedule had not ended.";
 
     /// <summary>Pruning reads all runs of a program. Keys are hashes, so one run in this many does it.</summary>
     private const int PruneInterval = 256;
@@ -130,19 +131,29 @@ internal sealed class RunTable(SqlDatabase database)
         );
 
     /// <summary>Finishes the runs of deleted programs' events, and keeps them from being purged with those.</summary>
-    public static void Detach(SqlTransaction transaction, long tenant, long[] instances)
-    {
-        const string Reason = "Its instance was deleted.";
+    public static void Detach(SqlTransaction transaction, long tenant, long[] instances) =>
         transaction.Add(
             $"""
-            UPDATE {ByInstance} SET instance = NULL, ended_at = COALESCE(ended_at, {Db.Now}),
-                status = CASE WHEN ended_at IS NULL THEN 'cancelled' WHEN status = 'failed' THEN 'dismissed'
-                    ELSE status END,
-                outcome = CASE WHEN ended_at IS NULL THEN {Reason:encoded} ELSE outcome END
+            UPDATE {ByInstance} SET instance = NULL, {Closed("Its instance was deleted.", Db.Now)}
             WHERE tenant = {tenant} AND instance IN {instances} AND instance IS NOT NULL AND event IS NOT NULL
             """
         );
-    }
+
+    /// <summary>Finishes the runs of programs that have been ended without running.</summary>
+    public static void Close(
+        SqlTransaction transaction,
+        long tenant,
+        long[] instances,
+        string reason,
+        DateTimeOffset now
+    ) =>
+        transaction.Add(
+            $"""
+            UPDATE {ByInstance} SET {Closed(reason, $"{now}")}
+            WHERE tenant = {tenant} AND instance IN {instances} AND instance IS NOT NULL
+                AND (ended_at IS NULL OR status = 'failed')
+            """
+        );
 
     public static void DeleteOfEvents(SqlTransaction transaction, long tenant, long[] events) =>
         transaction.Add($"DELETE FROM iridium_run WHERE tenant = {tenant} AND event IN {events}");
@@ -203,6 +214,24 @@ internal sealed class RunTable(SqlDatabase database)
             row => new ListedRun(row.Long("number"), row.Text("program"), Read(row))
         );
     }
+
+    public Task<long> CountUnfinishedAsync(string tenant, string deployment) =>
+        database.FindAsync<long>(
+            $"""
+            SELECT COUNT(*) FROM iridium_run r {Db.Index("iridium_run_status")}
+            WHERE tenant = {TenantTable.IdOf(tenant)} AND status IN ('queued', 'running', 'waiting')
+                AND status <> 'succeeded' AND deployment || '' = {deployment} AND {ImportTable.IsPublished("r")}
+            """
+        );
+
+    /// <summary>Returns the assignments that cancel an unfinished run, and dismiss a failed one.</summary>
+    private static SqlText Closed(string reason, SqlText now) =>
+        $"""
+            ended_at = COALESCE(ended_at, {now}),
+                status = CASE WHEN ended_at IS NULL THEN 'cancelled' WHEN status = 'failed' THEN 'dismissed'
+                    ELSE status END,
+                outcome = CASE WHEN ended_at IS NULL THEN {reason:encoded} ELSE outcome END
+            """;
 
     private static SqlText IsOfCall(ProgramRecord program, long key) =>
         $"tenant = {TenantTable.IdOf(program.Id.Tenant)} AND program = {program.Id.Name} AND key = {key}";

@@ -19,6 +19,9 @@ internal sealed record Subscriber(string Deployment, VersionHandlers Latest, Ver
 
     public VersionHandlers For(string instance) => Rollout.IsInCanary(instance, CanaryPercent) ? Latest : Stable;
 
+    /// <summary>The schedules that run. During a canary, they are those of the instance without a key.</summary>
+    public Handler[] Schedules => Array.FindAll(For(Deployment).Handlers, handler => handler.Times is not null);
+
     /// <summary>Returns the calls that take an event to its handlers, which are all of one version.</summary>
     /// <remarks>
     /// During a canary, if a handler of either version is per subject, the subject's instance chooses the version.
@@ -30,6 +33,9 @@ internal sealed record Subscriber(string Deployment, VersionHandlers Latest, Ver
         if (CanaryPercent == 0)
             return RouteTo(Latest);
         string? shared = RouteTo(Latest).Concat(RouteTo(Stable)).FirstOrDefault(route => !route.IsPlain)?.Target;
+        // An occurrence is for the version whose schedules run.
+        if (published.IsOccurrence)
+            shared = Deployment;
         VersionHandlers chosen = For(shared ?? $"{published.Source}\n{published.Id}");
         return Array.ConvertAll(RouteTo(chosen), ToChosen);
 

@@ -188,22 +188,46 @@ internal sealed class InboxTable(SqlDatabase database)
         return WriteAsync(transaction => transaction.Add($"{change} WHERE {Db.Rows(Unchanged(notice))}"));
     }
 
-    /// <summary>Returns the ranges that have due rows.</summary>
+    /// <summary>Returns the ranges that have due rows, and in the same statement whether a schedule is due.</summary>
+    /// <param name="horizon">Until when an occurrence counts as due, on the programs' clock.</param>
     /// <param name="window">For how long a row may have been due; null for any time.</param>
     /// <param name="ahead">How far in the future a row may be due.</param>
-    public Task<IReadOnlyList<InboxRange>> ListDueRangesAsync(TimeSpan? window = null, TimeSpan ahead = default) =>
-        database.QueryAsync(
-            $"""
+    public async Task<(InboxRange[] Ranges, bool HasOccurrences)> PollAsync(
+        DateTimeOffset horizon,
+        TimeSpan? window = null,
+        TimeSpan ahead = default
+    )
+    {
+        SqlText query = $"""
             SELECT t.name, due.deployment, due.state FROM (
                 SELECT DISTINCT tenant, deployment, state FROM iridium_inbox n {Db.Index("iridium_inbox_due")}
                 WHERE {IsDue(window, ahead)}) due
             JOIN iridium_tenant t ON t.id = due.tenant WHERE t.name IS NOT NULL
-            """,
-            row => new InboxRange(row.Text("name"), row.TextOrNull("deployment"), row.Named<InboxState>("state"))
-        );
+            UNION ALL SELECT NULL, NULL, NULL WHERE {ScheduleTable.Earliest(horizon)} IS NOT NULL
+            """;
+        IReadOnlyList<InboxRange?> rows = await database.QueryAsync(query, ToRange).ConfigureAwait(false);
+        return ([.. rows.OfType<InboxRange>()], rows.Contains(null));
+
+        static InboxRange? ToRange(SqlRow row) =>
+            row.TextOrNull("name") is { } tenant
+                ? new InboxRange(tenant, row.TextOrNull("deployment"), row.Named<InboxState>("state"))
+                : null;
+    }
+
+    /// <summary>Makes all rows of a tenant due that a pause may have postponed.</summary>
+    /// <param name="deployment">The one whose events are meant; null for all.</param>
+    public Task ReleaseAsync(string tenant, string? deployment)
+    {
+        SqlText postponed = $"""
+            FROM iridium_inbox {Db.Index("iridium_inbox_range")}
+            WHERE tenant = {TenantTable.IdOf(tenant)} AND state = 'postponed' AND due_at IS NOT NULL
+                AND COALESCE(deployment = {deployment}, TRUE) {Db.SkipLocked}
+            """;
+        return database.ExecuteAsync("resume", $"UPDATE iridium_inbox SET {MakeDue} WHERE {Db.Rows(postponed)}");
+    }
 
     /// <summary>Reads the rows of a range that have been due longest.</summary>
-    /// <inheritdoc cref="ListDueRangesAsync" path="/param"/>
+    /// <inheritdoc cref="PollAsync" path="/param"/>
     public Task<IReadOnlyList<DueRow>> ScanAsync(
         InboxRange range,
         TimeSpan? window,

@@ -29,6 +29,13 @@ internal sealed class LeaseTable(SqlDatabase database)
     /// <summary>Those of some earlier reading, so that the next reads only the changes since.</summary>
     private volatile Revisions _revisions = Revisions.None;
 
+    /// <summary>The revision up to which this node obeys all pauses. Each renewal writes it.</summary>
+    public long AppliedRevision
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
     /// <summary>Lists the nodes that host programs, and those that are still joining.</summary>
     public static ValueTask<List<RegisteredNode>> DescribeAsync(SqlTransaction transaction) =>
         transaction.QueryAsync(
@@ -110,6 +117,16 @@ internal sealed class LeaseTable(SqlDatabase database)
             .ConfigureAwait(false);
         return [.. written.Where(one => one.Statement.Changes == 1).Select(one => one.Verdict)];
     }
+
+    /// <summary>Returns whether every node that has a lease obeys the pauses up to a revision.</summary>
+    /// <remarks>A revision above the store's is from before a rewind.</remarks>
+    public Task<bool> IsAppliedAsync(long revision) =>
+        database.FindAsync<bool>(
+            $"""
+            SELECT NOT EXISTS (SELECT 1 FROM iridium_node n, iridium_store s
+                WHERE NOT n.is_revoked AND (n.applied_revision BETWEEN {revision} AND s.revision) IS NOT TRUE)
+            """
+        );
 
     /// <summary>Returns whether a node that owns programs holds a lease, and if not, whether it has crashed.</summary>
     public async Task<OwnerStatus> FindOwnerAsync(long node) =>
@@ -208,13 +225,13 @@ internal sealed class LeaseTable(SqlDatabase database)
             """
         );
 
-    private static void Renew(SqlTransaction transaction, NodeRecord node)
+    private void Renew(SqlTransaction transaction, NodeRecord node)
     {
         DeletionLog.ReadLatest(transaction);
         transaction.Add(
             $"""
             UPDATE iridium_node SET renewed_at = {Db.Now}, uid = NULLIF({node.Member.Uid}, 0),
-                is_stopping = {node.IsStopping},
+                is_stopping = {node.IsStopping}, applied_revision = {AppliedRevision},
                 unreachable = {string.Join(' ', node.Unreachable)}, problem = {node.Problem}
             WHERE id = {node.Id} AND is_removed = FALSE
             """

@@ -90,7 +90,11 @@ internal sealed partial record StoreTable(string Name, string Size)
             ExpiresAt = "purge_at",
         },
         new("iridium_blob_hold", "250 + 2 * #holder") { Kind = StorageKind.Code },
-        new("iridium_deployment", "400 + 2 * #name + #handlers") { Kind = StorageKind.Code, Deployment = "@name" },
+        new("iridium_deployment", "400 + 2 * #name + #handlers + #schedules")
+        {
+            Kind = StorageKind.Code,
+            Deployment = "@name",
+        },
         new("iridium_origin", "500 + 2 * #deployment") { Kind = StorageKind.Code, Deployment = "@deployment" },
         // The deletion of a tenant and its revoked tokens outlive it, and must not count toward a namesake.
         new(

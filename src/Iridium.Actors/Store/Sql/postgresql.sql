@@ -49,6 +49,7 @@ CREATE TABLE iridium_node (
     is_removed BOOLEAN NOT NULL DEFAULT FALSE, -- It is no longer a member, and stops when it reads this.
     unreachable TEXT NOT NULL DEFAULT '',   -- The ids of the lease holders that it cannot reach.
     problem TEXT,                           -- Why it cannot join.
+    applied_revision BIGINT,                -- It obeys every pause up to this revision of the store.
     iridium_version TEXT NOT NULL,
     host_functions TEXT NOT NULL,
     PRIMARY KEY (id)
@@ -160,12 +161,14 @@ CREATE TABLE iridium_rate_limit (
 
 -- What does not run, and why. The scope is a tenant, a deployment, or the rows whose imported_by is this id. An import
 -- begins as 'staging', and becomes 'import' when it is published or else 'abandoned'. Only published rows are visible.
+-- A disabled deployment has the reason 'disabling' until its instances have ended and its runs are cancelled.
 CREATE TABLE iridium_pause (
     tenant BIGINT NOT NULL,
     id BIGINT NOT NULL UNIQUE,
     scope TEXT NOT NULL CHECK (scope IN ('tenant', 'deployment', 'import')),
     deployment TEXT COLLATE "C",
-    reason TEXT NOT NULL CHECK (reason IN ('operator', 'move', 'staging', 'import', 'abandoned')),
+    reason TEXT NOT NULL CHECK (reason IN
+        ('operator', 'disabling', 'disabled', 'move', 'staging', 'import', 'abandoned')),
     renewed_at TIMESTAMPTZ,                 -- When the node that stages an import was last alive.
     steps BIGINT NOT NULL DEFAULT 0,        -- The transactions that an import has committed.
     PRIMARY KEY (tenant, id),
@@ -223,8 +226,12 @@ CREATE TABLE iridium_deployment (
     awaited_at TIMESTAMPTZ,                 -- When the sweep last found a waiting program that may have run on it.
     imported_by BIGINT,                     -- The import that has brought it, unless it was resumed on its own.
     handlers TEXT,                          -- Null unless it has any, or its instances expire.
+    schedules TEXT,                         -- In the latest version: how far each schedule has come, as JSON.
+    occurs_at TIMESTAMPTZ,                  -- Their next occurrence, on the programs' clock; null during a pause.
     PRIMARY KEY (tenant, name, version)
 );
+-- The deployments whose schedules are due.
+CREATE INDEX iridium_deployment_occurs ON iridium_deployment (occurs_at, tenant, name) WHERE occurs_at IS NOT NULL;
 -- The old versions to check.
 CREATE INDEX iridium_deployment_check ON iridium_deployment (check_at) WHERE check_at IS NOT NULL;
 -- Whether a version refers to a blob.

@@ -3,22 +3,31 @@ using Iridium.Actors.Store.Sql;
 
 namespace Iridium.Actors.Store;
 
+/// <param name="Deployment">Null unless that is its scope.</param>
+internal sealed record StoredPause(long Id, long Tenant, string? Deployment);
+
 /// <summary>What does not run, and why. <see cref="ImportTable"/> writes the pauses of imports.</summary>
 /// <remarks>
-/// A program in the scope of a pause is never activated, and a deployment in it creates no instances. Whoever adds a
-/// pause then fences the programs. An operator's pause of a whole tenant is the exception: nodes read it with the
-/// tenant's settings, and stop its programs themselves, including the unnamed ones.
+/// A program in the scope of a pause is never activated, and a deployment in it creates no instances. A move or an
+/// import also freezes the rows, so whoever adds its pause then fences the programs. An operator's pause of a tenant or
+/// a deployment only stops code: nodes read it with the tenant's settings, stop its programs, and confirm that.
 /// </remarks>
 internal sealed class PauseTable(SqlDatabase database)
 {
-    /// <summary>The id of a pause that suspends the program <c>p</c>; null if there is none.</summary>
-    public static readonly SqlText OfProgram = Find($"p.tenant", DeploymentOfProgram, $"p.imported_by");
+    /// <summary>The id of the move or the import that suspends the program <c>p</c>; null if there is none.</summary>
+    public static readonly SqlText OfProgram = Find($"p.tenant", $"p.imported_by");
 
     /// <summary>The same for the version <c>d</c> of a deployment.</summary>
-    public static readonly SqlText OfVersion = Find($"d.tenant", $"d.name", $"d.imported_by");
+    public static readonly SqlText OfVersion = Find($"d.tenant", $"d.imported_by");
 
     /// <summary>The same for a new program of the origin <c>o</c>.</summary>
-    public static readonly SqlText OfOrigin = Find($"o.tenant", $"o.deployment", $"NULL");
+    public static readonly SqlText OfOrigin = Find($"o.tenant", $"NULL");
+
+    /// <summary>The condition that no pause of any kind has the program <c>p</c> in its scope.</summary>
+    public static readonly SqlText ProgramMayRun = MayRun($"p.tenant", DeploymentOfProgram, $"p.imported_by");
+
+    /// <summary>The same for the version <c>d</c> of a deployment.</summary>
+    public static readonly SqlText VersionMayRun = MayRun($"d.tenant", $"d.name", $"d.imported_by");
 
     private static SqlText DeploymentOfProgram =>
         $"(SELECT own.deployment FROM iridium_origin own WHERE own.id = p.origin)";
@@ -42,7 +51,9 @@ internal sealed class PauseTable(SqlDatabase database)
 
     /// <summary>No index has the suspended programs, so a query asks this before it looks for them.</summary>
     public static ValueTask<bool> HasAnyAsync(SqlTransaction transaction, string tenant) =>
-        transaction.FindAsync<bool>($"SELECT 1 FROM iridium_pause WHERE tenant = {TenantTable.IdOf(tenant)} LIMIT 1");
+        transaction.FindAsync<bool>(
+            $"SELECT 1 FROM iridium_pause WHERE tenant = {TenantTable.IdOf(tenant)} AND scope <> 'deployment' LIMIT 1"
+        );
 
     /// <summary>Selects the programs <c>p</c> of an import.</summary>
     public static SqlText ProgramsOf(SqlText tenant, SqlText import) =>
@@ -171,27 +182,42 @@ internal sealed class PauseTable(SqlDatabase database)
             return versions;
         });
 
-    /// <summary>Ends the pause of an import whose parts have all been resumed or deleted one by one.</summary>
+    /// <summary>
+    /// Ends the pause of an import whose parts have all been resumed or deleted one by one, or continues to disable a
+    /// deployment, in case the node that has begun that has failed.
+    /// </summary>
     /// <returns>Whether there may be more.</returns>
-    public Task<bool> SweepAsync()
+    public async Task<bool> SweepAsync(DateTimeOffset now)
     {
-        SqlText empty = $"""
-            SELECT z.id FROM iridium_pause z WHERE z.reason = 'import'
-                AND (SELECT 1 FROM iridium_deployment d WHERE d.tenant = z.tenant AND d.imported_by = z.id LIMIT 1)
-                    IS NULL
-                AND (SELECT 1 {ProgramsOf($"z.tenant", $"z.id")} LIMIT 1) IS NULL
+        SqlText unfinished = $"""
+            SELECT s.id, s.tenant, s.deployment FROM iridium_pause s WHERE CASE s.reason
+                WHEN 'disabling' THEN {MoveOf($"s.tenant")} IS NULL
+                WHEN 'import' THEN (SELECT 1 {ProgramsOf($"s.tenant", $"s.id")} LIMIT 1) IS NULL AND
+                    (SELECT 1 FROM iridium_deployment d WHERE d.tenant = s.tenant AND d.imported_by = s.id LIMIT 1)
+                        IS NULL END
             LIMIT 1
             """;
-        return database.WriteIfAnyAsync("sweep", empty, async (transaction, ids) =>
-            await transaction.ExecuteAsync($"DELETE FROM iridium_pause WHERE id IN {ids}") > 0
-        );
+        if (await database.FindAsync<StoredPause>(unfinished).ConfigureAwait(false) is not { } pause)
+            return false;
+        if (pause.Deployment is null)
+            await database
+                .ExecuteAsync("sweep", $"DELETE FROM iridium_pause WHERE id = {pause.Id}")
+                .ConfigureAwait(false);
+        else
+            await new DeploymentStates(database).ContinueDisablingAsync(pause, now).ConfigureAwait(false);
+        return true;
     }
 
-    private static SqlText Find(SqlText tenant, SqlText deployment, SqlText import) =>
+    private static SqlText Find(SqlText tenant, SqlText import) =>
         $"""
-            (SELECT z.id FROM iridium_pause z WHERE z.tenant = {tenant} AND CASE z.scope
-                WHEN 'tenant' THEN z.reason <> 'operator' WHEN 'import' THEN z.id = {import}
-                ELSE z.deployment = {deployment} END LIMIT 1)
+            (SELECT z.id FROM iridium_pause z
+                WHERE z.tenant = {tenant} AND (z.reason = 'move' OR z.id = {import}) LIMIT 1)
+            """;
+
+    private static SqlText MayRun(SqlText tenant, SqlText deployment, SqlText import) =>
+        $"""
+            ((SELECT 1 FROM iridium_pause z WHERE z.tenant = {tenant} AND CASE z.scope WHEN 'tenant' THEN TRUE
+                WHEN 'import' THEN z.id = {import} ELSE z.deployment = {deployment} END LIMIT 1) IS NULL)
             """;
 
     private static SqlText OfTenant(SqlText tenant, SqlText reason) =>

@@ -63,6 +63,21 @@ internal sealed class TenantTable(SqlDatabase database)
     public Task<TenantDescription?> FindAsync(string tenant) =>
         database.FindAsync($"{Select} WHERE name = {tenant}", Read);
 
+    /// <summary>Also reads the deployments that are not active, in the same statement.</summary>
+    public async Task<(TenantDescription?, Dictionary<string, DeploymentState>)> FindWithStatesAsync(string tenant)
+    {
+        SqlText query = $"""
+            SELECT t.*, z.deployment, {DeploymentStates.OfPause} AS deployment_state
+            FROM ({Select} WHERE name = {tenant} LIMIT 1) t
+            LEFT JOIN iridium_pause z ON z.tenant = {IdOf(tenant)} AND z.scope = 'deployment'
+            """;
+        IReadOnlyList<(TenantDescription Tenant, string? Name, DeploymentState State)> rows = await database
+            .QueryAsync(query, row => (Read(row), row.TextOrNull("deployment"), DeploymentStates.Read(row)))
+            .ConfigureAwait(false);
+        var states = rows.Where(row => row.Name is not null).ToDictionary(row => row.Name!, row => row.State);
+        return (rows is [var first, ..] ? first.Tenant : null, states);
+    }
+
     public Task<IReadOnlyList<TenantDescription>> ListAsync(string? after, int limit) =>
         database.QueryAsync(
             $"{Select} WHERE name > {after ?? ""} AND deleted_by IS NULL ORDER BY name LIMIT {limit}",

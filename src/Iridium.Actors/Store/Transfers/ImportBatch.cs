@@ -70,7 +70,7 @@ internal sealed class ImportBatch
 
     public void AddVersion(DeploymentRecord version)
     {
-        Count(0);
+        Count(version.Schedules?.Length ?? 0);
         Versions.Add(version);
     }
 

@@ -14,6 +14,7 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
 
     private readonly CancellationTokenSource _disposed = new();
     private readonly ImportTable _imports = new(database);
+    private readonly Dictionary<string, DeploymentState> _states = [];
     private Task? _renewing;
     private long _stagedVersions;
     private long _stagedBatches;
@@ -141,6 +142,8 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
                     + $"{Unchanged} Delete one of them, or import under another tenant."
             );
         Events.Publish(transaction);
+        foreach ((string deployment, DeploymentState state) in _states)
+            new DeploymentStates(database).Write(transaction, TenantId, deployment, state);
         transaction.Add(
             $"UPDATE iridium_tenant SET link_epoch = {LinkEpoch} WHERE id = {TenantId} AND link_epoch < {LinkEpoch}"
         );
@@ -208,6 +211,8 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
             joined = existing.LastOrDefault();
             if (joined is not null && !JoinsDeployment)
                 throw DeploymentExists(deployment.Key);
+            if (joined is { State: DeploymentState.Disabled })
+                DeploymentStates.RequireActive(joined.Name, joined.State);
             foreach (DeploymentRecord version in deployment)
             {
                 DeploymentRecord? same = existing.Find(other => other.Version == version.Version);
@@ -219,7 +224,11 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
                     );
                 if (same is not null)
                     continue;
-                transaction.Add(DeploymentTable.Insert(TenantId, version, $"{Id}"));
+                // A deployment that the programs join keeps its own state and schedules.
+                if (joined is null && version.State != DeploymentState.Active)
+                    _states[version.Name] = version.State;
+                DeploymentRecord added = joined is null ? version : version with { Schedules = null };
+                transaction.Add(DeploymentTable.Insert(TenantId, added, $"{Id}"));
                 inserted++;
             }
         }

@@ -55,6 +55,8 @@ public sealed class StalledRetryTests : ISchedulerHost
 
     void ISchedulerHost.PollInbox() { }
 
+    void ISchedulerHost.PublishOccurrences() { }
+
     void ISchedulerHost.FindWork() { }
 
     void ISchedulerHost.DemandLease() { }

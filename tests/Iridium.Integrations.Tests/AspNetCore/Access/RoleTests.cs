@@ -21,7 +21,8 @@ public sealed class RoleTests(SecuredApplication app) : IClassFixture<SecuredApp
         "deploy planDeployment planRollback rollback promote upgrade listVersions getRollout listDeployments "
             + "describeDeployment getDeploymentOpenApi getStubs getOpenApi listJobs describeJob setJobRate cancelJob "
             + "writeFile writeFileSingleton deleteFile deleteFileSingleton listSecrets setSecret deleteSecret "
-            + "listWebhooks describeWebhook setWebhook deleteWebhook checkHostContract"
+            + "listWebhooks describeWebhook setWebhook deleteWebhook checkHostContract getDeploymentState "
+            + "setDeploymentState"
     )]
     [InlineData(
         IridiumRoles.Approve,
@@ -33,7 +34,7 @@ public sealed class RoleTests(SecuredApplication app) : IClassFixture<SecuredApp
         "retryCall retryCallSingleton dismissFailures dismissFailuresSingleton resumeProgram resumeProgramSingleton "
             + "cancel startBatch previewBatch listJobs describeJob listJobOutcomes setJobRate cancelJob "
             + "describeDeployment getDeploymentOpenApi getOpenApi discardEvents revokeLinks resumeRateLimit "
-            + "resumeTenantRateLimit redeliver previewRedelivery"
+            + "resumeTenantRateLimit redeliver previewRedelivery getDeploymentState setDeploymentState"
     )]
     [InlineData(IridiumRoles.Monitor, "checkHostContract")]
     [InlineData(IridiumRoles.Read, null)]
@@ -77,6 +78,29 @@ public sealed class RoleTests(SecuredApplication app) : IClassFixture<SecuredApp
         Assert.Equal(isAllowed, (await app.SendAsync($"PUT {job}/rate?rate=5", null, operate)).Status != 403);
         Assert.Equal(isAllowed, (await app.SendAsync($"DELETE {job}", null, operate)).Status != 403);
         (await app.SendAsync($"DELETE {job}", null, deploy)).Is(403);
+    }
+
+    [Fact]
+    public async Task Pausing_needs_operate_and_only_deploy_disables_or_undoes_that()
+    {
+        string operate = await app.CreateTokenAsync(IridiumRoles.Operate, "states");
+        string deploy = await app.CreateTokenAsync(IridiumRoles.Deploy, "states");
+        (await SetAsync("paused", operate)).Is(404);
+        (await app.SendAsync("PUT /deployments/shop", """{"source": "def f(): pass"}""", deploy)).Is(201);
+
+        (await SetAsync("off", operate)).Is(400);
+        (await SetAsync("paused", deploy)).Is(403);
+        Assert.Equal("paused", $"{(await SetAsync("paused", operate)).Is(200)["state"]}");
+        (await SetAsync("active", deploy)).Is(403);
+        (await SetAsync("disabled", operate)).Is(403);
+        (await SetAsync("disabled", deploy)).Is(200);
+        (await SetAsync("paused", operate)).Is(403);
+        (await SetAsync("active", operate)).Is(403);
+        (await SetAsync("active", deploy)).Is(200);
+        (await SetAsync("active", deploy)).Is(200);
+
+        Task<Reply> SetAsync(string state, string token) =>
+            app.SendAsync("PUT /deployments/shop/state", $$"""{"state": "{{state}}"}""", token);
     }
 
     [Fact]

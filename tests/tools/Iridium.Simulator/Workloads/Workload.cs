@@ -58,6 +58,7 @@ internal abstract partial class Workload(Simulation world, Clients clients)
             new RateLimitWorkload(world, clients),
             new LiveWorkload(world, clients),
             new LinkWorkload(world, clients),
+            new ScheduleWorkload(world, clients),
         ];
         if (world.Focus.Workloads is [_, ..] named)
             return Array.FindAll(all, one => named.Contains(NameOf(one.GetType())));

@@ -36,6 +36,9 @@ internal sealed class SimulatedHost(Simulation world) : INotebookToolProvider
     /// <summary>Whether the next report becomes one that crashes every node that makes it.</summary>
     public bool IsPoisoned { get; set; }
 
+    /// <summary>Is raised when a report starts, with its program, what it reports, its item and its key.</summary>
+    public event Action<string?, string, string, IdempotencyKey>? Reported;
+
     public bool Has(string what, string item) => Reports.ContainsKey($"{what} {item}");
 
     /// <summary>
@@ -90,6 +93,7 @@ internal sealed class SimulatedHost(Simulation world) : INotebookToolProvider
         TimeSpan now = world.Timeline.Now;
         world.Log.Write($"{node}", $"calls the host: {report}", program);
         Reports[report] = now;
+        Reported?.Invoke(program, what, item, key);
         _keys.TryAdd(report, (key, now));
         _meanings.TryAdd(key, report);
         world.Log.Check(

@@ -280,7 +280,11 @@ internal static class ProgramsModule
                 { "Event", Event },
                 { nameof(WebhookRequest), WebhookRequest.Type },
                 // Subscriptions are read from the source, so the decorator has nothing to do.
-                { "on", "type=None, /, *, per=None, serial=False, cron=None, tz='UTC', every=None, overlap='skip'", (ref call) => Module!.Members.Members["_handler"] },
+                {
+                    "on",
+                    "type=None, /, *, per=None, serial=False, cron=None, tz='UTC', every=None, overlap='skip'",
+                    (ref call) => Module!.Members.Members["_handler"]
+                },
                 { "_handler", "function, /", (ref call) => call[0] },
                 {
                     "publish",
