@@ -91,6 +91,31 @@ public sealed class PauseTests : StoreTest
         Assert.Equal(["cart/b"], await DueAsync());
     }
 
+    [Fact]
+    public async Task Due_programs_are_parked_until_their_last_pause_has_ended()
+    {
+        DeploymentRecord cart = await DeployAsync("cart");
+        await CreateAsync("cart/a", Due, of: cart);
+        await CreateAsync("shop/a", Due, of: await DeployAsync("shop"));
+        await Store.States.TrySetAsync(cart, DeploymentState.Paused, Now);
+        Assert.Equal(1, await ParkAsync());
+        await Store.Tenants.UpdateAsync(Tenant, new() { IsSuspended = true });
+        Assert.Equal(2, await ParkAsync());
+
+        await Store.Tenants.UpdateAsync(Tenant, new() { IsSuspended = false });
+        Assert.Equal(["shop/a"], await DueAsync());
+        Assert.Equal(1, await ParkAsync());
+        await Store.States.TrySetAsync(cart with { State = DeploymentState.Paused }, DeploymentState.Active, Now);
+
+        Assert.Equal(["cart/a", "shop/a"], await DueAsync());
+
+        async Task<long> ParkAsync()
+        {
+            await SweepAsync(Now);
+            return Database.Count("iridium_program WHERE is_parked");
+        }
+    }
+
     private async Task<IEnumerable<string>> DueAsync() =>
         (await Store.Catalog.ListDueProgramsAsync(Now, null, 10)).Select(due => due.Id.Name).Order();
 }

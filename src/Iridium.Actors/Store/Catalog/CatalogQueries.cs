@@ -211,7 +211,7 @@ internal sealed class CatalogQueries(SqlDatabase database)
             WHERE t.deleted_by IS NULL AND NOT {PauseTable.IsSuspended($"t.id")} AND {PauseTable.MoveOf(
                 $"t.id"
             )} IS NULL
-                AND (SELECT 1 {waiting} AND p.tenant = t.id AND p.wake_at <= {until}
+                AND (SELECT 1 {waiting} AND p.tenant = t.id AND p.is_parked = FALSE AND p.wake_at <= {until}
                     AND {PauseTable.ProgramMayRun} ORDER BY p.wake_at LIMIT 1) IS NOT NULL
             """
         );
@@ -231,8 +231,11 @@ internal sealed class CatalogQueries(SqlDatabase database)
     {
         SqlText rows = SqlText.If(
             tenant is null,
-            $"{Db.Index("iridium_program_wake")} WHERE",
-            $"{Db.Index("iridium_program_tenant_wake")} WHERE p.tenant = {TenantTable.IdOf(tenant)} AND"
+            $"{Db.Index("iridium_program_wake")} WHERE NOT p.is_parked AND",
+            $"""
+            {Db.Index("iridium_program_tenant_wake")}
+            WHERE p.tenant = {TenantTable.IdOf(tenant)} AND p.is_parked = FALSE AND
+            """
         );
         SqlText due = $"""
             SELECT (SELECT t.name FROM iridium_tenant t WHERE t.id = p.tenant) AS tenant, p.name, p.instance, p.wake_at

@@ -86,7 +86,7 @@ internal static class CatalogTable
         transaction.Add(
             $"""
             UPDATE iridium_program SET epoch = {commit.Program.Epoch}, {ColumnsOf(state):assignments},
-                reserved_until = {state.ReservedUntil},
+                reserved_until = {state.ReservedUntil}, is_parked = FALSE,
                 status = CASE WHEN {state.Status == StoredStatus.Passivated}
                     AND {state.UnobservedFailures} > dismissed_failures THEN 'failing'
                     ELSE {status} END,

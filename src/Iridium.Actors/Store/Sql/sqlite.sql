@@ -284,6 +284,7 @@ CREATE TABLE iridium_program (
     owner INTEGER,                          -- The node that has it in memory.
     preferred_node TEXT,
     wake_at TIMESTAMP,                      -- When it is due. A stalled program is due since 1970, before all timers.
+    is_parked BOOLEAN NOT NULL DEFAULT FALSE, -- It is due, but an operator's pause holds it, so no poll reads it.
     reserved_until TIMESTAMP,               -- A restore keeps it inactive until then.
     imported_by INTEGER,                    -- The import that has brought it, unless it was resumed on its own.
     ended_at TIMESTAMP,
@@ -336,8 +337,8 @@ CREATE UNIQUE INDEX iridium_program_sender ON iridium_program (tenant, sender) W
 CREATE INDEX iridium_program_owner ON iridium_program (owner) WHERE owner IS NOT NULL;
 -- The programs that are due: of all tenants, and during a backlog of each tenant in turn.
 CREATE INDEX iridium_program_wake ON iridium_program (wake_at, instance)
-    WHERE wake_at IS NOT NULL;
-CREATE INDEX iridium_program_tenant_wake ON iridium_program (tenant, wake_at, instance)
+    WHERE wake_at IS NOT NULL AND NOT is_parked;
+CREATE INDEX iridium_program_tenant_wake ON iridium_program (tenant, is_parked, wake_at, instance)
     WHERE wake_at IS NOT NULL;
 -- The ended programs, and the histories, that have passed their age limits.
 CREATE INDEX iridium_program_ended ON iridium_program (ended_at)

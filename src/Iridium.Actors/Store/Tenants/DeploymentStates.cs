@@ -28,9 +28,6 @@ internal sealed class DeploymentStates(SqlDatabase database)
             ? StoredName.Parse<DeploymentState>(name)
             : DeploymentState.Active;
 
-    public static void Delete(SqlTransaction transaction, long tenant, string deployment) =>
-        transaction.Add($"DELETE FROM iridium_pause WHERE tenant = {tenant} AND deployment = {deployment}");
-
     /// <summary>Says why a deployment does not run, and what to do about it.</summary>
     public static string Explain(string deployment, DeploymentState state) =>
         $"The deployment '{deployment}' is {StoredName.Of(state)}. "
@@ -46,7 +43,7 @@ internal sealed class DeploymentStates(SqlDatabase database)
     /// <summary>Replaces a deployment's pause. The caller holds the tenant's lock, and advances the revision.</summary>
     public void Write(SqlTransaction transaction, long tenant, string deployment, DeploymentState state)
     {
-        Delete(transaction, tenant, deployment);
+        PauseTable.End(transaction, tenant, deployment);
         if (state == DeploymentState.Active)
             return;
         string reason = state == DeploymentState.Paused ? "operator" : "disabling";
@@ -94,7 +91,7 @@ internal sealed class DeploymentStates(SqlDatabase database)
     public async Task FinishDisablingAsync(string tenant, string deployment, DateTimeOffset now)
     {
         SqlText query = $"""
-            SELECT id, tenant, deployment FROM iridium_pause s WHERE tenant = {TenantTable.IdOf(tenant)}
+            SELECT id, tenant, deployment, reason FROM iridium_pause s WHERE tenant = {TenantTable.IdOf(tenant)}
                 AND deployment = {deployment} AND reason <> 'operator' AND {PauseTable.MoveOf($"s.tenant")} IS NULL
             """;
         if (await database.FindAsync<StoredPause>(query).ConfigureAwait(false) is not { } pause)

@@ -4,7 +4,7 @@ using Iridium.Actors.Store.Sql;
 namespace Iridium.Actors.Store;
 
 /// <param name="Deployment">Null unless that is its scope.</param>
-internal sealed record StoredPause(long Id, long Tenant, string? Deployment);
+internal sealed record StoredPause(long Id, long Tenant, string? Deployment, string Reason);
 
 /// <summary>What does not run, and why. <see cref="ImportTable"/> writes the pauses of imports.</summary>
 /// <remarks>
@@ -14,6 +14,8 @@ internal sealed record StoredPause(long Id, long Tenant, string? Deployment);
 /// </remarks>
 internal sealed class PauseTable(SqlDatabase database)
 {
+    private const int ParkPage = 1000;
+
     /// <summary>The id of the move or the import that suspends the program <c>p</c>; null if there is none.</summary>
     public static readonly SqlText OfProgram = Find($"p.tenant", $"p.imported_by");
 
@@ -75,7 +77,20 @@ internal sealed class PauseTable(SqlDatabase database)
         if (isSuspended)
             PauseTenant(transaction, tenant, $"'operator'");
         else
-            transaction.Add($"DELETE FROM iridium_pause WHERE id = {OfTenant($"{tenant}", $"'operator'")}");
+            End(transaction, tenant, deployment: null);
+    }
+
+    /// <summary>Ends an operator's pause of a deployment, or with null of a tenant, under its lock.</summary>
+    public static void End(SqlTransaction transaction, long tenant, string? deployment)
+    {
+        SqlText isOwn = SqlText.If(deployment is null, $"scope = 'tenant' AND reason = 'operator'", $"deployment = {deployment}");
+        transaction.Add($"DELETE FROM iridium_pause WHERE tenant = {tenant} AND {isOwn}");
+        transaction.Add(
+            $"""
+            UPDATE iridium_program SET is_parked = FALSE
+            WHERE instance IN (SELECT p.instance {Waking($"{tenant}", $"{deployment}")} AND p.is_parked = TRUE)
+            """
+        );
     }
 
     /// <summary>Ends a tenant's publications, creations and placements. Its programs must be fenced next.</summary>
@@ -184,13 +199,16 @@ internal sealed class PauseTable(SqlDatabase database)
 
     /// <summary>
     /// Ends the pause of an import whose parts have all been resumed or deleted one by one, or continues to disable a
-    /// deployment, in case the node that has begun that has failed.
+    /// deployment whose node may have failed, or parks paused programs that have become due. Each poll of the scheduler
+    /// would otherwise pass over all of those; see the benchmark <c>pause</c>.
     /// </summary>
     /// <returns>Whether there may be more.</returns>
     public async Task<bool> SweepAsync(DateTimeOffset now)
     {
+        SqlText isUnparked = $"p.is_parked = FALSE AND p.wake_at <= {now}";
         SqlText unfinished = $"""
-            SELECT s.id, s.tenant, s.deployment FROM iridium_pause s WHERE CASE s.reason
+            SELECT s.id, s.tenant, s.deployment, s.reason FROM iridium_pause s WHERE CASE s.reason
+                WHEN 'operator' THEN (SELECT 1 {Waking($"s.tenant", $"s.deployment")} AND {isUnparked} LIMIT 1) = 1
                 WHEN 'disabling' THEN {MoveOf($"s.tenant")} IS NULL
                 WHEN 'import' THEN (SELECT 1 {ProgramsOf($"s.tenant", $"s.id")} LIMIT 1) IS NULL AND
                     (SELECT 1 FROM iridium_deployment d WHERE d.tenant = s.tenant AND d.imported_by = s.id LIMIT 1)
@@ -199,14 +217,35 @@ internal sealed class PauseTable(SqlDatabase database)
             """;
         if (await database.FindAsync<StoredPause>(unfinished).ConfigureAwait(false) is not { } pause)
             return false;
-        if (pause.Deployment is null)
+        if (pause.Reason == "operator")
+            return await database.WriteAsync("sweep", ParkAsync).ConfigureAwait(false) > 0;
+        if (pause.Reason == "import")
             await database
                 .ExecuteAsync("sweep", $"DELETE FROM iridium_pause WHERE id = {pause.Id}")
                 .ConfigureAwait(false);
         else
             await new DeploymentStates(database).ContinueDisablingAsync(pause, now).ConfigureAwait(false);
         return true;
+
+        ValueTask<int> ParkAsync(SqlTransaction transaction)
+        {
+            // The end of a pause takes the same lock, so no program stays parked without one.
+            TenantTable.Lock(transaction, pause.Tenant);
+            SqlText page = $"""
+                {Waking($"{pause.Tenant}", $"{pause.Deployment}")} AND {isUnparked}
+                    AND EXISTS (SELECT 1 FROM iridium_pause WHERE id = {pause.Id}) LIMIT {ParkPage} {Db.SkipLocked}
+                """;
+            return transaction.ExecuteAsync($"UPDATE iridium_program SET is_parked = TRUE WHERE {Db.Rows(page)}");
+        }
     }
+
+    /// <summary>Selects the programs <c>p</c> that have timers, of a deployment or with null of a tenant.</summary>
+    private static SqlText Waking(SqlText tenant, SqlText deployment) =>
+        $"""
+            FROM iridium_program p {Db.Index("iridium_program_tenant_wake")}
+            WHERE p.tenant = {tenant} AND p.wake_at IS NOT NULL
+                AND (CAST({deployment} AS TEXT) IS NULL OR {DeploymentOfProgram} = {deployment})
+            """;
 
     private static SqlText Find(SqlText tenant, SqlText import) =>
         $"""
