@@ -375,6 +375,7 @@ internal sealed class Retrier(
             ClosesFailure = prepared.Summary.IsUnobserved,
             State = state with
             {
+                IsDormant = false,
                 Status = StoredStatus.Passivated,
                 Owner = null,
                 Detail = null,

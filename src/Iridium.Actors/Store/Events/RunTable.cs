@@ -43,10 +43,20 @@ internal sealed class RunTable(SqlDatabase database)
     public const string HandledBefore = "Its instance has handled it before the export.",
         Overlapped = "An earlier occurrence of its schedule had not ended.";
 
+    public const string InstanceDeleted = "Its instance was deleted.";
+
     /// <summary>Pruning reads all runs of a program. Keys are hashes, so one run in this many does it.</summary>
     private const int PruneInterval = 256;
 
     private static readonly SqlText ByInstance = $"iridium_run {Db.Index("iridium_run_instance")}";
+
+    /// <summary>A condition on a program <c>p</c>: it has an open failure of an event's run.</summary>
+    public static readonly SqlText HasFailedEvent = $"""
+        (p.unobserved_failures > p.dismissed_failures AND EXISTS (
+            SELECT 1 FROM iridium_run f {Db.Index("iridium_run_instance")}
+            WHERE f.tenant = p.tenant AND f.instance = p.instance
+                AND {Db.Unindexed("f.status")} = 'failed' AND +f.event IS NOT NULL))
+        """;
 
     /// <summary>Adds the run of an event at one handler, unless it exists.</summary>
     /// <returns>The condition that finds it.</returns>
@@ -134,7 +144,7 @@ internal sealed class RunTable(SqlDatabase database)
     public static void Detach(SqlTransaction transaction, long tenant, long[] instances) =>
         transaction.Add(
             $"""
-            UPDATE {ByInstance} SET instance = NULL, {Closed("Its instance was deleted.", Db.Now)}
+            UPDATE {ByInstance} SET instance = NULL, {Closed(InstanceDeleted, Db.Now)}
             WHERE tenant = {tenant} AND instance IN {instances} AND instance IS NOT NULL AND event IS NOT NULL
             """
         );
