@@ -83,7 +83,11 @@ internal sealed class PauseTable(SqlDatabase database)
     /// <summary>Ends an operator's pause of a deployment, or with null of a tenant, under its lock.</summary>
     public static void End(SqlTransaction transaction, long tenant, string? deployment)
     {
-        SqlText isOwn = SqlText.If(deployment is null, $"scope = 'tenant' AND reason = 'operator'", $"deployment = {deployment}");
+        SqlText isOwn = SqlText.If(
+            deployment is null,
+            $"scope = 'tenant' AND reason = 'operator'",
+            $"deployment = {deployment}"
+        );
         transaction.Add($"DELETE FROM iridium_pause WHERE tenant = {tenant} AND {isOwn}");
         transaction.Add(
             $"""
