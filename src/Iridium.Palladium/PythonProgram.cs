@@ -33,6 +33,7 @@ public sealed partial class PythonProgram
     private readonly PythonHost _host;
     private PythonCalls _calls;
     private readonly List<VmEffect> _effects = [];
+    private TestFakes? _fakes;
 
     /// <summary>
     /// The host failed during the latest call, so the machine has to be restored before it is used again.
@@ -72,6 +73,13 @@ public sealed partial class PythonProgram
         BeginBudget(_limits.Fuel);
         await Finish(blocks, cancellationToken, isTopLevel: true).ConfigureAwait(false);
     }
+
+    /// <summary>Returns the fakes of the test that this program runs.</summary>
+    internal TestFakes ShareFakes(CancellationToken cancellationToken) => _fakes = new TestFakes(_machine, _calls, () =>
+        {
+            if (Finish(blocks: true, cancellationToken).AsTask().GetAwaiter().GetResult() != TurnState.Running)
+                throw PythonCalls.ExitOf(_machine.State.Code);
+        });
 
     /// <summary>Calls a function of the script.</summary>
     /// <typeparam name="T">The type to convert the result to.</typeparam>
@@ -306,6 +314,8 @@ public sealed partial class PythonProgram
                 continue;
             }
             string name = request.Call![0].String ?? "";
+            if (_fakes?.IsEndedBy(name) == true)
+                return state;
             if (environment is not null && name.StartsWith("iridium.", StringComparison.Ordinal))
             {
                 _calls.CompleteHostCall(environment.Perform(name, _calls));

@@ -53,7 +53,8 @@ internal sealed class PythonTests(PythonScript script, PythonModule source)
         string[] names = [.. modules.Select(module => module.Name)];
         string text = $"""
             import _testing
-            from _testing import advance, click, collect, run
+            from _fakes import serve
+            from _testing import advance, click, collect, failures, forward, run
             def load(): return _testing.load(import_all)
             def import_all():
                 {string.Join("; ", names.Select(name => $"import {name} as module; yield module"))}
@@ -146,7 +147,7 @@ internal sealed class PythonTests(PythonScript script, PythonModule source)
             return script.Start(limits, host, cancellationToken);
         environment = simulate(script.Verified, limits, text => host.Output?.Invoke(text), cancellationToken);
         // The time limit would count virtual time. Fuel still bounds the test.
-        return script.Start(
+        PythonProgram program = script.Start(
             limits with
             {
                 Time = TimeSpan.MaxValue,
@@ -157,6 +158,8 @@ internal sealed class PythonTests(PythonScript script, PythonModule source)
             },
             cancellationToken
         );
+        environment.Share(program.ShareFakes(cancellationToken));
+        return program;
     }
 
     private bool UsesPrograms =>
@@ -171,12 +174,8 @@ internal sealed class PythonTests(PythonScript script, PythonModule source)
             PythonHost capturing = host with { Output = text => output.Append(text), Errors = null };
             PythonProgram program = Start(limits, capturing, out VirtualEnvironment? environment, cancellationToken);
             string? reason = program.Call<string?>("load", cancellationToken)
-                ?? program.Call<string?>("run", cancellationToken, test.Path, test.Number);
-            return new TestOutcome(test.Name, null, null, output.ToString())
-            {
-                Skipped = reason,
-                Warning = reason is null ? environment?.UnobservedFailure : null,
-            };
+                ?? program.Call<string?>("run", cancellationToken, test.Path, test.Number, environment is not null);
+            return new TestOutcome(test.Name, null, null, output.ToString()) { Skipped = reason };
         }
         catch (UncaughtException failed)
         {

@@ -10,12 +10,6 @@ internal sealed record TestOutcome(string Name, string? Message, string? Traceba
     /// <summary>The reason that the test was skipped or failed as expected; otherwise null.</summary>
     public string? Skipped { get; init; }
 
-    /// <summary>
-    /// For a test that has passed, a failure in another program that nobody waited for, such as a handler's; otherwise
-    /// null. It does not fail the test, which may be about that failure.
-    /// </summary>
-    public string? Warning { get; init; }
-
     /// <summary>Whether the test ran and passed.</summary>
     public bool HasPassed => Message is null && Skipped is null;
 

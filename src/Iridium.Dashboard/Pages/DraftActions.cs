@@ -105,13 +105,9 @@ internal static class DraftActions
                 <pre>{visit.Wording.Of(outcome.Output)}</pre>
                 """
             );
-            Html warning = When(
-                outcome.Warning is not null,
-                $"<pre>Warning: {visit.Wording.Of(outcome.Warning)}</pre>"
-            );
             return PlanView.Row(
                 badge,
-                $"""<code>{outcome.Name}</code> <span class="muted">{outcome.Skipped}</span>{failure}{warning}"""
+                $"""<code>{outcome.Name}</code> <span class="muted">{outcome.Skipped}</span>{failure}"""
             );
         }
     }

@@ -15,7 +15,6 @@ namespace Iridium.Node.Programs;
 /// <param name="Traceback">Where the test failed.</param>
 /// <param name="Output">The test's output.</param>
 /// <param name="Skipped">Why the test was skipped, in which case it neither passed nor failed.</param>
-/// <param name="Warning">A failure in another program, which a test that has passed did not wait for.</param>
 public sealed record TestReport(
     string File,
     string? Test,
@@ -23,8 +22,7 @@ public sealed record TestReport(
     string? Message,
     string? Traceback,
     string Output,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Skipped = null,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Warning = null
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Skipped = null
 );
 
 /// <summary>Runs Python tests, each in its own machine: <c>iridium test rules</c>.</summary>
@@ -168,16 +166,13 @@ internal sealed class TestCommand(TextWriter output, TextWriter errors, bool jso
                     outcome.Message,
                     outcome.Traceback,
                     outcome.Output,
-                    outcome.Skipped,
-                    outcome.Warning
+                    outcome.Skipped
                 )
             );
             return;
         }
         if (outcome.Skipped is { } reason)
             output.WriteSanitized($"SKIPPED {path}::{outcome.Name} {reason}");
-        if (outcome.Warning is { } warning)
-            output.WriteSanitized($"WARNING {path}::{outcome.Name} passed, but {warning}");
         if (!outcome.HasFailed)
             return;
         output.WriteSanitized($"FAILED {path}::{outcome.Name}");

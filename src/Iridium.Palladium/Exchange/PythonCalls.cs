@@ -443,6 +443,9 @@ internal sealed class PythonCalls(
         Effects.WouldBeForgotten = false;
     }
 
+    /// <summary>Notes that the host has changed the machine in a way that an undo cannot replay.</summary>
+    public void NoteChangeByHost() => _undo?.Close();
+
     /// <inheritdoc cref="ProgramLoop.DropAll"/>
     public void DropTasks()
     {

@@ -24,8 +24,8 @@ internal abstract class VirtualEnvironment : TimeProvider
             "deadlock: the call waits for something that never happens; use send() to continue without its result"
         );
 
-    /// <summary>Describes the first failure in another program that nobody waited for; null if there is none.</summary>
-    public abstract string? UnobservedFailure { get; }
+    /// <summary>Lets the other programs call the test's fakes.</summary>
+    public abstract void Share(TestFakes fakes);
 
     /// <summary>Moves the clock, and runs the other programs as their timers become due.</summary>
     public abstract void Advance(TimeSpan time);

@@ -34,10 +34,10 @@ internal sealed class TestEnvironment : VirtualEnvironment
 
     public override bool HasCalls => _calls.Count > 0;
 
-    public override string? UnobservedFailure => _cluster.UnobservedFailure;
-
     private double SecondsToNextTimer =>
         _schedule.NextTimer is { } timer ? Math.Max(0, timer.Due - _clock.Monotonic) / 1e6 : double.PositiveInfinity;
+
+    public override void Share(TestFakes fakes) => _cluster.Fakes = fakes;
 
     public override DateTimeOffset GetUtcNow() => _cluster.Now;
 
@@ -76,10 +76,26 @@ internal sealed class TestEnvironment : VirtualEnvironment
             ),
             "iridium.testing.deliver" when test.ReadHostCall(int.MaxValue) is HostCallRequest.Publish sent =>
                 _cluster.Wait(done => done(_cluster.Publish(EventOf(sent)))),
+            "iridium.testing.fake_call" => _cluster.Fakes!.Arguments,
+            "iridium.testing.failures" => TakeFailures(),
             "iridium.testing.find_link" => FindLink(UrlOf(test)),
             "iridium.testing.use_link" => _cluster.Links.NoteUse(UrlOf(test)),
             _ => Perform(test.ReadHostCall(int.MaxValue)),
         };
+    }
+
+    private HostResultData TakeFailures()
+    {
+        var failures = _cluster.Failures.ConvertAll(one => new
+        {
+            one.Program,
+            one.Failure.Function,
+            one.Failure.Type,
+            one.Failure.Message,
+            one.Failure.Traceback,
+        });
+        _cluster.Failures.Clear();
+        return HostResultData.OfObject(failures);
     }
 
     private StoredEvent EventOf(HostCallRequest.Publish sent) =>

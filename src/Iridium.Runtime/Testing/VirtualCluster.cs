@@ -36,6 +36,9 @@ internal sealed class VirtualCluster(
     /// </summary>
     private const int MaxWakeUps = 1_000_000;
 
+    /// <summary>Bounds the memory of a schedule that fails for a year.</summary>
+    private const int MaxFailures = 1000;
+
     private readonly OrderedDictionary<string, ProgramRuntime> _programs = [];
     private readonly List<(string Watcher, HostCallRequest.Watch Watch)> _watches = [];
     private readonly Dictionary<ProgramRuntime, long> _senders = [];
@@ -56,6 +59,9 @@ internal sealed class VirtualCluster(
 
     private readonly PriorityQueue<Action, DateTimeOffset> _alarms = new();
 
+    /// <summary>A fake can publish or sleep, which runs the programs. So it starts only between their turns.</summary>
+    private readonly Queue<Action> _fakeCalls = [];
+
     private long _requests;
     private long _answers;
     private long _fuel;
@@ -67,8 +73,11 @@ internal sealed class VirtualCluster(
 
     public VirtualLinks Links { get; } = new();
 
-    /// <inheritdoc cref="VirtualEnvironment.UnobservedFailure"/>
-    public string? UnobservedFailure { get; private set; }
+    /// <summary>Null if the programs run without a test.</summary>
+    public TestFakes? Fakes { get; set; }
+
+    /// <summary>The failures that no caller has received, and that the test has not fetched.</summary>
+    public List<(string Program, ProgramFailure Failure)> Failures { get; } = [];
 
     private DateTimeOffset? NextAlarm => _alarms.TryPeek(out _, out DateTimeOffset due) ? due : null;
 
@@ -82,7 +91,9 @@ internal sealed class VirtualCluster(
         DateTimeOffset end = After(time);
         while (NextWakeUp is { } next && next <= end)
             RunAt(next);
-        Now = end;
+        // A fake that sleeps can have passed the end.
+        if (end > Now)
+            Now = end;
     }
 
     /// <summary>
@@ -145,17 +156,18 @@ internal sealed class VirtualCluster(
                 int? run = owner?.Execution.Run;
                 done(Links.Add(link, target, Now, () => owner?.Execution is { HasEnded: false } now && now.Run == run));
                 break;
+            case HostCallRequest.HostFunction { Name: TestFakes.Call } fake when Fakes is not null:
+                _fakeCalls.Enqueue(() => done(Fakes.Run(fake.Arguments)));
+                break;
             case HostCallRequest.HostFunction { Name: HttpLibrary.SendFunction }:
                 done(HostResultData.Error("HostError", HttpLibrary.NoNode));
                 break;
+            case HostCallRequest.HostFunction function:
+                string advice = "assign a fake to the name by which the script calls it";
+                done(HostResultData.HostError($"a test has no host function {function.Name}(); {advice}"));
+                break;
             default:
-                done(
-                    HostResultData.Error(
-                        "HostError",
-                        "a test has no host functions and cannot watch a program itself; put fakes into a "
-                            + "module such as host.py"
-                    )
-                );
+                done(HostResultData.HostError("a test cannot watch a program itself"));
                 break;
         }
     }
@@ -193,8 +205,10 @@ internal sealed class VirtualCluster(
     private void SendFirstEvent(string name)
     {
         if (_events[name].TryPeek(out Invoke? first))
-            Send(name, first, Test, message: 0, _ =>
+            Send(name, first, Test, message: 0, response =>
             {
+                if (response is Failed failed)
+                    NoteFailure(name, new ProgramFailure(Now, "", failed.Type, failed.Message, failed.Traceback));
                 _events[name].Dequeue();
                 SendFirstEvent(name);
             });
@@ -282,7 +296,7 @@ internal sealed class VirtualCluster(
         _unanswered.Add(request.Correlation, (request, done));
         var delivery = new DeliveredRequest(request.Correlation, request);
         if (body is Invoke { Event: not null })
-            program.Requests.HandleEvent(delivery, Now, catchUp: () => program.RunSlice(Engine, SliceFuel, Now));
+            program.Requests.HandleEvent(delivery, Now, catchUp: () => RunSlice(program));
         else
             program.Requests.Handle(delivery, Now);
     }
@@ -312,6 +326,8 @@ internal sealed class VirtualCluster(
             isBusy = _watches.Count > 0 && NotifyWatchers();
             for (int index = 0; index < _programs.Count; index++)
                 isBusy |= Run(index);
+            for (; _fakeCalls.TryDequeue(out Action? call); isBusy = true)
+                call();
         }
     }
 
@@ -337,23 +353,32 @@ internal sealed class VirtualCluster(
         bool isBusy = program.CanRun;
         long before = program.Execution.Fuel;
         if (isBusy)
-            program.RunSlice(Engine, SliceFuel, Now);
+            RunSlice(program);
         _fuel += program.Execution.Fuel - before;
         if (_fuel > limits.Fuel)
             throw new LimitException(
                 nameof(Limits.Fuel),
                 $"The programs of the test were ended after {limits.Fuel} instructions: see Limits.Fuel."
             );
-        if (program.Execution.Failures.Take().FirstOrDefault(one => one.IsUnobserved)?.Failure is { } failure)
-        {
-            string details = failure.Traceback.Length > 0 ? failure.Traceback : failure.Message;
-            UnobservedFailure ??= $"'{name}' had a failure that nobody waited for:\n{details.TrimEnd('\n')}";
-        }
+        foreach (ReportedFailure reported in program.Execution.Failures.Take().Where(one => one.IsUnobserved))
+            NoteFailure(name, reported.Failure);
         if (program.NeedsCommit)
             program.DiscardCommit();
         for (; program.TryTakeEffect(out ProgramEffect? effect); isBusy = true)
             Perform(name, program, _senders[program], effect);
         return isBusy;
+    }
+
+    private void RunSlice(ProgramRuntime program)
+    {
+        IEngine engine = Fakes is null ? Engine : new FakingEngine(Engine, Fakes, program, fuel => _fuel += fuel);
+        program.RunSlice(engine, SliceFuel, Now);
+    }
+
+    private void NoteFailure(string name, ProgramFailure failure)
+    {
+        if (Failures.Count < MaxFailures)
+            Failures.Add((name, failure));
     }
 
     private void Perform(string name, ProgramRuntime program, long sender, ProgramEffect effect)

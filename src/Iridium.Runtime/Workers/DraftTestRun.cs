@@ -109,7 +109,6 @@ internal sealed class DraftTestRun
             )
             {
                 Skipped = Shorten(outcome.Skipped),
-                Warning = Shorten(outcome.Warning),
             }
         );
 }

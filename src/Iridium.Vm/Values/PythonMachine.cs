@@ -68,6 +68,11 @@ internal sealed class PythonMachine : Machine
         ValueInterpreter.RunForHost(this, values => values.Begin(callee, given, keywords));
     }
 
+    /// <summary>Calls a function, whose result answers the pending request. Run the machine afterwards.</summary>
+    [Bounded("Only the host calls it.")]
+    internal void ReplyWithCall(Value callee) =>
+        ValueInterpreter.RunForHost(this, values => values.Continuation.ReplyWithCall(values, callee));
+
     /// <summary>Aborts the current call.</summary>
     internal void Abandon()
     {

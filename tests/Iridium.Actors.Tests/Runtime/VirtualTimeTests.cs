@@ -147,7 +147,7 @@ public sealed class VirtualTimeTests
             """
             import other, pytest
             from iridium import instance, publish
-            from iridium.testing import advance
+            from iridium.testing import advance, failures
             def test_serial():
                 for number in range(3): publish("ticket.updated", {"number": number}, subject="t")
                 assert instance("other", "t").state() == [0]
@@ -157,6 +157,7 @@ public sealed class VirtualTimeTests
             def test_loop():
                 publish("ping")
                 assert len(instance("other").state()) == 20
+                assert [failure.function for failure in failures()] == ["ping"]
             """,
             other: """
             import asyncio

@@ -119,7 +119,7 @@ public sealed class TestCommandTests : IDisposable
     [InlineData("publish('paid', subject='7')", true, true)]
     [InlineData("send(instance('rules', '7').fail)", false, true)]
     [InlineData("with pytest.raises(Exception): instance('rules', '7').fail()", false, false)]
-    public void A_failure_that_no_test_waits_for_is_a_warning(string statement, bool json, bool warns)
+    public void A_failure_that_no_test_waits_for_fails_it(string statement, bool json, bool fails)
     {
         const string Rules = """
             from iridium import on
@@ -133,9 +133,9 @@ public sealed class TestCommandTests : IDisposable
             $"import pytest, rules\nfrom iridium import instance, publish, send\ndef test_it():\n    {statement}"
         );
 
-        Assert.Equal(ExitCode.Ok, Run(path, json));
+        Assert.Equal(fails ? ExitCode.Stopped : ExitCode.Ok, Run(path, json));
 
-        Assert.Matches(warns ? "(?is)warning.*rules/7.*KeyError" : "^$", _output.ToString());
+        Assert.Matches(fails ? "(?s)failed in.*rules/7.*KeyError" : "^$", _output.ToString());
     }
 
     private ExitCode Run(string path, bool json = false, string filter = "") =>

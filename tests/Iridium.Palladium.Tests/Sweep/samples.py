@@ -556,7 +556,7 @@ ALWAYS_RAISE = {
     "exit", "quit", "_reraise", "__import__", "_delete_name", "help", "breakpoint",
     "GenericAlias.__instancecheck__", "GenericAlias.__subclasscheck__", "memoryview.__delitem__",
     # Outside `iridium test`, where it only calls Python code.
-    "iridium.testing.advance", "iridium.testing.click", "iridium.testing.deliver",
+    "iridium.testing.advance", "iridium.testing.click", "iridium.testing.deliver", "iridium.testing.failures",
     # They only call Python code, which a program without webhooks lacks.
     "WebhookRequest.headers", "WebhookRequest.query", "WebhookRequest.json", "WebhookRequest.form",
 }

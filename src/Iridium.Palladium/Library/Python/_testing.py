@@ -5,6 +5,7 @@ import sys
 # The conftest.py modules, outermost first, then the test module. Empty when the program runs on its own.
 modules = []
 is_in_charge = False
+_has_programs = False
 _runner = None
 _occurrences = {}                              # the latest task of each schedule
 
@@ -66,9 +67,32 @@ def load(import_all):
     return reason
 
 
-def run(path, number):
+def run(path, number, has_programs):
     """Returns the reason if the test is skipped, and raises the exception if it fails."""
+    global _has_programs
+    _has_programs = has_programs
     return _reason_to_skip(lambda: _Test(path).run(number))
+
+
+def forward(target, /, *arguments, **named):
+    """The proxy of a fake. It runs in a program that has not imported this module, and so can use none of its variables."""
+    from _fakes import call
+    return call(target[0], target[1], arguments, named)
+
+
+def failures():
+    """iridium.testing.failures."""
+    from _host import ask
+    return ask("iridium.testing.failures") if _has_programs else []
+
+
+def _require_no_failures():
+    if unexpected := failures():
+        first = unexpected[0]
+        more = f" ({len(unexpected)} failures in all)" if unexpected[1:] else ""
+        raise Failed(f"{first.function or 'the top-level code'} failed in {first.program!r}{more}. "
+                     f"If the test expects that, check it with iridium.testing.failures().\n"
+                     f"{(first.traceback or first.message).rstrip()}")
 
 
 def advance(seconds):
@@ -366,10 +390,12 @@ class _Test:
         self.endings = []
         try:
             self._call(values)
+            _require_no_failures()
         except expected:
             raise Skipped(f"expected failure: {reason}" if reason else "expected failure")
         finally:
             self._end()
+        _require_no_failures()
         if is_strict:
             raise Failed(f"[XPASS(strict)] {reason}")
 

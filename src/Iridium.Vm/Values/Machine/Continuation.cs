@@ -50,6 +50,14 @@ internal struct Continuation()
             machine.Continue(Results.Finish(machine, _replyKind, value));
     }
 
+    /// <inheritdoc cref="PythonMachine.ReplyWithCall"/>
+    public void ReplyWithCall(ValueMachine machine, Value callee)
+    {
+        Request = default;
+        machine.Stopped = Execution.Stop.OutOfFuel;
+        machine.Continue(Calls.Invoke(machine, _replyKind, callee, []));
+    }
+
     [Bounded("The host supplies the reply, and Reply counts its text.")]
     private Value ValueOf(HostReply reply) =>
         (Request.Kind, reply) switch

@@ -57,7 +57,6 @@ public sealed class Events
         TestOutcome outcome = Assert.Single(tests.Run(host: PythonHost.Default.WithVirtualTime()));
 
         Assert.True(outcome.HasPassed, outcome.Traceback ?? outcome.Message);
-        Assert.Null(outcome.Warning);
     }
 
     private static string Block(string name, [CallerFilePath] string here = "")

@@ -29,6 +29,13 @@ internal static class TestingModule
             It raises `ValueError` if the link has expired, has been used, or fixes one of the arguments.
             """
 
+        def failures() -> list[Any]:
+            """Returns the failures that no caller has received, such as those of handlers, and marks them as expected.
+
+            Each has `program`, `function`, `type`, `message` and `traceback`, and is returned once. A failure that the
+            test has not fetched makes it fail.
+            """
+
         """";
 
     private const string Driver = "_testing";
@@ -39,6 +46,7 @@ internal static class TestingModule
             new MemberTable
             {
                 { "advance", "seconds, /", Advance },
+                { "failures", "", Failures },
                 { "click", "url, /, **arguments", Click },
                 {
                     "deliver",
@@ -72,6 +80,12 @@ internal static class TestingModule
         && call.Machine.Modules.GetVariable(driver, "click") is { IsBound: true } click
             ? call.Call(click, call.String(0), call[1])
             : call.Raise(ErrorKind.RuntimeError, "click() can be called only by a test that `iridium test` runs");
+
+    private static Value Failures(ref NativeCall call) =>
+        DriverOf(call.Machine) is { } driver
+        && call.Machine.Modules.GetVariable(driver, "failures") is { IsBound: true } failures
+            ? call.Call(failures)
+            : call.Raise(ErrorKind.RuntimeError, "failures() can be called only by a test that `iridium test` runs");
 
     private static Value Advance(ref NativeCall call) =>
         DriverOf(call.Machine) is { } driver
