@@ -5,7 +5,7 @@ namespace Iridium.Palladium;
 
 /// <summary>
 /// Says who calls a host function. Declare a parameter of this type to receive it. The host supplies it, so a program
-/// cannot forge it.
+/// cannot forge it. It is also a service in the scope of a host module's call, and null in any other scope.
 /// </summary>
 public sealed record HostCallContext
 {

@@ -4,12 +4,26 @@ using System.Runtime.CompilerServices;
 using Iridium.Palladium;
 using Iridium.Palladium.Exchange;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 
 namespace Iridium.Actors.HostModules;
 
 /// <summary>Offers the public methods of a class or interface as the functions of a Python module.</summary>
 internal static class ServiceHostModule
 {
+    private sealed class Caller
+    {
+        public HostCallContext? Context { get; set; }
+    }
+
+    /// <summary>Makes the context a service of a call's scope.</summary>
+    /// <remarks>In any other scope it is null, because the same <c>DbContext</c> also serves web requests.</remarks>
+    public static void AddContext(IServiceCollection services)
+    {
+        services.TryAddScoped(_ => new Caller());
+        services.TryAddScoped(provider => provider.GetRequiredService<Caller>().Context!);
+    }
+
     /// <summary>Adds one function per method: <c>ChargeCardAsync</c> becomes <c>charge_card</c>.</summary>
     /// <param name="name">The module's name; <c>host</c> for <c>from host import</c>.</param>
     /// <param name="type">Resolved from a new scope for each call.</param>
@@ -58,7 +72,7 @@ internal static class ServiceHostModule
                 $"{name}.{function.Key}",
                 method,
                 target: null,
-                method.IsStatic ? null : call => CallInScopeAsync(services, type, call),
+                method.IsStatic ? null : (context, call) => CallInScopeAsync(services, type, context, call),
                 options?.Invoke(method)
             );
         }
@@ -67,12 +81,14 @@ internal static class ServiceHostModule
     private static async Task<object?> CallInScopeAsync(
         IServiceProvider services,
         Type type,
+        HostCallContext context,
         Func<object?, Task<object?>> call
     )
     {
         AsyncServiceScope scope = services.CreateAsyncScope();
         await using (scope.ConfigureAwait(false))
         {
+            scope.ServiceProvider.GetService<Caller>()?.Context = context;
             object? result = await call(scope.ServiceProvider.GetRequiredService(type)).ConfigureAwait(false);
             // A query or an iterator must run before its scope is disposed.
             return result is IQueryable or (IEnumerable and IEnumerator)

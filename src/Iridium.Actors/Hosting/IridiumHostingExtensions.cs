@@ -48,6 +48,7 @@ public static partial class IridiumHostingExtensions
                 (events, node) => events.MaxDataBytes = node.Value.Limits.MaxPayloadBytes
             );
         services.TryAddSingleton(provider => new NodeAccessor(OptionsOf(provider), NodeEnvironment.Default));
+        ServiceHostModule.AddContext(services);
         services.TryAddSingleton(_ => new NodePorts());
         services.TryAddSingleton(provider => new HttpModule(
             OptionsOf(provider).Modules.Http,
@@ -130,7 +131,7 @@ public static partial class IridiumHostingExtensions
     /// </summary>
     /// <typeparam name="T">
     /// The class or interface. It is resolved in a new scope for each call, and registered as scoped if it is not
-    /// registered.
+    /// registered. Its constructor, and any other service of that scope, can take the <see cref="HostCallContext"/>.
     /// </typeparam>
     /// <param name="builder">The builder.</param>
     /// <param name="name">The name that programs import, such as <c>billing</c>.</param>

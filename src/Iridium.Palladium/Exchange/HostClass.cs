@@ -70,7 +70,7 @@ internal sealed class HostClass
             return null;
         object? original = target.Original,
             copy = original is null ? writer.Write(target.Fields, Type) : null;
-        var bound = HostFunction.Of(Name, name, method, target: null, _naming, async call =>
+        var bound = HostFunction.Of(Name, name, method, target: null, _naming, async (_, call) =>
         {
             object self = original ?? _find(copy!);
             return (await call(self).ConfigureAwait(false), self);

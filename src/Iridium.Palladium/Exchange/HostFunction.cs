@@ -14,7 +14,7 @@ internal delegate Task<object?> HostCall(
 );
 
 /// <summary>Obtains the object for one call of a method, runs the call, and releases the object.</summary>
-internal delegate Task<object?> HostCallScope(Func<object?, Task<object?>> call);
+internal delegate Task<object?> HostCallScope(HostCallContext context, Func<object?, Task<object?>> call);
 
 /// <summary>A host function that programs can call.</summary>
 /// <param name="module">The module that exports the function.</param>
@@ -91,7 +91,7 @@ internal sealed class HostFunction(
         ];
         HostCall call = scope is null
             ? (arguments, context, token) => Call(target, arguments, context, token)
-            : (arguments, context, token) => scope(scoped => Call(scoped, arguments, context, token));
+            : (arguments, context, token) => scope(context, scoped => Call(scoped, arguments, context, token));
         return new HostFunction(module, name, given, result, call)
         {
             IsAsynchronous = wait is not null,

@@ -14,6 +14,7 @@ internal sealed partial class SnippetIndex
             .Concat(Page.FilesIn("tests/Iridium.Node.Tests/Documentation/Snippets", "*.cs"))
             .Concat(Page.FilesIn("tests/Iridium.MultiNode/Specs", "*.cs"))
             .Append("tests/Iridium.Actors.Tests/TestTenantTests.cs")
+            .Append("tests/Iridium.Integrations.Tests/EntityFrameworkCore/CallerContextTests.cs")
         from Match region in Region.Matches(File.ReadAllText(Path.Combine(Page.Root, file)))
         select region
     ).ToLookup(
