@@ -12,8 +12,19 @@ internal static class EventNames
     /// <summary>Only programs use sources with this prefix, so a handler can trust the name that follows.</summary>
     public const string ProgramSourcePrefix = "/programs/";
 
+    /// <summary>Only the node publishes types with this prefix, and only a pattern that has it matches them.</summary>
+    public const string SystemPrefix = "iridium.";
+
+    public const string Failing = "iridium.deployment.failing",
+        Recovered = "iridium.deployment.recovered",
+        NearlyFull = "iridium.tenant.nearly_full";
+
     /// <summary>The key of an instance that handles one event starts with this, and no subject does.</summary>
     public const string OwnKeyPrefix = "iridium.event-";
+
+    public static IReadOnlyList<string> HealthTypes { get; } = [Failing, Recovered, NearlyFull];
+
+    public static bool IsSystem(string type) => type.StartsWith(SystemPrefix, StringComparison.Ordinal);
 
     public static bool IsType(string text) =>
         text.Length is > 0 and <= Names.MaxBytes && text.All(letter => letter is > ' ' and <= '~' and not '*');
@@ -22,7 +33,9 @@ internal static class EventNames
     public static bool IsPattern(string text) => text == "*" || IsType(text.EndsWith('*') ? text[..^1] : text);
 
     public static bool Matches(string pattern, string type) =>
-        pattern.EndsWith('*') ? type.StartsWith(pattern[..^1], StringComparison.Ordinal) : pattern == type;
+        pattern.EndsWith('*')
+            ? type.StartsWith(pattern[..^1], StringComparison.Ordinal) && IsSystem(pattern) == IsSystem(type)
+            : pattern == type;
 
     /// <summary>Returns whether an instance handles only one event. A subject can have the prefix further on.</summary>
     public static bool IsOwnName(string program) => program.Split('/') is [_, var key, ..] && IsOwnKey(key);
@@ -37,8 +50,11 @@ internal static class EventNames
                 $"An event's type must be 1 to {Names.MaxBytes} ASCII characters without spaces or '*', such as "
                     + "'ticket.created'."
             );
-        if (type.StartsWith(WebhookPrefix, StringComparison.Ordinal))
-            throw new ArgumentException($"Types that start with '{WebhookPrefix}' are reserved. Choose another.");
+        foreach (string prefix in (ReadOnlySpan<string>)[WebhookPrefix, SystemPrefix])
+        {
+            if (type.StartsWith(prefix, StringComparison.Ordinal))
+                throw new ArgumentException($"Types that start with '{prefix}' are reserved. Choose another.");
+        }
     }
 
     public static void ValidateSource(string source)

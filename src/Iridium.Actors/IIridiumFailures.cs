@@ -30,17 +30,6 @@ public interface IIridiumFailures
         DateTimeOffset? since = null,
         CancellationToken cancellationToken = default
     );
-
-    /// <summary>
-    /// Returns each new group within a few seconds of its first failure on any node, until it is cancelled. It waits
-    /// for the end of an outage of the store.
-    /// </summary>
-    /// <param name="after">
-    /// The <see cref="FailureGroup.Number"/> after which to continue, or 0 to begin with all existing groups. With
-    /// <see langword="null"/>, it begins after the groups that exist when the enumeration starts.
-    /// </param>
-    /// <param name="cancellationToken">Ends the subscription.</param>
-    IAsyncEnumerable<FailureGroup> SubscribeAsync(long? after = null, CancellationToken cancellationToken = default);
 }
 
 /// <summary>Filters for <see cref="IIridiumFailures.ListAsync"/>.</summary>
@@ -79,8 +68,8 @@ public sealed record FailureGroup
     /// <summary>The innermost line of the program's own code, from 1; otherwise 0.</summary>
     public required int Line { get; init; }
 
-    /// <summary>Ascends, with gaps, in the order in which a tenant's groups have appeared.</summary>
-    public long Number { get; init; }
+    /// <summary>Its key in the store.</summary>
+    internal long Number { get; init; }
 
     /// <summary>The number of its failures in the period that was asked for.</summary>
     public long Count { get; init; }

@@ -129,9 +129,14 @@ public sealed class IridiumTestClock
         CancellationToken cancellationToken
     )
     {
+        await store.Database.Storage.CountNearlyFullAsync().ConfigureAwait(false);
+        if (await store.Health.SweepAsync(UtcNow).ConfigureAwait(false))
+            return (UtcNow, "Deployments keep failing and recovering.");
         // An event that was turned away waits for an operator, or for a commit that wakes it.
         TimeSpan ever = TimeSpan.FromDays(1);
-        IReadOnlyList<InboxRange> ranges = await store.Inbox.ListDueRangesAsync(ahead: ever).ConfigureAwait(false);
+        IReadOnlyList<InboxRange> ranges = await store
+            .Inbox.ListDueRangesAsync(ahead: ever, withHealth: node.Inbox.DeliversHealth)
+            .ConfigureAwait(false);
         if (ranges.FirstOrDefault(one => one.State == InboxState.Due) is { } range)
         {
             await node
@@ -139,7 +144,7 @@ public sealed class IridiumTestClock
                 .WaitAsync(cancellationToken)
                 .ConfigureAwait(false);
             return range.Deployment is null
-                ? (UtcNow, $"A program of tenant {range.Tenant} cannot be told that what it waits for has ended.")
+                ? (UtcNow, $"A program or the health event handler does not take a notice of tenant {range.Tenant}.")
                 : (UtcNow, $"Events of tenant {range.Tenant} keep being published or delivered.");
         }
         IReadOnlyList<DueProgram> programs = await store

@@ -215,7 +215,7 @@ internal sealed class CatalogRow(
         if (failed.Count > 0)
             Tally(failure, now);
         if (failed.IsUnobserved)
-            CountUnobserved();
+            CountUnobserved(failure, now, failed.Depth);
         string function = failure.Function.Length > 0 ? $"{Log.Escape(failure.Function)}()" : "its top-level code";
         // The message can quote an event, which an erasure could not remove from the log.
         string type = Log.Escape(failure.Type);
@@ -243,7 +243,7 @@ internal sealed class CatalogRow(
     {
         Change(_state with { LastFailure = failure });
         Tally(failure, failure.Time);
-        CountUnobserved();
+        CountUnobserved(failure, failure.Time, depth: 0);
     }
 
     /// <summary>Makes the next commit record the program's new origin, or that it has rejected a version.</summary>
@@ -426,10 +426,17 @@ internal sealed class CatalogRow(
         _failures.Add(FailureOccurrence.Of(failure, activation.Template.Version, now));
     }
 
-    private void CountUnobserved()
+    private void CountUnobserved(ProgramFailure failure, DateTimeOffset now, int depth)
     {
-        if (activation.Template.ProgramKind == ProgramKind.Service)
-            Change(_state with { UnobservedFailures = _state.UnobservedFailures + 1 });
+        if (activation.Template.ProgramKind != ProgramKind.Service)
+            return;
+        Change(_state with { UnobservedFailures = _state.UnobservedFailures + 1 });
+        if (!activation.IsNamed)
+            return;
+        // It has been tallied already, so this only marks its kind.
+        var open = FailureOccurrence.Of(failure, activation.Template.Version, now);
+        _failures ??= new FailureTally();
+        _failures.Add(open with { Count = 0, Open = new OpenFailure(_state.UnobservedFailures, depth) });
     }
 
     private void Change(CatalogState state)

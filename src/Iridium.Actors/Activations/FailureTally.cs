@@ -16,8 +16,9 @@ internal sealed class FailureTally
     {
         if (_kinds.Count >= MaxKinds && !_kinds.ContainsKey(KindOf(failure)))
             failure = failure.AsOther();
-        long earlier = _kinds.GetValueOrDefault(KindOf(failure))?.Count ?? 0;
-        _kinds[KindOf(failure)] = failure with { Count = earlier + failure.Count };
+        if (_kinds.TryGetValue(KindOf(failure), out FailureOccurrence? earlier))
+            failure = failure with { Count = earlier.Count + failure.Count, Open = failure.Open ?? earlier.Open };
+        _kinds[KindOf(failure)] = failure;
     }
 
     public FailureOccurrence[] Take()

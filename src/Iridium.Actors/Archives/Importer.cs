@@ -342,11 +342,20 @@ internal sealed class Importer(
         _batch.AddRow(0, write => _session.Events.AddId(write, identity, webhook, at));
     }
 
-    private RoutedEvent AddEvent(byte[] whole, long publishedAt)
+    /// <returns>Null if it is left out.</returns>
+    private RoutedEvent? AddEvent(byte[] whole, long publishedAt)
     {
         if (whole.Length > (long)_programLimits.PayloadBytes + MaxEnvelopeBytes)
             throw TooLarge($"an event of {whole.Length:N0} bytes", "iridium.limits.max-payload-bytes", tenant);
         StoredEvent header = StoredEvent.Parser.WithDiscardUnknownFields(true).ParseFrom(whole).ToHeader();
+        // A tenant can write any archive, and a redelivery would take a forged event from the log to the handlers.
+        if (OperatorKeys is null && EventNames.HealthTypes.Contains(header.Type))
+        {
+            const string Omission = "Only an operator can import health events and their runs.";
+            if (!_omissions.Contains(Omission))
+                _omissions.Add(Omission);
+            return null;
+        }
         var identity = EventIdentity.Of(header);
         DateTimeOffset at = ArchiveFormat.ToTime(publishedAt);
         _batch.AddRow(whole.Length, write =>
@@ -359,10 +368,9 @@ internal sealed class Importer(
     private void AddDelivery(ArchivedDelivery delivery)
     {
         byte[] whole = delivery.Event.ToArrayWithoutCopy();
-        RoutedEvent routed = AddEvent(whole, delivery.PublishedAt) with
-        {
-            PinnedVersion = delivery.HasPinnedVersion ? delivery.PinnedVersion : null,
-        };
+        if (AddEvent(whole, delivery.PublishedAt) is not { } added)
+            return;
+        RoutedEvent routed = added with { PinnedVersion = delivery.HasPinnedVersion ? delivery.PinnedVersion : null };
         var route = new EventRoute(delivery.Target, delivery.Function, delivery.IsSerial, delivery.Key);
         _batch.AddRow(0, write => _session.Events.AddDelivery(write, routed, whole, route, delivery.Routing));
     }

@@ -42,7 +42,13 @@ internal sealed class InboxActor : ReceiveActor, IWithTimers, IInboxHost, IInbox
         Receive<InboxRange>(_scanner.OnTimeout);
     }
 
-    public sealed record Parts(InboxDelivery Delivery, StoreSession Session, Transmitter Transmitter, ILogger Logger);
+    public sealed record Parts(
+        InboxDelivery Delivery,
+        StoreSession Session,
+        Transmitter Transmitter,
+        HealthHandlerCaller Health,
+        ILogger Logger
+    );
 
     public sealed record Scan(InboxScan Request, TaskCompletionSource? Done = null);
 
@@ -79,6 +85,7 @@ internal sealed class InboxActor : ReceiveActor, IWithTimers, IInboxHost, IInbox
         {
             Task<bool> write = change switch
             {
+                InboxChange.Complete({ Kind: InboxKind.Health } row) => store.HealthNotices.CompleteAsync(row),
                 InboxChange.Complete(var row) => store.Inbox.CompleteAsync(row),
                 InboxChange.Postpone(var row, var postponement) => store.Inbox.PostponeAsync(row, postponement),
                 InboxChange.QueueBehind(var row, long from) => store.Inbox.QueueBehindAsync(row, from),
@@ -101,7 +108,14 @@ internal sealed class InboxActor : ReceiveActor, IWithTimers, IInboxHost, IInbox
         {
             Task<IReadOnlyList<DueRow>> rows = scan.OffersRoom
                 ? store.Inbox.ListWaitingForRoomAsync(scan.Range.Tenant, limit)
-                : store.Inbox.ScanAsync(scan.Range, scan.Window, scan.Ahead, after, limit);
+                : store.Inbox.ScanAsync(
+                    scan.Range,
+                    scan.Window,
+                    scan.Ahead,
+                    after,
+                    limit,
+                    _parts.Delivery.DeliversHealth
+                );
             return new Scanned(scan.Range, await rows.ConfigureAwait(false));
         });
 
@@ -113,6 +127,8 @@ internal sealed class InboxActor : ReceiveActor, IWithTimers, IInboxHost, IInbox
 
     private async Task<IResponse> SendAsync(ProgramStore store, InboxRow row, InboxPage page)
     {
+        if (row.Kind == InboxKind.Health)
+            return await _parts.Health.CallAsync(row).ConfigureAwait(false);
         IRequest body = InboxPolicy.RequestOf(row, page.Subscriber);
         if (body is FailuresClosed && await store.FindProgramAsync(row.Target).ConfigureAwait(false) is { } program)
             body = new FailuresClosed(program.Instance, program.DismissedFailures);

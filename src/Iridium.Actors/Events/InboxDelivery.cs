@@ -1,11 +1,12 @@
 using Akka.Actor;
+using Iridium.Actors.Membership;
 using Iridium.Actors.Store;
 
 namespace Iridium.Actors.Events;
 
 /// <summary>Tells the node's <see cref="InboxActor"/> where there is work. It is thread-safe.</summary>
 /// <remarks>The node that has made a row due delivers it at once. The scheduler polls for what is left.</remarks>
-internal sealed class InboxDelivery(StoreSession session, NodeEnvironment environment)
+internal sealed class InboxDelivery(StoreSession session, ClusterMembership membership, NodeEnvironment environment)
 {
     /// <summary>A row is due from before its commit. Only a sweep finds one whose commit has taken longer.</summary>
     private static readonly TimeSpan CommitTime = TimeSpan.FromSeconds(3);
@@ -17,6 +18,9 @@ internal sealed class InboxDelivery(StoreSession session, NodeEnvironment enviro
     private long _sweepAt = long.MinValue;
 
     public IActorRef Actor { get; set; } = ActorRefs.Nobody;
+
+    /// <inheritdoc cref="ClusterView.DeliversHealth"/>
+    public bool DeliversHealth => membership.View.DeliversHealth;
 
     /// <summary>Delivers an instance's events until none is left, or one is turned away.</summary>
     public void NudgeEvents(ProgramId target) => Actor.Tell(new InboxQueue(target), ActorRefs.NoSender);
@@ -58,10 +62,18 @@ internal sealed class InboxDelivery(StoreSession session, NodeEnvironment enviro
             window = null;
             Volatile.Write(ref _sweepAt, now + SweepMilliseconds);
         }
+        IEnumerable<InboxRange> ranges = await store
+            .Inbox.ListDueRangesAsync(window, withHealth: DeliversHealth)
+            .ConfigureAwait(false);
+        // A node that polls only for its handler of health events leaves the events of programs to the coordinator.
+        if (membership.View is { DeliversHealth: true } view && view.Coordinator?.Profile.Id != view.Self.Profile.Id)
+            ranges = ranges.Where(range => range.Deployment is null);
         // A scan of rows that have been turned away can stop early, so the next one starts with the oldest.
-        foreach (InboxRange range in await store.Inbox.ListDueRangesAsync(window).ConfigureAwait(false))
+        foreach (InboxRange range in ranges)
             Start(new InboxScan(range, range.State == InboxState.Due ? window : null));
         _polledAt = now;
+        if (DeliversHealth)
+            await store.HealthNotices.RegisterAsync().ConfigureAwait(false);
     }
 
     private void Start(InboxScan scan, TaskCompletionSource? done = null) =>

@@ -62,7 +62,8 @@ internal static class InboxPolicy
             _ => $"it has replied {refusal}",
         };
         string reason = Excerpt.Of(text, MaxReasonLength).AsStored().Replace('\0', ' ');
-        bool isUrgent = row.Kind != InboxKind.Event && refusal is not Busy { IsSuspended: true };
+        bool isUrgent =
+            row.Kind is not (InboxKind.Event or InboxKind.Health) && refusal is not Busy { IsSuspended: true };
         var delay = TimeSpan.FromSeconds(Math.Min(row.Attempts + 1, isUrgent ? MaxNoticeSeconds : MaxEventSeconds));
         return refusal switch
         {

@@ -58,7 +58,7 @@ internal sealed class GuardianActor : ReceiveActor
             Context.ActorOf(Props.Create(() => new LargeBodyActor()), LargeBodies.ActorName);
         if (node.Session.IsConfigured)
         {
-            var inbox = new InboxActor.Parts(node.Inbox, node.Session, node.Transmitter, node.Logger);
+            var inbox = ActivatorUtilities.CreateInstance<InboxActor.Parts>(_parts);
             node.Inbox.Actor = Context.ActorOf(Props.Create(() => new InboxActor(inbox)), "inbox");
             Context.ActorOf(SchedulerProps(node), "scheduler");
             routes.LocalJobs = Context.ActorOf(JobProps(node, _clients), "jobs");

@@ -219,6 +219,24 @@ public static partial class IridiumHostingExtensions
         return builder;
     }
 
+    /// <summary>Sets the one handler that gets the health events of all tenants, each at least once.</summary>
+    /// <typeparam name="T">The class. It is created in a new scope for each event.</typeparam>
+    /// <param name="builder">The builder.</param>
+    /// <returns>The builder.</returns>
+    /// <remarks>Not every node needs it. While none that has it is running, the events wait in the store.</remarks>
+    /// <exception cref="InvalidOperationException">A handler has been registered already.</exception>
+    public static IIridiumBuilder AddHealthEventHandler<T>(this IIridiumBuilder builder)
+        where T : class, IHealthEventHandler
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        if (builder.Services.Any(service => service.ServiceType == typeof(IHealthEventHandler)))
+            throw new InvalidOperationException(
+                $"An application has one {nameof(IHealthEventHandler)}. Call {typeof(T).Name} from the existing one."
+            );
+        builder.Services.AddScoped<IHealthEventHandler, T>();
+        return builder;
+    }
+
     /// <summary>
     /// Writes the signatures of the application's host functions to a JSON file, for <c>iridium host check</c>. It
     /// starts no node and opens no store, so call it instead of running the application.

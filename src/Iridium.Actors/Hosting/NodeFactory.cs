@@ -85,7 +85,18 @@ internal sealed class NodeFactory(ClientContext clients, ILogger logger, IServic
             .GetRequiredService<NodePorts>()
             .PublishTo(ports => membership.UpdateProfile(profile => profile with { Ports = ports }));
         ProgramStore? store = services.GetRequiredService<ConfiguredStore>().Store;
-        membership.UpdateProfile(profile => profile with { HasStore = store is not null });
+        bool hasHandler = services
+            .GetRequiredService<IServiceProviderIsService>()
+            .IsService(typeof(IHealthEventHandler));
+        store?.HealthNotices.HasHandler = hasHandler;
+        store?.DefaultMaxStoredBytes = _options.Limits.MaxStoredBytesPerTenant;
+        membership.UpdateProfile(profile =>
+            profile with
+            {
+                HasStore = store is not null,
+                HasHealthHandler = hasHandler,
+            }
+        );
         IServiceProvider parts = AddParts(Configure(cluster, store).AddSingleton(system)).BuildServiceProvider();
         NodeServices node = parts.GetRequiredService<NodeServices>();
         system.ActorOf(Props.Create(() => new GuardianActor(node, parts, clients)), ClusterMembership.GuardianName);
@@ -170,6 +181,9 @@ internal sealed class NodeFactory(ClientContext clients, ILogger logger, IServic
             .AddSingleton(new Transmitter(id, cluster.Transmitters, environment) { LatestDeletion = deletion })
             .AddSingleton(new RateLimitCatalog([.. services.GetServices<StoredRateLimit>()], session, logger))
             .AddSingleton(new MemoryBudget(budget, _options.Node.MaxActivePrograms, () => environment.Milliseconds))
+            .AddSingleton(
+                new HealthHandlerCaller(services, _options.Limits.EffectiveHostCallTimeout, environment.Time, logger)
+            )
             .AddSingleton(new LedgerServices(session, clock, _options.Store, notifier, id))
             .AddSingleton(parts => ActivatorUtilities.CreateInstance<ProgramOutlets>(parts, sinks, programLogger));
     }

@@ -153,8 +153,13 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers, ISchedulerHost
                 return new Maintained();
             var due = await store.Catalog.ListDueProgramsAsync(Horizon, DueProgram.Start, 1).ConfigureAwait(false);
             IReadOnlyList<JobRecord> jobs = await store.Jobs.ListRunningAsync().ConfigureAwait(false);
-            IReadOnlyList<InboxRange> inbox = await store.Inbox.ListDueRangesAsync().ConfigureAwait(false);
-            bool hasDueWork = due.Count + inbox.Count > 0 || jobs.Any(job => !job.IsDeletion);
+            IReadOnlyList<InboxRange> inbox = await store
+                .Inbox.ListDueRangesAsync(withHealth: store.HealthNotices.HasHandler)
+                .ConfigureAwait(false);
+            bool hasDueWork =
+                due.Count + inbox.Count > 0
+                || jobs.Any(job => !job.IsDeletion)
+                || await store.Health.HasWorkAsync(_parts.Clock.Now).ConfigureAwait(false);
             return new WorkFound(_parts.Session.Status.Nodes, hasDueWork);
         });
 

@@ -88,6 +88,9 @@ internal sealed class SchedulerMachine(ISchedulerHost host)
     {
         StoreStatus store = host.Store;
         bool isIdleAlone = store is { IsStandalone: true, HasLease: false, IsDemanded: false };
+        // The coordinator has no handler of health events, so it cannot deliver them.
+        if (store.IsUsable && !IsResponsible && host.View.DeliversHealth)
+            ContinueMaintenance();
         if (!store.IsUsable || !(IsResponsible || isIdleAlone))
             return;
         bool isSweepDue = host.Milliseconds >= _sweepAt;

@@ -48,6 +48,11 @@ internal sealed record ClusterView(Peer Self)
     /// </summary>
     public Peer? Coordinator => Nodes.FirstOrDefault(AcceptsPrograms);
 
+    /// <summary>Whether this is the oldest such node that has the application's handler of health events.</summary>
+    public bool DeliversHealth =>
+        Nodes.FirstOrDefault(peer => peer.Profile.HasHealthHandler && AcceptsPrograms(peer))?.Profile.Id
+        == Self.Profile.Id;
+
     /// <summary>The nodes on which this node can have named programs activated.</summary>
     public IEnumerable<Peer> Hosts => Nodes.Where(IsHost);
 

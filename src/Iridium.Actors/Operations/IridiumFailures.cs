@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Iridium.Actors.Store;
 
 namespace Iridium.Actors.Operations;
@@ -6,9 +5,6 @@ namespace Iridium.Actors.Operations;
 /// <inheritdoc cref="IIridiumFailures"/>
 internal sealed class IridiumFailures(string tenant, ClientContext context) : IIridiumFailures
 {
-    /// <summary>Trades how soon a watcher sees a failure against its queries on the store.</summary>
-    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
-
     public async Task<IReadOnlyList<FailureGroup>> ListAsync(
         FailureQuery? query = null,
         CancellationToken cancellationToken = default
@@ -32,38 +28,6 @@ internal sealed class IridiumFailures(string tenant, ClientContext context) : II
         return id.All(char.IsAsciiHexDigitLower)
             ? ReadAsync(failures => failures.FindAsync(tenant, id, since), cancellationToken)
             : Task.FromResult<FailureGroup?>(null);
-    }
-
-    public async IAsyncEnumerable<FailureGroup> SubscribeAsync(
-        long? after = null,
-        [EnumeratorCancellation] CancellationToken cancellationToken = default
-    )
-    {
-        long last = after
-            ?? (await ListAsync(null, cancellationToken).ConfigureAwait(false)).Max(group => (long?)group.Number)
-            ?? 0;
-        while (true)
-        {
-            foreach (FailureGroup group in await PollAsync(last, cancellationToken).ConfigureAwait(false))
-            {
-                last = group.Number;
-                yield return group;
-            }
-            await Task.Delay(PollInterval, context.Time, cancellationToken).ConfigureAwait(false);
-        }
-    }
-
-    private async Task<List<FailureGroup>> PollAsync(long after, CancellationToken cancellationToken)
-    {
-        try
-        {
-            return await ReadAsync(failures => failures.ListAfterAsync(tenant, after), cancellationToken)
-                .ConfigureAwait(false);
-        }
-        catch (StoreUnavailableException)
-        {
-            return [];
-        }
     }
 
     /// <summary>Reads the groups, after adding the latest failures to them.</summary>

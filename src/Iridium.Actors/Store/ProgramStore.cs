@@ -79,6 +79,13 @@ internal sealed class ProgramStore(SqlDatabase database, StoreOptions options, I
 
     public FailureTable Failures { get; } = new(database);
 
+    public HealthNotices HealthNotices { get; } = new(database);
+
+    /// <summary>The <c>MaxStoredBytes</c> of a tenant that has none of its own; null without a node.</summary>
+    public long? DefaultMaxStoredBytes { get; set; }
+
+    public HealthSweep Health => new(this);
+
     public UsageSamples Usage { get; } = new(database);
 
     public Sweeper Sweeper => new(this, options);

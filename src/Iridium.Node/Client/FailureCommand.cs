@@ -6,7 +6,7 @@ using Iridium.Palladium.Errors;
 
 namespace Iridium.Node.Client;
 
-/// <summary><c>failures</c>, which lists the groups of failures, shows one, or follows new ones.</summary>
+/// <summary><c>failures</c>, which lists the groups of failures, or shows one.</summary>
 internal static class FailureCommand
 {
     /// <summary>Leaves room on the line for the other columns of the table.</summary>
@@ -24,24 +24,19 @@ internal static class FailureCommand
             "Only failures since this time (UTC), or within a duration such as 2h"
         );
         var deployment = new TextOption("--deployment", "name", "Only failures of this deployment");
-        var follow = new FlagOption("--follow", "After the list, wait for new groups", "-f");
         return new ClientCommand(
             "failures",
             "List failures in groups by deployment, exception and line, the most frequent first",
-            [group, since, deployment, follow],
+            [group, since, deployment],
             session =>
                 session.Get(group) is { } id
                     ? ShowAsync(session, id, session.Get(since))
-                    : ListAsync(session, session.Get(since), session.Get(deployment), session.Get(follow))
+                    : ListAsync(session, session.Get(since), session.Get(deployment))
         );
     }
 
-    private static async Task ListAsync(ClientSession session, string? since, string? deployment, bool follows)
+    private static async Task ListAsync(ClientSession session, string? since, string? deployment)
     {
-        // Groups that appear while the list is read are printed twice rather than never.
-        IReadOnlyList<FailureGroup> known = follows
-            ? (await session.Api.GetAsync<FailureList>("/failures")).Value.Items
-            : [];
         string path = ApiPath.WithQuery("/failures", ("since", since), ("deployment", deployment));
         await session.PrintTableAsync(
             (await session.Api.GetAsync<FailureList>(path)).Items<FailureGroup>(nameof(FailureList.Items)),
@@ -55,19 +50,6 @@ internal static class FailureCommand
             ("LAST", row => row.LastAt),
             ("MESSAGE", SummaryOf)
         );
-        if (!follows)
-            return;
-        session.Output.Flush();
-        long after = known.Select(one => one.Number).DefaultIfEmpty().Max();
-        await foreach (
-            Received<FailureGroup> added in session.Api.ReadEventsAsync<FailureGroup>($"/failures/events?after={after}")
-        )
-        {
-            if (deployment is null || added.Value.Deployment == deployment)
-                session.Print(added, one =>
-                    $"{one.Id}  {one.Deployment}  {one.Exception}  {PlaceOf(one)}  {SummaryOf(one)}"
-                );
-        }
     }
 
     private static async Task ShowAsync(ClientSession session, string id, string? since)

@@ -60,7 +60,7 @@ internal sealed class InProcessApi(IServiceProvider services, ClaimsPrincipal us
 
     private ApiRoute Match(HttpRequest request)
     {
-        // As in ASP.NET Core, /failures/events takes precedence over /failures/{id}.
+        // As in ASP.NET Core, a literal segment takes precedence over a parameter.
         var candidates =
             from route in _table.Routes
             where route.Method == request.Method

@@ -39,10 +39,11 @@ internal sealed class HandlerReader(SourceModule module)
         foreach ((Handler handler, Span span) in Read(module))
         {
             declared ??= DeclaredIn(findHost()?.Text ?? "");
+            string[] known = EventNames.IsSystem(handler.Pattern) ? [.. EventNames.HealthTypes] : declared;
             bool isKnown =
-                declared.Length == 0
+                known.Length == 0
                 || handler.Pattern.StartsWith(EventNames.WebhookPrefix, StringComparison.Ordinal)
-                || declared.Any(type => EventNames.Matches(handler.Pattern, type));
+                || known.Any(type => EventNames.Matches(handler.Pattern, type));
             if (!maySubscribe)
                 module.Errors.Add(SourceErrorKind.TypeError, span, "only the main module can have handlers", "move it");
             else if (!isKnown)
@@ -50,7 +51,7 @@ internal sealed class HandlerReader(SourceModule module)
                     SourceErrorKind.RuntimeWarning,
                     span,
                     $"the host publishes no event '{handler.Pattern}'",
-                    module.Errors.Source.Suggest(handler.Pattern, declared) is { } near
+                    module.Errors.Source.Suggest(handler.Pattern, known) is { } near
                         ? $"did you mean '{near}'?"
                         : "this is fine if a program publishes it"
                 );

@@ -41,4 +41,16 @@ public sealed record SourceLocation
 
     internal static SourceLocation Of(string file, int line) =>
         new(file.Length > MaxFileLength ? file[^MaxFileLength..] : file, line);
+
+    /// <summary>
+    /// A traceback that has a line of the program's own code begins with that line and two spaces. One that has none
+    /// begins with the exception's type, a colon and a space.
+    /// </summary>
+    internal static SourceLocation OfTraceback(string traceback)
+    {
+        int end = traceback.IndexOf("  ", StringComparison.Ordinal);
+        string start = end < 0 ? "" : traceback[..end];
+        bool isMessage = start.Contains('\n') || start.Contains(": ", StringComparison.Ordinal);
+        return !isMessage && TryParse(start, out SourceLocation? place) ? place : Unknown;
+    }
 }

@@ -316,7 +316,7 @@ internal sealed class CallReplay(ProgramRuntime copy, JournalRecord[] records, C
             copies.Drain(copy, _now);
             while (copy.TryTakeEffect(out ProgramEffect? effect))
                 Observe(effect);
-            foreach ((_, ProgramFailure failure, _) in copy.Execution.Failures.Take())
+            foreach ((_, ProgramFailure failure, _, _) in copy.Execution.Failures.Take())
                 Observe(failure);
             if (_pending.Find(HasResult) is not { } ready)
                 return;

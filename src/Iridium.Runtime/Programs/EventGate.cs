@@ -211,6 +211,9 @@ internal sealed class EventGate(
         };
     }
 
+    /// <summary>The depth of the handler that has started last.</summary>
+    public int LatestDepth => _state.Depth;
+
     public void Accept(Call call) => Close(call.Event?.ClosedFailures ?? 0);
 
     public void Begin(Call call)

@@ -13,23 +13,30 @@ internal sealed class FailureLog(Journal log, ProgramOutput output, long count)
 
     public long Count { get; private set; } = count;
 
-    public void Report(string function, string type, string message, string traceback, bool isUnobserved = false)
+    public void Report(
+        string function,
+        string type,
+        string message,
+        string traceback,
+        bool isUnobserved = false,
+        int depth = 0
+    )
     {
         CallResult shortened = CallResult.Failed(FailureKind.Raised, message, type, traceback);
-        (_untaken ??= []).Add(new(++Count, shortened.ToFailure(log.Clock.Now, function), isUnobserved));
+        (_untaken ??= []).Add(new(++Count, shortened.ToFailure(log.Clock.Now, function), isUnobserved, depth));
     }
 
     /// <summary>Reports a failure that a replay would not repeat.</summary>
-    public void ReportUncounted(string function, CallResult result) =>
-        (_untaken ??= []).Add(new(Count: 0, result.ToFailure(log.Clock.Now, function), IsUnobserved: true));
+    public void ReportUncounted(string function, CallResult result, int depth) =>
+        (_untaken ??= []).Add(new(Count: 0, result.ToFailure(log.Clock.Now, function), IsUnobserved: true, depth));
 
     /// <summary>
     /// Reports the failure of a call or task that nobody waits for, and prints it to the program's standard error.
     /// </summary>
-    public void ReportUnobserved(string function, CallResult result)
+    public void ReportUnobserved(string function, CallResult result, int depth)
     {
         string type = result.FailureKind == FailureKind.MissingFunction ? "AttributeError" : result.Type;
-        Report(function, type, result.Message, result.Traceback, isUnobserved: true);
+        Report(function, type, result.Message, result.Traceback, isUnobserved: true, depth);
         string text = result.Traceback.Length > 0 ? result.Traceback : $"{result.Message}\n";
         output.Printed.Add(new VmEffect.Print(text) { IsError = true });
         output.Flush(log.Clock.Now);
@@ -70,4 +77,5 @@ internal sealed class FailureLog(Journal log, ProgramOutput output, long count)
 
 /// <param name="Count">The number of failures so far; 0 for one that is not counted.</param>
 /// <param name="IsUnobserved">Whether no caller was waiting, so that only an operator will learn of it.</param>
-internal sealed record ReportedFailure(long Count, ProgramFailure Failure, bool IsUnobserved);
+/// <param name="Depth">How many events in a row have caused it.</param>
+internal sealed record ReportedFailure(long Count, ProgramFailure Failure, bool IsUnobserved, int Depth);

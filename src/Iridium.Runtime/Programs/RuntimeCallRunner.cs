@@ -441,7 +441,7 @@ internal sealed class RuntimeCallRunner(
     private void FailTask(string function, CallResult result)
     {
         log.Tracker?.TaskFailed(function, result);
-        failures.ReportUnobserved(function, result);
+        failures.ReportUnobserved(function, result, host.Events.LatestDepth);
     }
 
     /// <summary>Tells a caller that its call has not simply been dropped with the program.</summary>
@@ -527,14 +527,14 @@ internal sealed class RuntimeCallRunner(
         // The caller that cancelled a call expects it to end that way.
         bool isUnexpected = result.Failure != 0 && result.Type != CallResult.Cancelled;
         if (isUnexpected && call is { CallMode: not CallMode.Call })
-            failures.ReportUnobserved(call.Function, result);
+            failures.ReportUnobserved(call.Function, result, call.Depth);
         else if (
             (result.Failure != 0 && call is null) || result.FailureKind is FailureKind.Limit or FailureKind.Faulted
         )
             failures.Report(call?.Function ?? "", result.Type, result.Message, result.Traceback);
         // Its caller has stopped waiting. A replay may apply that record earlier, so the failure is not counted.
         else if (isUnexpected && log.IsLive && call is { IsRetained: true, IdempotencyKey: "" })
-            failures.ReportUncounted(call.Function, result);
+            failures.ReportUncounted(call.Function, result, call.Depth);
         if (isUnexpected && call is { Event.IsSerial: true })
             host.Events.Fail(call, failures.Count);
         host.Events.NoteActivity(call?.At ?? 0);

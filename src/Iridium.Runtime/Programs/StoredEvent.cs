@@ -77,7 +77,7 @@ internal sealed partial class StoredEvent
     /// <param name="salt">Makes the keys differ from those of an earlier event that has had the same id.</param>
     public IEnumerable<EventRoute> Route(string deployment, IEnumerable<Handler> handlers, long salt) =>
         handlers
-            .Where(handler => EventNames.Matches(handler.Pattern, Type))
+            .Where(handler => EventNames.Matches(handler.Pattern, Type) && !HealthEvents.Skips(this, deployment))
             .DistinctBy(handler => handler.Function)
             .Select(handler =>
             {

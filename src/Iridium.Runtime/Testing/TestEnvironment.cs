@@ -77,11 +77,19 @@ internal sealed class TestEnvironment : VirtualEnvironment
             "iridium.testing.deliver" when test.ReadHostCall(int.MaxValue) is HostCallRequest.Publish sent =>
                 _cluster.Wait(done => done(_cluster.Publish(EventOf(sent)))),
             "iridium.testing.fake_call" => _cluster.Fakes!.Arguments,
+            "iridium.testing.dismiss" => DismissFailures(),
             "iridium.testing.failures" => TakeFailures(),
             "iridium.testing.find_link" => FindLink(UrlOf(test)),
             "iridium.testing.use_link" => _cluster.Links.NoteUse(UrlOf(test)),
             _ => Perform(test.ReadHostCall(int.MaxValue)),
         };
+    }
+
+    private HostResultData DismissFailures()
+    {
+        HostResultData failures = TakeFailures();
+        _cluster.DismissFailures();
+        return failures;
     }
 
     private HostResultData TakeFailures()

@@ -62,6 +62,8 @@ internal sealed class VirtualCluster(
     /// <summary>A fake can publish or sleep, which runs the programs. So it starts only between their turns.</summary>
     private readonly Queue<Action> _fakeCalls = [];
 
+    private readonly VirtualHealth _health = new();
+
     private long _requests;
     private long _answers;
     private long _fuel;
@@ -85,6 +87,15 @@ internal sealed class VirtualCluster(
         _programs.Values.Select(program => program.NextWakeUp).Append(NextAlarm).Min();
 
     public void SetAlarm(TimeSpan delay, Action ring) => _alarms.Enqueue(ring, After(delay));
+
+    /// <summary>Closes the failures of all programs, as an operator's dismissal would.</summary>
+    public void DismissFailures()
+    {
+        foreach (ProgramRuntime program in _programs.Values)
+            program.Host.Events.CloseFailures(program.Execution.Failures.Count);
+        _health.CloseAll();
+        RunAt(Now);
+    }
 
     public void Advance(TimeSpan time)
     {
@@ -328,6 +339,8 @@ internal sealed class VirtualCluster(
                 isBusy |= Run(index);
             for (; _fakeCalls.TryDequeue(out Action? call); isBusy = true)
                 call();
+            for (; _health.Events.TryDequeue(out StoredEvent? health); isBusy = true)
+                Publish(new StoredEvent(health) { Id = $"{++_requests:x32}", At = Now });
         }
     }
 
@@ -361,7 +374,10 @@ internal sealed class VirtualCluster(
                 $"The programs of the test were ended after {limits.Fuel} instructions: see Limits.Fuel."
             );
         foreach (ReportedFailure reported in program.Execution.Failures.Take().Where(one => one.IsUnobserved))
+        {
             NoteFailure(name, reported.Failure);
+            _health.Open(name, reported);
+        }
         if (program.NeedsCommit)
             program.DiscardCommit();
         for (; program.TryTakeEffect(out ProgramEffect? effect); isBusy = true)

@@ -396,7 +396,9 @@ internal sealed class HostedProgram
     private void NoteChanges()
     {
         foreach (ReportedFailure reported in _runtime.Execution.Failures.Take())
-            _observer.Note(new StepNotice.Failed(reported.Count, reported.Failure, reported.IsUnobserved));
+            _observer.Note(
+                new StepNotice.Failed(reported.Count, reported.Failure, reported.IsUnobserved, reported.Depth)
+            );
         // Tasks change only while the program runs, or when it ends.
         if (_runtime.Execution.Fuel == _tasksDescribedAt && !_runtime.Execution.HasEnded)
             return;

@@ -262,7 +262,8 @@ internal abstract record StepNotice
     /// <summary>A call or run has failed while no caller was waiting, or has exceeded a limit.</summary>
     /// <param name="Count">How many have, including this one.</param>
     /// <param name="IsUnobserved">Whether no caller was waiting.</param>
-    public sealed record Failed(long Count, ProgramFailure Failure, bool IsUnobserved = false) : OfFailure(Failure);
+    public sealed record Failed(long Count, ProgramFailure Failure, bool IsUnobserved = false, int Depth = 0)
+        : OfFailure(Failure);
 
     /// <summary>A call has raised an exception, which its caller receives.</summary>
     public sealed record Raised(ProgramFailure Failure, bool IsLive) : OfFailure(Failure);

@@ -52,26 +52,4 @@ public sealed class FailureTests : IDisposable
         await node.Client.GetProgram("order", "a").DeleteAsync();
         Assert.Equal(1, await node.Client.CountProgramsAsync(members));
     }
-
-    [Fact]
-    public async Task A_subscriber_gets_each_new_group_once_and_can_continue()
-    {
-        await using TestTenant tenant = await TestTenant.CreateAsync();
-        ProgramHandle order = await tenant.DeployAsync("order", Order);
-        using var patience = new CancellationTokenSource(TestNode.Patience);
-        await using var groups = tenant.Client.Failures.SubscribeAsync(0, patience.Token).GetAsyncEnumerator();
-
-        await order.SendAsync("place", ["a"]);
-        Assert.True(await groups.MoveNextAsync());
-        FailureGroup first = groups.Current;
-        await order.SendAsync("place", ["b"]);
-        await order.SendAsync("parse", []);
-        Assert.True(await groups.MoveNextAsync());
-
-        Assert.Equal(("KeyError", "JSONDecodeError"), (first.Exception, groups.Current.Exception));
-        Assert.Equal(
-            groups.Current.Id,
-            (await tenant.Client.Failures.SubscribeAsync(first.Number, patience.Token).FirstAsync()).Id
-        );
-    }
 }

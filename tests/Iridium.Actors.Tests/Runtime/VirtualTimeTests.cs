@@ -236,6 +236,37 @@ public sealed class VirtualTimeTests
         );
 
     [Fact]
+    public void A_test_gets_health_events() =>
+        AssertPass(
+            1,
+            """
+            import counter, other, pytest
+            from iridium import instance, publish, send, testing
+            def test_health():
+                seen = []
+                other.page = lambda *parts: seen.append(parts)
+                for key in "ab": send(instance("counter", key).missing)
+                send(instance("other").missing)
+                assert seen == [("iridium.deployment.failing", "counter", "AttributeError")]
+                assert len(testing.failures(dismiss=True)) == 3
+                assert seen[1:] == [("iridium.deployment.recovered", "counter", None)]
+                with pytest.raises(ValueError): publish("iridium.deployment.failing")
+                for number in 0, 1: publish("divide", number)
+                assert not seen[2:]
+                testing.failures(dismiss=True)
+                assert seen[2:] == [(1,)]
+            """,
+            other: """
+            from iridium import on
+            def page(*parts): pass
+            @on("iridium.deployment.*")
+            def watch(event): page(event.type, event.subject, event.data.get("exception"))
+            @on("*", per="subject", serial=True)
+            def everything(event): page(1 // event.data)
+            """
+        );
+
+    [Fact]
     public void A_test_uses_links() =>
         AssertPass(
             2,

@@ -192,6 +192,9 @@ public abstract class ClientContractTests(TestApplication node)
             (await node.Client.ForTenant(Client.Tenant).GetDeploymentAsync("rules"))!.ExpireAfter
         );
         await Assert.ThrowsAsync<ArgumentException>(() => Client.PublishAsync(new IridiumEvent("webhook.a")));
+        await Assert.ThrowsAsync<ArgumentException>(() =>
+            Client.PublishAsync(new IridiumEvent("iridium.deployment.failing"))
+        );
         await Assert.ThrowsAsync<ArgumentException>(() => Client.PublishAsync(first with { Subject = "\n" }));
     }
 

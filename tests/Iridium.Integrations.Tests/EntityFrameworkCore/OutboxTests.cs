@@ -288,6 +288,9 @@ public sealed class OutboxTests
         Rejects<ArgumentException>("tenant's name", () => db.Publish("a b", one));
         Rejects<ArgumentException>("subject", () => db.Publish("acme", one, subject: "a\n"));
         Rejects<ArgumentException>("reserved", () => db.Publish("acme", new IridiumEvent("webhook.a")));
+        Rejects<ArgumentException>("reserved", () =>
+            db.Publish("acme", new IridiumEvent("iridium.deployment.failing"))
+        );
         Rejects<ArgumentException>("cannot be sent", () => db.Publish("acme", new IridiumEvent("a", typeof(int))));
         Rejects<PayloadTooLargeException>("max-payload-bytes", () =>
             db.Publish("acme", one with { Padding = new string('x', 20 << 20) })

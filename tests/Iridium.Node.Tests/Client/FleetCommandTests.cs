@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text.Json;
 using Iridium.Node.Options;
 
@@ -101,28 +100,6 @@ public sealed class FleetCommandTests(DaemonTenant node) : IClassFixture<DaemonT
         Assert.Equal(["group/0", "group/2"], await IdsAsync("ps", "--failure", id));
         Assert.Contains("`iridium failures`", (await node.RunAsync("failures", "nope")).Failed());
         Assert.Contains("such as", (await node.RunAsync("failures", "--since", "lately")).Failed());
-    }
-
-    [Fact]
-    [Trait("Category", "Long")]
-    public async Task A_new_group_of_failures_is_followed()
-    {
-        using Process following = node.Start(["failures", "--follow", "--deployment", "followed"]);
-        try
-        {
-            Assert.Equal(
-                $"No run has failed in the tenant {node.Name}. `iridium events --waiting` lists waiting events.",
-                await following.StandardError.ReadLineAsync().WaitAsync(Daemon.Patience)
-            );
-
-            await PlaceAsync("followed", -1);
-
-            Assert.Contains("followed.py:6", await following.StandardOutput.ReadLineAsync().WaitAsync(Daemon.Patience));
-        }
-        finally
-        {
-            following.Kill();
-        }
     }
 
     [Fact]

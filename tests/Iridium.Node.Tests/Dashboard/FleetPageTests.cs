@@ -49,7 +49,7 @@ public sealed class FleetPageTests(DashboardHost host) : IAsyncLifetime
         IridiumClient other = host.Acme.ForTenant("neighbor");
         await other.DeployAsync("app", new ProgramSource("def fail(): 1 / 0", "app.py"));
         await other.GetProgram("app").SendAsync("fail", []);
-        await other.Failures.SubscribeAsync(after: 0).FirstAsync().AsTask().WaitAsync(Tests.Client.Daemon.Patience);
+        await Poll.UntilAsync(async () => await other.Failures.ListAsync() is not []);
         IssuedToken bound = await host
             .Services.GetRequiredService<IIridiumTokens>()
             .CreateAsync("ada", IridiumRoles.Admin, "acme");
@@ -70,11 +70,8 @@ public sealed class FleetPageTests(DashboardHost host) : IAsyncLifetime
         await host.Services.GetRequiredService<IIridiumTenants>().SetLimitsAsync("customer", limits);
         await client.DeployAsync("app", new ProgramSource("def spin():\n    while True: pass", "app.py"));
         await client.GetProgram("app").SendAsync("spin", []);
-        FailureGroup group = await client
-            .Failures.SubscribeAsync(after: 0)
-            .FirstAsync()
-            .AsTask()
-            .WaitAsync(Tests.Client.Daemon.Patience);
+        await Poll.UntilAsync(async () => await client.Failures.ListAsync() is not []);
+        FailureGroup group = Assert.Single(await client.Failures.ListAsync());
         IssuedToken bound = await host
             .Services.GetRequiredService<IIridiumTokens>()
             .CreateAsync("customer", IridiumRoles.Admin, "customer");

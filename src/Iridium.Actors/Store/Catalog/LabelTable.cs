@@ -42,6 +42,15 @@ internal static class LabelTable
             """
         );
 
+    /// <summary>Records the <see cref="OpenFailure.Ordinal"/> of a program's latest failure in a group.</summary>
+    public static void SetOrdinal(SqlTransaction transaction, string group, long instance, long ordinal) =>
+        transaction.Add(
+            $"""
+            UPDATE iridium_label SET ordinal = {ordinal}
+            WHERE {Owned.By(instance)} AND key = {FailureKey:encoded} AND value = {group:encoded}
+            """
+        );
+
     public static SqlStatement RemoveFromFailureGroup(SqlTransaction transaction, long tenant, string group, int limit)
     {
         SqlText isMember = $"tenant = {tenant} AND key = {FailureKey:encoded} AND value = {group:encoded}";

@@ -56,7 +56,7 @@ internal sealed class Sweeper(ProgramStore store, StoreOptions options)
             () => PruneByAgeAsync(now),
             () => new VersionPruning(store.Database, now, options.HistoryRetention).SweepAsync(),
             () => store.Jobs.SweepAsync(HistoryRetention.Cutoff(now, options.EndedRetention), PageSize),
-            () => store.FailureInbox.SweepAsync(),
+            () => store.Health.SweepAsync(now),
             () => store.Failures.SweepAsync(now),
             () => store.Usage.SweepAsync(now),
             () => store.Blobs.SweepAsync(storeNow ?? now),

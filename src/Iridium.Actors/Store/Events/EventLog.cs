@@ -275,8 +275,9 @@ internal sealed class EventLog(SqlDatabase database)
             )
         );
 
+    /// <summary>Does what <see cref="AppendAsync"/> does, as a part of a transaction.</summary>
     /// <returns>Null if there is no such tenant.</returns>
-    private async ValueTask<List<Publication>?> TryAppendAsync(
+    public async ValueTask<List<Publication>?> TryAppendAsync(
         SqlTransaction transaction,
         string name,
         StoredEvent[] events,

@@ -22,13 +22,40 @@ internal sealed class FailureInbox(SqlDatabase database)
     /// <summary>A reader does not wait for more pages than this, because a flood may have no end.</summary>
     private const int MaxPagesPerRead = 20;
 
+    /// <summary>Selects the <c>id</c> of each tenant that has failures to group.</summary>
+    /// <remarks>It steps from one tenant to the next in the key, so it does not read a backlog.</remarks>
+    public static readonly SqlText Tenants = $"""
+        WITH RECURSIVE failing (id) AS (
+            SELECT MIN(tenant) FROM iridium_occurrence
+            UNION ALL
+            SELECT (SELECT MIN(tenant) FROM iridium_occurrence WHERE tenant > failing.id)
+            FROM failing WHERE failing.id IS NOT NULL)
+        SELECT id FROM failing WHERE id IS NOT NULL
+        """;
+
     public static void Append(SqlTransaction transaction, long instance, FailureOccurrence failure) =>
         transaction.Add(
             $"""
-            INSERT INTO iridium_occurrence (tenant, origin, instance, version, failed_at, times, type, place, message)
+            INSERT INTO iridium_occurrence
+                (tenant, origin, instance, version, failed_at, times, type, place, message, ordinal, depth)
             SELECT tenant, origin, instance, {failure.Version}, {failure.At}, {failure.Count}, {failure.Type:encoded},
-                {failure.Place.ToString():encoded}, {failure.Message:encoded} FROM iridium_program
-                WHERE instance = {instance}
+                {failure.Place.ToString():encoded}, {failure.Message:encoded}, {failure.Open?.Ordinal},
+                {(long?)failure.Open?.Depth}
+            FROM iridium_program WHERE instance = {instance}
+            """
+        );
+
+    /// <summary>An archive has no groups. Without one, a deployment that arrives failing would never recover.</summary>
+    public static void AppendImported(SqlTransaction transaction, long tenant, long import) =>
+        transaction.Add(
+            $"""
+            INSERT INTO iridium_occurrence
+                (tenant, origin, instance, version, failed_at, times, type, place, message, ordinal, depth)
+            SELECT p.tenant, p.origin, p.instance, (SELECT o.version FROM iridium_origin o WHERE o.id = p.origin),
+                {Db.Now}, 1, {FailureGroup.Other:encoded}, {SourceLocation.Unknown.ToString():encoded},
+                {"It was open when its program was imported.":encoded}, p.unobserved_failures, 0
+            {PauseTable.ProgramsOf($"{tenant}", $"{import}")}
+                AND {HealthSweep.IsOpen($"p.unobserved_failures")}
             """
         );
 
@@ -49,25 +76,8 @@ internal sealed class FailureInbox(SqlDatabase database)
         }
     }
 
-    /// <returns>Whether more work is waiting.</returns>
-    public async Task<bool> SweepAsync()
-    {
-        // It steps from one tenant to the next in the key, so it does not read a backlog.
-        SqlText tenants = $"""
-            WITH RECURSIVE failing (id) AS (
-                SELECT MIN(tenant) FROM iridium_occurrence
-                UNION ALL
-                SELECT (SELECT MIN(tenant) FROM iridium_occurrence WHERE tenant > failing.id)
-                FROM failing WHERE failing.id IS NOT NULL)
-            SELECT id FROM failing WHERE id IS NOT NULL
-            """;
-        bool hasMore = false;
-        foreach (long tenant in await database.QueryAsync<long>(tenants).ConfigureAwait(false))
-            hasMore |= await GroupPageAsync(tenant).ConfigureAwait(false);
-        return hasMore;
-    }
-
-    private Task<bool> GroupPageAsync(long tenant) =>
+    /// <returns>Whether the tenant may have more.</returns>
+    public Task<bool> GroupPageAsync(long tenant) =>
         database.WriteAsync("failures", transaction => GroupPageAsync(transaction, tenant));
 
     private static async ValueTask<bool> GroupPageAsync(SqlTransaction transaction, long tenant)
@@ -79,7 +89,7 @@ internal sealed class FailureInbox(SqlDatabase database)
             SELECT c.id, c.instance, (SELECT p.name FROM iridium_program p WHERE p.instance = c.instance) AS program,
                 (SELECT o.deployment FROM iridium_origin o
                     WHERE o.id = c.origin AND o.deleted_by IS NULL) AS deployment,
-                c.type, c.place, c.version, c.failed_at, c.message, c.times
+                c.type, c.place, c.version, c.failed_at, c.message, c.times, c.ordinal, c.depth
             FROM iridium_occurrence c WHERE c.tenant = {tenant} ORDER BY c.id LIMIT {PageSize}
             """,
             ReadEntry
@@ -143,6 +153,17 @@ internal sealed class FailureInbox(SqlDatabase database)
             FailureTable.Count(transaction, tenant, id, minute.Key.End, minutes: 1, minute.Key.Version, times);
         }
         LabelTable.AddToFailureGroup(transaction, id, [.. entries.Select(entry => entry.Instance).Distinct()]);
+        Entry[] open = Array.FindAll(entries, entry => entry is { Failure.Open: not null, Deployment: not "" });
+        foreach (IGrouping<long, long> ofProgram in open.GroupBy(one => one.Instance, one => one.Failure.Open!.Ordinal))
+            LabelTable.SetOrdinal(transaction, id, ofProgram.Key, ofProgram.Max());
+        if (open.MinBy(entry => entry.Failure.Open!.Depth) is { Failure.Open: { } first } opener)
+            transaction.Add(
+                $"""
+                UPDATE iridium_failure SET health = 'opened', open_instance = {opener.Instance},
+                    open_ordinal = {first.Ordinal}, depth = {first.Depth}
+                WHERE {isGroup} AND health || '' = 'closed'
+                """
+            );
     }
 
     private static Entry ReadEntry(SqlRow row) =>
@@ -160,6 +181,7 @@ internal sealed class FailureInbox(SqlDatabase database)
             )
             {
                 Count = row.Long("times"),
+                Open = row.LongOrNull("ordinal") is { } ordinal ? new OpenFailure(ordinal, row.Int("depth")) : null,
             }
         );
 

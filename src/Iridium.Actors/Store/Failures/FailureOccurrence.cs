@@ -2,6 +2,11 @@ using Iridium.Palladium.Errors;
 
 namespace Iridium.Actors.Store;
 
+/// <summary>A failure that no caller has seen.</summary>
+/// <param name="Ordinal">It is closed when its program has this many dismissed failures.</param>
+/// <param name="Depth">How many events in a row have caused it.</param>
+internal sealed record OpenFailure(long Ordinal, int Depth);
+
 /// <summary>Failures of one program that belong to the same group, and are stored by the same commit.</summary>
 /// <param name="At">When the last of them happened.</param>
 internal sealed record FailureOccurrence(
@@ -20,10 +25,13 @@ internal sealed record FailureOccurrence(
 
     public long Count { get; init; } = 1;
 
+    /// <summary>The latest of them that no caller has seen; null if there is none.</summary>
+    public OpenFailure? Open { get; init; }
+
     public static FailureOccurrence Of(ProgramFailure failure, int version, DateTimeOffset at) =>
         new(
             Shorten(failure.Type, MaxTypeLength),
-            PlaceOf(failure.Traceback),
+            SourceLocation.OfTraceback(failure.Traceback),
             version,
             at,
             Shorten(failure.Message, MaxMessageLength)
@@ -31,18 +39,6 @@ internal sealed record FailureOccurrence(
 
     /// <summary>Returns the same failures as part of the group for all that have no room for their own.</summary>
     public FailureOccurrence AsOther() => this with { Type = FailureGroup.Other, Place = SourceLocation.Unknown };
-
-    /// <summary>
-    /// A traceback that has a line of the program's own code begins with that line and two spaces. One that has none
-    /// begins with the exception's type, a colon and a space.
-    /// </summary>
-    private static SourceLocation PlaceOf(string traceback)
-    {
-        int end = traceback.IndexOf("  ", StringComparison.Ordinal);
-        string start = end < 0 ? "" : traceback[..end];
-        bool isMessage = start.Contains('\n') || start.Contains(": ", StringComparison.Ordinal);
-        return !isMessage && SourceLocation.TryParse(start, out SourceLocation? place) ? place : SourceLocation.Unknown;
-    }
 
     private static string Shorten(string text, int length) => Excerpt.Of(text, length, ellipsis: "");
 }

@@ -12,7 +12,8 @@ internal sealed class FailureTable(SqlDatabase database)
     private const int Hour = 60;
 
     /// <summary>The group gives up its id, which a successor may need.</summary>
-    private static readonly SqlText Hide = $"UPDATE iridium_failure SET is_deleted = TRUE, id = NULL";
+    private static readonly SqlText Hide =
+        $"UPDATE iridium_failure SET is_deleted = TRUE, id = NULL, health = 'closed'";
 
     /// <summary>Bounds the stored counts, and lets a group that no longer occurs make room for a new one.</summary>
     private static readonly TimeSpan Retention = TimeSpan.FromDays(30);
@@ -52,9 +53,6 @@ internal sealed class FailureTable(SqlDatabase database)
         SqlText condition = $"f.last_at >= {query.Since ?? DateTimeOffset.UnixEpoch} {ofDeployment}";
         return database.ReadAsync(transaction => ReadAsync(transaction, tenant, query.Since, condition));
     }
-
-    public Task<List<FailureGroup>> ListAfterAsync(string tenant, long number) =>
-        database.ReadAsync(transaction => ReadAsync(transaction, tenant, since: null, $"f.number > {number}"));
 
     public Task<FailureGroup?> FindAsync(string tenant, string id, DateTimeOffset? since) =>
         database.ReadAsync(async transaction =>
@@ -140,7 +138,7 @@ internal sealed class FailureTable(SqlDatabase database)
                 $"""
                 SELECT * FROM ({counts} WHERE minutes = 1 AND ends_at < {now - MinuteRetention} LIMIT 1) minutes
                 UNION SELECT * FROM ({counts} WHERE minutes = {Hour:literal} AND ends_at < {expiry} LIMIT 1) hours
-                UNION SELECT * FROM (SELECT tenant FROM iridium_failure WHERE last_at < {expiry} LIMIT 1) expired
+                UNION SELECT * FROM (SELECT tenant FROM iridium_failure WHERE {HasExpired(expiry)} LIMIT 1) expired
                 """
             )
             .ConfigureAwait(false);
@@ -158,6 +156,9 @@ internal sealed class FailureTable(SqlDatabase database)
         }
         return tenants.Count > 0;
     }
+
+    /// <summary>A group stays while it has an open failure, or its deployment would never recover.</summary>
+    private static SqlText HasExpired(DateTimeOffset before) => $"health = 'closed' AND last_at < {before}";
 
     private static async ValueTask MergeMinutesAsync(SqlTransaction transaction, long tenant, DateTimeOffset before)
     {
@@ -178,7 +179,9 @@ internal sealed class FailureTable(SqlDatabase database)
     {
         transaction.Add(DeleteCounts(tenant, Hour, before));
         List<string> expired = await transaction.QueryAsync<string>(
-            $"SELECT id FROM iridium_failure WHERE tenant = {tenant} AND NOT is_deleted AND last_at < {before} LIMIT 1"
+            $"""
+            SELECT id FROM iridium_failure WHERE tenant = {tenant} AND NOT is_deleted AND {HasExpired(before)} LIMIT 1
+            """
         );
         if (expired is not [var id])
             return;

@@ -22,6 +22,9 @@ internal enum InboxKind
 
     /// <summary>The news that failures were dismissed or retried.</summary>
     Dismissal,
+
+    /// <summary>A health event for the application's handler; see <see cref="HealthNotices"/>.</summary>
+    Health,
 }
 
 internal enum InboxState

@@ -191,12 +191,17 @@ internal sealed class InboxTable(SqlDatabase database)
     /// <summary>Returns the ranges that have due rows.</summary>
     /// <param name="window">For how long a row may have been due; null for any time.</param>
     /// <param name="ahead">How far in the future a row may be due.</param>
-    public Task<IReadOnlyList<InboxRange>> ListDueRangesAsync(TimeSpan? window = null, TimeSpan ahead = default) =>
+    /// <param name="withHealth">Whether to include the rows for the application's handler.</param>
+    public Task<IReadOnlyList<InboxRange>> ListDueRangesAsync(
+        TimeSpan? window = null,
+        TimeSpan ahead = default,
+        bool withHealth = false
+    ) =>
         database.QueryAsync(
             $"""
             SELECT t.name, due.deployment, due.state FROM (
                 SELECT DISTINCT tenant, deployment, state FROM iridium_inbox n {Db.Index("iridium_inbox_due")}
-                WHERE {IsDue(window, ahead)}) due
+                WHERE {IsDue(window, ahead, withHealth)}) due
             JOIN iridium_tenant t ON t.id = due.tenant WHERE t.name IS NOT NULL
             """,
             row => new InboxRange(row.Text("name"), row.TextOrNull("deployment"), row.Named<InboxState>("state"))
@@ -209,14 +214,15 @@ internal sealed class InboxTable(SqlDatabase database)
         TimeSpan? window,
         TimeSpan ahead,
         DueRow? after,
-        int limit
+        int limit,
+        bool withHealth = false
     ) =>
         database.QueryAsync(
             $"""
             SELECT target, key, position, due_at, number FROM iridium_inbox n {Db.Index("iridium_inbox_range")}
             WHERE tenant = {TenantTable.IdOf(range.Tenant)} AND state = {range.State}
                 AND {SqlText.If(range.Deployment is null, $"deployment IS NULL", $"deployment = {range.Deployment}")}
-                AND {IsDue(after is null ? window : null, ahead)}
+                AND {IsDue(after is null ? window : null, ahead, withHealth)}
                 {SqlText.If(after is not null, $"AND (due_at, number) > ({after?.DueAt}, {after?.Number})")}
             ORDER BY deployment, due_at, number LIMIT {limit}
             """,
@@ -234,9 +240,10 @@ internal sealed class InboxTable(SqlDatabase database)
             row => ReadDue(row, tenant)
         );
 
-    private static SqlText IsDue(TimeSpan? window, TimeSpan ahead) =>
+    private static SqlText IsDue(TimeSpan? window, TimeSpan ahead, bool withHealth) =>
         $"""
             due_at <= (SELECT {Db.NowPlus(ahead)}) AND {ImportTable.IsPublished("n")}
+            {SqlText.If(!withHealth, $"AND kind <> 'health'")}
             {SqlText.If(window is not null, $"AND due_at >= (SELECT {Db.NowPlus(-window ?? default)})")}
             """;
 
@@ -306,7 +313,7 @@ internal sealed class InboxTable(SqlDatabase database)
             Attempts = row.Int("attempts"),
             IsEarly = row.Bool("is_early"),
             Function = row.TextOrNull("function") ?? "",
-            Payload = kind is InboxKind.Event or InboxKind.Watch ? row.BytesOrNull("payload") : [],
+            Payload = kind is InboxKind.Event or InboxKind.Watch or InboxKind.Health ? row.BytesOrNull("payload") : [],
             Call = row.LongOrNull("call_number") ?? 0,
             Position = row.LongOrNull("position") ?? 0,
             Event = row.LongOrNull("event") ?? 0,

@@ -85,6 +85,8 @@ internal sealed class StorageAccount(string tenant, SqlDatabase database, Semaph
         }
     }
 
+    public bool MayBeNearlyFull => Estimate.Stored * 100 / HealthSweep.NearlyFullPercent >= _limits?.MaxStoredBytes;
+
     private long Uncounted => Math.Max(_added, _admitted);
 
     private TimeSpan Pause => MinPause * (1 + _count.Rows / RowsPerSecond);

@@ -36,6 +36,12 @@ internal sealed class StorageMeter(SqlDatabase database, ILogger logger)
             );
     }
 
+    /// <summary>Counts now what the background would count soon, for a test that skips time.</summary>
+    public Task CountNearlyFullAsync() =>
+        Task.WhenAll(
+            _accounts.Values.Where(account => account.MayBeNearlyFull).Select(account => account.CountAsync())
+        );
+
     /// <summary>Notes about how much a transaction has added.</summary>
     public void Add(string tenant, long storedBytes, long historyBytes = 0) =>
         this[tenant].Add(storedBytes, historyBytes);

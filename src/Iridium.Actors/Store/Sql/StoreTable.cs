@@ -134,6 +134,7 @@ internal sealed partial record StoreTable(string Name, string Size)
         },
         new("iridium_inbox", "200 + 2 * #key + 2 * #target + 2 * #awaits + #function + #reason + #arguments")
         {
+            IsCounted = "@kind <> 'health'",
             Kind = StorageKind.Backlog,
             Deployment = "@deployment",
             IsDeletedWithTenant = true,

@@ -18,6 +18,7 @@ CREATE TABLE iridium_store (
     revision INTEGER NOT NULL,              -- Advances with each change to a tenant's settings or deployments.
     generation INTEGER NOT NULL,            -- Changes when a node finds that the store has gone back in time.
     link_key BLOB,                          -- Seals the links of all tenants.
+    has_health_handler BOOLEAN NOT NULL DEFAULT FALSE, -- Whether any node has ever had one.
     PRIMARY KEY (id)
 );
 INSERT INTO iridium_store (id, schema_version, oldest_level, revision, generation)
@@ -82,6 +83,7 @@ CREATE TABLE iridium_tenant (
     expired_deletion INTEGER NOT NULL DEFAULT 0, -- The number of its latest deletion whose row has expired.
     stored_bytes INTEGER NOT NULL DEFAULT 0, -- Code, state, results and unfinished work.
     history_bytes INTEGER NOT NULL DEFAULT 0,
+    nearly_full_at TIMESTAMP,               -- When it was last told that it is nearly full.
     recounts INTEGER NOT NULL DEFAULT 0,    -- Fences the repairs of iridium_usage.
     sampled_calls INTEGER NOT NULL DEFAULT 0, -- These three are the sums of all samples that were ever taken.
     sampled_fuel INTEGER NOT NULL DEFAULT 0,
@@ -431,6 +433,7 @@ CREATE TABLE iridium_label (
     key BLOB NOT NULL,                      -- The key of the groups is '#failure', which no program can set.
     value BLOB NOT NULL,
     name TEXT NOT NULL,                     -- The program's, so that the index is in the order of a list.
+    ordinal INTEGER,                        -- That of the program's latest unobserved failure in the group.
     PRIMARY KEY (tenant, instance, key, value)
 );
 -- Lists by label or by group.
@@ -468,6 +471,8 @@ CREATE TABLE iridium_occurrence (
     version INTEGER NOT NULL,
     failed_at TIMESTAMP NOT NULL,
     times INTEGER NOT NULL,
+    ordinal INTEGER,                        -- Which of its program's unobserved failures it is, if it is one.
+    depth INTEGER,                          -- How many events in a row have caused that one.
     type BLOB NOT NULL,
     place BLOB NOT NULL,
     message BLOB NOT NULL,
@@ -483,6 +488,10 @@ CREATE TABLE iridium_failure (
     deployment TEXT NOT NULL,
     first_at TIMESTAMP NOT NULL,
     last_at TIMESTAMP NOT NULL,
+    health TEXT NOT NULL DEFAULT 'closed' CHECK (health IN ('closed', 'opened', 'announced')), -- See HealthSweep.
+    open_instance INTEGER,                  -- These two name one of its open failures.
+    open_ordinal INTEGER,                   -- While that stays open, no other is looked for.
+    depth INTEGER,                          -- That of the failure which has opened it.
     program TEXT NOT NULL,                  -- That of the last failure, as is the message.
     type BLOB NOT NULL,
     place BLOB NOT NULL,
@@ -491,8 +500,8 @@ CREATE TABLE iridium_failure (
     UNIQUE (tenant, id),
     CHECK ((id IS NULL) = is_deleted)
 );
--- The groups that have expired.
-CREATE INDEX iridium_failure_last ON iridium_failure (last_at);
+-- The groups that have open failures, and those that have expired.
+CREATE INDEX iridium_failure_last ON iridium_failure (health, last_at);
 
 -- How often a group's failure has occurred in a minute or an hour.
 CREATE TABLE iridium_failure_count (
@@ -641,8 +650,8 @@ CREATE TABLE iridium_inbox (
     tenant INTEGER NOT NULL,
     key TEXT NOT NULL,
     number INTEGER PRIMARY KEY AUTOINCREMENT,
-    kind TEXT NOT NULL CHECK (kind IN ('event', 'watch', 'result', 'decision', 'permit', 'dismissal')),
-    target TEXT NOT NULL,                   -- The name of the program, which an event creates if necessary.
+    kind TEXT NOT NULL CHECK (kind IN ('event', 'watch', 'result', 'decision', 'permit', 'dismissal', 'health')),
+    target TEXT NOT NULL,                   -- The program, which an event creates if necessary, or a health subject.
     state TEXT NOT NULL CHECK (state IN ('due', 'queued', 'blocked', 'no_room', 'postponed', 'waiting', 'delivered')),
     due_at TIMESTAMP,                       -- Its next attempt, on the database's clock.
     attempts INTEGER NOT NULL DEFAULT 0,    -- How often it has been turned away since it was last woken.

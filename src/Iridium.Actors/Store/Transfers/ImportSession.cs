@@ -141,6 +141,7 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
                     + $"{Unchanged} Delete one of them, or import under another tenant."
             );
         Events.Publish(transaction);
+        FailureInbox.AppendImported(transaction, TenantId, Id);
         transaction.Add(
             $"UPDATE iridium_tenant SET link_epoch = {LinkEpoch} WHERE id = {TenantId} AND link_epoch < {LinkEpoch}"
         );

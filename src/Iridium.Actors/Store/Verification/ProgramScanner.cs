@@ -152,7 +152,7 @@ internal sealed class ProgramScanner(SqlDatabase database)
         SqlText areOwned = $"tenant = {Owned.TenantOf(found[0])} AND instance IN {found}";
         SqlText notices = $"""
             FROM iridium_program p CROSS JOIN iridium_inbox n {Db.Index("iridium_inbox_target")}
-            WHERE p.instance IN {found} AND n.tenant = p.tenant AND n.target = p.name
+            WHERE p.instance IN {found} AND n.tenant = p.tenant AND n.target = p.name AND n.kind <> 'health'
             """;
         SqlText ordered = $"WHERE {areOwned} ORDER BY instance";
         Collect($"{HistoryTables.SelectEntries} {ordered}, sequence", (rows, row) =>

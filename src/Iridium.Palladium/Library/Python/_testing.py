@@ -80,10 +80,10 @@ def forward(target, /, *arguments, **named):
     return call(target[0], target[1], arguments, named)
 
 
-def failures():
+def failures(dismiss=False):
     """iridium.testing.failures."""
     from _host import ask
-    return ask("iridium.testing.failures") if _has_programs else []
+    return ask("iridium.testing.dismiss" if dismiss else "iridium.testing.failures") if _has_programs else []
 
 
 def _require_no_failures():

@@ -17,6 +17,7 @@ public sealed class EventRouteTests(SecuredApplication app) : IClassFixture<Secu
     [InlineData("""{"type": ""}""", "type")]
     [InlineData("""{"type": "a.*"}""", "type")]
     [InlineData("""{"type": "webhook.github"}""", "reserved")]
+    [InlineData("""{"type": "iridium.deployment.failing"}""", "reserved")]
     [InlineData("""{"type": "a", "id": "evt_1", "source": "/webhooks/payments"}""", "reserved")]
     [InlineData("""{"type": "a", "id": ""}""", "id")]
     [InlineData("""{"type": "a", "subject": 7}""", "subject")]

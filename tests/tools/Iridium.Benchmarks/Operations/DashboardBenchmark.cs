@@ -73,7 +73,8 @@ internal sealed class DashboardBenchmark : IBenchmark
         site.Call("bad", "fill", 1);
         store.CopyCatalogRow("shop/good", count - count / 10);
         store.CopyCatalogRow("shop/bad", count / 10, first: count - count / 10 + 1);
-        string group = site.Client.Failures.SubscribeAsync(after: 0).ToBlockingEnumerable().First().Id;
+        SpinWait.SpinUntil(() => site.Client.Failures.ListAsync().Result is not []);
+        string group = site.Client.Failures.ListAsync().Result[0].Id;
         store.Execute(
             $"""
             INSERT INTO iridium_run (tenant, deployment, program, instance, key, status, started_at, ended_at, output_start,

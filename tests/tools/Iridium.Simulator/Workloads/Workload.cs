@@ -43,6 +43,7 @@ internal abstract partial class Workload(Simulation world, Clients clients)
             new BindingWorkload(world, clients),
             new JobWorkload(world, clients),
             new SilentFailureWorkload(world, clients),
+            new HealthWorkload(world, clients),
             new ApprovalWorkload(world, clients),
             new CancellationWorkload(world, clients),
             new MutexWorkload(world, clients),

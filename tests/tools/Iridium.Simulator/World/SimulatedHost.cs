@@ -30,6 +30,9 @@ internal sealed class SimulatedHost(Simulation world) : INotebookToolProvider
     /// <summary>The item of each refund that has started.</summary>
     public List<string> Refunds { get; } = [];
 
+    /// <summary>The ids of those that the application's handler has completed, in that order.</summary>
+    public List<string> HealthEvents { get; } = [];
+
     /// <summary>The notebooks that have called the tool <c>leak</c>.</summary>
     public HashSet<string?> Leaks { get; } = [];
 

@@ -25,7 +25,7 @@ namespace Iridium.Simulator.World;
 /// </summary>
 internal sealed class SimulatedNode : ILogger
 {
-    private const string InjectedBug = "The simulator has caused this bug.";
+    public const string InjectedBug = "The simulator has caused this bug.";
 
     /// <summary>The errors that a node logs for a fault, and not for a bug.</summary>
     private static readonly string[] ExpectedErrors = ["StoreWentBack", "ProgramFaulted", "Removed"];
@@ -238,6 +238,9 @@ internal sealed class SimulatedNode : ILogger
             .AddHostFunctions(functions => _world.Host.AddTo(functions, this))
             .AddHostFunctions(functions => Workloads.ReleaseWorkload.AddTo(functions, this));
         services.AddSingleton<INotebookToolProvider>(_world.Host);
+        // The first node usually coordinates, and has no handler. Of the others, one can stay without the store.
+        if (Alias != "node1" || _world.Settings.Nodes < 3)
+            services.AddSingleton<IHealthEventHandler>(new Workloads.HealthWorkload.Handler(_world, this));
         return services.BuildServiceProvider();
     }
 

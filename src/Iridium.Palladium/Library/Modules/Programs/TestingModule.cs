@@ -29,11 +29,12 @@ internal static class TestingModule
             It raises `ValueError` if the link has expired, has been used, or fixes one of the arguments.
             """
 
-        def failures() -> list[Any]:
+        def failures(*, dismiss: bool = False) -> list[Any]:
             """Returns the failures that no caller has received, such as those of handlers, and marks them as expected.
 
             Each has `program`, `function`, `type`, `message` and `traceback`, and is returned once. A failure that the
-            test has not fetched makes it fail.
+            test has not fetched makes it fail. `dismiss=True` also dismisses all open failures, so that serial
+            handlers continue and deployments recover.
             """
 
         """";
@@ -46,7 +47,7 @@ internal static class TestingModule
             new MemberTable
             {
                 { "advance", "seconds, /", Advance },
-                { "failures", "", Failures },
+                { "failures", "*, dismiss=False", Failures },
                 { "click", "url, /, **arguments", Click },
                 {
                     "deliver",
@@ -84,7 +85,7 @@ internal static class TestingModule
     private static Value Failures(ref NativeCall call) =>
         DriverOf(call.Machine) is { } driver
         && call.Machine.Modules.GetVariable(driver, "failures") is { IsBound: true } failures
-            ? call.Call(failures)
+            ? call.Call(failures, call[0])
             : call.Raise(ErrorKind.RuntimeError, "failures() can be called only by a test that `iridium test` runs");
 
     private static Value Advance(ref NativeCall call) =>

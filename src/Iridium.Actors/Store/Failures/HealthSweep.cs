@@ -1,0 +1,197 @@
+using Iridium.Actors.Store.Sql;
+
+namespace Iridium.Actors.Store;
+
+/// <summary>Groups new failures, and publishes the changes of health as events.</summary>
+/// <remarks>
+/// <para>
+/// A group is <c>closed</c> until it gets an open failure, <c>opened</c> until that is published, and then
+/// <c>announced</c> until it has none left. Each change commits together with its event under the tenant's lock, so
+/// neither a crash nor a second sweeping node can lose or repeat one.
+/// </para>
+/// <para>
+/// Dismissals, retries, ends and deletions all close failures, and none of them tells the group. It remembers one open
+/// failure instead, so a pass reads one program for each announced group, however many have failed.
+/// </para>
+/// </remarks>
+internal sealed class HealthSweep(ProgramStore store)
+{
+    /// <summary>The share of <c>MaxStoredBytes</c> at which the alert IridiumTenantNearlyFull fires too.</summary>
+    public const int NearlyFullPercent = 80;
+
+    /// <summary>A tenant can have a thousand groups that keep changing, and the others must not wait.</summary>
+    private const int MaxChangesOfTenant = 16;
+
+    /// <summary>The condition that the failure which a group <c>f</c> remembers has been closed.</summary>
+    private static readonly SqlText MayBeClosed = $"""
+        (SELECT 1 FROM iridium_program p WHERE p.instance = f.open_instance AND {IsOpen($"f.open_ordinal")}) IS NULL
+        """;
+
+    /// <param name="Kind"><c>ungrouped</c>, <c>full</c>, or the health of a group.</param>
+    private sealed record Work(string Kind, long Tenant, long? Number);
+
+    private sealed record Group(string Id, string Deployment, string Health, byte[] Type, byte[] Place, long Depth);
+
+    private sealed record Member(long Instance, long Ordinal);
+
+    private sealed record Usage(long StoredBytes, long MaxStoredBytes);
+
+    /// <summary>The effective limit of a tenant <c>t</c>; null for none.</summary>
+    private SqlText Limit =>
+        $"""
+            COALESCE(t.max_stored_bytes,
+                CASE WHEN t.name <> {ProgramId.DefaultTenant} THEN {store.DefaultMaxStoredBytes} END)
+            """;
+
+    public async Task<bool> HasWorkAsync(DateTimeOffset now) =>
+        await FindWorkAsync(now).ConfigureAwait(false) is not [];
+
+    /// <returns>Whether another pass may find more.</returns>
+    public async Task<bool> SweepAsync(DateTimeOffset now)
+    {
+        await store.HealthNotices.RegisterAsync().ConfigureAwait(false);
+        IReadOnlyList<Work> found = await FindWorkAsync(now).ConfigureAwait(false);
+        bool hasMore = false;
+        foreach (Work work in found.Where(IsUngrouped))
+            hasMore |= await store.FailureInbox.GroupPageAsync(work.Tenant).ConfigureAwait(false);
+        if (found.Any(IsUngrouped))
+            found = await FindWorkAsync(now).ConfigureAwait(false);
+        IEnumerable<Work> changes = found
+            .Where(work => !IsUngrouped(work))
+            .OrderBy(work => (work.Kind == "announced", work.Number))
+            .GroupBy(work => work.Tenant)
+            .SelectMany(ofTenant => ofTenant.Take(MaxChangesOfTenant));
+        foreach (Work work in changes)
+            hasMore |= await store
+                .Database.WriteAsync("health", transaction => ApplyAsync(transaction, work, now))
+                .ConfigureAwait(false);
+        return hasMore;
+
+        static bool IsUngrouped(Work work) => work.Kind == "ungrouped";
+    }
+
+    /// <summary>Returns the condition that a failure of a program <c>p</c> is open.</summary>
+    /// <remarks>The end of a program closes its failures, unless the run of an event still waits for a retry.</remarks>
+    public static SqlText IsOpen(SqlText ordinal) =>
+        $"""
+            p.dismissed_failures < {ordinal} AND {ordinal} <= p.unobserved_failures
+                AND (p.ended_at IS NULL OR {RunTable.HasFailedEvent})
+            """;
+
+    private SqlText IsNearlyFull(DateTimeOffset now) =>
+        $"""
+            t.stored_bytes * 100 / {NearlyFullPercent:literal} >= {Limit} AND t.name IS NOT NULL
+                AND NOT t.is_provisional AND (t.nearly_full_at IS NULL OR t.nearly_full_at <= {now.AddDays(-1)})
+            """;
+
+    private Task<IReadOnlyList<Work>> FindWorkAsync(DateTimeOffset now) =>
+        store.Database.QueryAsync<Work>(
+            $"""
+            SELECT f.health AS kind, f.tenant, f.number FROM iridium_failure f {Db.Index("iridium_failure_last")}
+            WHERE f.health IN ('opened', 'announced') AND (f.health = 'opened' OR {MayBeClosed})
+                AND {PauseTable.MoveOf($"f.tenant")} IS NULL
+            UNION ALL SELECT 'ungrouped', id, NULL FROM ({FailureInbox.Tenants}) ungrouped
+            UNION ALL SELECT 'full', t.id, NULL FROM iridium_tenant t
+                WHERE {IsNearlyFull(now)} AND {PauseTable.MoveOf($"t.id")} IS NULL
+            """
+        );
+
+    /// <returns>Whether anything has changed.</returns>
+    private async ValueTask<bool> ApplyAsync(SqlTransaction transaction, Work work, DateTimeOffset now)
+    {
+        long tenant = work.Tenant;
+        TenantTable.Lock(transaction, tenant);
+        string? name = await transaction.FindAsync<string>(
+            $"""
+            SELECT name FROM iridium_tenant t
+            WHERE id = {tenant} AND name IS NOT NULL AND {PauseTable.MoveOf($"t.id")} IS NULL
+            """
+        );
+        if (name is null)
+            return false;
+        (bool hasChanged, StoredEvent? published) = work.Number is { } group
+            ? await AdvanceAsync(transaction, tenant, group)
+            : await WarnAsync(transaction, tenant, now);
+        if (published is null)
+            return hasChanged;
+        // An id that could be guessed could be taken early, which would suppress the event.
+        published.Id = Convert.ToHexStringLower(store.Database.Environment.NewSecret(16));
+        published.At = now;
+        await store.Events.TryAppendAsync(transaction, name, [published], now);
+        HealthNotices.Add(transaction, tenant, published);
+        store.Database.Storage.Add(name, storedBytes: 0, EventLog.RowBytes + published.CalculateSize());
+        return true;
+    }
+
+    private async ValueTask<(bool, StoredEvent?)> WarnAsync(SqlTransaction transaction, long tenant, DateTimeOffset now)
+    {
+        Usage? usage = await transaction.FindAsync<Usage>(
+            $"""
+            SELECT t.stored_bytes, {Limit} AS max_stored_bytes FROM iridium_tenant t
+            WHERE t.id = {tenant} AND {IsNearlyFull(now)}
+            """
+        );
+        if (usage is null)
+            return (false, null);
+        transaction.Add($"UPDATE iridium_tenant SET nearly_full_at = {now} WHERE id = {tenant}");
+        return (true, HealthEvents.NearlyFull(usage.StoredBytes, usage.MaxStoredBytes));
+    }
+
+    private static async ValueTask<(bool, StoredEvent?)> AdvanceAsync(
+        SqlTransaction transaction,
+        long tenant,
+        long number
+    )
+    {
+        SqlText isGroup = $"tenant = {tenant} AND number = {number}";
+        Group? group = await transaction.FindAsync<Group>(
+            $"""
+            SELECT id, deployment, health, type, place, depth FROM iridium_failure
+            WHERE {isGroup} AND health <> 'closed'
+            """
+        );
+        if (group is null)
+            return (false, null);
+        if (group.Health == "opened")
+        {
+            Set($"health = 'announced'");
+            SourceLocation place = StoredStatus.ReadPlace(group.Place) ?? SourceLocation.Unknown;
+            string type = ColumnCodec.DecodeText(group.Type);
+            return (true, HealthEvents.Failing(group.Deployment, group.Id, type, place, (int)group.Depth));
+        }
+        if (await FindOpenAsync(transaction, tenant, group.Id) is { } other)
+        {
+            Set($"open_instance = {other.Instance}, open_ordinal = {other.Ordinal}");
+            return (true, null);
+        }
+        // This is read last, so it sees each failure that was committed before the group's last one was closed.
+        SqlText ungrouped = $"""
+            SELECT 1 FROM iridium_occurrence c JOIN iridium_origin o ON o.id = c.origin
+            WHERE c.tenant = {tenant} AND c.ordinal IS NOT NULL AND o.deployment = {group.Deployment} LIMIT 1
+            """;
+        if (await transaction.FindAsync<bool>(ungrouped))
+            return (false, null);
+        Set($"health = 'closed', open_instance = NULL, open_ordinal = NULL, depth = NULL");
+        bool isFailing = await transaction.FindAsync<bool>(
+            $"""
+            SELECT 1 FROM iridium_failure
+            WHERE tenant = {tenant} AND deployment = {group.Deployment} AND health <> 'closed' LIMIT 1
+            """
+        );
+        return (true, isFailing ? null : HealthEvents.Recovered(group.Deployment, (int)group.Depth));
+
+        void Set(SqlText columns) => transaction.Add($"UPDATE iridium_failure SET {columns} WHERE {isGroup}");
+    }
+
+    /// <remarks>A batch works in the order of names, so the last one stays open longest.</remarks>
+    private static ValueTask<Member?> FindOpenAsync(SqlTransaction transaction, long tenant, string group) =>
+        transaction.FindAsync<Member>(
+            $"""
+            SELECT l.instance, l.ordinal
+            FROM iridium_label l {Db.Index("iridium_label_value")} CROSS JOIN iridium_program p
+            WHERE l.value = {group:encoded} AND l.key = {LabelTable.FailureKey:encoded} AND l.tenant = {tenant}
+                AND l.ordinal IS NOT NULL AND p.instance = l.instance AND {IsOpen($"l.ordinal")}
+            ORDER BY l.name DESC LIMIT 1
+            """
+        );
+}

@@ -1,0 +1,74 @@
+using Google.Protobuf;
+using Iridium.Actors.Store.Sql;
+
+namespace Iridium.Actors.Store;
+
+/// <summary>The rows of the inbox that take health events to the application's handler.</summary>
+/// <remarks>
+/// Only the first row of a subject has a due time, so a recovery cannot overtake the failure before it. Rows are added
+/// and removed under the tenant's lock. Each has a copy of its event, which the log can remove meanwhile.
+/// </remarks>
+internal sealed class HealthNotices(SqlDatabase database)
+{
+    /// <summary>No quota counts these rows, and an application can remove its handler for good.</summary>
+    private const int MaxQueuedOfSubject = 10_000;
+
+    private long? _registeredIn;
+
+    /// <summary>Whether this node has a handler.</summary>
+    public bool HasHandler { get; set; }
+
+    /// <summary>Queues an event, unless no node of the store has ever had a handler.</summary>
+    public static void Add(SqlTransaction transaction, long tenant, StoredEvent published)
+    {
+        string key = $"health-{published.Id}";
+        SqlText rows = RowsOf(tenant, published.Subject);
+        transaction.Add(
+            $"""
+            INSERT INTO iridium_inbox (tenant, key, kind, target, state, arguments)
+            SELECT {tenant}, {key}, 'health', {published.Subject}, 'queued', {published.ToByteArray()}
+            FROM iridium_store WHERE has_health_handler
+            """
+        );
+        SqlText surplus = $"{rows} ORDER BY position DESC, number DESC LIMIT 1 OFFSET {MaxQueuedOfSubject}";
+        transaction.Add($"DELETE FROM iridium_inbox WHERE {Db.Rows(surplus)} AND state = 'queued'");
+        Advance(transaction, tenant, published.Subject);
+    }
+
+    /// <summary>Has all nodes keep events for this node's handler, also while this node is down.</summary>
+    public async Task RegisterAsync()
+    {
+        long generation = database.Generation;
+        if (!HasHandler || _registeredIn == generation)
+            return;
+        await database
+            .ExecuteAsync("health", $"UPDATE iridium_store SET has_health_handler = TRUE WHERE NOT has_health_handler")
+            .ConfigureAwait(false);
+        _registeredIn = generation;
+    }
+
+    /// <summary>Removes a row that has been handled, and makes the next one of its subject due.</summary>
+    public Task<bool> CompleteAsync(InboxRow row) =>
+        database.DeleteAsync(async transaction =>
+        {
+            if (await TenantTable.LockAsync(transaction, row.Target.Tenant) is not { } tenant)
+                return true;
+            transaction.Add($"DELETE FROM iridium_inbox WHERE tenant = {tenant} AND key = {row.Key}");
+            Advance(transaction, tenant, row.Target.Name);
+            return true;
+        });
+
+    private static SqlText RowsOf(long tenant, string subject) =>
+        $"""
+            FROM iridium_inbox {Db.Index("iridium_inbox_target")}
+            WHERE tenant = {tenant} AND target = {subject} AND kind = 'health'
+            """;
+
+    private static void Advance(SqlTransaction transaction, long tenant, string subject) =>
+        transaction.Add(
+            $"""
+            UPDATE iridium_inbox SET {InboxTable.MakeDue} WHERE tenant = {tenant} AND state = 'queued'
+                AND key = (SELECT key {RowsOf(tenant, subject)} ORDER BY position, number LIMIT 1)
+            """
+        );
+}

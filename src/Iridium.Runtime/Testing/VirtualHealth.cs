@@ -1,0 +1,28 @@
+using Iridium.Runtime.Programs;
+
+namespace Iridium.Runtime.Testing;
+
+/// <summary>Decides the health events of one test, in which only a dismissal closes failures.</summary>
+internal sealed class VirtualHealth
+{
+    private readonly HashSet<(string Deployment, string Type, SourceLocation Place)> _groups = [];
+
+    /// <summary>The events to publish, which have no id and no time yet.</summary>
+    public Queue<StoredEvent> Events { get; } = [];
+
+    public void Open(string program, ReportedFailure reported)
+    {
+        string deployment = program.Split('/')[0];
+        string type = reported.Failure.Type;
+        var place = SourceLocation.OfTraceback(reported.Failure.Traceback);
+        if (_groups.Add((deployment, type, place)))
+            Events.Enqueue(HealthEvents.Failing(deployment, $"{_groups.Count:x12}", type, place, reported.Depth));
+    }
+
+    public void CloseAll()
+    {
+        foreach (string deployment in _groups.Select(group => group.Deployment).Distinct())
+            Events.Enqueue(HealthEvents.Recovered(deployment, depth: 0));
+        _groups.Clear();
+    }
+}
