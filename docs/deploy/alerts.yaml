@@ -56,6 +56,12 @@ groups:
         for: 30m
         labels: { severity: warning }
         annotations: { summary: "Handlers of {{ $labels.iridium_tenant }} have failed. Run iridium runs --status failed." }
+      # Timers, sends and background tasks fail without an event.
+      - alert: IridiumDeploymentsFailing
+        expr: max by (iridium_tenant) (iridium_deployment_failing) > 0 unless max by (iridium_tenant) (iridium_run_failed) > 0
+        for: 30m
+        labels: { severity: warning }
+        annotations: { summary: "Programs of {{ $labels.iridium_tenant }} have open failures. Run iridium ps --status failed." }
       - alert: IridiumTenantNearlyFull
         expr: max by (iridium_tenant) (iridium_tenant_stored_share) > 0.8
         for: 10m

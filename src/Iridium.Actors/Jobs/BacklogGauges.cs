@@ -28,6 +28,9 @@ internal sealed class BacklogGauges : IDisposable
             Create("iridium.event.waiting", "{event}", "The events that handlers have yet to get.", one => one.Waiting),
             Create("iridium.event.waiting.age", "s", "How long the oldest has waited.", one => one.Age.TotalSeconds),
             Create("iridium.run.failed", "{run}", "Failed runs of events that are still open.", one => one.Failed),
+            Create("iridium.deployment.failing", "{deployment}", "The deployments that have open failures.", one =>
+                one.FailingDeployments
+            ),
             Create("iridium.tenant.stored", "By", "What counts toward MaxStoredBytes.", one => one.StoredBytes),
             Create("iridium.tenant.stored.share", "{share}", "The used share of MaxStoredBytes, from 0 to 1.", one =>
                 one.StoredBytes / (double?)LimitOf(one) ?? 0

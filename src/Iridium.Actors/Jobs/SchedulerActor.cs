@@ -167,11 +167,17 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers, ISchedulerHost
 
     void ISchedulerHost.Sweep() => Run(new Swept(HasMore: false), async store =>
         {
-            bool hasMore = await store
-                .Sweeper.SweepAsync(_parts.Clock.Now, _parts.Clock.StoreNow)
-                .ConfigureAwait(false);
-            await _gauges.RefreshAsync(store).ConfigureAwait(false);
-            return new Swept(hasMore);
+            try
+            {
+                return new Swept(
+                    await store.Sweeper.SweepAsync(_parts.Clock.Now, _parts.Clock.StoreNow).ConfigureAwait(false)
+                );
+            }
+            finally
+            {
+                // A damaged row or a full disk fails every sweep, and the alerts must not fall silent just then.
+                await _gauges.RefreshAsync(store).ConfigureAwait(false);
+            }
         });
 
     /// <summary>Runs an operation on the store, and sends its result to this actor.</summary>

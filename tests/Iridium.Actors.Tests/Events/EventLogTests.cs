@@ -158,10 +158,19 @@ public sealed class EventLogTests : EventTest
         );
         listener.Start();
 
+        await client.Failures.ListAsync();
+        await Host.Services.Session.Store!.Database.Storage["measured"].CountAsync();
         await gauges.RefreshAsync(Host.Services.Session.Store!);
         listener.RecordObservableInstruments();
 
         Assert.Equal((2, 1), (values["measured iridium.event.waiting"], values["measured iridium.run.failed"]));
         Assert.InRange(values["measured iridium.event.waiting.age"], double.Epsilon, 3600);
+        Assert.Equal(1, values["measured iridium.deployment.failing"]);
+        double stored = values["measured iridium.tenant.stored"];
+        Assert.NotEqual(0, stored);
+        Assert.Equal(
+            stored / Host.Services.Options.Limits.MaxStoredBytesPerTenant,
+            values["measured iridium.tenant.stored.share"]
+        );
     }
 }

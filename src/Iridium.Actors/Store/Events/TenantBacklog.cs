@@ -12,6 +12,7 @@ internal sealed record TenantBacklog(
     long Waiting,
     TimeSpan Age,
     long Failed,
+    long FailingDeployments,
     long StoredBytes,
     long? MaxStoredBytes
 )
@@ -26,7 +27,9 @@ internal sealed record TenantBacklog(
             SELECT t.name, t.stored_bytes, t.max_stored_bytes,
                 (SELECT COUNT(*) {runs} AND r.status = 'queued') AS waiting,
                 (SELECT MIN(r.started_at) {runs} AND r.status = 'queued') AS oldest,
-                (SELECT COUNT(r.event) {runs} AND r.status = 'failed') AS failed
+                (SELECT COUNT(r.event) {runs} AND r.status = 'failed') AS failed,
+                (SELECT COUNT(DISTINCT f.deployment) FROM iridium_failure f
+                    WHERE f.tenant = t.id AND f.health <> 'closed') AS failing
             FROM iridium_tenant t WHERE t.name IS NOT NULL
             """,
             row => new TenantBacklog(
@@ -34,6 +37,7 @@ internal sealed record TenantBacklog(
                 row.Long("waiting"),
                 now - (row.TimeOrNull("oldest") ?? now),
                 row.Long("failed"),
+                row.Long("failing"),
                 row.Long("stored_bytes"),
                 row.LongOrNull("max_stored_bytes")
             )
