@@ -48,6 +48,7 @@ public static partial class IridiumHostingExtensions
                 (events, node) => events.MaxDataBytes = node.Value.Limits.MaxPayloadBytes
             );
         services.TryAddSingleton(provider => new NodeAccessor(OptionsOf(provider), NodeEnvironment.Default));
+        ServiceHostModule.AddContext(services);
         services.TryAddSingleton(_ => new NodePorts());
         services.TryAddSingleton(provider => new HttpModule(
             OptionsOf(provider).Modules.Http,
@@ -130,7 +131,7 @@ public static partial class IridiumHostingExtensions
     /// </summary>
     /// <typeparam name="T">
     /// The class or interface. It is resolved in a new scope for each call, and registered as scoped if it is not
-    /// registered.
+    /// registered. Its constructor, and any other service of that scope, can take the <see cref="HostCallContext"/>.
     /// </typeparam>
     /// <param name="builder">The builder.</param>
     /// <param name="name">The name that programs import, such as <c>billing</c>.</param>
@@ -215,6 +216,24 @@ public static partial class IridiumHostingExtensions
         ArgumentNullException.ThrowIfNull(builder);
         builder.Services.TryAddSingleton<T>();
         builder.Services.AddSingleton<ITenantHostFunctions>(provider => provider.GetRequiredService<T>());
+        return builder;
+    }
+
+    /// <summary>Sets the one handler that gets the health events of all tenants, each at least once.</summary>
+    /// <typeparam name="T">The class. It is created in a new scope for each event.</typeparam>
+    /// <param name="builder">The builder.</param>
+    /// <returns>The builder.</returns>
+    /// <remarks>Not every node needs it. While none that has it is running, the events wait in the store.</remarks>
+    /// <exception cref="InvalidOperationException">A handler has been registered already.</exception>
+    public static IIridiumBuilder AddHealthEventHandler<T>(this IIridiumBuilder builder)
+        where T : class, IHealthEventHandler
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        if (builder.Services.Any(service => service.ServiceType == typeof(IHealthEventHandler)))
+            throw new InvalidOperationException(
+                $"An application has one {nameof(IHealthEventHandler)}. Call {typeof(T).Name} from the existing one."
+            );
+        builder.Services.AddScoped<IHealthEventHandler, T>();
         return builder;
     }
 

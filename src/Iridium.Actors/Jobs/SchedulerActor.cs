@@ -163,8 +163,8 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers, ISchedulerHost
                 return new Maintained();
             var due = await store.Catalog.ListDueProgramsAsync(Horizon, DueProgram.Start, 1).ConfigureAwait(false);
             IReadOnlyList<JobRecord> jobs = await store.Jobs.ListRunningAsync().ConfigureAwait(false);
-            (InboxRange[] inbox, bool hasOccurrences) = await store.Inbox.PollAsync(Horizon).ConfigureAwait(false);
-            bool hasDueWork = due.Count + inbox.Length > 0 || hasOccurrences || jobs.Any(job => !job.IsDeletion);
+            (InboxRange[] inbox, bool hasOccurrences) = await store.Inbox.PollAsync(Horizon, withHealth: store.HealthNotices.HasHandler).ConfigureAwait(false);
+            bool hasDueWork = due.Count + inbox.Length > 0 || hasOccurrences || jobs.Any(job => !job.IsDeletion) || await store.Health.HasWorkAsync(_parts.Clock.Now).ConfigureAwait(false);
             return new WorkFound(_parts.Session.Status.Nodes, hasDueWork);
         });
 
@@ -172,11 +172,17 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers, ISchedulerHost
 
     void ISchedulerHost.Sweep() => Run(new Swept(HasMore: false), async store =>
         {
-            bool hasMore = await store
-                .Sweeper.SweepAsync(_parts.Clock.Now, _parts.Clock.StoreNow)
-                .ConfigureAwait(false);
-            await _gauges.RefreshAsync(store).ConfigureAwait(false);
-            return new Swept(hasMore);
+            try
+            {
+                return new Swept(
+                    await store.Sweeper.SweepAsync(_parts.Clock.Now, _parts.Clock.StoreNow).ConfigureAwait(false)
+                );
+            }
+            finally
+            {
+                // A damaged row or a full disk fails every sweep, and the alerts must not fall silent just then.
+                await _gauges.RefreshAsync(store).ConfigureAwait(false);
+            }
         });
 
     /// <summary>Runs an operation on the store, and sends its result to this actor.</summary>

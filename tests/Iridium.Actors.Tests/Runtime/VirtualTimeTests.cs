@@ -183,7 +183,7 @@ public sealed class VirtualTimeTests
             """
             import other, pytest
             from iridium import instance, publish
-            from iridium.testing import advance
+            from iridium.testing import advance, failures
             def test_serial():
                 for number in range(3): publish("ticket.updated", {"number": number}, subject="t")
                 assert instance("other", "t").state() == [0]
@@ -193,6 +193,7 @@ public sealed class VirtualTimeTests
             def test_loop():
                 publish("ping")
                 assert len(instance("other").state()) == 20
+                assert [failure.function for failure in failures()] == ["ping"]
             """,
             other: """
             import asyncio
@@ -267,6 +268,37 @@ public sealed class VirtualTimeTests
                 if part == "all":
                     return [last.id, last.type, data.method, data.headers.get("X-KIND"), data.query, data.body]
                 return data.json() if part == "json" else data.form()
+            """
+        );
+
+    [Fact]
+    public void A_test_gets_health_events() =>
+        AssertPass(
+            1,
+            """
+            import counter, other, pytest
+            from iridium import instance, publish, send, testing
+            def test_health():
+                seen = []
+                other.page = lambda *parts: seen.append(parts)
+                for key in "ab": send(instance("counter", key).missing)
+                send(instance("other").missing)
+                assert seen == [("iridium.deployment.failing", "counter", "AttributeError")]
+                assert len(testing.failures(dismiss=True)) == 3
+                assert seen[1:] == [("iridium.deployment.recovered", "counter", None)]
+                with pytest.raises(ValueError): publish("iridium.deployment.failing")
+                for number in 0, 1: publish("divide", number)
+                assert not seen[2:]
+                testing.failures(dismiss=True)
+                assert seen[2:] == [(1,)]
+            """,
+            other: """
+            from iridium import on
+            def page(*parts): pass
+            @on("iridium.deployment.*")
+            def watch(event): page(event.type, event.subject, event.data.get("exception"))
+            @on("*", per="subject", serial=True)
+            def everything(event): page(1 // event.data)
             """
         );
 

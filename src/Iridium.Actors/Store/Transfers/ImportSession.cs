@@ -144,6 +144,7 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
         Events.Publish(transaction);
         foreach ((string deployment, DeploymentState state) in _states)
             new DeploymentStates(database).Write(transaction, TenantId, deployment, state);
+        FailureInbox.AppendImported(transaction, TenantId, Id);
         transaction.Add(
             $"UPDATE iridium_tenant SET link_epoch = {LinkEpoch} WHERE id = {TenantId} AND link_epoch < {LinkEpoch}"
         );
