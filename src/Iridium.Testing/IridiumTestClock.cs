@@ -136,7 +136,9 @@ public sealed class IridiumTestClock
             return (UtcNow, "The schedules of deployments are still being published.");
         // An event that was turned away waits for an operator, or for a commit that wakes it.
         TimeSpan ever = TimeSpan.FromDays(1);
-        (InboxRange[] ranges, _) = await store.Inbox.PollAsync(UtcNow, ahead: ever, withHealth: node.Inbox.DeliversHealth).ConfigureAwait(false);
+        (InboxRange[] ranges, _) = await store
+            .Inbox.PollAsync(UtcNow, ahead: ever, withHealth: node.Inbox.DeliversHealth)
+            .ConfigureAwait(false);
         if (ranges.FirstOrDefault(one => one.State == InboxState.Due) is { } range)
         {
             await node

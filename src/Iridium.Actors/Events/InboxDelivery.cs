@@ -63,7 +63,9 @@ internal sealed class InboxDelivery(StoreSession session, ClusterMembership memb
             window = null;
             Volatile.Write(ref _sweepAt, now + SweepMilliseconds);
         }
-        (IEnumerable<InboxRange> ranges, bool hasOccurrences) = await store.Inbox.PollAsync(horizon, window, withHealth: DeliversHealth).ConfigureAwait(false);
+        (IEnumerable<InboxRange> ranges, bool hasOccurrences) = await store
+            .Inbox.PollAsync(horizon, window, withHealth: DeliversHealth)
+            .ConfigureAwait(false);
         // A node that polls only for its handler of health events leaves the events of programs to the coordinator.
         if (membership.View is { DeliversHealth: true } view && view.Coordinator?.Profile.Id != view.Self.Profile.Id)
             ranges = ranges.Where(range => range.Deployment is null);

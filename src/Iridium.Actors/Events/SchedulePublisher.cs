@@ -24,6 +24,9 @@ internal sealed class SchedulePublisher(
     /// <summary>An event, its run and its row in the inbox.</summary>
     private const int Bytes = 3 * EventLog.RowBytes;
 
+    /// <summary>When a deployment that cannot publish is tried again, like an event that was turned away.</summary>
+    private static readonly TimeSpan Postponement = TimeSpan.FromSeconds(30);
+
     /// <summary>Makes one pass over the deployments that are due.</summary>
     /// <returns>Whether any was within its tenant's limits.</returns>
     public async Task<bool> PublishDueAsync(ProgramStore store)
@@ -54,7 +57,12 @@ internal sealed class SchedulePublisher(
         {
             Tenant tenant = await tenants.GetAsync(due.Tenant).ConfigureAwait(false);
             await tenant.RefreshStorageAsync(StorageNeed.NewWork).ConfigureAwait(false);
-            if (tenant.IsFull(StorageNeed.NewWork) || tenant.FuelDelay > TimeSpan.Zero)
+            if (tenant.IsFull(StorageNeed.NewWork) || tenant.FuelDelay > Postponement)
+            {
+                await store.Schedules.PostponeAsync(due, clock.Now + Postponement).ConfigureAwait(false);
+                return false;
+            }
+            if (tenant.FuelDelay > TimeSpan.Zero)
                 return false;
             foreach (string? target in await store.Schedules.PublishAsync(due, clock.Now).ConfigureAwait(false))
             {
@@ -69,6 +77,7 @@ internal sealed class SchedulePublisher(
         catch (Exception failure) when (failure is not (StoreUnavailableException or ObjectDisposedException))
         {
             logger.OperationFailed(failure, $"A schedule of '{due.Name}' of tenant {due.Tenant}");
+            await store.Schedules.PostponeAsync(due, clock.Now + Postponement).ConfigureAwait(false);
             return false;
         }
     }

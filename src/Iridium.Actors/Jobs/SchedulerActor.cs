@@ -163,8 +163,14 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers, ISchedulerHost
                 return new Maintained();
             var due = await store.Catalog.ListDueProgramsAsync(Horizon, DueProgram.Start, 1).ConfigureAwait(false);
             IReadOnlyList<JobRecord> jobs = await store.Jobs.ListRunningAsync().ConfigureAwait(false);
-            (InboxRange[] inbox, bool hasOccurrences) = await store.Inbox.PollAsync(Horizon, withHealth: store.HealthNotices.HasHandler).ConfigureAwait(false);
-            bool hasDueWork = due.Count + inbox.Length > 0 || hasOccurrences || jobs.Any(job => !job.IsDeletion) || await store.Health.HasWorkAsync(_parts.Clock.Now).ConfigureAwait(false);
+            (InboxRange[] inbox, bool hasOccurrences) = await store
+                .Inbox.PollAsync(Horizon, withHealth: store.HealthNotices.HasHandler)
+                .ConfigureAwait(false);
+            bool hasDueWork =
+                due.Count + inbox.Length > 0
+                || hasOccurrences
+                || jobs.Any(job => !job.IsDeletion)
+                || await store.Health.HasWorkAsync(_parts.Clock.Now).ConfigureAwait(false);
             return new WorkFound(_parts.Session.Status.Nodes, hasDueWork);
         });
 

@@ -17,10 +17,8 @@ internal sealed class PauseSwitch(string tenant, ClientContext context, NodeServ
     {
         await store.Tenants.UpdateAsync(tenant, new TenantChange { IsSuspended = isSuspended }).ConfigureAwait(false);
         // A node without a lease confirms nothing, but can have unnamed scripts.
-        await context.BroadcastAsync(tenant, new RefreshTenant(), cancellationToken).ConfigureAwait(false);
-        await ConfirmAsync(cancellationToken).ConfigureAwait(false);
-        if (!isSuspended)
-            await store.Inbox.ReleaseAsync(tenant, deployment: null).ConfigureAwait(false);
+        await context.BroadcastAsync(tenant, new RefreshTenant(), CancellationToken.None).ConfigureAwait(false);
+        await CompleteAsync(deployment: null, endsPause: !isSuspended, cancellationToken).ConfigureAwait(false);
     }
 
     /// <returns>False if the state has changed since it was read. Nothing was changed then.</returns>
@@ -34,17 +32,29 @@ internal sealed class PauseSwitch(string tenant, ClientContext context, NodeServ
             await store.States.FinishDisablingAsync(tenant, seen.Name, node.Clock.Now).ConfigureAwait(false);
         if (!await store.States.TrySetAsync(seen, state, node.Clock.Now).ConfigureAwait(false))
             return false;
-        await ConfirmAsync(cancellationToken).ConfigureAwait(false);
+        await CompleteAsync(seen.Name, endsPause: state == DeploymentState.Active, cancellationToken)
+            .ConfigureAwait(false);
         if (state == DeploymentState.Disabled)
         {
             await store.States.FinishDisablingAsync(tenant, seen.Name, node.Clock.Now).ConfigureAwait(false);
             node.Inbox.OfferRoom(tenant);
             node.Inbox.NudgeNotices(tenant);
         }
-        // A node that had not confirmed the change would have postponed the rows again.
-        if (state == DeploymentState.Active)
-            await store.Inbox.ReleaseAsync(tenant, seen.Name).ConfigureAwait(false);
         return true;
+    }
+
+    private async Task CompleteAsync(string? deployment, bool endsPause, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await ConfirmAsync(cancellationToken).ConfigureAwait(false);
+        }
+        finally
+        {
+            // The change has woken a page of the rows, but a node that had not confirmed it postpones them again.
+            if (endsPause)
+                await store.Inbox.ReleaseAsync(tenant, deployment).ConfigureAwait(false);
+        }
     }
 
     /// <summary>Waits until each node has confirmed the store's present revision, or has lost its lease.</summary>

@@ -13,6 +13,9 @@ internal sealed class Recipient
     /// <summary>The program's VmActor, if it has replied.</summary>
     public object? Activation { get; set; }
 
+    /// <summary>Whether its latest reply says that only an operator can let it run.</summary>
+    public bool IsSuspended { get; set; }
+
     public bool IsIdle => _requests == 0;
 
     public IEnumerable<PendingRequest> Requests =>

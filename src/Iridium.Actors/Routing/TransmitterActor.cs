@@ -75,7 +75,7 @@ internal sealed class TransmitterActor : ReceiveActor, IWithTimers, ITransmitter
     private void OnProbe(RestProbe probe)
     {
         _rest.Probe = probe;
-        _machine.AskEndingPrograms();
+        _machine.RepeatWaiting();
     }
 
     void ITransmitterHost.SendToActivation(object activation, Request request) => ((IActorRef)activation).Tell(request);

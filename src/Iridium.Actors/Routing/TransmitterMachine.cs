@@ -71,15 +71,28 @@ internal sealed class TransmitterMachine(ITransmitterHost host, long firstCorrel
     /// <summary>Counts acceptances and final responses. A repetition that changes nothing does not count.</summary>
     public long Progress { get; private set; }
 
-    /// <summary>Describes a request that is under way; null if all are parked in their programs.</summary>
+    /// <summary>Describes a request that is under way; null if all are parked, or wait for a pause.</summary>
     public string? FindWork() =>
-        _pending.Values.FirstOrDefault(request => !request.IsParked) is { } request
+        _pending.Values.FirstOrDefault(request =>
+            request is not ({ IsParked: true } or { Recipient.IsSuspended: true })
+        )
+            is { } request
             ? $"A request to '{request.Program}' is under way{(request.BusyReason is { } why ? $": {why}" : "")}."
             : null;
 
-    /// <summary>Repeats the requests of <c>end()</c> now. Only a repetition learns of the program's end.</summary>
-    public void AskEndingPrograms() =>
-        Retransmit([.. _pending.Values.Where(request => request is { Body: Terminate, IsParked: true })]);
+    /// <summary>Repeats the requests that await the end of a program or a pause, which nothing announces.</summary>
+    public void RepeatWaiting()
+    {
+        PendingRequest[] waiting =
+        [
+            .. _pending.Values.Where(request =>
+                request is { Body: Terminate, IsParked: true } or { Recipient.IsSuspended: true }
+            ),
+        ];
+        foreach (PendingRequest request in waiting)
+            request.Recipient!.IsSuspended = false;
+        Retransmit(waiting);
+    }
 
     /// <summary>The actor has stopped.</summary>
     public void Stop()
@@ -128,6 +141,7 @@ internal sealed class TransmitterMachine(ITransmitterHost host, long firstCorrel
             request.RefusedAttempts++;
         if (reply.Instance != 0)
             request.Recipient!.Activation = sender;
+        request.Recipient!.IsSuspended = reply.Body is Busy { IsSuspended: true };
         request.HasReply = true;
         request.Timeouts = 0;
         switch (reply.Body)

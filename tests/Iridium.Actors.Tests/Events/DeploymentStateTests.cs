@@ -122,6 +122,20 @@ public sealed class DeploymentStateTests : EventTest
         await NotesAsync("queued", "missed");
     }
 
+    [Fact]
+    public async Task Disabling_dismisses_the_failures_of_all_forms_of_handler_which_ends_their_alert()
+    {
+        await DeployAsync("app", $"{Sync}\n@on('sync')\ndef plain(event): 1 // 0");
+        await PublishAsync("sync", "bad", "a");
+        await RunsAsync(RunStatus.Failed, 2);
+        await Until(async () => await Client.ListEventsAsync(new() { Type = EventNames.Failing }).AnyAsync());
+
+        await App.SetStateAsync(DeploymentState.Disabled);
+
+        Assert.Equal(2, await Client.ListRunsAsync(new() { Status = RunStatus.Dismissed }).CountAsync());
+        await Until(async () => await Client.ListEventsAsync(new() { Type = EventNames.Recovered }).AnyAsync());
+    }
+
     [Theory]
     [InlineData(DeploymentState.Paused)]
     [InlineData(DeploymentState.Disabled)]

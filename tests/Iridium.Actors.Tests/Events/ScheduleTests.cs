@@ -118,9 +118,28 @@ public sealed class ScheduleTests : EventTest
         await PassAsync(minutes: 200);
         Assert.Empty(await MinutesAsync(Client));
 
-        await Host.Tenants.SetLimitsAsync(Client.Tenant, new());
+        Assert.Empty(
+            await Client.Context.Node.Current!.Session.Store!.Schedules.ListDueAsync(_time.GetUtcNow(), null, 1)
+        );
 
-        await NotesAsync("tick");
+        await Host.Tenants.SetLimitsAsync(Client.Tenant, new());
+        await PassAsync(minutes: 1);
+
+        Assert.Equal([60], await MinutesAsync(Client));
+    }
+
+    [Fact]
+    public async Task A_deploy_that_changes_the_times_keeps_the_occurrence_that_a_pause_holds()
+    {
+        await BeginAsync(Hourly("tick"));
+        await App.SetStateAsync(DeploymentState.Paused);
+        await PassAsync(minutes: 70);
+        await DeployAsync("app", Hourly("tick").Replace("3600", "7200"));
+
+        await App.SetStateAsync(DeploymentState.Active);
+        await PassAsync(minutes: 0);
+
+        Assert.Equal([60], await MinutesAsync(Client));
     }
 
     private static string Hourly(string name) => $"@on(every=3600)\ndef {name}(event): note('{name}')\n";

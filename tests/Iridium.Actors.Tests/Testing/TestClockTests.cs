@@ -77,6 +77,23 @@ public sealed class TestClockTests(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Time_passes_while_an_event_and_a_message_wait_for_a_paused_deployment()
+    {
+        await StartAsync();
+        await DeployAsync("app", "from iridium import on\n@on('go')\ndef f(e): note('x')\ndef g(): note('x')");
+        IDeploymentHandle app = _host.Client.GetDeploymentHandle("app");
+        await app.SetStateAsync(DeploymentState.Paused);
+        await _host.Client.PublishAsync(new IridiumEvent("go"));
+        await (await DeployAsync("other", "def run(): send(instance('app').g)")).SendAsync("run", []);
+        await AdvanceAsync(days: 1);
+
+        await app.SetStateAsync(DeploymentState.Active);
+        await AdvanceAsync(days: 1);
+
+        Assert.Equal("24 x,24 x", string.Join(',', _notes));
+    }
+
+    [Fact]
     public async Task The_time_until_an_expiry_counts_from_the_end_of_a_blocking_call_also_in_a_replay()
     {
         const string Source = "def run(): instance('app', 'callee').work()\ndef work(): time.sleep(8)";

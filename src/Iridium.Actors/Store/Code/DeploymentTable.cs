@@ -189,7 +189,7 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
             $"tenant = {tenant} AND name = {name}"
         );
         OriginTable.DeleteUnused(transaction, tenant, name);
-        PauseTable.End(transaction, tenant, name);
+        DeploymentStates.Delete(transaction, tenant, name);
         BlobTable.ReleaseDeployment(transaction, tenant, name);
         return deletion;
     }

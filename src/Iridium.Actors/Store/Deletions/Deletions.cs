@@ -220,6 +220,8 @@ internal sealed class Deletions(SqlDatabase database)
         {
             TenantTable.Lock(transaction, script.Tenant);
             DeploymentTable.Delete(transaction, script.Tenant, script.Record.Origin.Deployment);
+            // The programs that it has started outlive its deployment, and so its pause.
+            PauseTable.Unpark(transaction, $"{script.Tenant}", script.Record.Origin.Deployment);
         }
         foreach (string tenant in scripts.Select(script => script.Record.Id.Tenant).Distinct())
             Revisions.Advance(transaction, tenant);

@@ -32,7 +32,7 @@ internal sealed record ScheduleState(string Function, Timetable Times, DateTimeO
     /// <summary>Returns the schedules of a version, given those before it.</summary>
     /// <remarks>
     /// One whose times are unchanged keeps its next occurrence, also under a new name. Otherwise deploys would postpone
-    /// an interval, and drop an occurrence that a pause holds.
+    /// an interval. A function keeps an occurrence that is due, as during a pause, even if its times change.
     /// </remarks>
     public static ScheduleState[] Align(ScheduleState[] before, Handler[] handlers, DateTimeOffset now)
     {
@@ -46,8 +46,9 @@ internal sealed record ScheduleState(string Function, Timetable Times, DateTimeO
             ScheduleState[] own = Array.FindAll(before, one => one.Function == function);
             ScheduleState? same = own.Concat(renamed).FirstOrDefault(one => one.Times == times);
             renamed.Remove(same!);
+            DateTimeOffset? missed = own.Where(one => one.Next <= now).Min(one => one.Next);
             long[] unfinished = (own.FirstOrDefault() ?? same)?.Unfinished ?? [];
-            after.Add(new ScheduleState(function, times, same?.Next ?? times.After(now, now), unfinished));
+            after.Add(new ScheduleState(function, times, same?.Next ?? missed ?? times.After(now, now), unfinished));
         }
         return [.. after];
     }

@@ -66,6 +66,16 @@ internal sealed class ScheduleTable(SqlDatabase database, EventLog log)
         );
     }
 
+    /// <summary>Takes a due deployment out of the polls until a time. Its occurrences stay due.</summary>
+    public Task PostponeAsync(ScheduledDeployment due, DateTimeOffset until) =>
+        database.ExecuteAsync(
+            "publish",
+            $"""
+            UPDATE iridium_deployment SET occurs_at = {until}
+            WHERE tenant = {due.TenantId} AND name = {due.Name} AND occurs_at = {due.OccursAt}
+            """
+        );
+
     /// <summary>Stores an event for each function of a deployment that has a due schedule.</summary>
     /// <returns>The instance that gets each; null for one that was skipped.</returns>
     public Task<List<string?>> PublishAsync(ScheduledDeployment due, DateTimeOffset now) =>

@@ -231,7 +231,7 @@ CREATE TABLE iridium_deployment (
     imported_by INTEGER,                    -- The import that has brought it, unless it was resumed on its own.
     handlers TEXT,                          -- Null unless it has any, or its instances expire.
     schedules TEXT,                         -- In the latest version: how far each schedule has come, as JSON.
-    occurs_at TIMESTAMP,                    -- Their next occurrence, on the programs' clock; null during a pause.
+    occurs_at TIMESTAMP,                    -- When to try them next, on the programs' clock; null during a pause.
     PRIMARY KEY (tenant, name, version)
 );
 -- The deployments whose schedules are due.

@@ -28,6 +28,9 @@ internal sealed class DeploymentStates(SqlDatabase database)
             ? StoredName.Parse<DeploymentState>(name)
             : DeploymentState.Active;
 
+    public static void Delete(SqlTransaction transaction, long tenant, string deployment) =>
+        transaction.Add($"DELETE FROM iridium_pause WHERE tenant = {tenant} AND deployment = {deployment}");
+
     /// <summary>Says why a deployment does not run, and what to do about it.</summary>
     public static string Explain(string deployment, DeploymentState state) =>
         $"The deployment '{deployment}' is {StoredName.Of(state)}. "
@@ -43,7 +46,7 @@ internal sealed class DeploymentStates(SqlDatabase database)
     /// <summary>Replaces a deployment's pause. The caller holds the tenant's lock, and advances the revision.</summary>
     public void Write(SqlTransaction transaction, long tenant, string deployment, DeploymentState state)
     {
-        PauseTable.End(transaction, tenant, deployment);
+        Delete(transaction, tenant, deployment);
         if (state == DeploymentState.Active)
             return;
         string reason = state == DeploymentState.Paused ? "operator" : "disabling";
@@ -61,6 +64,8 @@ internal sealed class DeploymentStates(SqlDatabase database)
     public Task<bool> TrySetAsync(DeploymentRecord seen, DeploymentState state, DateTimeOffset now) =>
         database.WriteAsync("suspend", async transaction =>
         {
+            if (state == DeploymentState.Active)
+                PauseTable.Unpark(transaction, TenantTable.IdOf(seen.Tenant), seen.Name);
             if (await TenantTable.LockAsync(transaction, seen.Tenant) is not { } tenant)
                 return false;
             if (await transaction.FindAsync<long?>($"SELECT {PauseTable.MoveOf($"{tenant}")}") is not null)
@@ -78,6 +83,10 @@ internal sealed class DeploymentStates(SqlDatabase database)
             );
             if (!current.Contains(seen.State))
                 return false;
+            if (state == seen.State)
+                return true;
+            if (state == DeploymentState.Active)
+                PauseTable.Unpark(transaction, $"{tenant}", seen.Name);
             // This waits for the creations in flight, so that their programs are found and ended.
             if (state == DeploymentState.Disabled)
                 TenantTable.ExcludeCreations(transaction, tenant);

@@ -75,27 +75,27 @@ internal sealed class PauseTable(SqlDatabase database)
     public void SetSuspended(SqlTransaction transaction, long tenant, bool isSuspended)
     {
         if (isSuspended)
+        {
             PauseTenant(transaction, tenant, $"'operator'");
-        else
-            End(transaction, tenant, deployment: null);
+            return;
+        }
+        transaction.Add($"DELETE FROM iridium_pause WHERE id = {OfTenant($"{tenant}", $"'operator'")}");
+        Unpark(transaction, $"{tenant}", deployment: null);
     }
 
-    /// <summary>Ends an operator's pause of a deployment, or with null of a tenant, under its lock.</summary>
-    public static void End(SqlTransaction transaction, long tenant, string? deployment)
-    {
-        SqlText isOwn = SqlText.If(
-            deployment is null,
-            $"scope = 'tenant' AND reason = 'operator'",
-            $"deployment = {deployment}"
-        );
-        transaction.Add($"DELETE FROM iridium_pause WHERE tenant = {tenant} AND {isOwn}");
+    /// <summary>Returns the parked programs of a deployment, or with null of a tenant, to the scheduler.</summary>
+    /// <remarks>
+    /// The end of a pause calls it before it locks the tenant, because an erasure also locks programs first, and no
+    /// publisher should wait for it. It calls it again under that lock, for any that were parked in between.
+    /// </remarks>
+    public static void Unpark(SqlTransaction transaction, SqlText tenant, string? deployment) =>
         transaction.Add(
             $"""
-            UPDATE iridium_program SET is_parked = FALSE
-            WHERE instance IN (SELECT p.instance {Waking($"{tenant}", $"{deployment}")} AND p.is_parked = TRUE)
+            UPDATE iridium_program SET is_parked = FALSE WHERE instance IN (
+                SELECT p.instance {Waking(tenant, $"{deployment}")} AND p.is_parked = TRUE
+                ORDER BY +p.instance {Db.Lock})
             """
         );
-    }
 
     /// <summary>Ends a tenant's publications, creations and placements. Its programs must be fenced next.</summary>
     /// <returns>The id of its move, which can be an earlier one; null if there is no such tenant.</returns>

@@ -179,6 +179,8 @@ internal sealed class TenantTable(SqlDatabase database)
     /// <summary>Creates the tenant if necessary, and changes its settings.</summary>
     public Task UpdateAsync(string tenant, TenantChange change) => database.WriteAsync("tenant", async transaction =>
         {
+            if (change.IsSuspended == false)
+                PauseTable.Unpark(transaction, IdOf(tenant), deployment: null);
             long id = await CreateAndLockAsync(transaction, tenant);
             if (change.IsSuspended is { } value)
                 new PauseTable(database).SetSuspended(transaction, id, value);
