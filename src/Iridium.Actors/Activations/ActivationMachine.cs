@@ -174,7 +174,12 @@ internal sealed class ActivationMachine
         if (_phase == Phase.Starting)
             _loader.NoteRequest(request);
         if (!_intake.TryAdd(requester, isStarting: _phase == Phase.Starting))
+        {
+            // The pause may have ended, and then the request must not wait for this activation's turn to leave.
+            if (_activation.IsPaused)
+                Continue();
             return;
+        }
         if (_loader.IsAdmitted && request.Body is Invoke { Mode: CallMode.Call })
             Load(request);
         Continue();

@@ -16,6 +16,13 @@ namespace Iridium.Actors.Node;
 /// </remarks>
 internal sealed class PlacementMachine(ActivationTable programs, IPlacementHost host)
 {
+    /// <summary>
+    /// How many paused programs leave memory in a tick. Their gates have stopped them already, and all their commits at
+    /// once would delay the confirmation of the pause; see the benchmark <c>pause</c>.
+    /// </summary>
+    private const int MaxLeavingPerTick = 50;
+
+    private readonly Queue<ActiveProgram> _paused = [];
     private readonly Dictionary<ProgramId, Attempt> _attempts = [];
     private readonly AuditSchedule _audits = new();
     private readonly Rebalancer _rebalancer = new();
@@ -142,6 +149,13 @@ internal sealed class PlacementMachine(ActivationTable programs, IPlacementHost 
             EvictDeleted(done: null);
         if (store is { HasLease: true, IsUsable: true } && _audits.TryStart(host.Milliseconds))
             host.ListOwned();
+        for (int left = MaxLeavingPerTick; left > 0 && _paused.TryDequeue(out ActiveProgram? paused); )
+        {
+            if (!programs.IsActive(paused))
+                continue;
+            host.Tell(paused.Address, new ActivationCommand.Continue());
+            left--;
+        }
         // A program that is in a host call declines, because its next activation would have to repeat that call.
         foreach (ActiveProgram program in _rebalancer.TakeDue(host.View, programs, host.Milliseconds))
         {
@@ -243,7 +257,12 @@ internal sealed class PlacementMachine(ActivationTable programs, IPlacementHost 
     public void OnTenantChanged(Tenant tenant)
     {
         foreach (ActiveProgram program in programs.All.Where(program => program.Activation.Tenant == tenant))
-            host.Tell(program.Address, new ActivationCommand.Continue());
+        {
+            if (program.Activation.IsPaused)
+                _paused.Enqueue(program);
+            else
+                host.Tell(program.Address, new ActivationCommand.Continue());
+        }
     }
 
     private void Place(Attempt attempt)
