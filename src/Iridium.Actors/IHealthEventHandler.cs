@@ -9,8 +9,9 @@ public interface IHealthEventHandler
     /// <param name="health">The event.</param>
     /// <param name="cancellationToken">Signals that <see cref="LimitOptions.HostCallTimeout"/> has passed.</param>
     /// <remarks>
-    /// Delivery is at least once. After an exception, a timeout or a crash, the method is called again with the same
+    /// Delivery is at least once. After an exception or a crash, the method is called again with the same
     /// <see cref="HealthEvent.Id"/>, and the later events of that deployment wait. Other events arrive concurrently.
+    /// If more than 10,000 of one deployment wait, the node drops the oldest, and logs a warning.
     /// </remarks>
     Task HandleAsync(HealthEvent health, CancellationToken cancellationToken);
 }

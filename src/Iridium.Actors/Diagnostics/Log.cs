@@ -134,6 +134,9 @@ internal static partial class Log
     )]
     public static partial void UpgradeRejected(this ILogger logger, string tenant, string program, int version);
 
+    [LoggerMessage(47, LogLevel.Warning, "A health event of tenant {Tenant} will not reach {Recipient}")]
+    public static partial void HealthEventMissed(this ILogger logger, string tenant, string recipient);
+
     [LoggerMessage(
         50,
         LogLevel.Warning,

@@ -28,8 +28,9 @@ internal sealed class HealthHandlerCaller(
         CancellationToken token = patience.Token;
         try
         {
-            // A handler that blocks must not hold the actor's thread.
-            await Task.Run(() => HandleAsync(row, token), token).WaitAsync(token).ConfigureAwait(false);
+            // A handler that blocks must not hold the actor's thread. It is awaited even after its timeout, or a late
+            // 'failing' could take effect after the 'recovered' that follows it.
+            await Task.Run(() => HandleAsync(row, token), token).ConfigureAwait(false);
             return new Done();
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)

@@ -14,6 +14,8 @@ namespace Iridium.Actors.Store;
 /// </remarks>
 internal sealed class ProgramStore(SqlDatabase database, StoreOptions options, ILogger logger) : IAsyncDisposable
 {
+    private readonly ILogger _logger = logger;
+
     /// <exception cref="StoreUnavailableException">
     /// The location is invalid. The database is not contacted yet.
     /// </exception>
@@ -84,7 +86,7 @@ internal sealed class ProgramStore(SqlDatabase database, StoreOptions options, I
     /// <summary>The <c>MaxStoredBytes</c> of a tenant that has none of its own; null without a node.</summary>
     public long? DefaultMaxStoredBytes { get; set; }
 
-    public HealthSweep Health => new(this);
+    public HealthSweep Health => new(this, _logger);
 
     public UsageSamples Usage { get; } = new(database);
 

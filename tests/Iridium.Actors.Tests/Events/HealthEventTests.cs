@@ -193,6 +193,29 @@ public sealed class HealthEventTests : EventTest
         }
     }
 
+    [Fact]
+    public async Task Events_for_a_handler_that_is_gone_for_good_are_bounded()
+    {
+        await DeployAsync("app", App);
+        Database.Execute("UPDATE iridium_store SET has_health_handler = TRUE");
+        Database.Execute(
+            """
+            WITH RECURSIVE counted (n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM counted WHERE n < 10000)
+            INSERT INTO iridium_inbox (tenant, key, kind, target, state)
+            SELECT id, 'old-' || n, 'health', 'app', 'queued' FROM iridium_tenant, counted ORDER BY n
+            """
+        );
+
+        await FailAsync("a", "first");
+        await SweepAsync();
+
+        Assert.Equal(
+            (10_000, 0),
+            (Database.Count("iridium_inbox"), Database.Count("iridium_inbox WHERE key = 'old-1'"))
+        );
+        Assert.Contains(Host.Log, line => line.Contains("will not reach the application"));
+    }
+
     private Task<TestNode> StartWithHandlerAsync(Func<HealthEvent, Task> handle) =>
         StartAsync(Database.Location, build: iridium =>
             iridium.AddHealthEventHandler<Handler>().Services.AddSingleton(handle)

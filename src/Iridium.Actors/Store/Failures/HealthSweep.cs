@@ -1,4 +1,6 @@
+using Iridium.Actors.Diagnostics;
 using Iridium.Actors.Store.Sql;
+using Microsoft.Extensions.Logging;
 
 namespace Iridium.Actors.Store;
 
@@ -14,7 +16,7 @@ namespace Iridium.Actors.Store;
 /// failure instead, so a pass reads one program for each announced group, however many have failed.
 /// </para>
 /// </remarks>
-internal sealed class HealthSweep(ProgramStore store)
+internal sealed class HealthSweep(ProgramStore store, ILogger logger)
 {
     /// <summary>The share of <c>MaxStoredBytes</c> at which the alert IridiumTenantNearlyFull fires too.</summary>
     public const int NearlyFullPercent = 80;
@@ -117,8 +119,13 @@ internal sealed class HealthSweep(ProgramStore store)
         // An id that could be guessed could be taken early, which would suppress the event.
         published.Id = Convert.ToHexStringLower(store.Database.Environment.NewSecret(16));
         published.At = now;
-        await store.Events.TryAppendAsync(transaction, name, [published], now);
-        HealthNotices.Add(transaction, tenant, published);
+        // An event with too many handlers would be rejected at each sweep, and the application must still get it.
+        if (await store.Events.TryAppendAsync(transaction, name, [published], now) is [{ Rejection: { } rejection }])
+            logger.HealthEventMissed(name, $"its scripts. {rejection.Message}");
+        SqlStatement dropped = HealthNotices.Add(transaction, tenant, published);
+        await transaction.FlushAsync();
+        if (dropped.Changes > 0)
+            logger.HealthEventMissed(name, "the application, because too many wait. Check its IHealthEventHandler.");
         store.Database.Storage.Add(name, storedBytes: 0, EventLog.RowBytes + published.CalculateSize());
         return true;
     }

@@ -19,7 +19,8 @@ internal sealed class HealthNotices(SqlDatabase database)
     public bool HasHandler { get; set; }
 
     /// <summary>Queues an event, unless no node of the store has ever had a handler.</summary>
-    public static void Add(SqlTransaction transaction, long tenant, StoredEvent published)
+    /// <returns>The statement that drops the oldest, if too many wait.</returns>
+    public static SqlStatement Add(SqlTransaction transaction, long tenant, StoredEvent published)
     {
         string key = $"health-{published.Id}";
         SqlText rows = RowsOf(tenant, published.Subject);
@@ -31,8 +32,11 @@ internal sealed class HealthNotices(SqlDatabase database)
             """
         );
         SqlText surplus = $"{rows} ORDER BY position DESC, number DESC LIMIT 1 OFFSET {MaxQueuedOfSubject}";
-        transaction.Add($"DELETE FROM iridium_inbox WHERE {Db.Rows(surplus)} AND state = 'queued'");
+        SqlStatement dropped = transaction.Add(
+            $"DELETE FROM iridium_inbox WHERE {Db.Rows(surplus)} AND state = 'queued'"
+        );
         Advance(transaction, tenant, published.Subject);
+        return dropped;
     }
 
     /// <summary>Has all nodes keep events for this node's handler, also while this node is down.</summary>
