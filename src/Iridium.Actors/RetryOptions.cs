@@ -41,9 +41,6 @@ public sealed record RetryOptions
 
     /// <summary>The key of the run to retry, for the dashboard.</summary>
     internal long? Run { get; init; }
-
-    /// <summary>The present name of the handler to which an event is sent again; null for its earlier one.</summary>
-    internal string? Handler { get; init; }
 }
 
 /// <summary>A retry that has been committed, or that a dry run has found possible.</summary>

@@ -78,6 +78,10 @@ internal sealed record Activation(ProgramRecord Record, bool IsNew, Template Tem
     /// <summary>The latest version that the program has been offered.</summary>
     public OfferedVersion? Upgrade { get; private set; }
 
+    /// <summary>The offered version, if its events must wait for a node that serves its host calls.</summary>
+    public OfferedVersion? AwaitedUpgrade =>
+        Upgrade is { Obstacle: not null, Target.Template.HasSubjectHandlers: true } ? Upgrade : null;
+
     /// <summary>The latest version that the program has rejected, or was restored from.</summary>
     public int HeldVersion => Math.Max(Record.State.HeldVersion, Published.Rejection?.Version ?? 0);
 

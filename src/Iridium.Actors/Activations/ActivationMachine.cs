@@ -169,6 +169,14 @@ internal sealed class ActivationMachine
             _callers.TurnAway(requester, _phase == Phase.Retired ? _output.AnswerRetired(requester) : new Resend());
             return;
         }
+        if (_intake.FindMissingHost(request) is { } missing)
+        {
+            _callers.TurnAway(requester, missing);
+            // The event's next attempt places the program anew, and so finds a node that has joined meanwhile.
+            if (_steps.IsLive)
+                OnPassivate(Passivation.Pressure);
+            return;
+        }
         _passivator.NoteRequest(request);
         _planner.NoteRequest(request);
         if (_phase == Phase.Starting)
@@ -258,6 +266,7 @@ internal sealed class ActivationMachine
             case ActivationTimer.Evict when _phase <= Phase.Running:
                 if (_passivator.CheckEviction())
                     OnPassivate(Passivation.Ordinary);
+                _planner.IsLeaving = _passivator.DefersCalls;
                 break;
             // Other programs may be waiting for its memory, and the store has all that it has committed.
             case ActivationTimer.Leave:

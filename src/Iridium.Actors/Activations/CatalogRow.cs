@@ -329,6 +329,9 @@ internal sealed class CatalogRow(
         if (program.End is { IsNameFree: true })
             commit = commit with { DropsWatches = true };
         bool hasJustEnded = program.End is not null && _state.Status != program.Status;
+        // A successor has no state that could keep it on an old version.
+        if (hasJustEnded)
+            _state = _state with { HeldVersion = 0, Rejection = null };
         // Its events go to a successor. After failed top-level code they keep their pause, or that would run in a loop.
         if (hasJustEnded && kind != CommitKind.Create && !program.End!.HasFailedToInitialize)
             commit = commit with { WakesEvents = true };

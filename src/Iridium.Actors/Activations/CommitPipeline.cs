@@ -71,7 +71,7 @@ internal sealed class CommitPipeline(
         if (_changes.OfCommit is { } change)
             host.Announce(change);
         memory.NoteCommitted();
-        if (commit.CallWatches.Any(watch => watch.IsDue))
+        if (commit.CallWatches.Any(watch => watch.IsDue) || commit.AcceptedEvents.Any(one => one.Replaces is not null))
             host.DeliverNotices();
         if (commit.WakesEvents)
             host.DeliverEvents(makesRoom: commit.State is { TakesRoom: false });

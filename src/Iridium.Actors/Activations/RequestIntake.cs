@@ -44,6 +44,14 @@ internal sealed class RequestIntake(
         return true;
     }
 
+    /// <summary>Returns why an event must wait for a release of the application; null for any other request.</summary>
+    public Busy? FindMissingHost(Request request) =>
+        request.Body is Invoke { Event.Position: > 0 }
+        && activation.AwaitedUpgrade is { } offer
+        && offer.Version > row.State.HeldVersion
+            ? new Busy($"its node cannot serve version {offer.Version}, because of {offer.Obstacle}")
+            : null;
+
     /// <summary>Fails every request, because the tenant has too many programs for this one to be created.</summary>
     public void FailForQuota()
     {

@@ -87,7 +87,11 @@ internal sealed class StepCheck(bool isDurable, long sequenceNr, long outputEnd,
         }
         if (!commit.CallWatches.All(watch => IsProgram(watch.Caller)))
             return "it wakes an invalid program";
-        if (!commit.AcceptedEvents.All(accepted => IsText(accepted.Key)))
+        if (
+            !commit.AcceptedEvents.All(accepted =>
+                IsText(accepted.Key) && (accepted.Handler is null || IsText(accepted.Handler))
+            )
+        )
             return "it accepts an invalid event";
         if (!commit.Runs.All(IsValid))
             return "it reports an invalid run";

@@ -14,6 +14,7 @@ internal sealed class StepInputs(Activation activation)
     private OfferedVersion? _seenOffer;
     private OfferedVersion? _unsentOffer;
     private OfferedVersion? _sentOffer;
+    private int _heldVersion;
 
     /// <summary>Whether no outcome of a host call or a send is waiting.</summary>
     public bool IsEmpty => _inputs.Count == 0;
@@ -53,7 +54,12 @@ internal sealed class StepInputs(Activation activation)
     /// <summary>Takes the version that the program has been offered, unless it is held back from that.</summary>
     public void NoteOffer(int heldVersion)
     {
-        if (activation.Upgrade is not { } offer || ReferenceEquals(offer, _seenOffer))
+        bool isReleased = heldVersion < _heldVersion && activation.Upgrade?.Version > activation.Template.Version;
+        _heldVersion = heldVersion;
+        if (activation.Upgrade is not { } offer || (ReferenceEquals(offer, _seenOffer) && !isReleased))
+            return;
+        // The worker would reject it, and skip the events for its new handlers.
+        if (activation.AwaitedUpgrade is not null)
             return;
         _seenOffer = offer;
         if (offer.Version > heldVersion)

@@ -33,6 +33,12 @@ internal sealed class StepPlanner(
     /// <summary>Whether something has held back the latest step.</summary>
     public bool IsHeldBack => _pacer.Pause is not null;
 
+    /// <summary>
+    /// Whether the program's calls are left to its next activation. It then only records results, or it could time out
+    /// on a call that has never been made.
+    /// </summary>
+    public bool IsLeaving { get; set; }
+
     public void NoteRequest(Request request)
     {
         // A repeated call may be what crashed another node. It must not run before the catalog shows that this program
@@ -84,7 +90,7 @@ internal sealed class StepPlanner(
         _pacer.Pause = null;
         if (!hasNews && !canRun)
             return;
-        Pace pace = _pacer.Choose(steps.Program, output.Subscriptions);
+        Pace pace = IsLeaving ? Pace.Paused : _pacer.Choose(steps.Program, output.Subscriptions);
         if (!hasNews && pace < (steps.IsLive ? Pace.Running : Pace.ReplayOnly))
             return;
         steps.Send(
@@ -95,7 +101,7 @@ internal sealed class StepPlanner(
                 Pace = pace,
                 // A tenant's rate of fuel is checked between steps.
                 Slices = activation.Tenant.FuelRate is null ? SlicesPerStep : 1,
-                FiresTimers = !activation.Tenant.IsSuspended,
+                FiresTimers = !IsLeaving && !activation.Tenant.IsSuspended,
                 HoldsSchedules = pace != Pace.Running && host.FindLimit() is not null,
                 Commit =
                     !mayCommit ? CommitRule.Never
@@ -110,7 +116,7 @@ internal sealed class StepPlanner(
     public void SetTimers()
     {
         ProgramState program = steps.Program!;
-        if (!steps.IsInFlight && !activation.Tenant.IsSuspended && program.NextWakeUp is { } due)
+        if (!steps.IsInFlight && !IsLeaving && !activation.Tenant.IsSuspended && program.NextWakeUp is { } due)
         {
             // A schedule stays due while a limit holds it back. Limits follow the node's clock, not the programs'.
             if (due <= host.Now && host.FindLimit()?.Retry is { } heldFor)

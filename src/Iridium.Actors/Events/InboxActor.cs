@@ -132,11 +132,10 @@ internal sealed class InboxActor : ReceiveActor, IWithTimers, IInboxHost, IInbox
         IRequest body = InboxPolicy.RequestOf(row, page.Subscriber);
         if (body is FailuresClosed && await store.FindProgramAsync(row.Target).ConfigureAwait(false) is { } program)
             body = new FailuresClosed(program.Instance, program.DismissedFailures);
-        // Only an event creates its instance. A watcher that was deleted stays deleted.
-        PendingRequest request =
-            row.Kind == InboxKind.Event
-                ? new(row.Target, body) { FailsWhenBusy = true, LatestDeletion = page.LatestDeletion }
-                : new(row.Target, body) { FailsWhenBusy = true, Creation = null };
+        // Only an event with a handler creates its instance. A watcher that was deleted stays deleted.
+        PendingRequest request = body is Invoke { Event: not null, Function: not "" }
+            ? new(row.Target, body) { FailsWhenBusy = true, LatestDeletion = page.LatestDeletion }
+            : new(row.Target, body) { FailsWhenBusy = true, Creation = null };
         try
         {
             return await _parts

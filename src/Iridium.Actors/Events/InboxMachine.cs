@@ -135,8 +135,12 @@ internal sealed class InboxMachine(IInboxHost host)
         delivery.Attempts++;
         if (InboxPolicy.IsDelivered(row, response))
             OnDelivered(delivery, row);
-        else if (response is OnOtherVersion other && delivery is { Page.Subscriber: { } subscriber, HasPinned: false })
-            host.Write(queue, new InboxChange.Pin(row, subscriber, other.Version));
+        else if (
+            delivery.Page.Subscriber is { } subscriber
+            && delivery.PinnedEvent != row.Event
+            && InboxPolicy.FindVersion(row, response, subscriber) is { } version
+        )
+            host.Write(queue, new InboxChange.Pin(row, subscriber, version));
         else if (InboxPolicy.FindPause(row, response, delivery.Attempts) is { } pause)
             Pause(delivery, pause);
         else
@@ -155,8 +159,8 @@ internal sealed class InboxMachine(IInboxHost host)
                 _routed[(queue.Target.Tenant, subscriber.Deployment)] = Routing.Of(subscriber, generation);
                 Repeat(delivery);
                 break;
-            case InboxChange.Pin:
-                delivery.HasPinned = true;
+            case InboxChange.Pin pin:
+                delivery.PinnedEvent = pin.Row.Event;
                 Repeat(delivery);
                 break;
             case InboxChange.QueueBehind:
@@ -266,7 +270,7 @@ internal sealed class InboxMachine(IInboxHost host)
     private void OnDelivered(Delivery delivery, InboxRow row)
     {
         delivery.HasProgressed = true;
-        delivery.HasPinned = false;
+        delivery.PinnedEvent = null;
         delivery.Attempts = 0;
         delivery.Index++;
         if (row.Kind != InboxKind.Event)
@@ -400,7 +404,7 @@ internal sealed class InboxMachine(IInboxHost host)
         public bool IsPaused { get; set; }
 
         /// <summary>A worker that lies about its version must not have a row routed again without a pause.</summary>
-        public bool HasPinned { get; set; }
+        public long? PinnedEvent { get; set; }
 
         public bool HasProgressed { get; set; }
     }

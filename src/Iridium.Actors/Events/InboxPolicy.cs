@@ -41,6 +41,19 @@ internal static class InboxPolicy
             _ => row.Kind != InboxKind.Event && response is Done or Failed,
         };
 
+    /// <summary>Returns the version from which an event needs its handlers; null if the answer names none.</summary>
+    public static int? FindVersion(InboxRow row, IResponse refusal, Subscriber subscriber) =>
+        refusal switch
+        {
+            OnOtherVersion other => other.Version,
+            // An event whose handler was removed creates no instance, so it has no turn to wait for.
+            Failed { Kind: FailureKind.NotFound or FailureKind.Ended }
+                when row.Payload is not null && RequestOf(row, subscriber) is Invoke { Function: "" } => subscriber
+                .For(row.Target.Name)
+                .Version,
+            _ => null,
+        };
+
     /// <summary>Returns the pause after a refusal whose cause may be gone in a moment; otherwise null.</summary>
     /// <remarks>A postponed row gets a second attempt too, because the first may only activate its instance.</remarks>
     /// <param name="attempts">How often in a row this node has tried it, including this time.</param>
@@ -81,6 +94,14 @@ internal static class InboxPolicy
             Version = row.PinnedVersion ?? version.Version,
             Handlers = row.PinnedVersion is null ? version.Hash : 0,
         };
-        return StoredEvent.Parser.ParseFrom(row.Payload).ToCall(row.Route, mark, row.Payload!);
+        StoredEvent stored = StoredEvent.Parser.ParseFrom(row.Payload);
+        bool isRemoved =
+            row.PinnedVersion is null
+            && !stored.IsOccurrence
+            && !version.Handlers.Any(one =>
+                one.Function == row.Function && EventNames.Matches(one.Pattern, stored.Type)
+            );
+        // A call without a function only waits for its turn; see Subscriber.KeepPlace.
+        return stored.ToCall(isRemoved ? row.Route with { Function = "" } : row.Route, mark, row.Payload!);
     }
 }

@@ -20,6 +20,9 @@ internal sealed record HttpNetwork
 
     public RemoteCertificateValidationCallback? Validate { get; init; }
 
+    /// <summary>Answers in place of the network, which the simulator does not have; otherwise null.</summary>
+    public HttpMessageHandler? Handler { get; init; }
+
     /// <summary>The clock by which access tokens expire, and requests are timed.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
 }
@@ -234,23 +237,24 @@ internal sealed class HttpTransport(HttpOptions options, HttpNetwork network) : 
 
     private HttpClient CreateClient(Func<SocketsHttpConnectionContext, CancellationToken, ValueTask<Stream>> connect) =>
         new(
-            new SocketsHttpHandler
-            {
-                ConnectCallback = connect,
-                SslOptions =
+            network.Handler
+                ?? new SocketsHttpHandler
                 {
-                    CertificateChainPolicy = OfflineChain.CreatePolicy(),
-                    RemoteCertificateValidationCallback = network.Validate,
-                },
-                AllowAutoRedirect = false,
-                AutomaticDecompression = DecompressionMethods.All,
-                // Cookies would leak between programs, and the system's proxy would look the name up again.
-                UseCookies = false,
-                UseProxy = false,
-                // Without a propagator, no diagnostic listener or trace receives the request with its secret.
-                ActivityHeadersPropagator = null,
-                PooledConnectionIdleTimeout = IdleTimeout,
-            }
+                    ConnectCallback = connect,
+                    SslOptions =
+                    {
+                        CertificateChainPolicy = OfflineChain.CreatePolicy(),
+                        RemoteCertificateValidationCallback = network.Validate,
+                    },
+                    AllowAutoRedirect = false,
+                    AutomaticDecompression = DecompressionMethods.All,
+                    // Cookies would leak between programs, and the system's proxy would look the name up again.
+                    UseCookies = false,
+                    UseProxy = false,
+                    // Without a propagator, no diagnostic listener or trace receives the request with its secret.
+                    ActivityHeadersPropagator = null,
+                    PooledConnectionIdleTimeout = IdleTimeout,
+                }
         )
         {
             Timeout = Timeout.InfiniteTimeSpan,

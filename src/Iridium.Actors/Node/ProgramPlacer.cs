@@ -161,6 +161,12 @@ internal sealed class ProgramPlacer(
     private async Task<Placement> CreateAsync(Request request, Tenant tenant, NameDeletions deletions)
     {
         ProgramId id = request.Program;
+        // NotFound would skip an event whose handler was removed, although a rollback can come before the pause ends.
+        if (
+            request is { Creation: null, Body: Invoke { Event: not null } }
+            && CheckState(tenant, id.Deployment, tenant.StateOf(id.Deployment)) is { } waiting
+        )
+            return waiting;
         if (request.Creation is not { } creation)
             return Fail(FailureKind.NotFound, $"There is no program '{id}'.");
         // Even without a deployment, because a caller takes NotFound as proof that its call has not run.

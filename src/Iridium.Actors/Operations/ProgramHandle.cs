@@ -389,16 +389,24 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
     )
     {
         context.CheckSize("The arguments are", failed.Arguments.Length);
-        var invoke = new Invoke(failed.Summary.Function, failed.Arguments, CallMode.Send)
+        string function = failed.IsSerial is null
+            ? failed.Summary.Function
+            : await FindHandlerAsync(failed, cancellationToken).ConfigureAwait(false);
+        var invoke = new Invoke(function, failed.Arguments, CallMode.Send)
         {
             IdempotencyKey = failed.IdempotencyKey,
             Depth = failed.Depth,
-            Event = failed.IsSerial is { } isSerial ? new EventMark(Position: 0, isSerial) : null,
+            Event = failed.IsSerial is { } isSerial
+                ? new EventMark(Position: 0, isSerial) { Replaces = failed.Run }
+                : null,
         };
         var request = new PendingRequest(id, invoke);
         IResponse response = await DeliverAsync(request, invoke.Arguments.Length, options: null, cancellationToken)
             .ConfigureAwait(false);
         response.ThrowIfFailed();
+        // The commit that accepts an event has closed its failure, so that no crash lets it be sent a third time.
+        if (invoke.Event is not null)
+            return request.CallId;
         await store
             .Runs.MarkRetriedAsync(record, failed.Run, ProgramRun.KeyOf(failed.IdempotencyKey))
             .ConfigureAwait(false);
@@ -408,6 +416,27 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
             await store.DismissAsync(record with { State = upToIt }).ConfigureAwait(false);
         }
         return request.CallId;
+    }
+
+    /// <summary>Returns the present name of a failed run's handler.</summary>
+    private async Task<string> FindHandlerAsync(RetryVerdict.Found failed, CancellationToken cancellationToken)
+    {
+        // Only the instance knows whether it takes the deployed version.
+        var upgrade = new PendingRequest(id, new Upgrade()) { Creation = null };
+        (await DeliverAsync(upgrade, 0, options: null, cancellationToken).ConfigureAwait(false)).ThrowIfFailed();
+        ProgramRecord record = await FindAsync(cancellationToken).ConfigureAwait(false);
+        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        Template template = await node
+            .Catalog.GetTemplateAsync(id.Tenant, record.Origin.Template.Hex)
+            .ConfigureAwait(false);
+        IReadOnlyList<RunCause> runs = await store.Runs.ListOfSameEventAsync(record, failed.Run).ConfigureAwait(false);
+        string function = failed.Summary.Function;
+        return RedeliveryRules.FindSuccessor(function, template.ParsedHandlers, runs)
+            ?? throw RetryRules.Reject(
+                id,
+                RetryRejection.NotRetryable,
+                $"{function}() is no handler in version {template.Version}, and no single one has taken its place"
+            );
     }
 
     /// <summary>Terminates a program that cannot be activated.</summary>

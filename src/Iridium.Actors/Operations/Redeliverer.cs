@@ -100,12 +100,7 @@ internal sealed class Redeliverer(string tenant, ClientContext context, NodeServ
     private async Task<bool> TrySendAgainAsync(Redelivery delivery)
     {
         PastRun failed = delivery.Replaced!;
-        var options = new RetryOptions
-        {
-            Again = true,
-            Run = failed.Key,
-            Handler = delivery.Route.Function,
-        };
+        var options = new RetryOptions { Again = true, Run = failed.Key };
         try
         {
             ProgramHandle program = new IridiumClient(tenant, context).GetProgram(

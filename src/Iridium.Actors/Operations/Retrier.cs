@@ -108,7 +108,7 @@ internal sealed class Retrier(
         RetryVerdict.Found found = trial.Verdict as RetryVerdict.Found ?? throw FailureOf(trial);
         if (await store.Runs.WasRedeliveredAsync(program, found.Run).ConfigureAwait(false))
             throw RetryRules.Reject(program.Id, RetryRejection.NoFailure, "its event has been delivered again already");
-        return found with { Summary = found.Summary with { Function = options.Handler ?? found.Summary.Function } };
+        return found;
     }
 
     private static Exception FailureOf(Trial trial) =>

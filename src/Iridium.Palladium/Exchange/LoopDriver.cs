@@ -66,6 +66,15 @@ internal sealed class LoopDriver<TFailure>(ILoopHost<TFailure> host)
         return true;
     }
 
+    /// <summary>Returns whether a step would come before a call, and changes nothing.</summary>
+    public bool WouldStep(in LoopInputs inputs)
+    {
+        int streak = Streak;
+        LoopStep step = Choose(host.Program.Loop, inputs).Step;
+        Streak = streak;
+        return step != LoopStep.None;
+    }
+
     /// <summary>Ends the running top-level code, call or step if it has finished, failed or used its fuel.</summary>
     /// <param name="isTopLevel">Whether top-level code runs. It has no result, and may end with an exit.</param>
     /// <param name="failure">For <see cref="TurnState.Failed"/>. A step's goes to <see cref="FailStep"/>.</param>

@@ -48,11 +48,23 @@ internal sealed class Ending(ProgramClock clock, ProgramSnapshot snapshot)
         _state is null
         || (_state.Phase == EndingPhase.Draining && timer.Due <= _state.Began && timer.Number < _state.HostCall);
 
+    /// <summary>When the event was published whose handler has called <c>end(me())</c>; otherwise null.</summary>
+    public long? EventAt => _state is { HasEventAt: true } ? _state.EventAt : null;
+
+    /// <summary>Returns whether the ending event has come before a timer, which is then void.</summary>
+    /// <remarks>After a pause, a reminder is already due when a timely payment ends its instance.</remarks>
+    public bool Precedes(Call timed, long timer, long due) =>
+        due > EventAt
+        && timer <= _state!.HostCallsBefore
+        && timed is { Sender: 0 } and ({ IsDelayed: true } or { Schedule: not 0 });
+
     public bool WasRequestedBy(Guid cause) => _causes.Contains(Causation.ToBytes(cause));
 
     /// <summary>Handles <c>end(me())</c>.</summary>
-    public void Begin(RuntimeMachine machine, bool freesName)
+    /// <param name="caller">The call whose code is running; null for a background task.</param>
+    public void Begin(RuntimeMachine machine, bool freesName, Call? caller)
     {
+        bool isFirst = _state is null;
         _state ??= new EndingState
         {
             Status = (int)ProgramStatus.Completed,
@@ -63,6 +75,8 @@ internal sealed class Ending(ProgramClock clock, ProgramSnapshot snapshot)
             IsUndoable = true,
         };
         _state.FreesName |= freesName;
+        if (isFirst && caller is { Event.PublishedAt: > 0 and var publishedAt })
+            (_state.EventAt, _state.HostCallsBefore) = (clock.EndOfMillisecond(publishedAt), machine.HostCallsBefore);
     }
 
     public void Apply(EndRequest request)

@@ -19,7 +19,7 @@ internal sealed class EventGate(
     EventState? restored
 )
 {
-    /// <summary>After this many, an event joins the queue. A stream of calls could otherwise keep it out.</summary>
+    /// <summary>After this many, an event is <see cref="Starved"/>. A stream of calls would keep it out.</summary>
     private const int MaxMissedTurns = 8;
 
     /// <summary>How long an instance waits for its one event, which a deploy may have routed elsewhere.</summary>
@@ -45,6 +45,12 @@ internal sealed class EventGate(
 
     /// <summary>The program is not upgraded to this version, because it has rejected it or was restored.</summary>
     public int HeldVersion { get; set; }
+
+    /// <summary>
+    /// An event that the program takes by itself, ahead of the calls that it has accepted since a Unix millisecond. It
+    /// stays in the store until then, because any call before it can end the instance.
+    /// </summary>
+    public (DeliveredRequest Delivery, long Since)? Starved { get; set; }
 
     /// <summary>Whether all timers wait until the failure of a serial handler is closed.</summary>
     public bool HoldsTimers => _isInformed && !_isOwn && IsHeld;
@@ -123,6 +129,20 @@ internal sealed class EventGate(
         && inbox.Count + inbox.TaskCount == 0
         && (failures > _state.ClosedFailures || _state.KeptUntil > clock.Now.ToUnixTimeMilliseconds());
 
+    /// <summary>Returns whether a serial handler has yet to return or to reach its first wait.</summary>
+    /// <remarks>
+    /// A timer's call that joined the queue meanwhile would pass the backlog, and would run even if the handler failed.
+    /// </remarks>
+    public bool IsStartingSerial(RuntimeMachine machine)
+    {
+        if (!_isInformed || _isOwn || !inbox.SerialCalls.Any())
+            return false;
+        Call? adopted = machine is { IsRunning: true, Step: LoopStep.Adopt }
+            ? inbox.FindTask(machine.Calls!.StepArgument)
+            : null;
+        return adopted is { Event.IsSerial: true } || !inbox.SerialCalls.All(inbox.IsTask);
+    }
+
     /// <summary>Notes which event is first in the inbox.</summary>
     /// <remarks>
     /// An event gets its time before its commit, so that can be earlier than a check that has found nothing. Its
@@ -141,7 +161,11 @@ internal sealed class EventGate(
         EventMark mark = call.Event!;
         if (mark.Version > Math.Max(context.Template.Version, HeldVersion))
             return AwaitTurn($"it has yet to be upgraded to version {mark.Version}");
-        if (mark.Version != context.Template.Version && mark.Handlers != context.Template.HandlersHash)
+        Call? earlier = inbox.SerialCalls.FirstOrDefault(one => !inbox.IsTask(one) || one.Key == current?.Key);
+        bool hasOtherHandlers =
+            mark.Version != context.Template.Version && mark.Handlers != context.Template.HandlersHash;
+        // This answer can have the event skipped, so a serial handler that may be about to fail comes first.
+        if (earlier is null && (hasOtherHandlers || call.Function is ""))
             return new OnOtherVersion(context.Template.Version);
         if (inbox.SerialCalls.FirstOrDefault(running => Precedes(running, call.Function)) is { } previous)
         {
@@ -149,12 +173,19 @@ internal sealed class EventGate(
             return new Busy($"{previous.Function}() is still handling the previous event") { WakesEvents = true };
         }
         // If that call failed, a call that is queued behind it would run, and would prevent the retry.
-        if (inbox.SerialCalls.FirstOrDefault(one => !inbox.IsTask(one) || one.Key == current?.Key) is { } earlier)
+        if (earlier is not null)
             return AwaitTurn($"{earlier.Function}() is still handling an earlier event");
-        if (isBusy && _missedTurns < MaxMissedTurns)
+        if (isBusy)
             return AwaitTurn(current is null ? "its code is running" : $"{current.Function}() is running");
-        _missedTurns = 0;
+        (_missedTurns, Starved) = (0, null);
         return null;
+    }
+
+    /// <summary>Notes that an event has been turned away.</summary>
+    public void NoteRefusal(DeliveredRequest delivery)
+    {
+        if (_missedTurns >= MaxMissedTurns)
+            Starved = (delivery, Starved?.Since ?? clock.Now.ToUnixTimeMilliseconds());
     }
 
     /// <summary>Turns an event away until <see cref="EndTurn"/>. A crash leaves it to its next attempt.</summary>
@@ -203,12 +234,15 @@ internal sealed class EventGate(
             return;
         call.Event = new EventCall
         {
-            IsSerial = mark.IsSerial,
+            IsSerial = mark.Position == 0 ? IsSerialNow(call.Function) ?? mark.IsSerial : mark.IsSerial,
             Refusal = mark.Refusal?.AsStored() ?? "",
-            // A call that is sent again takes the place of the one that has failed.
-            ClosedFailures = mark.Position == 0 ? failures : _state.ClosedFailures,
+            // A call that is sent again takes the place of the one that has failed. If that one was not serial, it is
+            // another's failure that holds the events.
+            ClosedFailures = mark is { Position: 0, IsSerial: true } ? failures : _state.ClosedFailures,
             PublishedAt = mark.PublishedAt.ToUnixTimeMilliseconds(),
         };
+        if (mark.Replaces is { } run)
+            gate.AcceptEvent(new(call.IdempotencyKey, IsNew: false) { Replaces = run, Handler = call.Function });
     }
 
     /// <summary>The depth of the handler that has started last.</summary>
@@ -297,6 +331,16 @@ internal sealed class EventGate(
 
     private bool IsHandler(string function) => context.Template.ParsedHandlers.Any(one => one.Function == function);
 
+    /// <returns>Null if the function's decorators do not agree.</returns>
+    private bool? IsSerialNow(string function)
+    {
+        IEnumerable<bool> forms =
+            from one in context.Template.ParsedHandlers
+            where one.Function == function
+            select _isOwn || one.Kind == HandlerKind.Serial;
+        return forms.Distinct().ToArray() is [bool isSerial] ? isSerial : null;
+    }
+
     private void Close(long failures) => _state.ClosedFailures = Math.Max(_state.ClosedFailures, failures);
 
     private static byte[] ArgumentsOf(StoredEvent stored)
@@ -322,7 +366,14 @@ internal sealed class EventGate(
 /// <summary>An event that leaves the inbox with the commit that accepts it.</summary>
 /// <param name="Key">The idempotency key of its call, which is also the key of its row.</param>
 /// <param name="IsNew">False if the program has accepted it before. Otherwise the commit fails without the row.</param>
-internal sealed record AcceptedEvent(string Key, bool IsNew);
+internal sealed record AcceptedEvent(string Key, bool IsNew)
+{
+    /// <inheritdoc cref="EventMark.Replaces"/>
+    public long? Replaces { get; init; }
+
+    /// <summary>The handler of an event that is sent again, which may have been renamed; otherwise null.</summary>
+    public string? Handler { get; init; }
+}
 
 /// <summary>The first event that waits for an instance. No event that was published earlier does.</summary>
 /// <param name="Handler">Empty if none was waiting at that time.</param>

@@ -583,7 +583,7 @@ internal sealed class HostCallBroker(
 
     private HostResultData EndSelf(RuntimeMachine machine, HostCallRequest.End end)
     {
-        Ending.Begin(machine, end.FreesName);
+        Ending.Begin(machine, end.FreesName, inbox.RunningCall(machine));
         return HostResultData.None;
     }
 

@@ -158,6 +158,18 @@ internal sealed class Inbox
         Account(call, 1);
     }
 
+    /// <summary>Queues a call ahead of another, or at the end if that has started.</summary>
+    /// <remarks>A replay can do this while earlier calls are still queued, so a key names the place.</remarks>
+    public void EnqueueBefore(Call call, CallKey passed, bool isFirstRunning)
+    {
+        List<Call> calls = [.. _queue];
+        int place = calls.FindIndex(isFirstRunning ? 1 : 0, queued => queued.Key == passed);
+        calls.Insert(place < 0 ? calls.Count : place, call);
+        _queue.Clear();
+        calls.ForEach(_queue.Enqueue);
+        Account(call, 1);
+    }
+
     public Call Dequeue()
     {
         Call call = _queue.Dequeue();

@@ -259,14 +259,17 @@ internal sealed class ProgramRuntime
     /// <summary>Whether snapshots lack the heap, for a present that a retry replaces (benchmark <c>move</c>).</summary>
     public bool OmitsHeap { get; set; }
 
+    private ScheduledCall? NextScheduled =>
+        Host.NextTimer is { Program: "" } && Host.Events.IsStartingSerial(Current) ? null : Host.NextTimer;
+
     private ScheduledCall? DueTimer =>
-        Host.NextTimer is { } timer && timer.Due <= Journal.Clock.TimerTime && !IsHeld(timer) ? timer : null;
+        NextScheduled is { } timer && timer.Due <= Journal.Clock.TimerTime && !IsHeld(timer) ? timer : null;
 
     private bool IsHeld(ScheduledCall timer) => HoldsSchedules && timer.Recurrence is not null;
 
     /// <summary>The next timer of the schedule or the event loop. A failed serial handler holds them all.</summary>
     private long? NextTimer =>
-        Host.Events.HoldsTimers && !Host.Ending.HasBegun ? null : Earliest(Host.NextTimer?.Due, Execution.LoopDeadline);
+        Host.Events.HoldsTimers && !Host.Ending.HasBegun ? null : Earliest(NextScheduled?.Due, Execution.LoopDeadline);
 
     /// <summary>An instance that is ending takes no more events, so its timers have none to wait for.</summary>
     private DateTimeOffset? TimerLimit => Host.Ending.HasBegun ? null : Host.Events.TimerLimit;
@@ -369,11 +372,10 @@ internal sealed class ProgramRuntime
         Deadlocks.AnnounceLateWaits();
     }
 
-    /// <summary>Returns whether a timer is due, and fires only once no earlier event is known to wait.</summary>
+    /// <summary>Returns whether a timer or the expiry is due, and waits until no earlier event is known to.</summary>
     public bool AwaitsEvents(DateTimeOffset now) =>
         TimerLimit is { } limit
-        && NextTimer is { } timer
-        && Journal.Clock.ToWall(timer) is var due
+        && (NextTimer is { } timer ? Journal.Clock.ToWall(timer) : Expiry) is { } due
         && due > limit
         && due <= now;
 
@@ -402,7 +404,10 @@ internal sealed class ProgramRuntime
         if (DueTimer is not null || NextDeadlineWithoutTimers <= Journal.Clock.Monotonic)
             Journal.RecordTime();
         while (DueTimer is { } timer)
-            Record(Host.Timers.RecordFor(timer));
+        {
+            bool isVoid = Host.Ending.Precedes(timer.Call, timer.Number, timer.Due);
+            Record(isVoid ? new JournalRecord { OccurrenceSkipped = timer.Number } : Host.Timers.RecordFor(timer));
+        }
         while (Host.Operations.NextOverdue is { } call && call.OverdueAt <= Journal.Clock.Monotonic)
             Record(new JournalRecord { CancellationOverdue = call.Number });
         Execution.EnforceEndingDeadline();
@@ -427,6 +432,7 @@ internal sealed class ProgramRuntime
                 break;
             if (Upgrades.TryUpgrade() || (PausesWhenFull && IsFull))
                 break;
+            Requests.TakeStarvedEvent();
             if (!Journal.IsLive && Journal.TryReplay(isBlocked: false, out JournalRecord? input))
                 Apply(input);
             else if (!Journal.IsLive && !Journal.HasMoreToReplay)
@@ -698,7 +704,8 @@ internal sealed class ProgramRuntime
     {
         bool isFinished = EndOfEvent <= Now;
         // A version that is about to arrive may have another expiry.
-        if (Upgrades.IsUntaken || !(isFinished || (!Upgrades.IsPending && Expiry <= Now)))
+        bool hasExpired = !Upgrades.IsPending && Expiry is { } expiry && expiry <= Now && !(expiry > TimerLimit);
+        if (Upgrades.IsUntaken || !(isFinished || hasExpired))
             return false;
         Execution.Complete(freesName: !isFinished);
         return true;
@@ -751,6 +758,8 @@ internal sealed class ProgramRuntime
                 Deadlocks.Examine(call.Chain);
                 if (call.Due > 0)
                     Host.Schedule.AddDelayed(call);
+                else if (call.Event is { Passes: [_, ..] passed })
+                    Inbox.EnqueueBefore(call, CallKey.Parse(passed), Current.IsInPlainCall);
                 else
                     Inbox.Enqueue(call);
                 break;

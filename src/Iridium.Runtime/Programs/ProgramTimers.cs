@@ -59,6 +59,7 @@ internal sealed class ProgramTimers(ProgramId id, ProgramClock clock, Schedule s
             timer.Due = send.At is { } at
                 ? clock.Monotonic + Math.Clamp(at - clock.Reading.Wall, 0, MaxDelayMicroseconds)
                 : clock.After(send.Delay);
+            timer.Call.IsDelayed = timer.Due > clock.Monotonic;
         }
         else if (rule.Validate(clock.Now) is { } problem)
             return HostResultData.Error("ValueError", $"schedule(): {problem}");

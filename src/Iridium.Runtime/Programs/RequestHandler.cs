@@ -90,6 +90,7 @@ internal sealed class RequestHandler(
         bool isNew = IsNew(delivery.Request, call, delivery.Stored);
         if (isNew && FindObstacle() is { } obstacle)
         {
+            host.Events.NoteRefusal(delivery);
             runtime.Respond(delivery, obstacle);
             return;
         }
@@ -109,7 +110,7 @@ internal sealed class RequestHandler(
             if (executor.IsStarting)
                 host.Events.StartFor(call);
             catchUp();
-            if (executor is { HasEnded: true, HasFailedToInitialize: true })
+            if (executor.HasEnded && (executor.HasFailedToInitialize || call.Function is ""))
                 return executor.EndedResponse;
             if (executor.IsStarting)
                 return host.Events.AwaitTurn("its top-level code has not succeeded yet");
@@ -120,6 +121,25 @@ internal sealed class RequestHandler(
             Call? current = runtime.IsInCall ? runtime.RunningCall : null;
             return host.Events.FindObstacle(call, current, isBusy: runtime.IsInCall || executor.CanRun);
         }
+    }
+
+    /// <summary>Accepts the <see cref="EventGate.Starved"/> event if its handler would run next.</summary>
+    public void TakeStarvedEvent()
+    {
+        if (host.Events.Starved is not var (delivery, since) || !executor.MayComplete || runtime.Upgrades.IsPending)
+            return;
+        var call = (Invoke)delivery.Request.Body;
+        if (!executor.Service.WouldBeginEvent(call.Event!.PublishedAt, since))
+            return;
+        host.Events.Starved = null;
+        if (host.Events.FindObstacle(call, current: null, isBusy: false) is not null)
+            return;
+        // Its sender has had a refusal. The number would make that sender's earlier requests look accepted.
+        delivery = delivery with { Request = delivery.Request with { Number = 0 } };
+        if (OnInvoke(delivery, EventGate.Bind(call), ended: null, passed: inbox.First) is not Accepted)
+            return;
+        gate.AcceptEvent(new AcceptedEvent(call.IdempotencyKey!, IsNew: true));
+        gate.WakeEvents();
     }
 
     /// <summary>Drops the results that a request without a number acknowledges, in later replays too.</summary>
@@ -146,8 +166,9 @@ internal sealed class RequestHandler(
     }
 
     /// <param name="ended">The response to new calls if the program has ended.</param>
+    /// <param name="passed">The queued call ahead of which an event goes; null for the end of the queue.</param>
     /// <returns>Null if the requester now waits for the result.</returns>
-    public IResponse? OnInvoke(DeliveredRequest delivery, Invoke invoke, IResponse? ended)
+    public IResponse? OnInvoke(DeliveredRequest delivery, Invoke invoke, IResponse? ended, Call? passed = null)
     {
         Request request = delivery.Request;
         var key = CallKey.Of(request.Sender, request.Number, invoke.IdempotencyKey);
@@ -182,7 +203,7 @@ internal sealed class RequestHandler(
             return forged;
         // A call that may close a deadlock must be queued to be found, and a blocked program's queue never shrinks.
         bool isSuspect = invoke.Chain?.Contains(context.Id.Name) == true;
-        if (inbox.IsFull(isSuspect ? CallMode.OneWay : invoke.Mode, context.Options.MaxQueuedCalls))
+        if (passed is null && inbox.IsFull(isSuspect ? CallMode.OneWay : invoke.Mode, context.Options.MaxQueuedCalls))
             return new Busy($"{inbox.Count:N0} calls are queued");
         // Room for a delayed call may be days away, so Busy would hold up everything behind it.
         if (invoke.DelayMilliseconds > 0 && host.Schedule.Bytes >= Schedule.MaxBytes)
@@ -232,6 +253,7 @@ internal sealed class RequestHandler(
         if (call.Due > 0)
             runtime.Journal.RecordTime();
         host.Events.Mark(call, invoke, executor.Failures.Count);
+        call.Event?.Passes = $"{passed?.Key}";
         runtime.Record(new JournalRecord { CallAccepted = call });
         if (invoke.Mode != CallMode.Call)
             return new Accepted();

@@ -60,6 +60,13 @@ internal sealed class RuntimeCallRunner(
     /// <summary>The calls that were accepted before the end start first, so that they are cancelled too.</summary>
     private bool MustCancelTasks => host.Ending.Phase == EndingPhase.Cancelling && inbox.Count == 0;
 
+    /// <summary>Up to when the loop's timers fire. A handler can still sleep after its <c>end(me())</c>.</summary>
+    private long LoopTime =>
+        host.Ending is { Phase: not EndingPhase.CleaningUp, EventAt: { } at }
+        && inbox.FindTask(host.Ending.Caller) is null
+            ? Math.Min(at, log.Clock.TimerTime)
+            : log.Clock.TimerTime;
+
     /// <summary>Whether there is something to begin apart from a queued call.</summary>
     public bool CanStep(ProgramLoop loop) =>
         inbox.Occurrences.CanRelease || HasLeftovers(loop) || (loop.Exists && HasStep(loop));
@@ -72,7 +79,7 @@ internal sealed class RuntimeCallRunner(
         loop.IsBusy
         || host.Operations.NextResult is not null
         || inbox.NextCancelledTask != 0
-        || loop.NextTimer <= log.Clock.TimerTime
+        || loop.NextTimer <= LoopTime
         || (MustCancelTasks && loop.TaskCount > 0);
 
     /// <summary>Whether the current phase of a graceful end has nothing left to wait for.</summary>
@@ -245,6 +252,20 @@ internal sealed class RuntimeCallRunner(
             current.RenewFuel();
     }
 
+    /// <summary>Returns whether an event would begin next, if it passed the calls that came after it.</summary>
+    /// <param name="since">When it came, in Unix milliseconds.</param>
+    public bool WouldBeginEvent(DateTimeOffset publishedAt, long since)
+    {
+        bool mayPass =
+            inbox.First is not { } first
+            || (first is { Sender: not 0, Event: null } && first.At >= since && !HasStarted(first, machine()));
+        if (!mayPass || inbox.Occurrences.CanRelease)
+            return false;
+        long at = log.Clock.EndOfMillisecond(publishedAt.ToUnixTimeMilliseconds());
+        return !HasChoice(machine().Loop)
+            || !Driver.WouldStep(((ILoopHost<CallResult>)this).ReadInputs() with { CallAt = at });
+    }
+
     /// <summary>Begins the next call, or the next step of the event loop.</summary>
     /// <returns>False if a replay lacks the time by which to choose.</returns>
     public bool TryBeginNext(RuntimeMachine current)
@@ -276,7 +297,7 @@ internal sealed class RuntimeCallRunner(
             log.Observer?.CallDequeued(
                 TimeSpan.FromMilliseconds(Math.Max(0, log.Clock.Now.ToUnixTimeMilliseconds() - call.At))
             );
-        if (call.Function.Length == 0)
+        if (call.Function.Length == 0 || host.Ending.Precedes(call, call.Timer, call.Due))
             inbox.Complete(inbox.Dequeue(), new CallResult(), call.At);
         else
         {
@@ -349,7 +370,7 @@ internal sealed class RuntimeCallRunner(
     /// point</see>.
     /// </summary>
     LoopInputs ILoopHost<CallResult>.ReadInputs() =>
-        new(log.Clock.TimerTime)
+        new(LoopTime)
         {
             CancelledCall = inbox.NextCancelledTask,
             CancelsAll = MustCancelTasks,

@@ -244,6 +244,9 @@ internal sealed record EventMark(long Position, bool IsSerial)
 
     /// <summary>The message with which the call fails instead of starting; otherwise null.</summary>
     public string? Refusal { get; init; }
+
+    /// <summary>The key of the failed run whose event is sent again past the inbox; otherwise null.</summary>
+    public long? Replaces { get; init; }
 }
 
 /// <summary>What a link allows its call. The program checks it again, because the call can be late.</summary>

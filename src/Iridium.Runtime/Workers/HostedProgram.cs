@@ -278,7 +278,10 @@ internal sealed class HostedProgram
     private void CatchUp(Step step)
     {
         for (int slice = 0; step.Pace == Pace.Running && slice < step.Slices && _runtime.CanRun; slice++)
+        {
             RunSlice(Context.Options.SliceFuel, step.Now);
+            FireTimers(step);
+        }
     }
 
     private IResponse Answer(IRequest request, DateTimeOffset now)

@@ -71,6 +71,148 @@ public sealed class EventOrderTests : EventTest
         Assert.Equal("Its instance stays on version 1, where after() does not subscribe to it.", skipped.Run.Outcome);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task An_event_whose_handler_was_removed_is_skipped_only_in_its_turn(bool isRolledBack)
+    {
+        string both = $"{Sync}\n{HandlerOf("copy", Serial)}";
+        await DeployAsync("app", both);
+        await PublishAsync("sync", "bad", "a");
+        await NotesAsync("begin bad");
+        await PublishAsync("go", 1, "a");
+        await ForceAsync(Sync);
+        await PublishAsync("open", subject: "b");
+        await NotesAsync("open");
+        Assert.Equal(1, Runs("queued"));
+
+        if (isRolledBack)
+            await ForceAsync(both);
+        await Client.GetProgram("app", "a").DismissFailuresAsync();
+
+        await (isRolledBack ? NotesAsync("copy 1") : RunsAsync(RunStatus.Skipped, 1));
+    }
+
+    [Fact]
+    public async Task A_successor_starts_on_the_version_that_its_predecessor_has_rejected()
+    {
+        ProgramHandle app = await DeployAsync("app", $"def stop(): end(me())\n{HandlerOf("before", Serial)}");
+        await app.StartAsync();
+        await ForceAsync($"from iridium import upgrading\nassert not upgrading()\n{HandlerOf("after", Serial)}");
+        await app.Call("stop");
+
+        await PublishAsync("go", 1);
+
+        await NotesAsync("after 1");
+    }
+
+    [Theory]
+    [InlineData("send(ring, after=3600)")]
+    [InlineData("send(instance('app', 'other').ring, after=3600)")]
+    public async Task An_event_that_ends_its_instance_in_time_voids_a_timer_that_is_overdue(string timer)
+    {
+        const string Close =
+            "@on('close', per='subject')\ndef close(event):\n    send(instance('app', 'other').bye)\n    end(me())\n";
+        FakeTimeProvider time = await RestartWithClockAsync();
+        await DeployAsync("app", $"{Alarm(timer)}{Close}def bye(): note('bye')");
+        await PublishAsync("set");
+        await Until(() => Runs("succeeded") == 1);
+
+        await PublishDuringPauseAsync("close", time);
+
+        await NotesAsync("bye");
+    }
+
+    [Fact]
+    public async Task A_timer_does_not_pass_the_backlog_of_a_serial_handler_that_blocks()
+    {
+        FakeTimeProvider time = await RestartWithClockAsync();
+        const string Go = "@on('go', per='subject', serial=True)\ndef go(event):\n    wait()\n    note('go')";
+        await DeployAsync("app", Alarm("send(ring, after=3600)") + Go);
+        await PublishAsync("set");
+        await Until(() => Runs("succeeded") == 1);
+        await PublishDuringPauseAsync("go", time, count: 2);
+        await ReasonAsync("still handling");
+
+        Released.SetResult();
+
+        await NotesAsync("go", "go", "ring");
+    }
+
+    [Fact]
+    public async Task An_instance_does_not_expire_before_an_event_that_came_in_time()
+    {
+        const string Count =
+            "seen = []\n@on('go', per='subject')\ndef go(event):\n    seen.append(1)\n    note(f'{len(seen)}')";
+        FakeTimeProvider time = await RestartWithClockAsync();
+        await Client.DeployAsync(
+            "app",
+            new ProgramSource(Prelude + Count, "app.py"),
+            new() { ExpireAfter = TimeSpan.FromHours(1) }
+        );
+        await PublishAsync("go");
+        await Until(() => Runs("succeeded") == 1);
+
+        await PublishDuringPauseAsync("go", time);
+
+        await NotesAsync("1", "2");
+    }
+
+    [Theory]
+    [InlineData("end(me())", "0")]
+    [InlineData("pass", "40")]
+    public async Task An_event_behind_many_calls_leaves_the_inbox_only_to_start(string last, string calls)
+    {
+        string source = $"""
+            import time
+            calls = 0
+            def work():
+                global calls
+                wait()
+                time.sleep(0.02)
+                calls += 1
+                if calls == 40: {last}
+            @on("go", per="subject")
+            async def go(event):
+                await asyncio.sleep(0.01)
+                note(str(calls))
+            """;
+        ProgramHandle app = await DeployAsync("app", source);
+        for (int count = 0; count < 40; count++)
+            await app.SendAsync("work", []);
+        await PublishAsync("go");
+
+        Released.SetResult();
+
+        await NotesAsync(calls);
+    }
+
+    [Fact]
+    public async Task A_stream_of_calls_does_not_keep_an_event_out()
+    {
+        const string Source = """
+            import time
+            log = []
+            def work():
+                log.append("call")
+                if "event" not in log:
+                    tell("work")
+                    time.sleep(0.01)
+            @on("go", per="subject")
+            def go(event):
+                log.append("event")
+                note("event")
+            """;
+        await DeployAsync("app", Source);
+        ProgramHandle app = Client.GetProgram("app", "b");
+        await app.SendAsync("work", []);
+        await app.SendAsync("work", []);
+
+        await PublishAsync("go", subject: "b");
+
+        await NotesAsync("event");
+    }
+
     [Fact]
     public async Task An_event_that_arrives_while_a_handler_ends_its_instance_goes_to_a_successor()
     {
@@ -240,6 +382,17 @@ public sealed class EventOrderTests : EventTest
         $"def ring(): note('ring')\n@on('set', per='subject')\nasync def arm(event): {timer}\n";
 
     private long Runs(string status) => Database.Count($"iridium_run WHERE status = '{status}' AND event IS NOT NULL");
+
+    /// <summary>Publishes events at the start of a pause of two hours.</summary>
+    private async Task PublishDuringPauseAsync(string type, FakeTimeProvider time, int count = 1)
+    {
+        await Host.Tenants.SuspendAsync(ProgramId.DefaultTenant);
+        await Until(Client.GetProgram("app"), now => now.Node is null);
+        for (; count > 0; count--)
+            await PublishAsync(type);
+        time.Advance(TimeSpan.FromHours(2));
+        await Host.Tenants.UnsuspendAsync(ProgramId.DefaultTenant);
+    }
 
     private Task ForceAsync(string source) =>
         Client.DeployAsync("app", new(Prelude + source, "app.py"), new DeployOptions { SkipPlan = true });

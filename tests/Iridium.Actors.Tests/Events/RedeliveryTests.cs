@@ -85,6 +85,24 @@ public sealed class RedeliveryTests : EventTest
         Assert.Equal(0, await RedeliverAsync(All with { Again = true }));
     }
 
+    [Fact]
+    public async Task An_event_that_is_sent_again_finds_its_renamed_handler()
+    {
+        await DeployAsync("app", Handler("copy", PerSubject, "1 / 0"));
+        await PublishAllAsync("1");
+        await RunsAsync(RunStatus.Failed, 1);
+        await Client.DeployAsync(
+            "app",
+            new ProgramSource(Prelude + Handler("mirror", PerSubject), "app.py"),
+            new() { SkipPlan = true }
+        );
+
+        await SendAgainAsync();
+
+        await NotesAsync("1");
+        Assert.Equal(0, await RedeliverAsync(All with { Again = true }));
+    }
+
     private static string Handler(string name, string form, string body = "note(event.data)") =>
         $"@on('sync'{form})\ndef {name}(event): {body}\n";
 

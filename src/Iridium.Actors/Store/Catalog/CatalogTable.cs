@@ -118,7 +118,10 @@ internal static class CatalogTable
     public static void CloseFailure(SqlTransaction transaction, long instance) =>
         transaction.Add(
             $"""
-            UPDATE iridium_program SET dismissed_failures = dismissed_failures + 1
+            UPDATE iridium_program SET dismissed_failures = dismissed_failures + 1, status = CASE
+                WHEN status <> 'failing' OR unobserved_failures > dismissed_failures + 1 THEN status
+                WHEN waits_at IS NULL THEN 'idle'
+                ELSE 'waiting' END
             WHERE instance = {instance} AND dismissed_failures < unobserved_failures
             """
         );

@@ -207,6 +207,11 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
         RunTable.Write(transaction, pending, options.HistoryRetention);
         if (commit.ClosesFailure)
             CatalogTable.CloseFailure(transaction, pending.Instance);
+        for (int left = commit.AcceptedEvents.Count(accepted => accepted.Replaces is not null); left > 0; left--)
+        {
+            CatalogTable.CloseFailure(transaction, pending.Instance);
+            Notices.AnnounceDismissal(transaction, commit.Program);
+        }
         if (commit.SettledHostCalls.Count > 0)
         {
             PendingCallTable.Settle(transaction, commit, options);

@@ -289,15 +289,11 @@ internal sealed class EventRouter(SqlDatabase database)
         );
         EventRoute[] wanted = current.Route(addressed, salt);
         if (pinned is not null)
-        {
-            EventRoute[] own = [.. header.Rows[0].Route(current.Deployment, pinned.Handlers, salt)];
-            // A handler that is plain only in that version runs with the others.
-            IEnumerable<EventRoute> plain = wanted.Where(route =>
-                route.IsPlain || own.Any(other => other.IsPlain && other.Function == route.Function)
-            );
-            wanted = [.. plain.Concat(own.Where(route => !route.IsPlain)).DistinctBy(route => route.Function)];
-        }
-        EventRoute[] chosen = Subscriber.Reroute(wanted, [.. waiting.Select(row => row.Route)], served);
+            wanted = Subscriber.Pin(wanted, [.. header.Rows[0].Route(current.Deployment, pinned.Handlers, salt)]);
+        EventRoute[] queued = [.. waiting.Select(row => row.Route)];
+        EventRoute[] chosen = Subscriber.Reroute(wanted, queued, served);
+        if (pinned is null && !addressed.IsOccurrence)
+            chosen = Subscriber.KeepPlace(chosen, queued, refused);
         var routed = new RoutedEvent(tenant, $"{number}", header.Rows[0], waiting[0].PublishedAt)
         {
             Position = waiting.Min(row => row.Position),
@@ -337,7 +333,7 @@ internal sealed class EventRouter(SqlDatabase database)
             && !(old.IsPlain && old == refused);
 
         string Explain(EventRoute route) =>
-            pinned is null
+            pinned is null || pinned.Version == current.For(route.Target).Version
                 ? $"In version {current.For(route.Target).Version}, {route.Function}() no longer subscribes to it."
                 : $"Its instance stays on version {pinned.Version}, where {route.Function}() does not subscribe to it.";
     }

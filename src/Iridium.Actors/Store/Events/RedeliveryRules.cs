@@ -1,3 +1,5 @@
+using Iridium.Palladium.Code;
+
 namespace Iridium.Actors.Store;
 
 /// <summary>A run that a deployment has for a logged event, and that no other has replaced.</summary>
@@ -23,6 +25,19 @@ internal sealed record Redelivery(EventRoute Route, PastRun? Replaced)
 /// <summary>Decides which handlers get a logged event. It is pure.</summary>
 internal static class RedeliveryRules
 {
+    /// <summary>Returns the handler of a name, or the only one that has not had the event, or null.</summary>
+    /// <param name="runs">The runs that the deployment has for the event.</param>
+    public static string? FindSuccessor(string function, Handler[] handlers, IReadOnlyList<RunCause> runs)
+    {
+        if (runs.Count == 0 || handlers.Any(one => one.Function == function))
+            return function;
+        IEnumerable<string> subscribed =
+            from one in handlers
+            where EventNames.Matches(one.Pattern, runs[0].EventType)
+            select one.Function;
+        return subscribed.Except(runs.Select(run => run.Function)).ToArray() is [var only] ? only : null;
+    }
+
     /// <param name="wanted">The handlers that would get a new event.</param>
     /// <param name="lastFailed">The highest number of a failed run that starts anew; 0 for none.</param>
     public static Redelivery[] Choose(EventRoute[] wanted, PastRun[] runs, long lastFailed)

@@ -103,7 +103,9 @@ internal sealed class RunTable(SqlDatabase database)
         foreach (AcceptedEvent accepted in commit.AcceptedEvents)
         {
             long key = ProgramRun.KeyOf(accepted.Key);
-            if (!commit.Runs.Any(run => run.Key == key))
+            if (accepted.Replaces is { } failed)
+                Retry(transaction, commit.Program, failed, key, accepted.Handler);
+            else if (!commit.Runs.Any(run => run.Key == key))
                 transaction.Add(Accept(commit.Program, key, accepted.IsNew));
         }
         foreach (ProgramRun run in commit.Runs)
@@ -194,6 +196,18 @@ internal sealed class RunTable(SqlDatabase database)
             """
         );
 
+    /// <summary>Returns a deployment's runs for a run's event, unless they were skipped or replaced.</summary>
+    public Task<IReadOnlyList<RunCause>> ListOfSameEventAsync(ProgramRecord program, long key) =>
+        database.QueryAsync(
+            $"""
+            SELECT cause FROM iridium_run {Db.Index("iridium_run_event")}
+            WHERE tenant = {TenantTable.IdOf(program.Id.Tenant)}
+                AND event = (SELECT event FROM iridium_run WHERE {IsOfCall(program, key)} AND retry = 0)
+                AND deployment || '' = {program.Origin.Deployment} AND status NOT IN ('skipped', 'retried')
+            """,
+            row => RunCause.Parser.ParseFrom(row.Bytes("cause"))
+        );
+
     /// <summary>Returns whether a redelivery has replaced a run, which its program's history does not show.</summary>
     public Task<bool> WasRedeliveredAsync(ProgramRecord program, long key) =>
         database.FindAsync<bool>(
@@ -259,7 +273,13 @@ internal sealed class RunTable(SqlDatabase database)
     }
 
     /// <summary>Makes room for the run that continues a call, and gives that run the call's event.</summary>
-    private static SqlStatement Retry(SqlTransaction transaction, ProgramRecord program, long key, long successor)
+    private static SqlStatement Retry(
+        SqlTransaction transaction,
+        ProgramRecord program,
+        long key,
+        long successor,
+        string? handler = null
+    )
     {
         SqlText isOfCall = IsOfCall(program, key);
         transaction.Add(
@@ -272,8 +292,8 @@ internal sealed class RunTable(SqlDatabase database)
             $"""
             INSERT INTO iridium_run
                 (tenant, deployment, program, key, status, instance, event, handler, started_at, output_start, cause)
-            SELECT tenant, deployment, program, {successor}, 'waiting', {program.Instance}, event, handler, ended_at,
-                COALESCE(output_end, 0), cause
+            SELECT tenant, deployment, program, {successor}, 'waiting', {program.Instance}, event,
+                COALESCE({handler}, handler), ended_at, COALESCE(output_end, 0), cause
             FROM iridium_run WHERE {isOfCall} AND retry > 0 AND event IS NOT NULL ORDER BY retry DESC LIMIT 1
             ON CONFLICT (tenant, program, key, retry)
             DO UPDATE SET event = excluded.event, handler = excluded.handler, expires_at = NULL

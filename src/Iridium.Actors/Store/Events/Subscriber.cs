@@ -50,6 +50,39 @@ internal sealed record Subscriber(string Deployment, VersionHandlers Latest, Ver
         }
     }
 
+    /// <summary>Returns the handlers of an event whose instance stays on another version than its deployment.</summary>
+    /// <param name="wanted">The handlers of the deployed version. Its plain ones have instances of their own.</param>
+    /// <param name="own">Those of the instance's version.</param>
+    public static EventRoute[] Pin(EventRoute[] wanted, EventRoute[] own)
+    {
+        List<EventRoute> chosen = [.. wanted.Where(route => route.IsPlain)];
+        Queue<EventRoute> renamed = new(wanted.ExceptBy(own.Select(route => route.Function), route => route.Function));
+        foreach (EventRoute route in own)
+        {
+            EventRoute? deployed = Array.Find(wanted, other => other.Function == route.Function);
+            if (deployed is null)
+                renamed.TryDequeue(out deployed);
+            if (!route.IsPlain)
+                chosen.Add(route);
+            // A handler that is plain only in the instance's version runs there, with the others.
+            else if (deployed is { IsPlain: false })
+                chosen.Add(route with { Target = deployed.Target, IsSerial = deployed.IsSerial });
+        }
+        return [.. chosen.DistinctBy(route => route.Function)];
+    }
+
+    /// <summary>Keeps an event waiting for the handlers that were removed, unless new ones take their place.</summary>
+    /// <remarks>
+    /// It is skipped only when its turn has come. Otherwise a deploy that is rolled back, or that the instance rejects,
+    /// would drop the whole backlog.
+    /// </remarks>
+    /// <param name="chosen">The result of <see cref="Reroute"/>.</param>
+    /// <param name="refused">The route whose turn has come; otherwise null.</param>
+    public static EventRoute[] KeepPlace(EventRoute[] chosen, EventRoute[] waiting, EventRoute? refused) =>
+        chosen.All(route => waiting.Any(old => old.Function == route.Function))
+            ? [.. chosen.UnionBy(waiting.Where(route => route != refused), route => route.Function)]
+            : chosen;
+
     /// <summary>Returns the handlers that a waiting event gets, after its deployment's handlers have changed.</summary>
     /// <remarks>
     /// No name runs twice. If a handler that has had the event is gone, a new name can be that handler again. It then

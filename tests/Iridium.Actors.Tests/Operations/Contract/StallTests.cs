@@ -56,6 +56,34 @@ public sealed class StallTests : IDisposable
     }
 
     [Fact]
+    public async Task An_event_waits_for_a_release_that_serves_its_handler_and_rejects_nothing()
+    {
+        const string Subscribe = "from iridium import on\n@on('go', per='subject')\n";
+        await using (TestNode first = await StartAsync(First))
+            await (await first.DeployAsync("app", $"{Subscribe}def old(event): pass")).StartAsync();
+        await using (TestNode second = await StartAsync(Second))
+            await second.DeployAsync("app", $"import desk\n{Subscribe}def new(event): desk.note(7, 'ada', 'hi')");
+
+        await using (TestNode first = await StartAsync(First))
+        {
+            await first.Client.PublishAsync(new IridiumEvent("go"));
+            await TestNode.Until(async () =>
+                await first
+                    .Client.ListEventsAsync(new() { Waiting = true })
+                    .AnyAsync(one => one.Reason!.Contains("cannot serve version 2"))
+            );
+            Assert.Null((await first.Client.GetProgram("app").DescribeAsync()).Rejection);
+        }
+
+        await using TestNode node = await StartAsync(Second);
+        await TestNode.Until(async () =>
+            await node
+                .Client.ListRunsAsync(new() { Status = RunStatus.Succeeded })
+                .AnyAsync(run => run.Function == "new")
+        );
+    }
+
+    [Fact]
     public async Task A_job_fails_a_program_that_stays_stalled_and_going_back_ends_the_stall()
     {
         await RunFirstReleaseAsync(laterSource: $"{Source}\nadded = 1");
