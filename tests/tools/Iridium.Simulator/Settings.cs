@@ -61,6 +61,7 @@ internal sealed class Settings(Random random, Fault[]? faults = null)
         options.Limits.MaxQueuedCalls = _maxQueuedCalls;
         // Palladium times host functions with the system's clock.
         options.Limits.HostCallTimeout = Timeout.InfiniteTimeSpan;
+        options.Modules.Http.AllowedHosts = Billing.Address;
         options.Vm.SliceFuel = _sliceFuel;
         options.Vm.MaxCallFuel = 200_000;
         options.Isolation.Deadline = _workerDeadline;

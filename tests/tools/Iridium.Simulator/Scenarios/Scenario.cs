@@ -17,6 +17,7 @@ internal sealed record Scenario(string Name, Func<ScenarioRun, Task<string[]>> P
         .. WorkflowScenarios.All,
         .. UpgradeScenarios.All,
         .. RetryScenarios.All,
+        .. EventScenarios.All,
         .. OutageScenarios.All,
         .. ScaleScenarios.All,
         .. UpkeepScenarios.All,

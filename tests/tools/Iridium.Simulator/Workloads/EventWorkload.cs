@@ -13,7 +13,7 @@ internal sealed class EventWorkload(Simulation world, Clients clients) : Workloa
 {
     private const string Tenant = "helpdesk";
 
-    private const string Waiting = "SELECT COUNT(*) FROM iridium_inbox WHERE kind = 'event'";
+    private const string Waiting = "SELECT COUNT(*) FROM iridium_inbox WHERE kind = 'event' AND deployment = 'desk'";
 
     private const string Alive = """
         SELECT COUNT(*) FROM iridium_program

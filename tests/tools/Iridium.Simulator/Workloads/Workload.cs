@@ -55,7 +55,7 @@ internal abstract partial class Workload(Simulation world, Clients clients)
             new ResultWorkload(world, clients),
             new ReleaseWorkload(world, clients),
             new EventWorkload(world, clients),
-            new RoutingWorkload(world, clients),
+            new ModelWorkload(world, clients),
             new RateLimitWorkload(world, clients),
             new LiveWorkload(world, clients),
             new LinkWorkload(world, clients),

@@ -15,9 +15,11 @@ internal sealed class SimulatedHost(Simulation world) : INotebookToolProvider
     private string? _poison;
 
     public static ImmutableArray<string> FunctionNames { get; } =
-    ["host.charge", "host.crm", "host.flaky", "host.refund", "host.report"];
+    ["host.charge", "host.crm", "host.effect", "host.flaky", "host.refund", "host.report"];
 
     public Payments Payments { get; } = new(world);
+
+    public Billing Billing { get; } = new(world);
 
     public Crm Crm { get; } = new(world);
 
@@ -51,6 +53,7 @@ internal sealed class SimulatedHost(Simulation world) : INotebookToolProvider
     public void AddTo(HostFunctions functions, SimulatedNode node)
     {
         Payments.AddTo(functions, node);
+        Billing.AddTo(functions, node);
         Crm.AddTo(functions, node);
         functions.Add("report", async (HostCallContext context, IdempotencyKey key, string what, string item) =>
         {

@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Event;
 using Iridium.Actors.Activations;
 using Iridium.Actors.Hosting;
+using Iridium.Actors.HostModules;
 using Iridium.Actors.Membership;
 using Iridium.Actors.Node;
 using Iridium.Actors.Operations;
@@ -230,6 +231,14 @@ internal sealed class SimulatedNode : ILogger
         var services = new ServiceCollection();
         services.AddSingleton(Options.Create(options));
         services.AddSingleton(new NodeAccessor(options, environment));
+        services.AddSingleton(
+            new HttpNetwork
+            {
+                Handler = _world.Host.Billing,
+                IsPrivate = _ => false,
+                Time = Process,
+            }
+        );
         var database = _world.Store.Connect(this, environment, _world.Settings.CommitLanes);
         services.AddSingleton(new ConfiguredStore(new ProgramStore(database, options.Store, this)));
         services

@@ -22,6 +22,7 @@ internal sealed class SimulatedStore : IDisposable
     private readonly List<(string Program, long Instance, long Epoch, long Sequence)> _foreignEntries = [];
     private readonly List<(TimeSpan BackupAt, TimeSpan RestoredAt)> _rewinds = [];
     private readonly List<(TimeSpan BeganAt, TimeSpan EndedAt)> _longOutages = [];
+    private readonly List<(SimulatedNode Node, Task Reply)> _writes = [];
     private TimeSpan _outageChangedAt;
     private SimulatedNode? _writer;
     private TimeSpan _backupAt;
@@ -144,6 +145,17 @@ internal sealed class SimulatedStore : IDisposable
     /// <param name="arguments">The values of <c>$1</c>, <c>$2</c> and so on.</param>
     public long Read(string sql, params SqlValue[] arguments) =>
         _session.Add<long>(SqlText.Raw(sql, arguments)).Rows.SingleOrDefault();
+
+    /// <summary>Returns the rows that a query selects from what is committed now.</summary>
+    public List<T> List<T>(SqlText sql, Func<SqlRow, T> read) => _session.Add(sql, read).Rows;
+
+    /// <summary>Waits for the writes that a node has given up or left behind to arrive.</summary>
+    public async Task DrainAsync(SimulatedNode node)
+    {
+        var late = _writes.FindAll(one => one.Node == node && (one.Reply.IsCompleted || node.Process.HasEnded));
+        while (late.Exists(_writes.Contains))
+            await _timeline.DelayAsync(TimeSpan.FromMilliseconds(200));
+    }
 
     /// <summary>Returns whether a journal contains a text.</summary>
     /// <param name="program">Null for the journal of any program.</param>
@@ -272,7 +284,7 @@ internal sealed class SimulatedStore : IDisposable
         else if (_random.Chance(FaultRate))
             RunLate();
         else
-            _timeline.Schedule(Latency() + (isWrite ? CommitDelay : TimeSpan.Zero), Arrive);
+            Send(Latency() + (isWrite ? CommitDelay : TimeSpan.Zero));
         return reply.Task;
 
         void Fail(TimeSpan delay, Exception error) => node.Process.Post(delay, () => reply.TrySetException(error));
@@ -282,7 +294,14 @@ internal sealed class SimulatedStore : IDisposable
         {
             TimeSpan timeout = _random.Between(0.01, 5);
             Fail(timeout, new TimeoutException());
-            _timeline.Schedule(timeout + _random.Between(0.001, 5), Arrive);
+            Send(timeout + _random.Between(0.001, 5));
+        }
+
+        void Send(TimeSpan delay)
+        {
+            if (isWrite)
+                _writes.Add((node, reply.Task));
+            _timeline.Schedule(delay, Arrive);
         }
 
         void Arrive()
@@ -292,6 +311,7 @@ internal sealed class SimulatedStore : IDisposable
                 _timeline.Schedule(StalledUntil - _timeline.Now + Latency(), Arrive);
                 return;
             }
+            _writes.Remove((node, reply.Task));
             try
             {
                 T result = Execute(node, body, isWrite);

@@ -1,0 +1,69 @@
+namespace Iridium.Simulator.Model;
+
+/// <summary>All states that a subject can be in, given the operations and what has been seen of it.</summary>
+/// <remarks>
+/// An operation takes effect at some moment before it returns. If a deploy races with an event, the states before and
+/// after the event's start both get the deploy, and the next observation decides between them.
+/// </remarks>
+internal sealed class Expectation(Subject initial)
+{
+    public List<Subject> States { get; private set; } = [initial];
+
+    /// <param name="attempts">How often it was tried. Those that have failed may have taken effect too.</param>
+    public void Apply(Func<Subject, Subject> operation, TimeSpan now, int attempts = 1)
+    {
+        States = [.. Reach(now).Select(operation).Distinct()];
+        for (int attempt = 1; attempt < attempts; attempt++)
+            States = [.. States.Union(Reach(now).Select(operation))];
+    }
+
+    /// <summary>Drops the states that lack an effect which has happened.</summary>
+    /// <returns>False, without a change, if no state has them all.</returns>
+    public bool TryAllow(string[] effects, TimeSpan now) =>
+        TryKeep(Reach(now).FindAll(state => Subtract(effects, state.Effects) is []));
+
+    /// <summary>Keeps the states that have exactly these facts, if nothing more must happen in one of them.</summary>
+    public bool TrySettle(string[] facts, TimeSpan now)
+    {
+        List<Subject> matching = States.FindAll(state => Distance(state, facts) == 0);
+        return matching.Exists(state => IsAtRest(state, now))
+            && TryKeep(matching.ConvertAll(state => state.BoundTimers(now)));
+    }
+
+    /// <summary>Compares facts with the nearest state in which nothing more must happen.</summary>
+    public string Explain(string[] facts, TimeSpan now)
+    {
+        Subject nearest = Reach(now).Where(state => IsAtRest(state, now)).MinBy(state => Distance(state, facts))!;
+        return $"Missing: {Subtract(nearest.Facts, facts)}. Unexpected: {Subtract(facts, nearest.Facts)}.";
+    }
+
+    private static bool IsAtRest(Subject state, TimeSpan now) => !Steps.Of(state, now).Any(step => step.IsRequired);
+
+    private static int Distance(Subject state, string[] facts) =>
+        Subtract(facts, state.Facts).Count + Subtract(state.Facts, facts).Count;
+
+    /// <summary>Unlike <c>Except</c>, it keeps an effect that has happened once too often.</summary>
+    private static Seq<string> Subtract(IEnumerable<string> facts, IEnumerable<string> others)
+    {
+        List<string> rest = [.. facts];
+        foreach (string other in others)
+            rest.Remove(other);
+        return [.. rest];
+    }
+
+    private bool TryKeep(List<Subject> states)
+    {
+        if (states.Count > 0)
+            States = states;
+        return states.Count > 0;
+    }
+
+    private List<Subject> Reach(TimeSpan now)
+    {
+        HashSet<Subject> seen = [];
+        List<Subject> reached = [.. States.Where(seen.Add)];
+        for (int index = 0; index < reached.Count; index++)
+            reached.AddRange(Steps.Of(reached[index], now).Select(step => step.Next).Where(seen.Add));
+        return reached;
+    }
+}
