@@ -177,15 +177,15 @@ internal sealed class EventGate(
             return AwaitTurn($"{earlier.Function}() is still handling an earlier event");
         if (isBusy)
             return AwaitTurn(current is null ? "its code is running" : $"{current.Function}() is running");
-        (_missedTurns, Starved) = (0, null);
+        _missedTurns = 0;
         return null;
     }
 
     /// <summary>Notes that an event has been turned away.</summary>
-    public void NoteRefusal(DeliveredRequest delivery)
+    public void NoteRefusal(DeliveredRequest delivery, long? starvedSince)
     {
         if (_missedTurns >= MaxMissedTurns)
-            Starved = (delivery, Starved?.Since ?? clock.Now.ToUnixTimeMilliseconds());
+            Starved = (delivery, starvedSince ?? clock.Now.ToUnixTimeMilliseconds());
     }
 
     /// <summary>Turns an event away until <see cref="EndTurn"/>. A crash leaves it to its next attempt.</summary>

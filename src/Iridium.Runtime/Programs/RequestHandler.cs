@@ -88,9 +88,12 @@ internal sealed class RequestHandler(
         runtime.Journal.Advance(now);
         var call = (Invoke)delivery.Request.Body;
         bool isNew = IsNew(delivery.Request, call, delivery.Stored);
+        // The program must not take the event by itself while it catches up, or one commit would accept it twice.
+        long? starvedSince = host.Events.Starved?.Since;
+        host.Events.Starved = null;
         if (isNew && FindObstacle() is { } obstacle)
         {
-            host.Events.NoteRefusal(delivery);
+            host.Events.NoteRefusal(delivery, starvedSince);
             runtime.Respond(delivery, obstacle);
             return;
         }
