@@ -25,6 +25,13 @@ public sealed record HostFunctionOptions
     public bool IsAtMostOnce { get; init; }
 
     /// <summary>
+    /// Whether the function only reads, so that a further call does no harm. A backtest can then call it, and the retry
+    /// of a failed run repeats its latest calls to get current answers. It excludes <see cref="RequiresApproval"/> and
+    /// <see cref="IsAtMostOnce"/>.
+    /// </summary>
+    public bool IsReadOnly { get; init; }
+
+    /// <summary>
     /// The name of the cluster's rate limit for which each call waits; <see langword="null"/>, the default, for none.
     /// Only a node applies it.
     /// </summary>

@@ -151,6 +151,12 @@ public sealed class HostFunctions
                 $"'{function.Name}' cannot both run at most once and be retried. Remove IsAtMostOnce or Retry.",
                 nameof(function)
             );
+        if (function.Options is { IsReadOnly: true } and ({ IsAtMostOnce: true } or { RequiresApproval: true }))
+            throw new ArgumentException(
+                $"'{function.Name}' is read-only, so backtests and retries call it without asking. Remove IsReadOnly, "
+                    + "or IsAtMostOnce and RequiresApproval.",
+                nameof(function)
+            );
         function.CheckNames();
         string[] names = [function.Name, .. function.FormerNames];
         if (Array.Find(names, name => _served.ContainsKey($"{function.Module}.{name}")) is { } taken)
@@ -200,6 +206,11 @@ public sealed class HostFunctions
     /// </summary>
     internal ImmutableArray<string> Names =>
         [.. _served.Where(one => !IsHidden(one.Value.Module)).Select(one => one.Key).Order(StringComparer.Ordinal)];
+
+    /// <summary>Those of <see cref="Names"/> whose functions only read.</summary>
+    /// <remarks>No version records this, because a function can begin to write in a later release.</remarks>
+    internal ImmutableArray<string> ReadOnlyNames =>
+        [.. Names.Where(name => _served[name].Options is { IsReadOnly: true })];
 
     /// <summary>Returns the text of one module's stub.</summary>
     internal string Describe(string module) => Find(module)?.Text ?? "";
