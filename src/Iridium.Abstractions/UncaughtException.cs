@@ -35,11 +35,8 @@ public sealed class UncaughtException(string type, string message, string traceb
     /// <summary>The exception as <c>ExceptionWriter</c> has written it; null if it was not.</summary>
     internal byte[]? Serialized { get; init; }
 
-    /// <summary>Whether its chain has a <c>TimeoutError</c>, even one that <c>from None</c> hides.</summary>
-    internal bool FollowsTimeout { get; init; }
-
-    /// <summary>The marks by which it, its chain and its group name the HTTP requests that have failed.</summary>
-    internal IReadOnlyCollection<string> FailedSteps { get; init; } = [];
+    /// <summary>The exception itself, and those in its chain and its group.</summary>
+    internal IReadOnlyList<FailurePart> Parts { get; init; } = [];
 
     /// <inheritdoc/>
     public override string ToString() => $"{base.ToString()}\n{traceback}";

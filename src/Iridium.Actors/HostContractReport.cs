@@ -11,7 +11,7 @@ internal sealed record HostContractReport(
 );
 
 /// <summary>A change after which a node cannot serve some versions, or the approved calls of a tool.</summary>
-/// <param name="Function">As those versions know it, such as <c>helpdesk.add_comment</c>.</param>
+/// <param name="Function">As those versions know it, such as <c>crm.find</c> or <c>event order.paid</c>.</param>
 /// <param name="Message">A sentence that says what has changed, and how much that breaks.</param>
 /// <param name="Deployments">Those that have such versions, as <c>tenant/name</c>.</param>
 /// <param name="Instances">The number of programs that it breaks, and that have not ended.</param>

@@ -75,6 +75,12 @@ public sealed record RetryResult
     /// </summary>
     public ImmutableArray<string> Effects { get; init; } = [];
 
+    /// <summary>
+    /// The calls of read-only host functions that get their recorded answers, each with its age, such as
+    /// <c>billing.get_invoice(7), from 3 days ago</c>. Those after the last wait and the last effect are made again.
+    /// </summary>
+    public ImmutableArray<string> Answers { get; init; } = [];
+
     /// <summary>The variables whose previews have changed since the call began, each with both values.</summary>
     public ImmutableArray<string> Changes { get; init; } = [];
 

@@ -127,6 +127,7 @@ public sealed record DeployOptions
 
     /// <summary>
     /// Whether to deploy although replayed calls are newly failing, or the source reads an undefined name.
+    /// It also accepts unchanged lines that use a value whose type or name the application has changed.
     /// <see cref="Force"/> does not imply it.
     /// </summary>
     public bool AllowFailures { get; init; }

@@ -5,6 +5,7 @@ using Iridium.Palladium.Code;
 using Iridium.Palladium.Exchange;
 using Iridium.Palladium.Host;
 using Iridium.Palladium.Library.Modules.Programs;
+using Iridium.Palladium.Linkage;
 using Iridium.Palladium.Syntax;
 
 namespace Iridium.Palladium;
@@ -36,6 +37,12 @@ public sealed class HostFunctions
     /// <summary>The functions by each qualified name that a version can have, former or current.</summary>
     private readonly Dictionary<string, HostFunction> _served = [];
     private readonly SortedDictionary<string, Type> _events = new(StringComparer.Ordinal);
+
+    /// <summary>By their names in <see cref="HostSignatures"/>. Events need no grant of <c>host</c>.</summary>
+    private ImmutableSortedDictionary<string, FunctionContract> _eventContracts = ImmutableSortedDictionary.Create<
+        string,
+        FunctionContract
+    >(StringComparer.Ordinal);
     private ValueReader? _reader;
     private ValueWriter? _writer;
 
@@ -140,7 +147,24 @@ public sealed class HostFunctions
         Actors.EventNames.ValidateType(type);
         if (!_events.TryAdd(type, data))
             throw new ArgumentException($"The event '{type}' is already declared.", nameof(type));
+        var contract = FunctionContract.OfEvent(data, Writer);
+        if (contract.Text.Length > DeclaredParameter.MaxSignatureLength / 2)
+            throw new ArgumentException(
+                $"The data of the event '{type}' has too many fields. Declare a record with only what scripts need.",
+                nameof(data)
+            );
+        _eventContracts = _eventContracts.Add(HostSignatures.EventPrefix + type, contract);
+        EventSignatures = EventSignatures.Add((type, HostSignatures.EventStart + contract.Text));
     }
+
+    /// <summary>What a version records about each declared event to which it subscribes.</summary>
+    internal ImmutableArray<(string Type, string Signature)> EventSignatures { get; set; } = [];
+
+    /// <summary>Returns the declared events that some handlers get, as in <see cref="HostSignatures.Of"/>.</summary>
+    internal IEnumerable<(string Name, string Signature)> EventsOf(IEnumerable<Handler> handlers) =>
+        from declared in EventSignatures.OrderBy(one => one.Type, StringComparer.Ordinal)
+        where handlers.Any(handler => Actors.EventNames.Matches(handler.Pattern, declared.Type))
+        select (HostSignatures.EventPrefix + declared.Type, declared.Signature);
 
     internal Type? DataTypeOf(string eventType) => _events.GetValueOrDefault(eventType);
 
@@ -189,6 +213,8 @@ public sealed class HostFunctions
             MissingGrants = missingGrants,
             _reader = _reader,
             _writer = Writer,
+            _eventContracts = _eventContracts,
+            EventSignatures = EventSignatures,
         };
         bool IsGranted(string module) => missingGrants?.ContainsKey(module) != true;
         foreach (HostFunction function in _functions.Values.Where(function => IsGranted(function.Module)))
@@ -277,9 +303,14 @@ public sealed class HostFunctions
 
     internal ValueWriter Writer => _writer ??= new ValueWriter(Json);
 
+    internal JsonDataConverter JsonConverter => field ??= new JsonDataConverter(Json);
+
     internal HostFunction? Function(string name) => _served.GetValueOrDefault(name);
 
-    internal FunctionContract? ContractOf(string name) => Function(name)?.ContractFor(Writer);
+    internal FunctionContract? ContractOf(string name) =>
+        Function(name)?.ContractFor(Writer) ?? _eventContracts.GetValueOrDefault(name);
+
+    internal FunctionContract? ContractOfEvent(string type) => ContractOf(HostSignatures.EventPrefix + type);
 
     /// <summary>The contracts of the functions that versions can call, by their current, qualified names.</summary>
     internal IEnumerable<(string Name, FunctionContract Contract)> Contracts =>

@@ -11,6 +11,9 @@ internal sealed record HostInterface(
     ImmutableArray<(string Name, string Reason)> MissingGrants
 )
 {
+    /// <inheritdoc cref="HostFunctions.EventSignatures"/>
+    public ImmutableArray<(string Type, string Signature)> Events { get; init; } = [];
+
     public static HostInterface Of(HostFunctions? host) =>
         host is null
             ? new([], AllowsPrograms: true, [])
@@ -18,11 +21,19 @@ internal sealed record HostInterface(
                 [.. host.Modules().Select(name => (name, host.Find(name)!))],
                 host.AllowsPrograms,
                 [.. host.MissingGrants?.Select(one => (one.Key, one.Value)) ?? []]
-            );
+            )
+            {
+                Events = host.EventSignatures,
+            };
 
     public PythonModule? Find(string name) => Stubs.FirstOrDefault(module => module.Name == name).Stub;
 
     /// <summary>Returns a host with the same grants, to compile against together with <see cref="Find"/>.</summary>
     public HostFunctions WithoutFunctions() =>
-        new() { AllowsPrograms = AllowsPrograms, MissingGrants = MissingGrants.ToDictionary() };
+        new()
+        {
+            AllowsPrograms = AllowsPrograms,
+            MissingGrants = MissingGrants.ToDictionary(),
+            EventSignatures = Events,
+        };
 }

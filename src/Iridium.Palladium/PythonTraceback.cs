@@ -87,43 +87,8 @@ internal sealed partial class PythonTraceback(
         {
             ReadAttributes = ExceptionReader.AttributesOf,
             Serialized = hasCaller ? ExceptionWriter.ToBytes(raised, messages, FormatFrames) : null,
-            FollowsTimeout = FollowsTimeout(raised),
-            FailedSteps = FindFailedSteps(raised),
+            Parts = FailureParts.Of(raised),
         };
-
-    /// <inheritdoc cref="UncaughtException.FailedSteps"/>
-    private static List<string> FindFailedSteps(ExceptionObject raised)
-    {
-        List<string> marks = [];
-        var waiting = new Queue<ExceptionObject>([raised]);
-        for (int number = 0; number < MaxCalls && waiting.TryDequeue(out ExceptionObject? exception); number++)
-        {
-            if (exception.Attributes?.Get("_failed_step").String is { Length: <= MaxMessageLength } mark)
-                marks.Add(mark);
-            if ((exception.Cause ?? exception.Context) is { } earlier)
-                waiting.Enqueue(earlier);
-            if (exception.Attributes?.Get("_parts").Ref is not TupleObject { Items: [_, { Ref: TupleObject group }] })
-                continue;
-            foreach (Value member in group.Items[..Math.Min(group.Count, MaxCalls)])
-            {
-                if (member.Ref is ExceptionObject part)
-                    waiting.Enqueue(part);
-            }
-        }
-        return marks;
-    }
-
-    /// <inheritdoc cref="UncaughtException.FollowsTimeout"/>
-    private static bool FollowsTimeout(ExceptionObject exception)
-    {
-        for (int number = 0; number < MaxCalls && (exception.Cause ?? exception.Context) is { } earlier; number++)
-        {
-            if (earlier.Class == Classes.Of(ErrorKind.TimeoutError))
-                return true;
-            exception = earlier;
-        }
-        return false;
-    }
 
     /// <summary>Returns the traceback that one exception carries when it is serialized for a caller.</summary>
     private string FormatFrames(ExceptionObject exception, string? text)

@@ -179,7 +179,7 @@ internal static partial class Log
     [LoggerMessage(
         11,
         LogLevel.Warning,
-        "An event {Type} of tenant {Tenant} does not match its declaration, so handlers get its data as plain JSON: "
+        "An event {Type} of tenant {Tenant} does not match its declaration, so the runs that it does not fit fail: "
             + "{Reason}"
     )]
     public static partial void EventMismatch(this ILogger logger, string type, string tenant, string reason);

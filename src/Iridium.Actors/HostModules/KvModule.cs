@@ -33,10 +33,12 @@ internal sealed class KvModule(NodeAccessor accessor)
     public static void AddTo(HostFunctions host, NodeAccessor accessor)
     {
         var kv = new KvModule(accessor);
+        var reads = new HostFunctionOptions { IsReadOnly = true };
         host.Add(
                 "kv.get",
                 (string key, object? @default = null, HostCallContext call = null!, CancellationToken stop = default) =>
-                    kv.CallAsync(call, "get", [key, @default], stop)
+                    kv.CallAsync(call, "get", [key, @default], stop),
+                reads
             )
             .Add("kv.set", (string key, object? value, HostCallContext call, CancellationToken stop) =>
                 kv.CallAsync(call, "put", [key, value], stop)
@@ -49,7 +51,11 @@ internal sealed class KvModule(NodeAccessor accessor)
             .Add("kv.remove", (string key, HostCallContext call, CancellationToken stop) =>
                 kv.CallAsync(call, "remove", [key], stop)
             )
-            .Add("kv.keys", (HostCallContext call, CancellationToken stop) => kv.CallAsync(call, "keys", [], stop));
+            .Add(
+                "kv.keys",
+                (HostCallContext call, CancellationToken stop) => kv.CallAsync(call, "keys", [], stop),
+                reads
+            );
     }
 
     /// <summary>

@@ -162,7 +162,8 @@ public static partial class IridiumHostingExtensions
 
     /// <summary>
     /// Declares a type of events that the application publishes. The stub of the module <c>host</c> gets a class for
-    /// its data, and from then on a subscription to a type that is not declared gets a warning.
+    /// its data, and from then on a subscription to a type that is not declared gets a warning. The data's type
+    /// becomes a part of the application's contract, and a handler gets only events that fit its version.
     /// </summary>
     /// <typeparam name="T">The type of its <see cref="IridiumEvent.Data"/>.</typeparam>
     /// <param name="builder">The builder.</param>

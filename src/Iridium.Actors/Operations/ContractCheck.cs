@@ -4,6 +4,7 @@ using Iridium.Actors.Node;
 using Iridium.Actors.Store;
 using Iridium.Palladium.Errors;
 using Iridium.Palladium.Exchange;
+using Iridium.Palladium.Linkage;
 using Iridium.Palladium.Upgrades;
 
 namespace Iridium.Actors.Operations;
@@ -115,6 +116,8 @@ internal sealed class ContractCheck(ClientContext context, NodeServices node, Ho
         long instances = versions.Sum(version => version.Instances);
         string extent = $"{Count(deployments.Length, "deployment")}, with {Count(instances, "instance")}";
         string message = $"{function}: {change} breaks {(isOldCode ? "old code that still waits in " : "")}{extent}";
+        if (HostSignatures.IsEvent(function))
+            message += ". Keep this event as it was, and publish an incompatible change as a new event type";
         return new BreakingChange(function, message, deployments, instances, isOldCode);
     }
 
@@ -152,6 +155,11 @@ internal sealed class ContractCheck(ClientContext context, NodeServices node, Ho
                     : template
                         .OldHostFunctions.Where((_, index) => (version.OldCalls & OldHostCalls.BitOf(index)) != 0)
                         .Select(old => (old.Name, old.Signature));
+            // A version that is older than an event's declaration relies on the running application's.
+            if (version.OldCalls == 0 && template.Module.Length == 0)
+                calls = calls.Concat(
+                    template.DeclaredEvents.UnionBy(node.Host.EventsOf(template.ParsedHandlers), one => one.Name)
+                );
             List<Finding> findings = [];
             foreach ((string name, string signature) in calls)
             {
@@ -176,7 +184,7 @@ internal sealed class ContractCheck(ClientContext context, NodeServices node, Ho
     private ValueTask<FunctionContract?> FindAsync(string tenant, string function)
     {
         FunctionContract? stated = contract.Find(tenant, function);
-        bool mayBeSupplied = contract.Tenants?.ContainsKey(tenant) != true && node.Host.Function(function) is null;
+        bool mayBeSupplied = contract.Tenants?.ContainsKey(tenant) != true && node.Host.ContractOf(function) is null;
         return stated is null && mayBeSupplied ? node.Hosts.FindContractAsync(tenant, function) : new(stated);
     }
 }

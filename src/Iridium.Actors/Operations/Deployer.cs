@@ -4,6 +4,8 @@ using Iridium.Actors.Protocol;
 using Iridium.Actors.Store;
 using Iridium.Actors.Tenants;
 using Iridium.Palladium.Code;
+using Iridium.Palladium.Errors;
+using Iridium.Palladium.Exchange;
 using Iridium.Vm.Image;
 
 namespace Iridium.Actors.Operations;
@@ -15,7 +17,7 @@ internal sealed record Candidate(StoredVersion Code, Rollout? Current, StoredVer
 {
     public Template Template => Code.Template;
 
-    /// <summary>Whether the node can serve its host calls, but not those of the latest version.</summary>
+    /// <summary>Whether the node can serve its host calls and events, but not those of the latest version.</summary>
     public bool IsRepair { get; init; }
 
     /// <remarks>After going back to an older release, the same source replaces a version that it cannot run.</remarks>
@@ -299,11 +301,29 @@ internal sealed class Deployer(
         if (candidate.IsUnchanged)
             return candidate;
         string? obstacle = await FindObstacleAsync(candidate, summary).ConfigureAwait(false);
+        obstacle ??= await FindChangeOfMeaningAsync(candidate).ConfigureAwait(false);
         return obstacle is null ? candidate : throw new DeploymentRejectedException(obstacle);
     }
 
     private async Task<bool> HasObstacleAsync(Template version) =>
-        await node.Hosts.FindObstacleAsync(tenant, version).ConfigureAwait(false) is not null;
+        version.DeclaredEvents.Any(one =>
+            new ContractComparison(one.Signature, node.Host.ContractOf(one.Name)).Changes.Count > 0
+        ) || await node.Hosts.FindObstacleAsync(tenant, version).ConfigureAwait(false) is not null;
+
+    /// <remarks>A rollback is not compiled again, so its code means what it did.</remarks>
+    private async Task<string?> FindChangeOfMeaningAsync(Candidate candidate)
+    {
+        if (candidate.Previous?.Image is not { } previous || candidate.Template.RolledBackTo > 0)
+            return null;
+        TenantTools tools = await node.ToolsOfAsync(tenant).ConfigureAwait(false);
+        var request = new CompareMeanings(candidate.Image, previous, IncludesDoubts: !options.AllowFailures);
+        var compared = await tools.AskAsync<MeaningsCompared>(request, cancellationToken).ConfigureAwait(false);
+        if (compared.Changes.IsEmpty)
+            return null;
+        return $"The application has changed since version {candidate.Template.Version - 1} of '{name}', and code that "
+            + $"you have not changed would now mean something else, so nothing was deployed.\n"
+            + string.Join('\n', compared.Changes.Take(MeaningsCompared.Max).Select(line => Excerpt.Of(line, 1000)));
+    }
 
     /// <summary>Returns the code of the latest version, after replacing what is damaged with the new source.</summary>
     /// <remarks>Blobs are stored by their hashes, so only the very bytes that were lost can replace them.</remarks>

@@ -2,6 +2,7 @@ using System.Text.Json;
 using Iridium.Actors.HostModules;
 using Iridium.Palladium;
 using Iridium.Palladium.Exchange;
+using Iridium.Palladium.Linkage;
 using Functions = System.Collections.Generic.Dictionary<string, Iridium.Palladium.Exchange.FunctionContract?>;
 
 namespace Iridium.Actors.Operations;
@@ -23,6 +24,9 @@ internal sealed class HostContract
 
     public required Functions Functions { get; init; }
 
+    /// <summary>The declared events, by their types.</summary>
+    public Functions? Events { get; init; }
+
     /// <summary>What is supplied for some tenants. The file says nothing about that of the others.</summary>
     public Dictionary<string, Functions?>? Tenants { get; init; }
 
@@ -41,6 +45,11 @@ internal sealed class HostContract
         {
             Format = CurrentFormat,
             Functions = FunctionContract.InOrder(host.Contracts)!,
+            Events = host.EventSignatures is []
+                ? null
+                : FunctionContract.InOrder(
+                    host.EventSignatures.Select(one => (one.Type, host.ContractOfEvent(one.Type)))
+                ),
             Tenants = tenants.Count == 0 ? null : FunctionContract.InOrder(supplied)!,
             Tools = application.Tools.ListContracts() is [_, ..] tools ? tools : null,
         };
@@ -65,9 +74,11 @@ internal sealed class HostContract
         );
     }
 
-    /// <param name="function">A current or former name.</param>
+    /// <param name="function">A current or former name, or that of an event.</param>
     public FunctionContract? Find(string tenant, string function) =>
-        Find(Functions, function) ?? Find(Tenants?.GetValueOrDefault(tenant) ?? [], function);
+        HostSignatures.IsEvent(function)
+            ? Events?.GetValueOrDefault(function[HostSignatures.EventPrefix.Length..])
+            : Find(Functions, function) ?? Find(Tenants?.GetValueOrDefault(tenant) ?? [], function);
 
     public string ToJson() => $"{JsonSerializer.Serialize(this, Indented)}\n";
 

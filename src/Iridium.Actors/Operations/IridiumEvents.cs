@@ -45,15 +45,46 @@ internal sealed class IridiumEvents(string tenant, ClientContext context)
             Subject = published.Subject ?? "",
             Depth = published.Depth,
         };
-        object? data = published.Data as byte[];
         mismatch = null;
-        if (json is not null && context.Host.DataTypeOf(published.Type) is { } declared)
-            data = DeclaredData.Read(json, declared, out mismatch);
-        if (data is not null)
-            stored.Value = DataWriter.ToBytes(context.Host.Reader.Read(HostHeap.Create(), data)).ToByteString();
+        if (json is null)
+            stored.Value = DataWriter
+                .ToBytes(context.Host.Reader.Read(HostHeap.Create(), published.Data))
+                .ToByteString();
+        else if (context.Host.ContractOfEvent(published.Type) is { } contract)
+        {
+            stored.Value = ConvertDeclared(JsonElement.Parse(json), published.Type, contract, out mismatch)
+                .ToByteString();
+            stored.Signature = EventFit.NamesOf(contract);
+        }
         else
-            stored.Json = json!.ToByteString();
+            stored.Json = json.ToByteString();
         return stored;
+    }
+
+    /// <summary>Gives data the dates and decimals that the stubs promise, whichever way its event has come.</summary>
+    /// <exception cref="ArgumentException">A name follows another convention, which no release would write.</exception>
+    private byte[] ConvertDeclared(JsonElement json, string type, FunctionContract contract, out string? mismatch)
+    {
+        mismatch = null;
+        try
+        {
+            object? data = JsonDataConverter.Default.Convert(json, context.Host.DataTypeOf(type)!, out Mismatch? found);
+            if (found is null)
+                return DataWriter.ToBytes(context.Host.Reader.Read(HostHeap.Create(), data));
+            mismatch = found.Describe("data");
+        }
+        catch (Exception unreadable) when (unreadable is NotSupportedException or InvalidOperationException)
+        {
+            // Some types can only be written, such as an interface.
+        }
+        // Another release can have written it, as into the outbox, and it may fit its subscribers.
+        var reader = new EventJson(contract, HostHeap.Create());
+        byte[] value = DataWriter.ToBytes(reader.Read(json, contract.Result));
+        return reader.Misnamed is var (given, meant)
+            ? throw new ArgumentException(
+                $"The event's data does not match its declaration. Write '{meant}' in place of '{given}'."
+            )
+            : value;
     }
 
     /// <remarks>A large event is read only in its turn, so that a page takes little memory.</remarks>

@@ -388,12 +388,14 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
         CancellationToken cancellationToken
     )
     {
-        context.CheckSize("The arguments are", failed.Arguments.Length);
+        context.CheckSize("The arguments are", failed.Arguments.Length + (failed.Signature?.Length ?? 0));
         var invoke = new Invoke(failed.Summary.Function, failed.Arguments, CallMode.Send)
         {
             IdempotencyKey = failed.IdempotencyKey,
             Depth = failed.Depth,
-            Event = failed.IsSerial is { } isSerial ? new EventMark(Position: 0, isSerial) : null,
+            Event = failed.IsSerial is { } isSerial
+                ? new EventMark(Position: 0, isSerial) { Signature = failed.Signature }
+                : null,
         };
         var request = new PendingRequest(id, invoke);
         IResponse response = await DeliverAsync(request, invoke.Arguments.Length, options: null, cancellationToken)

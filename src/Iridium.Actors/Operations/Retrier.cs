@@ -293,9 +293,11 @@ internal sealed class Retrier(
         async Task<TryRetry> PrepareAsync(OfferedVersion? target)
         {
             RecordedHistory history = await new HistoryLoader(node, program).LoadAsync().ConfigureAwait(false);
+            var host = await node.Hosts.GetAsync(node.Tenants[program.Id.Tenant]).ConfigureAwait(false);
             return new TryRetry(history, target, order with { IsOfBatch = IsOfBatch }, node.Clock.Now)
             {
                 LatestDeletion = node.Transmitter.LatestDeletion.Value,
+                ReadOnlyFunctions = host.ReadOnlyNames,
                 PrefersUnobserved = program.OpenFailures > 0,
             };
         }

@@ -83,6 +83,7 @@ internal static class RetryRules
             Call = summary.Call.Length == 0 ? null : new CallId(program.Name, summary.Call),
             Failure = summary.Failure,
             Effects = summary.Effects,
+            Answers = summary.Answers,
             Changes = summary.Changes,
             Next = summary.Next,
             Outcome = summary.Outcome,
@@ -96,6 +97,7 @@ internal static class RetryRules
         bool isShort =
             AreShort([summary.Function, summary.Call, summary.Failure, summary.Outcome ?? ""])
             && AreShort(summary.Effects)
+            && AreShort(summary.Answers)
             && AreShort(summary.Changes)
             && AreShort(summary.Next);
         return isShort ? null : TooLong;

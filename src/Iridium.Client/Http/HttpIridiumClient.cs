@@ -3,6 +3,7 @@ using System.Net;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using Iridium.Palladium;
+using Iridium.Palladium.Exchange;
 
 namespace Iridium.Client.Http;
 
@@ -102,9 +103,11 @@ internal sealed class HttpIridiumClient : IIridiumClient
     {
         try
         {
-            return result.Json.Deserialize<T>(PythonJson.Default)!;
+            object? value = JsonDataConverter.Default.Convert(result.Json, typeof(T), out Mismatch? found);
+            return found is null ? (T)value! : throw new InvalidResultException($"{found.Describe("The result")}.");
         }
-        catch (Exception mismatch) when (mismatch is JsonException or NotSupportedException)
+        catch (Exception mismatch)
+            when (mismatch is ArgumentException or InvalidOperationException or NotSupportedException)
         {
             throw new InvalidResultException(mismatch.Message, mismatch);
         }

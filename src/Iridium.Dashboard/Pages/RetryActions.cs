@@ -39,7 +39,7 @@ internal static class RetryActions
             { Outcome: { } value } => $"It would return {value}",
             _ => "It would continue.",
         };
-        Html done = Rows(trial.Effects, "Not repeated", "");
+        Html done = $"{Rows(trial.Effects, "Not repeated", "")}{Rows(trial.Answers, "Old answer", "warn")}";
         Html next = Rows(trial.Next, "Next", "info");
         Html callees = Rows(trial.Callees, "Also retried", "info");
         Html repeated =

@@ -34,6 +34,14 @@ internal static class HostCommands
         session.Print(received, Describe);
         if (received.Value.Changes.Count == 0)
             return;
+        if (received.Value.Changes.All(change => Palladium.Linkage.HostSignatures.IsEvent(change.Function)))
+            throw new UserErrorException(
+                "this release would break the handlers of its events",
+                file,
+                "publish a new event type beside the old one until no version subscribes to that; a rename needs only "
+                    + "[FormerName]",
+                ExitCode.Stopped
+            );
         bool isOldCode = received.Value.Changes.All(change => change.IsOldCode);
         throw new UserErrorException(
             isOldCode

@@ -101,6 +101,7 @@ internal static class RetryCommand
             $"{heading} on version {retry.Version}.",
             .. Rows("Had raised", retry.Failure is { Length: > 0 } failure ? [failure] : []),
             .. Rows("Not repeated", retry.Effects),
+            .. Rows("Old answer", retry.Answers),
             .. Rows("Also retried", retry.Callees),
             .. Rows("Made anew", retry.RepeatedSteps),
             .. Rows("Repeats", retry.RepeatedEffects),

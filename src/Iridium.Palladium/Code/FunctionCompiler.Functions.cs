@@ -23,7 +23,7 @@ internal sealed partial class FunctionCompiler
             ? compiler.NewCode(ValueMachine.GlobalsVariable, ValueMachine.LocalsVariable)
             : compiler.NewCode() with
             {
-                Documentation = module.Module.HostMethods is { } all ? compiler.StringConstant(all) : -1,
+                Documentation = module.Module.Signatures is { } all ? compiler.StringConstant(all) : -1,
             };
         compiler.WriteFunction(frame, () =>
         {

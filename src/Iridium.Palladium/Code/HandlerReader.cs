@@ -64,6 +64,15 @@ internal sealed class HandlerReader(SourceModule module)
             select line[Declaration.Length..].Split(' ')[0],
         ];
 
+    /// <summary>Returns the signatures of the declared events to which a module subscribes; null for none.</summary>
+    public static string? FormatEvents(SourceModule module, HostFunctions? host)
+    {
+        if (host is null or { EventSignatures: [] })
+            return null;
+        string events = Linkage.HostSignatures.FormatMethods(host.EventsOf(Read(module).Select(one => one.Handler)));
+        return events.Length == 0 ? null : events;
+    }
+
     private static List<(Handler Handler, Span Span)> Read(SourceModule module) => new HandlerReader(module).Read();
 
     private List<(Handler Handler, Span Span)> Read()

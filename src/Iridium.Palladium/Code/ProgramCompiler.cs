@@ -104,6 +104,7 @@ internal sealed class ProgramCompiler(Func<string, PythonModule?> find, ProgramF
         ImmutableArray<SourceError> errors = Errors();
         if (!errors.IsEmpty)
             return new Compilation(null, errors, warnings);
+        main.Signatures = HandlerReader.FormatEvents(main, host);
         byte[] image = Write(explainsAsserts: tests is not null);
         if (image.Length > Vm.Isa.Limits.MaxImageBytes)
             throw new ProgramTooLargeException(

@@ -40,8 +40,8 @@ internal sealed class SourceModule(string name, Module tree, NameTable names, Er
     /// <summary>Whether the host implements the module's functions.</summary>
     public bool IsHostProvided { get; init; }
 
-    /// <inheritdoc cref="HostModule.MethodsOf"/>
-    public string? HostMethods { get; init; }
+    /// <summary>The signatures of a stub's methods, or of the main module's events; null if there are none.</summary>
+    public string? Signatures { get; set; }
 
     /// <summary>The modules from which this one imports all names.</summary>
     public string[] StarSources =>
@@ -126,7 +126,7 @@ internal sealed class SourceModule(string name, Module tree, NameTable names, Er
         {
             IsPackage = stub.IsPackage,
             IsHostProvided = true,
-            HostMethods = HostModule.MethodsOf(tree, errors.Source.Text),
+            Signatures = HostModule.MethodsOf(tree, errors.Source.Text),
             IsLibrary = errors.Count == 0,
         };
     }

@@ -2,6 +2,7 @@ using System.Reflection;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
 using Iridium.Palladium.Host;
 using Iridium.Palladium.Linkage;
 using Members = System.Collections.Generic.Dictionary<string, Iridium.Palladium.Exchange.ContractMember>;
@@ -10,7 +11,7 @@ namespace Iridium.Palladium.Exchange;
 
 /// <summary>A parameter of a host function, or a field of a record.</summary>
 /// <param name="Type">As in a stub; null if it was not recorded.</param>
-/// <param name="Default">As in a stub; null if it is required.</param>
+/// <param name="Default">As in a stub, or JSON for a field of an event; null if it is required.</param>
 /// <param name="Source">The property of a field, in the contract of a function that this process has.</param>
 internal readonly record struct ContractMember(
     string? Type,
@@ -19,10 +20,10 @@ internal readonly record struct ContractMember(
     [property: JsonIgnore] MemberInfo? Source = null
 );
 
-/// <summary>All that a version can rely on when it calls a host function.</summary>
+/// <summary>All that a version can rely on when it calls a host function, or gets a declared event.</summary>
 /// <remarks>
 /// Images and files store it as JSON, so it must stay readable. Everything is ordered by name, because the order in C#
-/// is no part of the contract.
+/// is no part of the contract. An event is a function without parameters, whose result is its data.
 /// </remarks>
 internal sealed class FunctionContract
 {
@@ -44,6 +45,9 @@ internal sealed class FunctionContract
     /// <summary>The fields of the records that the types name.</summary>
     public Dictionary<string, Members?>? Records { get; init; }
 
+    /// <summary>The members that have former names, for each <c>Literal</c> that stands for an enum.</summary>
+    public Dictionary<string, Members?>? Enums { get; init; }
+
     /// <summary>
     /// Whether records answer to the former names of their fields. Versions that 1.0.0-rc.1 compiled lack it, so that a
     /// journal in which such a name has failed replays the same.
@@ -64,19 +68,62 @@ internal sealed class FunctionContract
             let @default = one.IsRest ? "()" : StubWriter.DefaultOf(one)
             select (star + one.Name, NewMember(type, @default, one.FormerNames.Select(name => star + name)))
         );
-        string result = types.ForStub(function.Result, isTaken: false).Replace('"', '\'');
+        string[]? formerNames = OrNull(function.FormerNames.Select(name => $"{function.Module}.{name}"));
+        return Of(formerNames, parameters, function.Result, types, writer, _ => null);
+    }
+
+    /// <summary>An event from before a field was added gets its default, so the contract has that value.</summary>
+    public static FunctionContract OfEvent(Type data, ValueWriter writer)
+    {
+        return Of(formerNames: null, parameters: [], data, new PythonTypes(writer.Options), writer, DefaultOf);
+
+        string? DefaultOf(JsonPropertyInfo field) =>
+            RecordFields.ParameterOf(field) switch
+            {
+                // The default of any other struct, such as an ImmutableArray, may have no form in JSON.
+                { HasDefaultValue: true } parameter => HostParameter.DefaultOf(parameter)
+                    is (null or IConvertible)
+                        and var value
+                    ? JsonSerializer.Serialize(value, writer.Options)
+                    : null,
+                null when field is { IsGetNullable: true, IsRequired: false } => "null",
+                _ => field is { IsGetNullable: true, ShouldSerialize: not null } ? "null" : null,
+            };
+    }
+
+    /// <summary>Returns all names that a member of an enum has had, beginning with the given, current one.</summary>
+    public string[] NamesOfMember(string literal, string name) =>
+        [name, .. Enums?.GetValueOrDefault(literal)?.GetValueOrDefault(name).FormerNames ?? []];
+
+    private static FunctionContract Of(
+        string[]? formerNames,
+        Members parameters,
+        Type returned,
+        PythonTypes types,
+        ValueWriter writer,
+        Func<JsonPropertyInfo, string?> defaultOf
+    )
+    {
+        string result = types.ForStub(returned, isTaken: false).Replace('"', '\'');
         Dictionary<string, Members?> records = InOrder(
             from record in types.Objects()
-            let fields = writer.Check.FieldsOf(record.Info)
+            let fields = writer.Converter.FieldsOf(record.Info)
             let members = from one in record.Members
             let @default = fields[one.Property.Name].IsRequired ? null : "..."
             let member = NewMember(one.Type, @default, RecordFields.FormerNamesOf(one.Property))
-            select (one.Property.Name, member with { Source = one.Property.AttributeProvider as MemberInfo })
+            let source = one.Property.AttributeProvider as MemberInfo
+            select (one.Property.Name, member with { Source = source, Default = defaultOf(one.Property) ?? @default })
             select (record.Name, (Members?)InOrder(members))
         );
+        var enums =
+            from type in types.Enums.ToArray()
+            let renamed = RenamedMembersOf(type, writer.Options)
+            where renamed.Count > 0
+            select (Name: types.ForStub(type, isTaken: false).Replace('"', '\''), (Members?)renamed);
         return new FunctionContract
         {
-            FormerNames = OrNull(function.FormerNames.Select(name => $"{function.Module}.{name}")),
+            FormerNames = formerNames,
+            Enums = InOrder(enums.DistinctBy(one => one.Name)) is { Count: > 0 } some ? some : null,
             Parameters = parameters,
             Result = result,
             Records = records.Count == 0 ? null : records,
@@ -110,6 +157,23 @@ internal sealed class FunctionContract
 
     public static Dictionary<string, T> InOrder<T>(IEnumerable<(string Name, T Value)> entries) =>
         entries.OrderBy(entry => entry.Name, StringComparer.Ordinal).ToDictionary();
+
+    /// <exception cref="ArgumentException">A name would have two meanings.</exception>
+    private static Members RenamedMembersOf(Type type, JsonSerializerOptions options)
+    {
+        HashSet<string> names = [.. Enum.GetNames(type)];
+        Members renamed = [];
+        foreach ((string name, string[] former, FieldInfo source) in RecordFields.RenamedMembersOf(type, options))
+        {
+            if (Array.Find(former, names.Contains) is { } taken)
+                throw new ArgumentException(
+                    $"Two members of {type.Name} have the name or the former name '{taken}'. Rename the new one."
+                );
+            names.UnionWith(former);
+            renamed[name] = new ContractMember(Type: null, Default: null, OrNull(former), source);
+        }
+        return renamed;
+    }
 
     /// <summary>Single quotes need no escapes in JSON.</summary>
     private static ContractMember NewMember(string type, string? @default, IEnumerable<string> formerNames) =>

@@ -134,17 +134,17 @@ internal sealed class HostCalls(PythonMachine machine, HostFunctions? functions,
     {
         Type? declared = functions.Function(name)?.Result;
         Type type = declared is null || declared == typeof(void) ? typeof(object) : declared;
+        string expected = $"the result of {name}() must be {PythonTypes.Of(type)}";
         object? result;
         try
         {
-            result = JsonSerializer.Deserialize(json, type, functions.Json);
+            result = functions.JsonConverter.Convert(JsonElement.Parse(json), type, out Mismatch? mismatch);
+            if (mismatch is not null)
+                return HostResultData.HostError($"{expected}: {mismatch.Describe("result")}");
         }
-        catch (Exception mismatch) when (mismatch is not OutOfMemoryException)
+        catch (Exception unreadable) when (unreadable is not OutOfMemoryException)
         {
-            string place = mismatch is JsonException { Path.Length: > 1 } inner
-                ? $" (at {ValueWriter.PathOf(inner)})"
-                : "";
-            return HostResultData.HostError($"the result of {name}() must be {PythonTypes.Of(type)}{place}");
+            return HostResultData.HostError(expected);
         }
         if (signature is not null)
             result = new ValueReader.Renamed(
@@ -387,14 +387,17 @@ internal sealed class HostCalls(PythonMachine machine, HostFunctions? functions,
         DataOf(ReplyFrom(call, result => functions.Reader.Read(new Heap(new Meter(heapBytes)), result), out _));
 
     /// <summary>Converts a stored outcome to a reply.</summary>
-    public HostReply ReplyFrom(HostResultData data) =>
-        data.Value is { } value
-            ? ReplyFrom(Task.FromResult<object?>(new CallData(value)))
-            : new FunctionReply.Failure(
-                data.Type == HostResultData.Cancelled.Type
-                    ? new ExceptionObject(TasksModule.CancelledError)
-                    : CopyOfRemote(data) ?? new ExceptionObject(ClassOf(data.Type), data.Message)
-            );
+    public HostReply ReplyFrom(HostResultData data)
+    {
+        if (data.Value is { } value)
+            return ReplyFrom(Task.FromResult<object?>(new CallData(value)));
+        if (data.Type == HostResultData.Cancelled.Type)
+            return new FunctionReply.Failure(new ExceptionObject(TasksModule.CancelledError));
+        ExceptionObject raised = CopyOfRemote(data) ?? new ExceptionObject(ClassOf(data.Type), data.Message);
+        if (data.Step != Guid.Empty)
+            FailureParts.Mark(raised, data.Step, machine.Values.Heap.Seed);
+        return new FunctionReply.Failure(raised);
+    }
 
     /// <returns>Null if the outcome has no exception of another program, or one that is corrupt.</returns>
     private ExceptionObject? CopyOfRemote(HostResultData data)

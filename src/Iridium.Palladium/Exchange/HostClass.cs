@@ -69,7 +69,7 @@ internal sealed class HostClass
         if (!_methods.TryGetValue(name, out MethodInfo? method))
             return null;
         object? original = target.Original,
-            copy = original is null ? writer.Write(target.Fields, Type) : null;
+            copy = original is null ? writer.Copy(target.Fields, Type) : null;
         var bound = HostFunction.Of(Name, name, method, target: null, _naming, async call =>
         {
             object self = original ?? _find(copy!);

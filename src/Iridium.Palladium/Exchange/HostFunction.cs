@@ -1,7 +1,6 @@
 using System.Reflection;
 using System.Text.Json;
 using Iridium.Palladium.Host;
-using Iridium.Palladium.Library.Modules.Programs;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Exchange;
@@ -241,35 +240,21 @@ internal sealed class HostFunction(
     {
         if (value.IsNone && !parameter.MayBeNone)
             throw Invalid(parameter, "None");
-        if (ValueWriter.TryWriteDirectly(value, parameter.Type) is { } exact)
-            return exact;
         try
         {
-            object? copy = writer.Write(value, parameter.Type);
-            // These two do not pass through JSON, so nothing in them can change.
-            bool isDirect =
-                parameter.Type == typeof(object) || (value.Ref is HostObject { Original: var own } && own == copy);
-            if (!value.IsNone && !isDirect)
-                Check(writer, parameter, value);
-            return copy;
+            object? copy = writer.Write(value, parameter.Type, parameter.Nullability, out Mismatch? found);
+            return found is var (path, problem)
+                ? throw new ProgramError(ErrorKind.TypeError, $"{name}() argument '{parameter.Name}{path}' {problem}")
+                : copy;
         }
         catch (InvalidCastException wrong)
         {
-            // The serializer's own message does not say what is wrong in Python's terms.
-            if (wrong.InnerException is JsonException)
-                Check(writer, parameter, value);
             // Report the path of a mismatch inside a list or object.
             string type = wrong.InnerException is JsonException { Path.Length: > 1 } mismatch
                 ? $"{Classes.Of(value).FullName} (at {ValueWriter.PathOf(mismatch)})"
                 : Classes.Of(value).Name;
             throw Invalid(parameter, type);
         }
-    }
-
-    private void Check(ValueWriter writer, HostParameter parameter, Value value)
-    {
-        if (writer.Check.Find(value, parameter.Type, parameter.Nullability) is var (path, problem))
-            throw new ProgramError(ErrorKind.TypeError, $"{name}() argument '{parameter.Name}{path}' {problem}");
     }
 
     private ProgramError Invalid(HostParameter parameter, string given) =>

@@ -27,7 +27,7 @@ internal sealed class HostParameter
         Default = HasDefault ? DefaultOf(parameter) : null;
         NullabilityInfo nullability = new NullabilityInfoContext().Create(parameter);
         Nullability = IsRest ? nullability.ElementType : nullability;
-        MayBeNone = AllowsNone(Type, Nullability) || (HasDefault && Default is null);
+        MayBeNone = RecordFields.AllowsNone(Type, Nullability) || (HasDefault && Default is null);
 
         string InPython(string name) => naming?.ConvertName(name) ?? name;
     }
@@ -60,14 +60,8 @@ internal sealed class HostParameter
     /// <summary>Replaces the host's writer if the function has its own JSON options.</summary>
     public ValueWriter? Writer { get; init; }
 
-    /// <summary>A reference type allows it unless it is annotated otherwise. JSON has a null of its own.</summary>
-    public static bool AllowsNone(Type type, NullabilityInfo? nullability) =>
-        type.IsValueType
-            ? type == typeof(JsonElement) || Nullable.GetUnderlyingType(type) is not null
-            : nullability?.WriteState != NullabilityState.NotNull;
-
     /// <summary>Reflection reports a struct's <c>default</c> as null, and a nullable enum's as a number.</summary>
-    private static object? DefaultOf(ParameterInfo parameter) =>
+    public static object? DefaultOf(ParameterInfo parameter) =>
         (parameter.DefaultValue, Nullable.GetUnderlyingType(parameter.ParameterType)) switch
         {
             (null, null) when parameter.ParameterType.IsValueType => Activator.CreateInstance(parameter.ParameterType),

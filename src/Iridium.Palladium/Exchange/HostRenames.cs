@@ -77,6 +77,6 @@ internal sealed class HostRenames
         return DataWriter.TryToBytes(new TupleObject(all.ToArray()));
     }
 
-    private static string[] NamesOf(KeyValuePair<string, ContractMember> member) =>
+    public static string[] NamesOf(KeyValuePair<string, ContractMember> member) =>
         [member.Key, .. member.Value.FormerNames?.OfType<string>() ?? []];
 }

@@ -30,6 +30,9 @@ internal sealed record HostResultData(byte[]? Value, string Type, string Message
     /// <summary>Whether a call to another program has failed without being accepted.</summary>
     public bool WasRefused { get; init; }
 
+    /// <summary>The cause of the request that has failed, which its exception records; otherwise empty.</summary>
+    public Guid Step { get; init; }
+
     public static HostResultData Deferred(TimeSpan timeLeft) => new(null, "", "") { DeferredFor = timeLeft };
 
     /// <summary>Another program's exception, as <see cref="ExceptionWriter"/> has written it.</summary>

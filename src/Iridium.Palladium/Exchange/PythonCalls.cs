@@ -223,10 +223,10 @@ internal sealed class PythonCalls(
     public TimeSpan? Sleep => machine.PendingRequest is { } request ? HostCalls.SleepOf(request) : null;
 
     /// <summary>
-    /// The class and the message of the exception that the innermost frames are handling; null if there is none.
+    /// The <see cref="FailurePart.Identity"/> of the exception that the innermost frames are handling, or null.
     /// Reading it costs no fuel.
     /// </summary>
-    public (string Type, string Message)? HandledException
+    public int? HandledException
     {
         get
         {
@@ -235,10 +235,8 @@ internal sealed class PythonCalls(
             ValueMachine values = machine.Values!;
             for (int up = 0; up < MaxFrames && up <= values.Stack.Depth; up++)
             {
-                if (values.Stack.Frames[values.Stack.Depth - up].Handled is not { } handled)
-                    continue;
-                HostResultData described = HostResultData.Of(handled);
-                return (described.Type, described.Message);
+                if (values.Stack.Frames[values.Stack.Depth - up].Handled is { } handled)
+                    return FailureParts.IdentityOf(handled);
             }
             return null;
         }

@@ -116,6 +116,8 @@ internal sealed class ValueReader(JsonSerializerOptions options)
                 return Convert.ToInt64(item, CultureInfo.InvariantCulture);
             case char or Guid or Uri:
                 return NewString(heap.Meter, item.ToString()!);
+            case Enum when FormerNameOf(item) is { } former:
+                return NewString(heap.Meter, former);
             case Enum:
                 return ReadJson(heap, JsonSerializer.SerializeToElement(item, item.GetType(), options));
             case byte[] bytes:
@@ -168,6 +170,11 @@ internal sealed class ValueReader(JsonSerializerOptions options)
         _recordsAndLists[item.GetType()] = new Layout(item.GetType(), members);
         return Read(heap, item, depth);
     }
+
+    private string? FormerNameOf(object member) =>
+        FormerNames
+            .Find(one => one.Field is FieldInfo { IsLiteral: true } field && member.Equals(field.GetValue(null)))
+            .Name;
 
     private static Value ReadDocument(Heap heap, JsonElement json)
     {

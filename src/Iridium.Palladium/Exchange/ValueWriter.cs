@@ -1,11 +1,10 @@
 using System.Buffers;
-using System.Collections.Concurrent;
 using System.Globalization;
+using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using System.Text.Json.Serialization.Metadata;
 using Iridium.Palladium.Errors;
 using Iridium.Palladium.Library.Formatting;
 using Iridium.Palladium.Library.Modules.Collections;
@@ -16,7 +15,7 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Exchange;
 
 /// <summary>Copies Python values into .NET objects. Uncommon types go through the host's JSON serializer.</summary>
-/// <param name="followsSchema">As in <see cref="ArgumentCheck"/>.</param>
+/// <param name="followsSchema">As in <see cref="ValueConverter"/>.</param>
 internal sealed class ValueWriter(JsonSerializerOptions options, bool followsSchema = false)
 {
     /// <summary>Protects the thread's stack from deep data, and is how a cycle is detected.</summary>
@@ -48,11 +47,9 @@ internal sealed class ValueWriter(JsonSerializerOptions options, bool followsSch
     [ThreadStatic]
     private static (ArrayBufferWriter<byte> Buffer, Utf8JsonWriter Json)? _spare;
 
-    private readonly ConcurrentDictionary<Type, (JsonTypeInfo Info, bool HasFormerNames)> _targets = new();
-
     public JsonSerializerOptions Options => options;
 
-    public ArgumentCheck Check => field ??= new ArgumentCheck(options, followsSchema);
+    public ValueConverter Converter => field ??= new ValueConverter(options, followsSchema);
 
     private readonly record struct Walk(int Depth, StrongBox<long> BytesLeft)
     {
@@ -95,10 +92,49 @@ internal sealed class ValueWriter(JsonSerializerOptions options, bool followsSch
 
     /// <param name="value">A function's result or a variable's value.</param>
     /// <exception cref="InvalidCastException">The value cannot be converted to the type.</exception>
-    public T Write<T>(Value value) => typeof(T) == typeof(Value) ? (T)(object)value : (T)Write(value, typeof(T))!;
+    public T Write<T>(Value value)
+    {
+        if (typeof(T) == typeof(Value))
+            return (T)(object)value;
+        // Whoever asks for JSON gets all that can be written as that, such as bytes in Base64.
+        if (typeof(T) == typeof(JsonElement) || typeof(T) == typeof(JsonNode) || typeof(T) == typeof(JsonDocument))
+            return (T)Copy(value, typeof(T))!;
+        object? copy = Write(value, typeof(T), nullability: null, out Mismatch? mismatch);
+        return mismatch is null ? (T)copy! : throw new InvalidCastException($"{mismatch.Describe("The result")}.");
+    }
 
+    /// <summary>Converts an argument or a result.</summary>
+    /// <param name="mismatch">Null if .NET gets exactly that value. Otherwise the copy must not be used.</param>
+    /// <exception cref="InvalidCastException">The value cannot be copied for another reason.</exception>
+    public object? Write(Value value, Type type, NullabilityInfo? nullability, out Mismatch? mismatch)
+    {
+        mismatch = null;
+        if (TryWriteDirectly(value, type) is { } exact)
+            return exact;
+        try
+        {
+            object? copy = Copy(value, type);
+            // These two do not pass through JSON, so nothing in them can change.
+            bool isDirect =
+                type == typeof(object)
+                || (value.Ref is Library.Modules.Programs.HostObject { Original: var own } && own == copy);
+            if (!value.IsNone && !isDirect)
+                mismatch = Converter.Find(value, type, nullability);
+            return copy;
+        }
+        // The serializer's own message does not say what is wrong in Python's terms.
+        catch (InvalidCastException wrong) when (wrong.InnerException is JsonException)
+        {
+            mismatch = Converter.Find(value, type, nullability);
+            if (mismatch is null)
+                throw;
+            return null;
+        }
+    }
+
+    /// <summary>Converts a value without checking that nothing is lost.</summary>
     /// <inheritdoc cref="Write{T}(Value)"/>
-    public object? Write(Value value, Type type)
+    public object? Copy(Value value, Type type)
     {
         try
         {
@@ -122,8 +158,6 @@ internal sealed class ValueWriter(JsonSerializerOptions options, bool followsSch
             return ToObject(value, new Walk(0, new StrongBox<long>(MaxBytes)));
         if (value.Ref is Library.Modules.Programs.HostObject { Original: var own } && type.IsInstanceOfType(own))
             return own;
-        if (TryWriteDirectly(value, type) is { } fast)
-            return fast;
         try
         {
             if (value.IsNone && (!type.IsValueType || Nullable.GetUnderlyingType(type) is not null))
@@ -154,7 +188,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options, bool followsSch
         _spare = null;
         WriteJson(json, value, new Walk(0, new StrongBox<long>(MaxBytes)));
         json.Flush();
-        object? result = Deserialize(buffer.WrittenSpan, type);
+        object? result = Converter.Deserialize(buffer.WrittenSpan, type);
         buffer.ResetWrittenCount();
         json.Reset();
         if (buffer.Capacity <= maxSpareBytes)
@@ -168,25 +202,8 @@ internal sealed class ValueWriter(JsonSerializerOptions options, bool followsSch
         }
     }
 
-    private object? Deserialize(ReadOnlySpan<byte> json, Type type)
-    {
-        (JsonTypeInfo info, bool hasFormerNames) = _targets.GetOrAdd(type, NewTarget, options);
-        if (!hasFormerNames)
-            return JsonSerializer.Deserialize(json, info);
-        var tree = JsonNode.Parse(json, new() { PropertyNameCaseInsensitive = options.PropertyNameCaseInsensitive });
-        RecordFields.Rename(tree, options.GetTypeInfo(Nullable.GetUnderlyingType(type) ?? type));
-        return tree.Deserialize(info);
-    }
-
-    private static (JsonTypeInfo, bool) NewTarget(Type type, JsonSerializerOptions options)
-    {
-        JsonSerializerOptions seeded = SeededComparer.AddTo(options);
-        seeded.MakeReadOnly();
-        return (seeded.GetTypeInfo(type), RecordFields.HasFormerNames(type, seeded, seen: []));
-    }
-
     /// <returns>Null if the value needs a conversion.</returns>
-    public static object? TryWriteDirectly(Value value, Type type)
+    private static object? TryWriteDirectly(Value value, Type type)
     {
         if (type == typeof(string))
             return value.String;

@@ -12,13 +12,22 @@ namespace Iridium.Palladium.Linkage;
 /// <remarks>
 /// A function's signature is the docstring of its stub, so it stays with old code that an upgrade retains. Those of the
 /// methods of host objects are in the documentation of a stub module's top-level code, with an empty line after each.
+/// The main module has those of the declared events to which it subscribes in the same way.
 /// </remarks>
 internal static class HostSignatures
 {
+    /// <summary>Precedes the type of an event in its name, which no function or method can have.</summary>
+    public const string EventPrefix = "event ";
+
+    /// <summary>Precedes the contract in the signature of an event.</summary>
+    public const string EventStart = "<event>\n";
+
     private static readonly ConditionalWeakTable<ProgramCode, Table> Tables = [];
 
     /// <summary>Returns the name under which a method is found, which no function can have.</summary>
     public static string NameOfMethod(string hostClass, string method) => $"{hostClass}:{method}";
+
+    public static bool IsEvent(string name) => name.StartsWith(EventPrefix, StringComparison.Ordinal);
 
     public static string FormatMethods(IEnumerable<(string Name, string Signature)> methods) =>
         string.Join("\n\n", methods.Select(method => $"{method.Name}\n{method.Signature}".TrimEnd()));

@@ -29,25 +29,17 @@ internal sealed class CallFootprint(CallKey call, CopyRunner copies)
     public IEnumerable<string> Changes =>
         _changes.Values.Concat(_tasks.Where(one => one.Value > 0).Select(one => $"started the task {one.Key}()"));
 
-    /// <summary>The call's requests, each with its idempotency key, which is empty unless it is a host call.</summary>
-    public List<(RecordedStep Step, Guid Key)> Steps { get; } = [];
+    /// <summary>The call's requests.</summary>
+    public List<RecordedStep> Steps { get; } = [];
 
     public void BeginTurn(ProgramRuntime program, CallKey of) => BeginTurn(program, isOwn: of == call);
 
     public void BeginTurn(ProgramRuntime program, long task) => BeginTurn(program, isOwn: task != 0 && task == _task);
 
-    public void Requested(RecordedStep step, RuntimeMachine program)
+    public void Requested(RecordedStep step)
     {
-        OutsideRequest request = step.Request;
-        if (_before is null || request.IsCancellation)
-            return;
-        if (request.Program.Length > 0)
-            Steps.Add((step, Guid.Empty));
-        else
-        {
-            uint checksum = request.Operation?.Checksum ?? program.Calls!.HashHostCall();
-            Steps.Add((step, Causation.KeyOf(request.Cause, checksum, request.Kept)));
-        }
+        if (_before is not null && !step.Request.IsCancellation)
+            Steps.Add(step);
     }
 
     public void EndTurn(ProgramRuntime program)

@@ -290,7 +290,9 @@ internal sealed class CallReplay(ProgramRuntime copy, JournalRecord[] records, C
         var invoke = new Invoke(call.Function, call.Arguments.ToByteArray(), CallMode.Call)
         {
             Cause = Causation.Of(call),
-            Event = call.Event is null ? null : new EventMark(Position: 0, IsSerial: false),
+            Event = call.Event is null
+                ? null
+                : new EventMark(Position: 0, IsSerial: false) { Signature = call.Event.Signature },
             DelayMilliseconds = call.Due > 0 ? Math.Max(1, call.Due / 1000 - call.At) : 0,
         };
         CopyRunner.Call(copy, invoke, _inputs.Count, _now);

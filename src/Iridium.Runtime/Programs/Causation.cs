@@ -43,6 +43,9 @@ internal sealed class Causation(string name, ReadOnlyMemory<byte> secret, CauseS
     /// <summary>The cause of the latest call or line that came from outside. Random numbers depend on it.</summary>
     public Guid Input { get; private set; } = FromBytes(restored?.Input);
 
+    /// <summary>Whether any call has inherited keys for its requests.</summary>
+    public bool HasKept => _kept is { Count: > 0 };
+
     /// <summary>
     /// Returns the cause of what a call does: the one that it carries, or else its sender and number.
     /// </summary>
@@ -79,16 +82,20 @@ internal sealed class Causation(string name, ReadOnlyMemory<byte> secret, CauseS
     /// </remarks>
     public KeptKey? TakeKept(Call? running, OutsideRequest? request)
     {
-        if (running is null || request is null || _kept?.Find(one => one.Key == running.Cause) is not { } left)
+        if (running is null || request is null || _kept is null)
             return null;
         ulong hash = request.Hash;
-        KeptKey? kept = left.Steps.FirstOrDefault(step => step.Request == hash);
-        if (kept is not null)
+        foreach (KeptKey left in _kept.Where(one => FromBytes(one.Key) == Of(running)))
+        {
+            if (left.Steps.FirstOrDefault(step => step.Request == hash) is not { } kept)
+                continue;
             left.Steps.Remove(kept);
-        return kept;
+            return kept;
+        }
+        return null;
     }
 
-    public void EndCall(Call call) => _kept?.RemoveAll(one => one.Key == call.Cause);
+    public void EndCall(Call call) => _kept?.RemoveAll(one => FromBytes(one.Key) == Of(call));
 
     /// <summary>Identifies the host call that a machine makes next, or is blocked on.</summary>
     public Guid OfNextHostCall(RuntimeMachine machine) =>
@@ -108,7 +115,7 @@ internal sealed class Causation(string name, ReadOnlyMemory<byte> secret, CauseS
         if (call.Sender != 0)
             Input = _current;
         if (call.Kept is { } kept)
-            (_kept ??= []).Add(new KeptKey(kept) { Key = call.Cause });
+            (_kept ??= []).Add(new KeptKey(kept) { Key = ToBytes(Of(call)) });
     }
 
     /// <param name="id">A hash of the line's sender and number.</param>

@@ -2,6 +2,7 @@ using System.Text.Json;
 using Iridium.Palladium.Code;
 using Iridium.Palladium.Exchange;
 using Iridium.Runtime.Protocol;
+using Iridium.Vm.Image;
 using Iridium.Vm.Values;
 
 namespace Iridium.Runtime.Programs;
@@ -19,6 +20,9 @@ internal sealed class EventGate(
     EventState? restored
 )
 {
+    /// <summary>The type of the failure of an event that does not fit its handler's version.</summary>
+    public const string Mismatch = "EventMismatch";
+
     /// <summary>After this many, an event joins the queue. A stream of calls could otherwise keep it out.</summary>
     private const int MaxMissedTurns = 8;
 
@@ -168,13 +172,18 @@ internal sealed class EventGate(
     public void StartFor(Invoke call) => _state.Depth = call.Depth;
 
     /// <summary>Replaces the <see cref="StoredEvent"/> in a call by the handler's argument.</summary>
-    public static Invoke Bind(Invoke call)
+    public static Invoke Bind(Invoke call, VerifiedImage? image)
     {
         // The conversion can change between releases, so a constant stands for the JSON by which copies are compared.
         call = call with { JsonHash = 1 };
         try
         {
-            return call with { Arguments = ArgumentsOf(StoredEvent.Parser.ParseFrom(call.Arguments)) };
+            StoredEvent stored = StoredEvent.Parser.ParseFrom(call.Arguments);
+            return call with
+            {
+                Arguments = ArgumentsOf(stored, image),
+                Event = call.Event! with { Signature = stored.Signature },
+            };
         }
         // Turning the event away would hold up its subject for good.
         catch (Exception unreadable)
@@ -182,6 +191,36 @@ internal sealed class EventGate(
             string reason = unreadable is ProgramError error ? DataWriter.ReasonOf(error) : unreadable.Message;
             return call with { Event = call.Event! with { Refusal = $"The event cannot be read: {reason}" } };
         }
+    }
+
+    /// <summary>Returns why a version's handlers would not get an event; null if they would.</summary>
+    public static string? FindMismatch(VerifiedImage image, StoredEvent stored) =>
+        Fit(image, ArgumentsOf(stored, image), stored.Signature).Mismatch;
+
+    /// <summary>Returns a handler's arguments as a version knows them, or else how they differ from that.</summary>
+    /// <remarks>The call keeps the original event, because a retry can begin it on another version.</remarks>
+    public static (ReadOnlyMemory<byte> Arguments, string? Mismatch) Fit(
+        VerifiedImage image,
+        ReadOnlyMemory<byte> arguments,
+        string signature
+    )
+    {
+        Heap heap = HostHeap.Create();
+        Value all = DataReader.ToValue(heap, arguments);
+        if (
+            all.Ref is not TupleObject { Items: [{ Ref: TupleObject { Items: [{ Ref: DictObject record }] } }, _] }
+            || record.Get("type").String is not { } type
+            || EventFit.ContractOf(image.Values!, type) is not { } expected
+        )
+            return (arguments, null);
+        var fit = new EventFit(image.Values!, expected, FunctionContract.Parse(signature), heap);
+        record.Set(heap, "data", fit.Apply(record.Get("data")));
+        if (fit.Mismatch is not { } mismatch)
+            return (DataWriter.ToBytes(all), null);
+        string message =
+            $"'{type}' differs from the event that this version was written for, so its handler did not start: "
+            + $"{mismatch.Describe("event.data")}. Retry the run on a version that fits the event, or dismiss it.";
+        return (arguments, message);
     }
 
     /// <summary>Adds what concerns events to a call that is about to be recorded.</summary>
@@ -195,6 +234,7 @@ internal sealed class EventGate(
         {
             IsSerial = mark.IsSerial,
             Refusal = mark.Refusal?.AsStored() ?? "",
+            Signature = mark.Signature ?? "",
             // A call that is sent again takes the place of the one that has failed.
             ClosedFailures = mark.Position == 0 ? failures : _state.ClosedFailures,
             PublishedAt = mark.PublishedAt.ToUnixTimeMilliseconds(),
@@ -253,7 +293,7 @@ internal sealed class EventGate(
 
     private void Close(long failures) => _state.ClosedFailures = Math.Max(_state.ClosedFailures, failures);
 
-    private static byte[] ArgumentsOf(StoredEvent stored)
+    private static byte[] ArgumentsOf(StoredEvent stored, VerifiedImage? image)
     {
         Heap heap = HostHeap.Create();
         var reader = ValueReader.For(Naming.Default);
@@ -264,12 +304,16 @@ internal sealed class EventGate(
         record.Set(heap, "source", stored.Source);
         record.Set(heap, "subject", stored.Subject.Length > 0 ? stored.Subject : Value.None);
         record.Set(heap, "time", reader.Read(heap, stored.At.UtcDateTime));
-        record.Set(
-            heap,
-            "data",
-            stored.Value.IsEmpty ? reader.Read(heap, json) : DataReader.ToRecords(heap, stored.Value.Memory)
-        );
+        record.Set(heap, "data", stored.Value.IsEmpty ? ReadJson() : DataReader.ToRecords(heap, stored.Value.Memory));
         return DataWriter.ToBytes(new TupleObject(new TupleObject((Value)record), new DictObject(heap)));
+
+        // The event can have been logged before its type was declared.
+        Value ReadJson() =>
+            json is not null
+            && image?.Values is { } program
+            && EventFit.ContractOf(program, stored.Type) is { } declared
+                ? new EventJson(declared, heap).Read(json.RootElement, declared.Result)
+                : reader.Read(heap, json);
     }
 }
 

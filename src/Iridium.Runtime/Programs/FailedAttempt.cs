@@ -1,3 +1,5 @@
+using Iridium.Palladium.Library.Modules.Programs;
+
 namespace Iridium.Runtime.Programs;
 
 /// <summary>
@@ -25,7 +27,7 @@ internal sealed class FailedAttempt
         Failure = failure;
         _interruption = failure.IsCancelled ? FindCancellation() : end;
         FailedSteps = failure.IsFailure ? FindFailedSteps() : FindCancelledSteps();
-        int turn = failure.IsFailure ? FindTurn() : _interruption;
+        int turn = failure.IsFailure ? FindTurn(FailedSteps) : _interruption;
         Turn = IsWaiting ? int.MaxValue : turn - start - 1;
     }
 
@@ -64,8 +66,10 @@ internal sealed class FailedAttempt
         _items.Take(_start).OfType<RecordedItem.Requested>().Select(item => item.Step);
 
     /// <summary>Whether the exception is a timeout, has one in its group, or was raised in place of one.</summary>
-    public bool FollowsTimeout =>
-        Failure.Result.FollowsTimeout || Failure.Result.Message.Contains("TimeoutError", StringComparison.Ordinal);
+    public bool FollowsTimeout => Failure.Result.Parts.Any(part => part.IsTimeout);
+
+    /// <summary>The same, unless the code has raised another exception in its place.</summary>
+    private bool NamesTimeout => Failure.Result.Parts.Any(part => part is { IsTimeout: true, IsReplaced: false });
 
     /// <summary>The call's steps that have failed or timed out since its last effect.</summary>
     public RecordedStep[] LastFailures =>
@@ -157,10 +161,56 @@ internal sealed class FailedAttempt
         int failedAt = FindFailure();
         RecordedStep? later = RequestsAfter(failedAt < 0 ? _interruption : Math.Min(failedAt, _interruption))
             .FirstOrDefault();
-        return FailedSteps.Count > 0 || _blame != Blame.Named
-            ? later
-            : Steps.FirstOrDefault(step => step.Handling is var (type, text) && Mentions(type, text)) ?? later;
+        return FailedSteps.Count > 0 || _blame != Blame.Named ? later : Steps.FirstOrDefault(IsReaction) ?? later;
     }
+
+    /// <summary>
+    /// Returns the reads that have followed both the call's last wait and its last completed effect, and the steps that
+    /// have failed since. A retry takes them back, because the answers on which the call has decided may have changed.
+    /// </summary>
+    public HashSet<RecordedStep> FindStaleSteps()
+    {
+        HashSet<RecordedStep> stale = [];
+        HashSet<RecordedStep> inFlight = [];
+        foreach (RecordedItem item in Failure.IsFailure ? _items[(_start + 1).._end] : [])
+        {
+            switch (item)
+            {
+                case RecordedItem.Requested { Step: { Request.IsCancellation: false } step }
+                    when step.Owner is null || Failure.Call is null || IsOwn(step):
+                    if (!CanBeTakenBack(step))
+                        stale.Clear();
+                    else if (step.IsRead || stale.Count > 0)
+                        stale.Add(step);
+                    if (!step.Request.IsMessage)
+                        inFlight.Add(step);
+                    break;
+                case RecordedItem.Taken { Step: var step } when inFlight.Contains(step):
+                    inFlight.Remove(step);
+                    if (!CanBeTakenBack(step))
+                        stale.Clear();
+                    break;
+                // While a step is in flight, these are its timeout or another call's work, and not the end of a wait.
+                case RecordedItem.TimerFired
+                or RecordedItem.Woke
+                or RecordedItem.Started
+                or RecordedItem.Taken when inFlight.Count == 0:
+                    stale.Clear();
+                    break;
+            }
+        }
+        return stale;
+    }
+
+    /// <summary>Returns the <see cref="Turn"/> for a retry that also takes back these steps.</summary>
+    public int TurnBefore(HashSet<RecordedStep> stale) => Math.Min(Turn, FindTurn(stale) - _start - 1);
+
+    /// <summary>
+    /// A failed host call can be, if its key can be kept for it, which takes a call. A failed call to another program
+    /// cannot, because that may have had effects of its own.
+    /// </summary>
+    private bool CanBeTakenBack(RecordedStep step) =>
+        step.HadNoEffect || (step.Request.Program is "" && IsOwn(step) && (step.IsError || FailedSteps.Contains(step)));
 
     private static bool IsWakeUp(RecordedItem item) =>
         item is RecordedItem.Input or RecordedItem.Answered or RecordedItem.TimeRead { Reading.Count: 0 };
@@ -207,18 +257,9 @@ internal sealed class FailedAttempt
     private HashSet<RecordedStep> FindCancelledSteps() =>
         [.. TakenIn(_interruption..).Where(step => !step.Request.IsMessage && step.IsInterrupted && IsOwn(step))];
 
-    /// <summary>Returns whether the failure is such an exception, or has one in its chain or its group.</summary>
-    private bool Mentions(string type, string message)
-    {
-        string name = type[(type.LastIndexOf('.') + 1)..];
-        string text = message.Split('\n')[0];
-        return $"{Failure.Result.Message}\n{Failure.Result.Traceback}"
-            .Split('\n')
-            .Any(line => ClassIn(line) == name && line.Contains(text, StringComparison.Ordinal));
-
-        // A part of a group reads "  | line 7  shop.OutOfStock: text", or has no line.
-        static string ClassIn(string line) => line.Split(':')[0].Split("  ")[^1].TrimStart('|', ' ').Split('.')[^1];
-    }
+    /// <summary>Returns whether a step was made while the code handled an exception that has ended the call.</summary>
+    private bool IsReaction(RecordedStep step) =>
+        !step.IsRead && Failure.Result.Parts.Any(part => !part.IsReplaced && part.Identity == step.Handling);
 
     private HashSet<RecordedStep> FindFailedSteps()
     {
@@ -237,30 +278,39 @@ internal sealed class FailedAttempt
     }
 
     /// <summary>
-    /// The step that has failed is the last whose exception the failure mentions. Steps with the same exception belong
-    /// to it, unless the program made another request after them, as a loop of attempts does. A cancellation does not
-    /// count, because a task group sends one between the failures of its steps.
+    /// The step that has failed is the last that the failure records. Steps with the same exception belong to it,
+    /// unless the program made another request between them, as a loop of attempts does. A cancellation does not count,
+    /// because a task group sends one between the failures of its steps.
     /// </summary>
     private HashSet<RecordedStep> FindCauses()
     {
-        HashSet<RecordedStep> failed = [];
+        List<RecordedStep> together = [];
         for (int index = _end; index > _start; index--)
         {
-            if (failed.Count > 0 && _items[index] is RecordedItem.Requested { Step.Request.IsCancellation: false })
+            if (_items[index] is RecordedItem.Taken { Step: { Request.IsMessage: false } step })
+                together.Add(step);
+            if (_items[index] is not RecordedItem.Requested { Step.Request.IsCancellation: false })
+                continue;
+            if (together.Exists(IsCause))
                 break;
-            if (_items[index] is RecordedItem.Taken { Step: { Request.IsMessage: false } step } && IsCause(step))
-                failed.Add(step);
+            together.Clear();
         }
-        return failed;
+        var errors = together.Where(IsCause).Select(one => (one.Result?.Type, one.Result?.Message)).ToHashSet();
+        return
+        [
+            .. together.Where(one =>
+                IsCause(one) || (one.IsError && errors.Contains((one.Result!.Type, one.Result.Message)))
+            ),
+        ];
     }
 
-    private int FindTurn()
+    private int FindTurn(ICollection<RecordedStep> steps)
     {
-        int first = _items.FindIndex(item => item is RecordedItem.Requested made && FailedSteps.Contains(made.Step));
+        int first = _items.FindIndex(item => item is RecordedItem.Requested made && steps.Contains(made.Step));
         int before = first < 0 ? _end : first;
         int slept = FindEndOfSleep(before);
         // A wait whose timeout has ended the call is made again, with all of its time.
-        if (first < 0 && slept > _start && (_blame == Blame.Last ? FollowsTimeout : Mentions("TimeoutError", "")))
+        if (first < 0 && slept > _start && (_blame == Blame.Last ? FollowsTimeout : NamesTimeout))
             slept = FindEndOfSleep(slept);
         int turn = Math.Max(slept, _items.FindLastIndex(before, IsWakeUp));
         // The first reading after a retry only resumes the turn at which that retry has stopped. If it counted, each
@@ -320,23 +370,19 @@ internal sealed class FailedAttempt
             .Where(step => (step.Owner is null || IsOwn(step)) && statuses.Contains(step.ReadHttpFailure()?.Status));
     }
 
-    private bool IsMarked(RecordedStep step) =>
-        Failure.Result.FailedSteps is { Count: > 0 } marks
-        && step.ReadHttpFailure() is { } http
-        && marks.Contains(http.Mark);
-
-    private bool IsCause(RecordedStep step) =>
-        step.Result is { IsCancelled: false } result
-            ? IsMarked(step) || (step.IsError && (Mentions(result.Type, result.Message) || ContinuesIn(result)))
-            : Mentions("TimeoutError", "");
-
-    /// <summary>
-    /// Returns whether the failure's traceback continues in the callee that has raised an exception. Its class does not
-    /// identify it, because a caller that lacks the class gets a base class instead.
-    /// </summary>
-    private bool ContinuesIn(HostResult raised) =>
-        Failure.Result.Traceback.Contains($"raised in the program '{raised.Origin}':", StringComparison.Ordinal)
-        && Failure.Result.Traceback.Contains(raised.Message.Split('\n')[0], StringComparison.Ordinal);
+    private bool IsCause(RecordedStep step)
+    {
+        // A step that the program has given up on has raised nothing.
+        if (step.IsInterrupted)
+            return NamesTimeout;
+        if (Failure.Result.Parts.All(part => part.Step == Guid.Empty))
+            return false;
+        // Whether a host function's replaced error was handled is left to the diagnosis, because the bug can be in the
+        // handler. The HTTP libraries replace every error, and a callee stays failed until it is retried.
+        bool mayBeReplaced = step.Request.Function == HttpLibrary.SendFunction || step.Result!.Origin.Length > 0;
+        Guid? mark = step.IsError ? step.Request.Cause : step.ReadHttpFailure()?.Mark;
+        return Failure.Result.Parts.Any(part => part.Step == mark && (mayBeReplaced || !part.IsReplaced));
+    }
 }
 
 /// <summary>Which steps a <see cref="FailedAttempt"/> takes for the cause of its failure.</summary>

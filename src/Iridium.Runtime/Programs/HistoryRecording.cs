@@ -21,6 +21,7 @@ internal sealed class HistoryRecording : IRequestTracker
 
     private readonly IReadOnlyList<HistorySegment> _segments;
     private readonly CopyRunner _copies;
+    private readonly HashSet<string> _readOnly;
     private readonly CallFootprint? _footprint;
     private readonly Dictionary<(string Call, string Function), int> _resumedOn = [];
     private readonly Dictionary<Guid, RecordedStep> _byCause = [];
@@ -37,10 +38,17 @@ internal sealed class HistoryRecording : IRequestTracker
     private long _endedSteps = -1;
 
     /// <param name="segments">Consecutive ones that no restore separates. A retry needs them up to the present.</param>
+    /// <param name="readOnly">The host functions that only read.</param>
     /// <param name="footprint">Is told what its call does.</param>
     /// <exception cref="ReplayDivergenceException">This engine cannot replay them.</exception>
-    public HistoryRecording(IReadOnlyList<HistorySegment> segments, CopyRunner copies, CallFootprint? footprint = null)
+    public HistoryRecording(
+        IReadOnlyList<HistorySegment> segments,
+        CopyRunner copies,
+        CallFootprint? footprint = null,
+        IEnumerable<string>? readOnly = null
+    )
     {
+        _readOnly = [.. readOnly ?? []];
         _footprint = footprint;
         _segments = segments;
         _copies = copies;
@@ -98,12 +106,15 @@ internal sealed class HistoryRecording : IRequestTracker
         if (step is null)
         {
             RuntimeMachine program = Present.Current;
+            var arrival = DateTimeOffset.FromUnixTimeMilliseconds(Present.RunningCall?.At ?? 0);
             step = new RecordedStep(request, request.ToText(program))
             {
                 Handling = program.Calls!.HandledException,
                 Owner = Present.RunningCall,
+                At = arrival > Present.Now ? arrival : Present.Now,
+                IsRead = request is { Program: "", Target.IsEmpty: true } && _readOnly.Contains(request.Function),
             };
-            _footprint?.Requested(step, program);
+            _footprint?.Requested(step);
             Items.Add(new RecordedItem.Requested(step));
             if (request.Cause != Guid.Empty)
                 _byCause.Add(request.Cause, step);
@@ -112,6 +123,11 @@ internal sealed class HistoryRecording : IRequestTracker
             return;
         bool wasInFlight = _byNumber.Remove(step.Request.Number) && step.Result is null;
         step.Request = request;
+        if (request.Program.Length == 0)
+        {
+            uint checksum = request.Operation?.Checksum ?? Present.Current.Calls!.HashHostCall();
+            step.Key = Causation.KeyOf(request.Cause, checksum, request.Kept);
+        }
         step.IsGivenUp = request.Operation is { Cancellation: not 0 };
         _byNumber[request.Number] = step;
         if (!isKnown || wasInFlight)
@@ -269,6 +285,9 @@ internal sealed class HistoryRecording : IRequestTracker
                 _ => item is RecordedItem.Outcome outcome && replaced.Contains(outcome.Step),
             }
         );
+        // A read that is made again can have the same cause, and is a new step nevertheless.
+        foreach (ByteString cause in retry.Dropped)
+            _byCause.Remove(Causation.FromBytes(cause));
         foreach (HostResult result in retry.Answered)
         {
             if (_byCause.TryGetValue(Causation.FromBytes(result.Cause), out RecordedStep? step))
@@ -276,7 +295,7 @@ internal sealed class HistoryRecording : IRequestTracker
         }
         foreach (EndedCall ended in retry.Ended)
             Items.Add(new RecordedItem.Ended(ended.Call, ended.Call.Function, ended.Result, Present.Steps));
-        Items.Add(new RecordedItem.Postponed(retry.Postponed));
+        Items.Add(new RecordedItem.Postponed(retry.Postponed, retry.Kept));
         bool isKept = retry.LaterOutput >= 0 && retry.LaterOutput <= _output.Length;
         _output.Length = isKept ? _output.Length - (int)retry.LaterOutput : 0;
         _outputEnd -= retry.LaterOutput;

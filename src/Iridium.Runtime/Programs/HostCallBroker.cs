@@ -370,13 +370,14 @@ internal sealed class HostCallBroker(
         bool mayBeUndelivered = hasTimedOut && Pending is { Message: not 0, IsCancelling: false };
         if (mayBeUndelivered && RequestOf(machine) is HostCallRequest.Call)
             Schedule.Keep(OutsideRequestOf(machine)!, Pending.LatestDeletion);
+        Guid failedStep = result.Type.Length > 0 ? CauseOfPending(machine) : Guid.Empty;
         long numbersUsed = Pending.NumbersUsed;
         Cancel();
         Cells?.Complete(machine, result);
         log.Observer?.HostCallCompleted(result);
         log.Step([], machine.Fuel);
         machine.EndWait(context.Template.ProgramKind);
-        machine.Calls.CompleteHostCall(result.ToData());
+        machine.Calls.CompleteHostCall(result.ToData(failedStep));
         machine.Calls.Host.Count += numbersUsed;
     }
 
@@ -670,7 +671,7 @@ internal sealed class HostCallBroker(
         Invariant.Require(Pending is null, "A program is blocked on at most one request.");
         Pending = pending;
         Request = request;
-        if (inbox.RunningCall(machine) is { Kept: not null } running)
+        if (Causation.HasKept && inbox.RunningCall(machine) is { } running)
             pending.Kept = Causation.TakeKept(running, OutsideRequestOf(machine));
         TrackPending(machine);
         log.Observer?.HostCallStarted(machine.HostCalls + 1);

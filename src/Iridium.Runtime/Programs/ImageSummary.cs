@@ -22,6 +22,9 @@ internal sealed record ImageSummary(
     /// <summary>The module's handlers of events, in their stored form.</summary>
     public string Handlers { get; init; } = "";
 
+    /// <summary>The declared events that those handlers get.</summary>
+    public ImmutableArray<(string Name, string Signature)> Events { get; init; } = [];
+
     /// <summary>The oldest compatibility level that can run the image; 0 for all.</summary>
     public int OldestLevel { get; init; }
 
@@ -50,6 +53,16 @@ internal sealed record ImageSummary(
         )
         {
             Handlers = handlers,
+            Events =
+                image.Values is { } program && module.Length == 0
+                    ?
+                    [
+                        .. HostSignatures
+                            .Of(program)
+                            .Where(one => HostSignatures.IsEvent(one.Key))
+                            .Select(one => (one.Key, one.Value)),
+                    ]
+                    : [],
             OldestLevel = Compatibility.OldestForImages,
         };
     }

@@ -36,6 +36,8 @@ internal sealed partial class Template
 
     public Handler[] ParsedHandlers => field ??= [.. Handler.Parse(Handlers)];
 
+    public IEnumerable<(string Name, string Signature)> DeclaredEvents => Events.Zip(EventSignatures);
+
     public long HandlersHash => EventRoute.HashOf(ParsedHandlers);
 
     public bool HasSubjectHandlers => Array.Exists(ParsedHandlers, handler => handler.Kind != HandlerKind.Own);
@@ -62,6 +64,8 @@ internal sealed partial class Template
             SourceHash = image.SourceHash,
             HostFunctions = { image.HostFunctions.Select(function => function.Name) },
             HostSignatures = { image.HostFunctions.Select(function => function.Signature) },
+            Events = { image.Events.Select(declared => declared.Name) },
+            EventSignatures = { image.Events.Select(declared => declared.Signature) },
             Migrations = { image.Migrations },
         };
 
@@ -205,10 +209,11 @@ internal sealed partial class HostResult
             WasRefused = result.WasRefused,
         };
 
-    public HostResultData ToData() =>
+    public HostResultData ToData(Guid step = default) =>
         new(Type.Length == 0 ? Value.ToArrayWithoutCopy() : null, Type, Message)
         {
             Exception = Type.Length > 0 && !Value.IsEmpty ? Value.ToArrayWithoutCopy() : null,
+            Step = step,
             Origin = Origin,
             HasAbsorbedCancellation = HasAbsorbedCancellation,
             IsUnrepeatable = IsUnrepeatable,
@@ -271,11 +276,8 @@ internal sealed partial class CallResult
 
     public int Size => 200 + Value.Length + 2 * (Message.Length + Traceback.Length);
 
-    /// <summary>See <see cref="UncaughtException.FollowsTimeout"/>. It is not stored: a retry replays.</summary>
-    public bool FollowsTimeout { get; private set; }
-
-    /// <summary>See <see cref="UncaughtException.FailedSteps"/>. It is not stored either.</summary>
-    public IReadOnlyCollection<string> FailedSteps { get; private set; } = [];
+    /// <summary>See <see cref="UncaughtException.Parts"/>. They are not stored: a retry replays.</summary>
+    public IReadOnlyList<FailurePart> Parts { get; private set; } = [];
 
     public static CallResult Failed(FailureKind kind, string message, string type = "", string traceback = "") =>
         new()
@@ -291,8 +293,7 @@ internal sealed partial class CallResult
     public static CallResult Raised(UncaughtException raised)
     {
         CallResult result = Failed(FailureKind.Raised, raised.Message, raised.Type, raised.Traceback);
-        result.FollowsTimeout = raised.FollowsTimeout;
-        result.FailedSteps = raised.FailedSteps;
+        result.Parts = raised.Parts;
         result.Value = raised.Serialized?.ToByteString() ?? ByteString.Empty;
         return result;
     }

@@ -106,7 +106,7 @@ internal sealed class Operations(
             if (function.Signature is { } signature)
                 operation.Signature = signature;
         }
-        if (running?.Kept is not null)
+        if (causes.HasKept)
             operation.Kept = causes.TakeKept(running, OutsideRequest.Of(operation));
         log.Tracker?.Requested(OutsideRequest.Of(operation));
         Add(operation);
@@ -233,7 +233,7 @@ internal sealed class Operations(
             _taken.Add(result);
         causes.BeginResult(machine, result);
         log.Observer?.HostCallCompleted(result);
-        return result.ToData();
+        return result.ToData(Causation.FromBytes(result.Cause));
     }
 
     /// <summary>Whether the callee of an unclaimed result has absorbed its cancellation.</summary>

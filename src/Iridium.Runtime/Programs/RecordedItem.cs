@@ -66,7 +66,8 @@ internal abstract record RecordedItem
     }
 
     /// <summary>An earlier retry has postponed the timers of the event loop by this many microseconds.</summary>
-    public sealed record Postponed(long Delay) : RecordedItem;
+    /// <param name="Kept">That retry's <see cref="RetryRecord.Kept"/>.</param>
+    public sealed record Postponed(long Delay, KeptKey? Kept) : RecordedItem;
 }
 
 /// <summary>A request that a program has made, and what became of it.</summary>
@@ -102,15 +103,25 @@ internal sealed class RecordedStep(OutsideRequest request, string text)
     public bool IsError =>
         Result is { Type: not ("" or "HostOutcomeUnknown"), IsCancelled: false, IsUnrepeatable: false };
 
-    /// <summary>The exception that the requesting code was handling; otherwise null.</summary>
-    public (string Type, string Message)? Handling { get; init; }
+    /// <summary>The identity of the exception that the requesting code was handling; otherwise null.</summary>
+    public int? Handling { get; init; }
+
+    /// <summary>Its idempotency key; empty if it goes to another program.</summary>
+    public Guid Key { get; set; }
+
+    /// <summary>The latest time that the program is known to have seen before it made the request.</summary>
+    public DateTimeOffset At { get; init; }
+
+    /// <summary>Whether it calls a host function that only reads.</summary>
+    public bool IsRead { get; init; }
 
     /// <summary>
-    /// Whether it failed before it could have an effect: its arguments did not fit, its approval was refused, its
-    /// recipient lacked the function, or it was cancelled before it left.
+    /// Whether it only reads, or failed before it could have an effect: its arguments did not fit, its approval was
+    /// refused, its recipient lacked the function, or it was cancelled before it left.
     /// </summary>
     public bool HadNoEffect =>
-        Request.IsLookup
+        IsRead
+        || Request.IsLookup
         || Result switch
         {
             { Origin.Length: > 0 } => false,
@@ -123,18 +134,13 @@ internal sealed class RecordedStep(OutsideRequest request, string text)
             _ => false,
         };
 
-    /// <summary>Returns how an HTTP request has failed; null for any other step, and for a status below 300.</summary>
-    /// <returns>What <c>iridium.http.py</c> marks its exception with, and the status code, or 0 without one.</returns>
-    public (string Mark, long Status)? ReadHttpFailure()
+    /// <summary>Returns what marks the error for an HTTP response, and its status; null below 300.</summary>
+    public (Guid Mark, long Status)? ReadHttpFailure()
     {
-        if (Request is not { Program: "", Function: HttpLibrary.SendFunction } || Result is null)
+        if (Request is not { Program: "", Function: HttpLibrary.SendFunction } || Result is not { Type: "" })
             return null;
-        if (Result.Type.Length > 0)
-            return IsError ? (Result.Message, 0) : null;
         var reply = DataReader.ToHostValue(Result.Value.ToArrayWithoutCopy(), isPublic: true).Ref as DictObject;
-        if (reply?.Get("step").String is not { } mark)
-            return null;
-        long status = reply.Get("status").Bits;
-        return status < 300 ? null : (mark, status);
+        long status = reply?.Get("status").Bits ?? 0;
+        return status >= 300 && Guid.TryParse(reply!.Get("step").String, out Guid mark) ? (mark, status) : null;
     }
 }

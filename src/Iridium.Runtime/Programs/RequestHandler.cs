@@ -96,7 +96,7 @@ internal sealed class RequestHandler(
         // The row of a copy is gone too, unless an import has brought it back.
         if (!isNew)
             gate.RequireCommit();
-        Handle(delivery with { Request = delivery.Request with { Body = EventGate.Bind(call) } }, now);
+        Handle(delivery with { Request = delivery.Request with { Body = EventGate.Bind(call, context.Image) } }, now);
         if (!isNew || inbox.Knows(CallKey.Of(0, 0, call.IdempotencyKey)))
             gate.AcceptEvent(new AcceptedEvent(call.IdempotencyKey!, isNew));
 

@@ -50,6 +50,9 @@ internal sealed class RetryReplay(
     private long _readsLeft;
     private bool _isOutOfReads;
 
+    /// <summary>The steps that the retry takes back; see <see cref="FailedAttempt.FindStaleSteps"/>.</summary>
+    public HashSet<RecordedStep> Stale { get; init; } = [];
+
     /// <summary>The results of the calls that have ended in the copy, and had none before.</summary>
     public List<(Call Call, CallResult Result)> NewResults { get; } = [];
 
@@ -198,13 +201,13 @@ internal sealed class RetryReplay(
         foreach (RecordedItem.Requested made in attempt.Items.OfType<RecordedItem.Requested>())
         {
             RecordedStep step = made.Step;
-            // A failed step that had no effect can be requested anew, with any arguments.
-            if ((step.HadNoEffect && IsFailed(step)) || attempt.IsCancellation(made))
+            // A failed or stale step that had no effect can be requested anew, with any arguments.
+            if ((step.HadNoEffect && (IsFailed(step) || Stale.Contains(step))) || attempt.IsCancellation(made))
                 continue;
             object content = Renamed(step.Request).Content;
             _candidates.TryAdd(content, []);
             _candidates[content].Enqueue(step);
-            if (!step.HadNoEffect)
+            if (!step.HadNoEffect && !Stale.Contains(step))
                 _owedSteps.Add(step);
         }
         foreach (var ended in attempt.Items.OfType<RecordedItem.Ended>().Where(one => one != attempt.Failure))

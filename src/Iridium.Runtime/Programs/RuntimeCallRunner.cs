@@ -284,7 +284,7 @@ internal sealed class RuntimeCallRunner(
             host.Cells?.Begin(call);
             host.Causation.BeginCall(current, call);
             host.Events.Begin(call);
-            CallResult? rejected = host.Events.Refuse(call) ?? current.Begin(call);
+            CallResult? rejected = host.Events.Refuse(call) ?? current.Begin(call, context);
             if (rejected is not null)
                 Finish(current, inbox.Dequeue(), rejected);
         }

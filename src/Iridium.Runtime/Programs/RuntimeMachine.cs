@@ -151,7 +151,7 @@ internal sealed class RuntimeMachine
 
     /// <summary>Starts a call.</summary>
     /// <returns>Its result if it could not be started.</returns>
-    public CallResult? Begin(Call call)
+    public CallResult? Begin(Call call, ProgramContext context)
     {
         Invariant.Require(!IsRunning, "A call begins only when no other call or step is running.");
         Function = call.Function;
@@ -159,7 +159,13 @@ internal sealed class RuntimeMachine
         HostCallsBefore = HostCalls;
         try
         {
-            Calls!.Begin(call.Function, call.Arguments.Memory, isInternal: call.Sender == 0);
+            (ReadOnlyMemory<byte> arguments, string? mismatch) =
+                call.Event is { } mark && context.Template.Events.Count > 0
+                    ? EventGate.Fit(context.Image!, call.Arguments.Memory, mark.Signature)
+                    : (call.Arguments.Memory, null);
+            if (mismatch is not null)
+                return CallResult.Raised(EventGate.Mismatch, mismatch);
+            Calls!.Begin(call.Function, arguments, isInternal: call.Sender == 0);
             IsRunning = true;
             return null;
         }

@@ -71,7 +71,13 @@ internal sealed partial class StoredEvent
     }
 
     /// <summary>Returns a copy without the data.</summary>
-    public StoredEvent ToHeader() => new(this) { Json = ByteString.Empty, Value = ByteString.Empty };
+    public StoredEvent ToHeader() =>
+        new(this)
+        {
+            Json = ByteString.Empty,
+            Value = ByteString.Empty,
+            Signature = "",
+        };
 
     /// <summary>Returns the calls that take the event to the handlers of one version.</summary>
     /// <param name="salt">Makes the keys differ from those of an earlier event that has had the same id.</param>

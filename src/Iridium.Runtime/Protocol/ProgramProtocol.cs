@@ -244,6 +244,9 @@ internal sealed record EventMark(long Position, bool IsSerial)
 
     /// <summary>The message with which the call fails instead of starting; otherwise null.</summary>
     public string? Refusal { get; init; }
+
+    /// <summary>The signature of the stored event, once the arguments are the handler's; otherwise null.</summary>
+    public string? Signature { get; init; }
 }
 
 /// <summary>What a link allows its call. The program checks it again, because the call can be late.</summary>

@@ -74,7 +74,13 @@ internal sealed class CallTrial(TryCall request, ImageCache images, CopyRunner c
         ImmutableArray<ProgramVariable> before = VariablesOf(copy);
         var call = new Invoke(request.Function, request.Arguments, CallMode.Call);
         if (request.IsEvent)
-            call = EventGate.Bind(call with { Event = new EventMark(Position: 0, IsSerial: false) });
+            call = EventGate.Bind(
+                call with
+                {
+                    Event = new EventMark(Position: 0, IsSerial: false),
+                },
+                copy.Context.Image
+            );
         CopyRunner.Call(copy, call, number: 1, request.Now);
         Settle(copy);
         var failure = _response as Failed;

@@ -40,7 +40,7 @@ internal sealed class HistoryRetrier(TryRetry request, ImageCache images, CopyRu
 
     private static RetryVerdict.MovedOn Describe(CallFootprint footprint, FailedAttempt attempt)
     {
-        RecordedStep[] steps = [.. footprint.Steps.Select(one => one.Step).Where(step => !step.HadNoEffect)];
+        RecordedStep[] steps = [.. footprint.Steps.Where(step => !step.HadNoEffect)];
         // A failed host call is made again with its key, as by any retry. A failed call is examined in its callee.
         ILookup<bool, RecordedStep> byFailure = steps.ToLookup(step =>
             step.IsError || attempt.FailedSteps.Contains(step)
@@ -48,7 +48,7 @@ internal sealed class HistoryRetrier(TryRetry request, ImageCache images, CopyRu
         // An attempt that has failed early passes on the keys that it has inherited and not used.
         IEnumerable<(long, Guid)> keys = (attempt.Start.Call.Kept?.Steps ?? [])
             .Select(kept => ((long)kept.Request, Key: Causation.FromBytes(kept.Key)))
-            .Concat(footprint.Steps.Select(one => ((long)one.Step.Request.Hash, one.Key)))
+            .Concat(footprint.Steps.Select(one => ((long)one.Request.Hash, one.Key)))
             .Where(one => one.Key != Guid.Empty)
             .Distinct();
         return new RetryVerdict.MovedOn(
@@ -85,7 +85,7 @@ internal sealed class HistoryRetrier(TryRetry request, ImageCache images, CopyRu
         int first = Math.Max(oldest, segments.FindLastIndex(segment => Has(segment, record => record.IsCall)));
         while (true)
         {
-            var recording = new HistoryRecording(segments[first..], copies);
+            var recording = new HistoryRecording(segments[first..], copies, readOnly: request.ReadOnlyFunctions);
             if (Decide(context, recording, out bool hasFailure) is { } verdict)
                 return verdict;
             if (first == oldest)
@@ -158,7 +158,7 @@ internal sealed class HistoryRetrier(TryRetry request, ImageCache images, CopyRu
         for (int end = first + 1; ; end = Math.Min(2 * end - first, last + 1))
         {
             var footprint = new CallFootprint(key, copies);
-            var recording = new HistoryRecording(segments[first..end], copies, footprint);
+            var recording = new HistoryRecording(segments[first..end], copies, footprint, request.ReadOnlyFunctions);
             bool isPresent = end == segments.Count;
             if (isPresent && recording.Present.IsPending(key))
                 return new RetryVerdict.NotFailed(Result: null);

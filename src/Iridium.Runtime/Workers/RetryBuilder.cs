@@ -50,7 +50,10 @@ internal sealed class RetryBuilder(
             failed.Event?.IsSerial,
             failed.Depth,
             RunLog.KeyOf(failed)
-        );
+        )
+        {
+            Signature = failed.Event?.Signature,
+        };
     }
 
     /// <summary>Returns the attempt with the steps that the retry is to make again.</summary>
@@ -91,11 +94,15 @@ internal sealed class RetryBuilder(
             int turn = Math.Max(rehearsal.Replay.Departure!.Value, attempt.LastTimer);
             rehearsal = Rehearse(present, inFlight, target, Math.Min(turn, attempt.Turn));
         }
+        // The recorded answers show whether the new code would pass other arguments to a step that may have happened.
+        RetryReplay recorded = rehearsal.Replay;
+        recorded.Verify(rehearsal.Copy.Context.Template.HostFunctions);
+        rehearsal = StopBeforeReads(present, inFlight, target) ?? rehearsal;
         (ProgramRuntime copy, RetryReplay replay, RetrySummary summary, Identity start, UpgradeOutcome? upgrade) =
             rehearsal;
         ProgramContext upgraded = rehearsal.Copy.Context;
-        replay.Verify(upgraded.Template.HostFunctions);
         RetryRecord record = RecordOf(summary, replay, copy);
+        record.Kept = KeepKeys(replay, recorded);
         ProgramSnapshot state = copy.ForkState();
         if (!Failure.IsFailure)
             RequireTimeForNewSteps(replay, copy, state);
@@ -110,6 +117,8 @@ internal sealed class RetryBuilder(
             // A shorter timeout in the new code can have ended a step whose approval is still open.
             SettledHostCalls = [.. commit.SettledHostCalls, .. inFlight.Except(NumbersInFlight(state))],
         };
+        if (record.Kept is { } kept)
+            state.Causation.Kept.Add(kept.Clone());
 
         ProgramRuntime next = CopyRunner.Open(upgraded, state);
         var preview = new RetryPreview(next, Failure, request.Now, copies);
@@ -124,6 +133,13 @@ internal sealed class RetryBuilder(
             );
         summary = summary with
         {
+            Answers = Lines(
+                attempt
+                    .Steps.Where(step =>
+                        step is { IsRead: true, Result: not null } && replay.Repeated.ContainsKey(step)
+                    )
+                    .Select(WithAge)
+            ),
             Next = Lines(preview.Requests),
             Outcome = outcome is null ? null : Shorten(next.Current.Describe(outcome)),
             FailsAgain = outcome is { Failure: not 0 },
@@ -237,8 +253,81 @@ internal sealed class RetryBuilder(
         }
     }
 
+    /// <summary>Returns a copy that has yet to make the reads whose answers may be out of date.</summary>
+    /// <returns>Null if there are none.</returns>
+    /// <exception cref="RetryRefusal">What another call has done since depends on their answers.</exception>
+    private Rehearsal? StopBeforeReads(ProgramSnapshot present, HashSet<long> inFlight, UpgradeOffer? target)
+    {
+        if (attempt.FindStaleSteps() is not { Count: > 0 } stale)
+            return null;
+        try
+        {
+            Rehearsal rehearsal = Rehearse(present, inFlight, target, attempt.TurnBefore(stale), stale);
+            rehearsal.Replay.Verify(rehearsal.Copy.Context.Template.HostFunctions);
+            // A read can time out in the copy, while that repeats another call.
+            HashSet<long> open = NumbersInFlight(rehearsal.Copy.ForkState());
+            if (rehearsal.Replay.NewSteps.All(one => one.Request.IsMessage || open.Contains(one.Request.Number)))
+                return rehearsal;
+        }
+        catch (RetryRefusal refusal) when (refusal.Reason != RetryRejection.HistoryGone)
+        {
+            // Its message blames the new code, which has passed with the recorded answers.
+        }
+        throw new RetryRefusal(
+            RetryRejection.ProgramContinued,
+            "it would act on an old answer, and cannot ask again, because the program has done other work since",
+            WithAge(attempt.Steps.First(stale.Contains))
+        );
+    }
+
+    /// <summary>
+    /// Returns the idempotency keys of the failed steps that this retry, or an earlier one, has taken back. A fee that
+    /// has timed out may have been charged, so it needs its key if the new answers lead to it again.
+    /// </summary>
+    /// <param name="recorded">Knows how the new code would request each of them.</param>
+    private KeptKey? KeepKeys(RetryReplay replay, RetryReplay recorded)
+    {
+        var kept = new KeptKey { Key = Causation.ToBytes(Causation.Of(attempt.Start.Call)) };
+        foreach (
+            RecordedStep step in attempt
+                .Steps.Where(replay.Stale.Contains)
+                .Except(replay.Repeated.Keys)
+                .Where(one => !one.HadNoEffect)
+        )
+        {
+            OutsideRequest next = recorded.Repeated.GetValueOrDefault(step, step.Request);
+            kept.Steps.Add(new KeptKey { Request = next.Hash, Key = Causation.ToBytes(step.Key) });
+        }
+        KeptKey? earlier = attempt
+            .Items.OfType<RecordedItem.Postponed>()
+            .LastOrDefault(one => one.Kept?.Key == kept.Key)
+            ?.Kept;
+        IEnumerable<Guid> used = attempt.Steps.Where(step => !step.HadNoEffect).Select(step => step.Key);
+        kept.Steps.AddRange(earlier?.Steps.ExceptBy(used, one => Causation.FromBytes(one.Key)) ?? []);
+        return kept.Steps.Count > 0 ? kept : null;
+    }
+
+    private string WithAge(RecordedStep read)
+    {
+        TimeSpan age = request.Now - read.At;
+        (int count, string unit) = age switch
+        {
+            { Days: > 0 } => (age.Days, "day"),
+            { Hours: > 0 } => (age.Hours, "hour"),
+            { Minutes: > 0 } => (age.Minutes, "minute"),
+            _ => (Math.Max(0, age.Seconds), "second"),
+        };
+        return $"{Excerpt.Of(read.Text)}, from {count} {unit}{(count == 1 ? "" : "s")} ago";
+    }
+
     /// <summary>Rewinds and upgrades a copy, and steers it through the attempt.</summary>
-    private Rehearsal Rehearse(ProgramSnapshot present, HashSet<long> inFlight, UpgradeOffer? target, int turn)
+    private Rehearsal Rehearse(
+        ProgramSnapshot present,
+        HashSet<long> inFlight,
+        UpgradeOffer? target,
+        int turn,
+        HashSet<RecordedStep>? stale = null
+    )
     {
         (ProgramSnapshot past, int reads) = recording.Rewind(attempt.Start);
         bool isAwaited = attempt.IsWaiting || request.Order.Mode == RetryMode.ResumeForCaller;
@@ -255,7 +344,7 @@ internal sealed class RetryBuilder(
         copy.Activate(arrival > copy.Now && reads == 0 ? arrival : copy.Now);
         UpgradeOutcome? upgrade = target?.Version > copy.Version ? Upgrade(copy, target) : null;
         copy.Execution.SetRandomPosition(past.RandomNumbers);
-        var replay = new RetryReplay(copy, attempt, inFlight, turn, copies);
+        var replay = new RetryReplay(copy, attempt, inFlight, turn, copies) { Stale = stale ?? [] };
         replay.Run(reads, request.Now);
         return new Rehearsal(copy, replay, summary, past.Identity, upgrade);
     }

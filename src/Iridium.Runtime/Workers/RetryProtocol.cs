@@ -13,6 +13,9 @@ internal sealed record TryRetry(RecordedHistory History, OfferedVersion? Target,
     /// <summary>The latest deletion that the node knows of. The requests that the retry makes come after it.</summary>
     public long? LatestDeletion { get; init; }
 
+    /// <summary>The qualified names of the host functions that only read.</summary>
+    public ImmutableArray<string> ReadOnlyFunctions { get; init; } = [];
+
     /// <summary>Whether the latest failure is the latest of those that no caller has seen.</summary>
     public bool PrefersUnobserved { get; init; }
 
@@ -78,6 +81,8 @@ internal sealed record RetrySummary(string Function, string Call, string Failure
     public const int MaxLines = 50;
 
     public ImmutableArray<string> Effects { get; init; } = [];
+
+    public ImmutableArray<string> Answers { get; init; } = [];
 
     public ImmutableArray<string> Changes { get; init; } = [];
 
@@ -152,7 +157,11 @@ internal abstract record RetryVerdict : CopyResponse
         bool? IsSerial,
         int Depth,
         long Run
-    ) : RetryVerdict;
+    ) : RetryVerdict
+    {
+        /// <inheritdoc cref="Protocol.EventMark.Signature"/>
+        public string? Signature { get; init; }
+    }
 
     /// <summary>A retry with the same idempotency key has been committed.</summary>
     public sealed record Repeated(RetrySummary Summary) : RetryVerdict;

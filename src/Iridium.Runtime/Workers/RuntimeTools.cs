@@ -4,6 +4,7 @@ using Iridium.Palladium.Upgrades;
 using Iridium.Runtime.Programs;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Image;
+using Iridium.Vm.Values;
 
 namespace Iridium.Runtime.Workers;
 
@@ -40,6 +41,7 @@ internal sealed class RuntimeTools(ImageCache images, IEngine engine)
             Compile compile => Compile(compile, copies.Cancellation),
             Examine examine => new Examined(ImageSummary.Of(images.Verify(examine.Image))),
             FindUndefinedNames find => FindUndefinedNames(find),
+            CompareMeanings compare => CompareMeanings(compare),
             ReadInterface read => new InterfaceRead(WriterOf(read.Image).Describe()),
             WriteSchemas write => new SchemasWritten(WriterOf(write.Image).WriteSchemas()),
             WriteOpenApi write => new OpenApiWritten(WriterOf(write.Image).WriteOpenApi(write.Template)),
@@ -104,6 +106,12 @@ internal sealed class RuntimeTools(ImageCache images, IEngine engine)
     {
         VerifiedImage? previous = request.Previous is null ? null : images.Verify(request.Previous);
         return new NamesFound([.. UndefinedNames.Find(images.Verify(request.Image), previous).Take(MaxUndefinedNames)]);
+    }
+
+    private MeaningsCompared CompareMeanings(CompareMeanings request)
+    {
+        var review = new MeaningReview(images.Verify(request.Previous).Values!, images.Verify(request.Image).Values!);
+        return new MeaningsCompared([.. review.FindChanges(request.IncludesDoubts).Take(MeaningsCompared.Max)]);
     }
 
     private InterfaceWriter WriterOf(Blob image) => new(images.InterfaceOf(images.Verify(image)));

@@ -118,6 +118,16 @@ internal sealed record FindUndefinedNames(Blob Image, Blob? Previous) : WorkerRe
 
 internal sealed record NamesFound(ImmutableArray<SourceError> Errors) : WorkerResponse;
 
+/// <summary>Finds unchanged code that means something else. The answer is <see cref="MeaningsCompared"/>.</summary>
+/// <param name="IncludesDoubts">Whether to include the code that may still be right.</param>
+internal sealed record CompareMeanings(Blob Image, Blob Previous, bool IncludesDoubts) : WorkerRequest;
+
+internal sealed record MeaningsCompared(ImmutableArray<string> Changes) : WorkerResponse
+{
+    /// <summary>They become the lines of one message.</summary>
+    public const int Max = 20;
+}
+
 /// <summary>Describes the functions of an image. The answer is <see cref="InterfaceRead"/>.</summary>
 internal sealed record ReadInterface(Blob Image) : WorkerRequest;
 

@@ -53,8 +53,6 @@ public sealed class DeclaredEventTests : IAsyncLifetime
     [Theory]
     [InlineData("{}")]
     [InlineData("""{"due_date": "2031-01-01", "added": {"dueDate": 1}}""")]
-    [InlineData("""{"due_date": 20310101, "lines": {"a": 1}, "fees": [1]}""")]
-    [InlineData("""{"duedate": "2031-01-01", "vatId": "1", "fees": {"dueDate": null}}""")]
     [InlineData("""{"due_date": "2031-01-01", "vat_id": "1"}""")]
     public async Task What_another_release_can_have_written_is_delivered_with_a_warning(string json)
     {
@@ -64,6 +62,22 @@ public sealed class DeclaredEventTests : IAsyncLifetime
 
         Assert.Equal(id, await _node.Client.GetProgram("app", "a").Call<string>("first"));
         Assert.Single(_node.Log, line => line.Contains("event billed of tenant default"));
+    }
+
+    [Theory]
+    [InlineData("""{"due_date": 20310101, "lines": {"a": 1}, "fees": [1]}""", "data.due_date must be date, not int")]
+    [InlineData("""{"duedate": "2031-01-01", "vatId": "1", "fees": {"dueDate": null}}""", "lacks the field 'due_date'")]
+    [InlineData("""{"lines": [{"unit_price": "1"}]}""", "data.lines[0].unit_price must be Decimal, not str")]
+    public async Task What_does_not_fit_the_version_fails_its_run(string json, string difference)
+    {
+        await _node.DeployAsync("app", Source);
+        var failed = new RunQuery { Status = RunStatus.Failed };
+
+        await PublishAsync(json);
+
+        await TestNode.Until(async () => await _node.Client.ListRunsAsync(failed).AnyAsync());
+        Assert.Contains(difference, (await _node.Client.ListRunsAsync(failed).SingleAsync()).Reason);
+        Assert.Empty(await _node.Client.GetProgram("app", "a").QueryAsync<string[]>("seen"));
     }
 
     private Task<EventReceipt> PublishAsync(string json) =>

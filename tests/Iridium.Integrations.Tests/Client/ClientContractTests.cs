@@ -254,6 +254,21 @@ public abstract class ClientContractTests(TestApplication node)
         Assert.True(await Client.IsCompletedAsync(failed));
     }
 
+    [Theory]
+    [InlineData("{'unit_prize': 5}", "The result[0] has the field 'unit_prize', which the host's Line lacks.")]
+    [InlineData("{'unit_price': 5}", "The result[0] lacks the field 'due', which the host's Line requires.")]
+    [InlineData("{'unit_price': '5'}", "The result[0].unit_price must be Decimal, not str.")]
+    [InlineData("Line(5, datetime(2031, 1, 1))", "The result[0].due must be a datetime with a time zone")]
+    public async Task A_result_is_converted_as_strictly_as_an_argument(string line, string message)
+    {
+        IProgramHandle shop = await DeployAsync();
+        await shop.CallAsync<int>("add", [1]);
+
+        var invalid = await Assert.ThrowsAsync<InvalidResultException>(() => shop.QueryAsync<Line[]>($"[{line}]"));
+
+        Assert.StartsWith(message, invalid.Message);
+    }
+
     [Fact]
     public async Task What_the_node_rejects_has_its_own_exception()
     {

@@ -280,8 +280,8 @@ public sealed class CallTests
     }
 
     [Theory]
-    [InlineData("return 'x'", "'x' cannot be converted to Int32.")]
-    [InlineData("return [1, 'x']", "cannot be converted to Int32.")]
+    [InlineData("return 'x'", "The result must be int, not str.")]
+    [InlineData("return [1, 'x']", "The result must be int, not list.")]
     [InlineData(
         "return problems",
         "A function cannot be copied out of the program: return numbers, strings, lists, dicts or dataclasses."

@@ -12,7 +12,6 @@ public sealed class RecordResultTests
     [InlineData("{'total': 2.0, 'next_action': 'a', 'reasons': ['b']}")]
     [InlineData("{'total': 2, 'next_action': 'a', 'reasons': ('b',)}")]
     [InlineData("{'Total': 2.0, 'next_action': 'a', 'reasons': ['b']}")]
-    [InlineData("{'total': 2.0, 'next_action': 'a', 'reasons': ['b'], 'other': 1}")]
     public void A_dict_becomes_a_record(string dict)
     {
         Decision decision = Evaluate<Decision>(dict);
@@ -20,17 +19,19 @@ public sealed class RecordResultTests
         Assert.Equal(("a", 2.0, "b"), (decision.NextAction, decision.Total, Assert.Single(decision.Reasons)));
     }
 
-    [Fact]
-    public void A_value_of_another_type_is_rejected() =>
-        Assert.Throws<InvalidResultException>(() =>
-            Evaluate<Decision>("{'total': 'much', 'next_action': 'a', 'reasons': []}")
-        );
+    [Theory]
+    [InlineData("{'total': 'much', 'next_action': 'a', 'reasons': []}")]
+    [InlineData("{'total': 2.0, 'next_action': 'a', 'reasons': ['b'], 'other': 1}")]
+    [InlineData("{'next_action': 'a', 'reasons': ['b']}")]
+    public void A_field_that_is_unknown_missing_or_of_another_type_is_rejected(string dict) =>
+        Assert.Throws<InvalidResultException>(() => Evaluate<Decision>(dict));
 
     [Fact]
     public void Attributes_and_callbacks_of_the_serializer_apply()
     {
         Assert.Equal(new Renamed(1, 2), Evaluate<Renamed>("{'first': 2, 'second': 1}"));
-        Assert.Equal(new Ignoring(1, 0), Evaluate<Ignoring>("{'shown': 1, 'hidden': 2}"));
+        Assert.Equal(new Ignoring(1, 0), Evaluate<Ignoring>("{'shown': 1}"));
+        Assert.Throws<InvalidResultException>(() => Evaluate<Ignoring>("{'shown': 1, 'hidden': 2}"));
         Assert.Throws<InvalidResultException>(() => Evaluate<Checked>("{'count': -1}"));
     }
 

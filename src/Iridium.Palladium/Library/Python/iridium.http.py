@@ -236,7 +236,7 @@ class Response(_Message):
         return f"{self.status_code} {kind} Error: {self.reason} for url: {self.url}"
 
     def _blame(self, error):
-        """If the error ends the call, a retry sends this request again. PythonTraceback.cs reads the mark."""
+        """If the error ends the call, a retry sends this request again. FailureParts.cs reads the mark."""
         error._failed_step = self._step
         return error
 
@@ -377,9 +377,7 @@ def _send(request, response):
     try:
         reply = yield request
     except (_HostError, _ConnectionError, TimeoutError) as error:
-        failure = request._failure(error)
-        failure._failed_step = str(error)
-        raise failure from None
+        raise request._failure(error) from None
     if isinstance(reply, Response):            # from the handler of fake()
         response.status_code, response.reason, response.content = reply.status_code, reply.reason, reply.content
         response.url, response._encoding = reply.url or request.url, reply._encoding

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Text.RegularExpressions;
 using Iridium.Palladium;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -84,7 +85,10 @@ public sealed class ReleaseTests : IDisposable
             (await StallTests.UntilStalled(node.Client.GetProgram("app", "later"))).Detail
         );
         await TestNode.Until(() => node.Cluster.Status.Warning?.Contains("1 deployment, with 3 instances") == true);
-        await node.DeployAsync("app", Source.Replace("\"billing\", ", "").Replace("bank.move", "bank.transfer"));
+        string corrected = Source.Replace("\"billing\", ", "").Replace("bank.move", "bank.transfer");
+        var reversed = await Assert.ThrowsAsync<DeploymentRejectedException>(() => node.DeployAsync("app", corrected));
+        Assert.Contains("write call(bank.transfer, source=3, receiver=4)", reversed.Message);
+        await node.DeployAsync("app", Regex.Replace(corrected, @"(\d), (\d)", "$2, $1"));
         List<PendingCall> pending = await node.Client.PendingCalls.ListAsync().ToListAsync();
         foreach (PendingCall call in pending)
             await node.Client.PendingCalls.CompleteAsync(call.Id);

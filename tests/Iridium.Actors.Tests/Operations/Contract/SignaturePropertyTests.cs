@@ -2,10 +2,13 @@ using System.Globalization;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text;
+using System.Text.Json;
 using Iridium.Actors.Tests.Runtime;
 using Iridium.Palladium;
 using Iridium.Palladium.Exchange;
 using Iridium.Palladium.Linkage;
+using Iridium.Palladium.Upgrades;
+using Iridium.Vm.Values;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Iridium.Actors.Tests.Operations.Contract;
@@ -13,6 +16,7 @@ namespace Iridium.Actors.Tests.Operations.Contract;
 /// <summary>
 /// An application changes a function under a deployed script. Each call delivers exactly what the script meant, or is
 /// rejected with the change named. A node knows that before the call, and stalls the program until it is upgraded.
+/// The same holds for events, for results, and for a script that is deployed again.
 /// </summary>
 public sealed class SignaturePropertyTests
 {
@@ -50,6 +54,8 @@ public sealed class SignaturePropertyTests
         def now(): host.f(ARGUMENTS)
         """;
 
+    private const string Imports = "from datetime import datetime\nfrom decimal import Decimal\n";
+
     private static readonly Type[] Types =
     [
         typeof(int),
@@ -64,16 +70,35 @@ public sealed class SignaturePropertyTests
     ];
 
     [Fact]
-    public void A_call_is_delivered_exactly_or_rejected_with_the_change_named() => CheckSeeds(0, 40);
+    public void A_call_is_delivered_exactly_or_rejected_with_the_change_named() =>
+        CheckSeeds(0, 40, one => one.Check());
 
     [Fact, Trait("Category", "Long")]
-    public void Many_calls_are_delivered_exactly_or_rejected_with_the_change_named() => CheckSeeds(40, 1500);
+    public void Many_calls_are_delivered_exactly_or_rejected_with_the_change_named() =>
+        CheckSeeds(40, 1500, one => one.Check());
 
     [Fact]
     public Task A_program_stalls_if_its_calls_may_fail_and_can_be_upgraded() => CheckSeedsOnNodeAsync(0, 8);
 
     [Fact, Trait("Category", "Long")]
     public Task Many_programs_stall_if_their_calls_may_fail_and_can_be_upgraded() => CheckSeedsOnNodeAsync(8, 120);
+
+    [Fact]
+    public void An_event_arrives_as_it_was_meant_or_is_rejected() => CheckSeeds(0, 60, one => one.CheckEvent());
+
+    [Fact]
+    public void A_result_arrives_as_it_was_meant_or_is_rejected() => CheckSeeds(0, 40, one => one.CheckResult());
+
+    [Fact]
+    public void A_redeployed_call_keeps_its_meaning_or_is_rejected() => CheckSeeds(0, 40, one => one.CheckRedeploy());
+
+    [Fact, Trait("Category", "Long")]
+    public void Many_events_results_and_redeployed_calls_keep_their_meaning()
+    {
+        CheckSeeds(60, 500, one => one.CheckEvent());
+        CheckSeeds(40, 500, one => one.CheckResult());
+        CheckSeeds(40, 500, one => one.CheckRedeploy());
+    }
 
     private static async Task CheckSeedsOnNodeAsync(int first, int count)
     {
@@ -90,9 +115,9 @@ public sealed class SignaturePropertyTests
         Assert.InRange(stalled, count / 5, count - 1);
     }
 
-    private static void CheckSeeds(int first, int count)
+    private static void CheckSeeds(int first, int count, Func<Case, bool> check)
     {
-        int delivered = Enumerable.Range(first, count).Count(seed => new Case(seed).Check());
+        int delivered = Enumerable.Range(first, count).Count(seed => check(new Case(seed)));
         Assert.InRange(delivered, count / 5, count * 4 / 5);
     }
 
@@ -156,6 +181,146 @@ public sealed class SignaturePropertyTests
             );
             AssertExact(before, after, received, story);
             return received.Count > 0;
+        }
+
+        /// <summary>An event meets a version of the release before or after its own.</summary>
+        /// <returns>Whether the handler has got it.</returns>
+        public bool CheckEvent()
+        {
+            (Member before, Member after) = NewRecords();
+            bool isFromLog = _random.Next(2) == 0;
+            (Member known, Member sent) = isFromLog ? (after, before) : (before, after);
+            string story = $"Seed {seed}: {sent} for {known}";
+            string reads = string.Join(", ", known.Fields.Select(field => $"event.data.{field.Name}"));
+            string source = $"from iridium import on\n@on('e')\ndef run(event): return [{reads}]";
+            var image = PythonScript.Compile(source, host: Declare(known)).Verified;
+            HostFunctions publisher = Declare(sent);
+            Dictionary<int, object> values = sent.Fields.ToDictionary(one => one.Id, one => NewValue(one.Type!));
+            object data = Activator.CreateInstance(publisher.DataTypeOf("e")!, [.. values.Values])!;
+            FunctionContract contract = publisher.ContractOfEvent("e")!;
+
+            (ReadOnlyMemory<byte> arguments, string? mismatch) = EventGate.Fit(
+                image,
+                PythonCalls.Arguments(publisher.Reader, [new { Type = "e", Data = data }]),
+                EventFit.NamesOf(contract)
+            );
+
+            if (mismatch is not null)
+            {
+                Assert.True(_broken.Exists(mismatch.Contains), $"{mismatch} {story}");
+                Assert.NotEmpty(new ContractComparison(HostSignatures.Find(image, "event e")!, contract).Changes);
+                return false;
+            }
+            Value bound = DataReader.ToHostValue(DataReader.SplitArguments(arguments.ToArray())[0].Data);
+            var got = (DictObject)((DictObject)bound.Ref!).Get("data").Ref!;
+            foreach (Member field in known.Fields)
+            {
+                object? meant = values.GetValueOrDefault(field.Id, field.Default!);
+                string type = Classes.Of(got.Get(field.Name)).Name;
+                Assert.True(
+                    Palladium.Host.PythonTypes.Of(field.Type!).StartsWith(type, StringComparison.Ordinal)
+                        || (type == "int" && field.Type == typeof(double)),
+                    story
+                );
+                Assert.True(
+                    meant is not null
+                        && Show(meant) == Show(publisher.Writer.Copy(got.Get(field.Name), meant.GetType())),
+                    story
+                );
+            }
+            return true;
+
+            static HostFunctions Declare(Member record)
+            {
+                HostFunctions host = GeneratedHost.Create([record], new(), _ => { });
+                host.AddEvent("e", host.Function("host.f")!.Parameters[0].Type);
+                return host;
+            }
+        }
+
+        /// <summary>A script returns the record of an earlier release, in the process and as JSON.</summary>
+        /// <returns>Whether the application has got it.</returns>
+        public bool CheckResult()
+        {
+            (Member before, Member after) = NewRecords();
+            string literal = Pass([before], positional: 1, "");
+            string story = $"Seed {seed}: {literal} for {after}";
+            HostFunctions host = GeneratedHost.Create([after], new(), _ => { });
+            Type type = host.Function("host.f")!.Parameters[0].Type;
+            PythonProgram program = PythonScript.Compile($"{Imports}result = {literal}").Start();
+            MethodInfo get = typeof(PythonProgram).GetMethod(nameof(PythonProgram.Get))!.MakeGenericMethod(type);
+            object? ofJson = host.JsonConverter.Convert(program.Get<JsonElement>("result"), type, out Mismatch? inJson);
+            try
+            {
+                object? result = get.Invoke(program, ["result"]);
+                Assert.True(inJson is null, $"{inJson}. {story}");
+                AssertExact(
+                    [before],
+                    [after],
+                    [
+                        [result],
+                        [ofJson],
+                    ],
+                    story
+                );
+                return true;
+            }
+            catch (TargetInvocationException thrown) when (thrown.InnerException is InvalidResultException rejected)
+            {
+                Assert.True(_broken.Exists(rejected.Message.Contains), $"{rejected.Message} {story}");
+                // JSON does not tell a date from a string, but it has the names of the fields.
+                Assert.True(inJson is not null || !rejected.Message.Contains("the field"), story);
+                return false;
+            }
+        }
+
+        /// <summary>The same source is compiled for the next release, and gets the keywords that it is told.</summary>
+        /// <returns>Whether its call was delivered.</returns>
+        public bool CheckRedeploy()
+        {
+            Member[] before = InOrder(Enumerable.Range(0, _random.Next(2, 5)).Select(_ => NewMember(isField: false)));
+            string call = $"f({Pass(before, positional: _random.Next(before.Length + 1), "{0}={1}")})";
+            Member[] after = Change(before, isField: false);
+            string story =
+                $"Seed {seed}: {call} for ({string.Join<Member>(", ", before)}) and then ({string.Join<Member>(", ", after)})";
+            List<object?[]> received = [];
+            ProgramCode old = Compile(before).Verified.Values!;
+            PythonScript script = Compile(after);
+            if (Review() is [var only] && only.Split("To keep the meaning, write ") is [_, var corrected])
+            {
+                call = corrected;
+                script = Compile(after);
+                Assert.DoesNotContain(Review(), finding => finding.Contains("To keep the meaning"));
+            }
+            string rejection = string.Concat(script.Errors.Select(error => error.Message).Concat(Review()));
+            if (rejection.Length == 0)
+                rejection = Record.Exception(() => script.Start())?.Message ?? "";
+            // The compiler counts surplus arguments, and names any other.
+            bool isNamed =
+                rejection.Contains("positional argument")
+                || before.Concat(after).Any(one => rejection.Contains(one.Name))
+                || _broken.Exists(rejection.Contains);
+            Assert.True(received.Count == 1 || isNamed, $"{rejection}. {story}");
+            AssertExact(before, after, received, story);
+            return received.Count == 1;
+
+            PythonScript Compile(Member[] release) =>
+                PythonScript.Compile(
+                    $"{Imports}from host import f\n{call}",
+                    host: GeneratedHost.Create(release, new(), received.Add)
+                );
+
+            string[] Review() =>
+                script.Errors.IsEmpty
+                    ? [.. new MeaningReview(old, script.Verified.Values!).FindChanges(includesDoubts: true)]
+                    : [];
+        }
+
+        private (Member Before, Member After) NewRecords()
+        {
+            Member[] fields = InOrder(Enumerable.Range(0, _random.Next(2, 5)).Select(_ => NewMember(isField: true)));
+            var record = new Member(++_ids, NewName(), Type: null) { Fields = fields };
+            return (record, record with { Fields = Change(fields, isField: true) });
         }
 
         /// <summary>A task waits while the host changes, and a call is made afterward.</summary>

@@ -249,14 +249,19 @@ public sealed class StallTests : IDisposable
             described.Detail?.StartsWith("no node can serve") == true && described.Status == ProgramStatus.Stalled
         );
 
-    internal static async Task<string> ContractOfAsync(Delegate note, string name = "desk.note", string? tenant = null)
+    internal static Task<string> ContractOfAsync(Delegate note, string name = "desk.note", string? tenant = null) =>
+        tenant is null
+            ? WriteContractAsync(iridium => iridium.AddHostFunctions(host => host.Add(name, note)))
+            : WriteContractAsync(
+                iridium =>
+                    iridium.Services.AddSingleton<ITenantHostFunctions>(new Supplier(host => host.Add(name, note))),
+                tenant
+            );
+
+    internal static async Task<string> WriteContractAsync(Action<IIridiumBuilder> register, string? tenant = null)
     {
         var services = new ServiceCollection();
-        IIridiumBuilder iridium = services.AddIridium();
-        if (tenant is null)
-            iridium.AddHostFunctions(host => host.Add(name, note));
-        else
-            services.AddSingleton<ITenantHostFunctions>(new Supplier(host => host.Add(name, note)));
+        register(services.AddIridium());
         await using ServiceProvider provider = services.BuildServiceProvider();
         string file = Path.GetTempFileName();
         await provider.WriteHostContractAsync(file, tenant is null ? null : [tenant]);

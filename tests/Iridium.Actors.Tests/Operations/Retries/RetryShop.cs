@@ -17,6 +17,9 @@ internal sealed class RetryShop : IAsyncDisposable
     /// <summary>Whether the test crashes the node, or uses <see cref="Node"/> or <see cref="Store"/>.</summary>
     public bool NeedsOwnNode { get; set; }
 
+    /// <summary>The answer of the read-only <c>host.is_paid()</c>; null makes it fail.</summary>
+    public bool? IsPaid { get; set; } = false;
+
     public bool IsStarted => _tenant is not null || _node is not null;
 
     public TestNode Node => _node ?? throw NoOwnNode();
@@ -119,7 +122,17 @@ internal sealed class RetryShop : IAsyncDisposable
         functions.Add("other", (HostCallContext context, IdempotencyKey key, string what) =>
             Perform(context, key, what)
         );
+        functions.Add(
+            "is_paid",
+            () => IsPaid ?? throw new HostException("no answer"),
+            new HostFunctionOptions { IsReadOnly = true }
+        );
         functions.Add("slow", PerformSlowlyAsync);
+        functions.Add("slow_failure", async () =>
+        {
+            await Slow.Task;
+            throw new HostException("no reply");
+        });
         int attempts = 0;
         functions.Add(
             "flaky",

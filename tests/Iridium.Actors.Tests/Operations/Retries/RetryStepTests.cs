@@ -272,4 +272,24 @@ public sealed class RetryStepTests : RetryTestBase
         Assert.Equal("unknown", await Shop.ResultAsync<string>(call));
         Assert.Equal(["money"], Shop.Effects());
     }
+
+    [Fact]
+    public async Task The_failed_step_is_known_although_its_exception_has_the_text_of_a_later_one()
+    {
+        Shop.Break("ship");
+        await FailAsync(
+            """
+            def place():
+                try: host.step("ship")
+                except HostError as error: first = error
+                try: host.other("ship")
+                except HostError: pass
+                raise first
+            """
+        );
+
+        RetryRejectedException rejected = await RejectedAsync(RetryRejection.EffectAfterFailure, "host.other('ship')");
+
+        Assert.Contains("after host.step('ship') had failed", rejected.Message);
+    }
 }

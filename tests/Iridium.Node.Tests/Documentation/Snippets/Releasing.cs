@@ -41,6 +41,33 @@ internal static class Releasing
         return await RunAsync(builder, args);
     }
 
+    // begin-snippet: releasing-event
+    public enum Urgency
+    {
+        Normal,
+
+        [FormerName("High")]
+        Urgent,
+    }
+
+    public sealed record TicketBilled(
+        [FormerName("Email")] string Contact,
+        Urgency Urgency,
+        decimal Amount,
+        string Currency = "EUR"
+    );
+
+    // end-snippet
+
+    public sealed record TicketCharged(string Contact, long Cents);
+
+    public static void DeclareEvents(IIridiumBuilder iridium)
+    {
+        // begin-snippet: releasing-event-replaced
+        iridium.AddEvent<TicketBilled>("ticket.billed").AddEvent<TicketCharged>("ticket.charged");
+        // end-snippet
+    }
+
     private static async Task<WebApplication?> RunAsync(WebApplicationBuilder builder, string[] args)
     {
         WebApplication? started = null;

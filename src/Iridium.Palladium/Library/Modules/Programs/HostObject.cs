@@ -36,6 +36,8 @@ internal sealed class HostObject(string kind, string methods, DictObject? member
 
     public DictObject Fields => _fields!;
 
+    public HostObject With(DictObject fields) => new(Kind, _methods!, fields);
+
     /// <summary>
     /// The .NET object that was copied; null after a snapshot is restored or the object is sent in a call.
     /// </summary>

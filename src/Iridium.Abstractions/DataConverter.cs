@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Globalization;
-using System.Numerics;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
@@ -9,34 +8,31 @@ using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using Iridium.Palladium.Errors;
 using Iridium.Palladium.Host;
-using Iridium.Palladium.Library.Modules.Dates;
-using Iridium.Palladium.Library.Modules.Decimals;
-using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Exchange;
 
+/// <summary>Why data cannot be converted exactly.</summary>
+/// <param name="Path">The place inside the data, such as <c>.lines[0]</c>.</param>
+/// <param name="Problem">Such as "must be str, not bytes".</param>
+internal sealed record Mismatch(string Path, string Problem)
+{
+    /// <param name="whole">What the data is called, such as <c>result</c>.</param>
+    public string Describe(string whole) => $"{whole}{Path} {Problem}";
+}
+
 /// <summary>
-/// Finds what the serializer would change in an argument of a host function. It reads bytes as a Base64 string, drops a
-/// field that a record lacks, and gives a missing one 0.
+/// Converts arguments, results and events to the application's types, and finds what the serializer would change in
+/// them: it drops a field that a record lacks, and gives a missing one 0.
 /// </summary>
-/// <remarks>
-/// It has no bounds of its own, so it must see only values that <see cref="ValueWriter"/> has walked.
-/// </remarks>
-/// <param name="followsSchema">
-/// Whether the program knows the type by its JSON schema. It may then pass what it gets in results, such as a string
-/// for a date and a list for a set.
-/// </param>
-internal sealed class ArgumentCheck(JsonSerializerOptions options, bool followsSchema)
+/// <typeparam name="TValue">A program's value, or JSON where there is no VM, as in the HTTP client.</typeparam>
+internal abstract class DataConverter<TValue>(JsonSerializerOptions options)
 {
     private readonly ConcurrentDictionary<Type, Shape> _shapes = new();
-
-    /// <param name="Path">The place inside the argument, such as <c>.lines[0]</c>.</param>
-    /// <param name="Problem">Such as "must be str, not bytes".</param>
-    public sealed record Mismatch(string Path, string Problem);
+    private readonly ConcurrentDictionary<Type, (JsonTypeInfo Info, bool HasFormerNames)> _targets = new();
 
     /// <param name="Name">The type in Python, such as <c>list[int]</c>.</param>
     /// <param name="Check">Gets a value that is not None, and the nullability of the type's elements.</param>
-    public sealed record Shape(string Name, Func<Value, NullabilityInfo?, Mismatch?> Check);
+    public sealed record Shape(string Name, Func<TValue, NullabilityInfo?, Mismatch?> Check);
 
     /// <param name="IsChecked">
     /// False for a computed property, which a record from the host has when it is passed back.
@@ -57,19 +53,57 @@ internal sealed class ArgumentCheck(JsonSerializerOptions options, bool followsS
     }
 
     /// <returns>Null if .NET gets exactly that value.</returns>
-    public Mismatch? Find(Value value, Type type, NullabilityInfo? nullability) =>
+    public Mismatch? Find(TValue value, Type type, NullabilityInfo? nullability) =>
         Find(value, ShapeOf(type), type, nullability);
 
-    private static Mismatch? Find(Value value, Shape shape, Type type, NullabilityInfo? nullability)
+    /// <exception cref="JsonException">The JSON does not fit.</exception>
+    public object? Deserialize(ReadOnlySpan<byte> json, Type type)
     {
-        value = ValueWriter.PlainOf(value);
-        if (!value.IsNone)
-            return shape.Check(value, nullability);
-        return HostParameter.AllowsNone(type, nullability) ? null : Wrong(shape.Name, value);
+        (JsonTypeInfo info, bool hasFormerNames) = _targets.GetOrAdd(type, NewTarget, options);
+        if (!hasFormerNames)
+            return JsonSerializer.Deserialize(json, info);
+        var tree = JsonNode.Parse(json, new() { PropertyNameCaseInsensitive = options.PropertyNameCaseInsensitive });
+        return RecordFields.Rename(tree, type, options).Deserialize(info);
     }
 
-    private static Mismatch Wrong(string expected, Value value) =>
-        new("", $"must be {expected}, not {(value.IsNone ? "None" : Excerpt.Of(Classes.Of(value).Name))}");
+    private static (JsonTypeInfo, bool) NewTarget(Type type, JsonSerializerOptions options)
+    {
+        JsonSerializerOptions seeded = SeededComparer.AddTo(options);
+        seeded.MakeReadOnly();
+        return (seeded.GetTypeInfo(type), RecordFields.HasFormerNames(type, seeded, seen: []));
+    }
+
+    /// <summary>Returns what is converted in place of a value, such as the value of an enum's member.</summary>
+    protected virtual TValue PlainOf(TValue value) => value;
+
+    protected abstract bool IsNone(TValue value);
+
+    /// <summary>Returns the name of a value's type in Python.</summary>
+    protected abstract string TypeOf(TValue value);
+
+    /// <returns>Null if it is not a string.</returns>
+    protected abstract string? TextOf(TValue value);
+
+    /// <param name="name">The collection to make of them, such as <c>set[int]</c>.</param>
+    protected abstract bool TryGetItems(TValue value, string name, out ReadOnlySpan<TValue> items);
+
+    /// <returns>Null if it is neither a dict nor a record.</returns>
+    protected abstract (string Name, TValue Key, TValue Item)[]? EntriesOf(TValue value);
+
+    protected abstract Mismatch? FindInKey(TValue key, Type type);
+
+    protected abstract Shape ShapeOfScalar(Type type, string name);
+
+    private Mismatch? Find(TValue value, Shape shape, Type type, NullabilityInfo? nullability)
+    {
+        value = PlainOf(value);
+        if (!IsNone(value))
+            return shape.Check(value, nullability);
+        return RecordFields.AllowsNone(type, nullability) ? null : Wrong(shape.Name, value);
+    }
+
+    protected Mismatch Wrong(string expected, TValue value) =>
+        new("", $"must be {expected}, not {(IsNone(value) ? "None" : Excerpt.Of(TypeOf(value)))}");
 
     private Shape ShapeOf(Type type) => _shapes.GetOrAdd(type, static (type, self) => self.NewShape(type), this);
 
@@ -79,14 +113,10 @@ internal sealed class ArgumentCheck(JsonSerializerOptions options, bool followsS
         JsonTypeInfo info = options.GetTypeInfo(type);
         string name = PythonTypes.Of(type);
         Assembly converter = info.Converter.GetType().Assembly;
-        bool isOfIridium = converter == GetType().Assembly || converter == typeof(TupleConverter).Assembly;
+        bool isOfIridium = converter == typeof(TupleConverter).Assembly;
         bool isOfApplication = converter != typeof(JsonSerializer).Assembly && !isOfIridium;
         if (!isOfApplication && (name == "Any" || type.IsAssignableTo(typeof(JsonNode))))
-            return new Shape(name, (value, _) =>
-                HasBytes(value)
-                    ? new Mismatch("", "has bytes, which JSON lacks; decode them, or encode them as text")
-                    : null
-            );
+            return ShapeOfScalar(type, "Any");
         // The application's own converter, or its discriminator, decides what such a type is made from.
         if (isOfApplication || info.PolymorphismOptions is not null)
             return new Shape(name, (_, _) => null);
@@ -102,40 +132,13 @@ internal sealed class ArgumentCheck(JsonSerializerOptions options, bool followsS
             return new Shape(name, (value, nullability) => FindInDict(value, name, info, nullability));
         if (info.Kind == JsonTypeInfoKind.Enumerable || type.IsAssignableTo(typeof(ITuple)))
             return new Shape(name, (value, nullability) => FindInItems(value, name, info, nullability));
-        Shape scalar = ShapeOfScalar(type, name);
-        return followsSchema && name is "bytes" or "date" or "time" or "timedelta" or "datetime"
-            ? new Shape(scalar.Name, (value, _) => value.String is null ? scalar.Check(value, null) : null)
-            : scalar;
+        return ShapeOfScalar(type, name);
     }
 
-    private static Shape ShapeOfScalar(Type type, string name) =>
-        name switch
-        {
-            "str" => Simple(name, value => value.String is not null),
-            "bool" => Simple(name, value => value.IsBoolean),
-            "int" => Simple(name, IsInteger),
-            "bytes" => Simple(name, value => value.Ref is BytesObject),
-            "date" => Simple(name, value => value.Ref is DateObject),
-            "time" => Simple(name, value => value.Ref is TimeObject),
-            "timedelta" => Simple(name, value => value.Ref is TimeDeltaObject),
-            // A naive one would get the offset of whichever node runs the function.
-            "datetime" when type == typeof(DateTimeOffset) => Simple("a datetime with a time zone", value =>
-                value.Ref is DateTimeObject { Offset: not null }
-            ),
-            "datetime" => Simple(name, value => value.Ref is DateTimeObject),
-            "float" => Number(name, value => value.IsFloat || IsInteger(value), value => FitsFloat(value, type)),
-            "Decimal" => Number(
-                name,
-                value => value.Ref is DecimalObject || value.IsFloat || IsInteger(value),
-                FitsDecimal
-            ),
-            _ => new Shape(name, (_, _) => null),
-        };
-
-    private static Shape Simple(string name, Func<Value, bool> accepts) =>
+    protected Shape Simple(string name, Func<TValue, bool> accepts) =>
         new(name, (value, _) => accepts(value) ? null : Wrong(name, value));
 
-    private static Shape Number(string name, Func<Value, bool> accepts, Func<Value, bool> fits) =>
+    protected Shape Number(string name, Func<TValue, bool> accepts, Func<TValue, bool> fits) =>
         new(name, (value, _) => !accepts(value) ? Wrong(name, value)
             : fits(value) ? null
             : new Mismatch("", $"is too large or has too many digits for the host's {name}"));
@@ -150,57 +153,28 @@ internal sealed class ArgumentCheck(JsonSerializerOptions options, bool followsS
             .. Enum.GetValues(type).Cast<object>().Select(one => JsonSerializer.SerializeToElement(one, type, options)),
         ];
         if (members is not [{ ValueKind: JsonValueKind.String }, ..])
-            return Simple("int", IsInteger);
+            return ShapeOfScalar(type, "int");
         // The serializer combines "Low, High" for any enum, which gives a third member or none.
         bool isFlags = type.IsDefined(typeof(FlagsAttribute));
         return Simple($"the name of a {type.Name}", value =>
-            value.String is { } text
+            TextOf(value) is { } text
             && !long.TryParse(text, CultureInfo.InvariantCulture, out _)
             && (isFlags || !text.Contains(',') || members.Any(member => member.ToString() == text))
         );
     }
 
-    private static bool IsInteger(Value value) => value.IsInteger || value.Ref is BigIntegerObject;
-
-    /// <summary>
-    /// A float may be rounded to a narrower one, which is what that type means. An integer must be exact.
-    /// </summary>
-    private static bool FitsFloat(Value value, Type type)
+    /// <summary>Returns whether a decimal can hold all digits of a number. Parsing rounds one that it cannot.</summary>
+    protected static bool DecimalHolds(string text)
     {
-        BigInteger whole = value.IsFloat ? 0 : (value.Ref as BigIntegerObject)?.Number ?? value.Bits;
-        double wide = value.IsFloat ? value.Float : (double)whole;
-        double narrow =
-            type == typeof(float) ? (float)wide
-            : type == typeof(Half) ? (double)(Half)wide
-            : wide;
-        return value.IsFloat
-            ? double.IsFinite(narrow) == double.IsFinite(wide)
-            : double.IsFinite(narrow) && new BigInteger(narrow) == whole;
-    }
-
-    /// <summary>A float stands for its shortest digits, so 9.99 fits. Parsing rounds what does not.</summary>
-    private static bool FitsDecimal(Value value)
-    {
-        if (IsInteger(value) || value.Ref is DecimalObject { SmallDigits: >= 0, Exponent: >= -28 and <= 0 })
-            return true;
-        string text = value.Ref is DecimalObject number
-            ? DecimalText.Of(Heap.Unlimited(), number)
-            : value.Float.ToString(CultureInfo.InvariantCulture);
         return decimal.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out decimal parsed)
             && DigitsOf(parsed.ToString(CultureInfo.InvariantCulture)) == DigitsOf(text);
 
-        static string DigitsOf(string number) => number.Split('E')[0].Replace(".", "").Trim('-', '0');
+        static string DigitsOf(string number) => number.Split('E', 'e')[0].Replace(".", "").Trim('-', '0');
     }
 
-    private Mismatch? FindInItems(Value value, string name, JsonTypeInfo info, NullabilityInfo? nullability)
+    private Mismatch? FindInItems(TValue value, string name, JsonTypeInfo info, NullabilityInfo? nullability)
     {
-        // A set would drop the duplicates of any other collection.
-        if (value.Ref is not SetObject && name is ['s', 'e', 't', ..] && !followsSchema)
-            return Wrong(name, value);
-        if (
-            !ValueWriter.TryGetItems(value, out ReadOnlySpan<Value> items)
-            || value.Ref is SetObject && info.ElementType is null
-        )
+        if (!TryGetItems(value, name, out ReadOnlySpan<TValue> items))
             return Wrong(name, value);
         Type[] ofTuple = info.ElementType is null ? info.Type.GenericTypeArguments : [];
         if (info.ElementType is null && items.Length != ofTuple.Length)
@@ -218,39 +192,36 @@ internal sealed class ArgumentCheck(JsonSerializerOptions options, bool followsS
         return null;
     }
 
-    private Mismatch? FindInDict(Value value, string name, JsonTypeInfo info, NullabilityInfo? nullability)
+    private Mismatch? FindInDict(TValue value, string name, JsonTypeInfo info, NullabilityInfo? nullability)
     {
         if (EntriesOf(value) is not { } entries)
             return Wrong(name, value);
         NullabilityInfo? ofItems = ElementOf(nullability, info);
-        foreach (int index in entries.Indexes)
+        foreach ((string text, TValue key, TValue item) in entries)
         {
-            (Value key, Value item) = (entries.KeyAt(index), entries.ItemAt(index));
-            Type keyType =
-                followsSchema && key.String is not null && !info.KeyType!.IsEnum ? typeof(string) : info.KeyType!;
-            if ((key.IsNone ? Wrong(PythonTypes.Of(keyType), key) : Find(key, keyType, null)) is { } ofKey)
+            if (FindInKey(key, info.KeyType!) is { } ofKey)
                 return new Mismatch("", $"has a key that {ofKey.Problem}");
             if (Find(item, info.ElementType!, ofItems) is { } inner)
-                return inner with { Path = $".{NameOf(key)}{inner.Path}" };
+                return inner with { Path = $".{Excerpt.Of(text)}{inner.Path}" };
         }
         return null;
     }
 
-    private Mismatch? FindInRecord(Value value, JsonTypeInfo info, Dictionary<string, Field> fields, Field[] inOrder)
+    private Mismatch? FindInRecord(TValue value, JsonTypeInfo info, Dictionary<string, Field> fields, Field[] inOrder)
     {
         if (EntriesOf(value) is not { } entries)
             return Wrong("dict", value);
         Span<bool> isGiven = fields.Count <= 64 ? stackalloc bool[64] : new bool[fields.Count];
-        foreach (int index in entries.Indexes)
+        for (int index = 0; index < entries.Length; index++)
         {
-            (Value key, Value item) = (entries.KeyAt(index), entries.ItemAt(index));
+            (string key, _, TValue item) = entries[index];
             // Most records have their fields in the declared order, and a lookup that ignores case is slow.
-            Field? field = index < inOrder.Length && inOrder[index].Name == key.String ? inOrder[index] : null;
-            if (field is null && !fields.TryGetValue(ValueWriter.PlainOf(key).String ?? "", out field))
+            Field? field = index < inOrder.Length && inOrder[index].Name == key ? inOrder[index] : null;
+            if (field is null && !fields.TryGetValue(key, out field))
             {
                 if (info.Properties.Any(property => property.IsExtensionData))
                     continue;
-                return new Mismatch("", $"has the field '{NameOf(key)}', which the host's {info.Type.Name} lacks");
+                return new Mismatch("", $"has the field '{Excerpt.Of(key)}', which the host's {info.Type.Name} lacks");
             }
             if (isGiven[field.Index])
                 return new Mismatch("", $"has the field '{field.Name}' in two spellings");
@@ -324,35 +295,7 @@ internal sealed class ArgumentCheck(JsonSerializerOptions options, bool followsS
         && !property.PropertyType.IsValueType
         && options.GetTypeInfo(property.PropertyType).CreateObject is not null;
 
-    private static bool HasBytes(Value value)
-    {
-        value = ValueWriter.PlainOf(value);
-        DictObject? entries = EntriesOf(value);
-        for (int index = 0; index < entries?.End; index++)
-            if (entries.IsAt(index) && HasBytes(entries.ItemAt(index)))
-                return true;
-        ValueWriter.TryGetItems(value, out ReadOnlySpan<Value> items);
-        foreach (Value item in items)
-            if (HasBytes(item))
-                return true;
-        return value.Ref is BytesObject;
-    }
-
     private static NullabilityInfo? ElementOf(NullabilityInfo? collection, JsonTypeInfo info) =>
         collection?.ElementType
         ?? (collection?.GenericTypeArguments is [.., var last] && last.Type == info.ElementType ? last : null);
-
-    private static DictObject? EntriesOf(Value value)
-    {
-        if (value.Ref is not InstanceObject instance)
-            return value.Ref as DictObject;
-        var heap = Heap.Unlimited();
-        var members = new DictObject(heap);
-        foreach ((string name, Value member) in ValueWriter.MembersOf(instance))
-            members.Set(heap, name, member);
-        return members;
-    }
-
-    private static string NameOf(Value key) =>
-        key.Ref is HeapObject ? $"<{Classes.Of(key).Name}>" : Excerpt.Of(key.String ?? key.ToString());
 }

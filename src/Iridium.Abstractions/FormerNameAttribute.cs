@@ -1,8 +1,9 @@
 namespace Iridium.Palladium;
 
 /// <summary>
-/// Keeps a renamed host function, parameter or field of a record working for the versions that were compiled against
-/// its earlier name. Stubs show only the current name.
+/// Keeps a renamed host function, parameter, field of a record or member of an enum working for the versions that were
+/// compiled against its earlier name, and for the events that were published with it. Stubs show only the current
+/// name.
 /// </summary>
 /// <param name="name">
 /// The earlier name, as it was in C# or in Python. A function's name is given without its module.

@@ -45,6 +45,9 @@ internal sealed class PythonTypes(JsonSerializerOptions options)
     private readonly Dictionary<Type, string> _objects = [];
     private readonly Queue<Type> _toWrite = [];
 
+    /// <summary>The enums seen so far that a stub lists the members of.</summary>
+    public HashSet<Type> Enums { get; } = [];
+
     /// <summary>Returns the type name for an error message, where an object is a dict.</summary>
     public static string Of(Type type) => Of(type, one => one.IsEnum ? "str" : "dict");
 
@@ -75,6 +78,7 @@ internal sealed class PythonTypes(JsonSerializerOptions options)
         Array members = Enum.GetValues(type);
         if (members.Length is 0 or > MaxLiterals || type.IsDefined(typeof(FlagsAttribute), inherit: false))
             return "str";
+        Enums.Add(type);
         IEnumerable<string> names = members.Cast<object>().Select(one => JsonSerializer.Serialize(one, type, options));
         return $"Literal[{string.Join(", ", names.Distinct())}]";
     }
