@@ -108,6 +108,8 @@ items:
     href: ../reference/python.md
   - name: The Python library
     href: ../reference/python-library.md
+  - name: Checks of a script
+    href: ../reference/checks.md
   - name: Command line
     href: ../reference/cli.md
   - name: Shell

@@ -18,7 +18,7 @@ public enum SourceErrorKind
     /// <summary>A module does not define a name that is imported from it.</summary>
     ImportError = 4,
 
-    /// <summary>A library module or class does not have the requested attribute.</summary>
+    /// <summary>A library module, a class or an event does not have the requested attribute.</summary>
     AttributeError = 5,
 
     /// <summary>A name is not defined. The program can still run until it reaches that name.</summary>
@@ -33,10 +33,10 @@ public enum SourceErrorKind
     /// <summary>The code is valid but does not do what it appears to do.</summary>
     SyntaxWarning = 9,
 
-    /// <summary>A coroutine is created but never awaited.</summary>
+    /// <summary>The code is probably a mistake, such as a coroutine that is never awaited.</summary>
     RuntimeWarning = 10,
 
-    /// <summary>A Python encoding is not supported.</summary>
+    /// <summary>A Python encoding is not supported, or an event's data has no such key.</summary>
     LookupError = 11,
 
     /// <summary>

@@ -14,6 +14,8 @@ internal sealed record CompilationResult(
     ImmutableArray<SourceError> Warnings
 )
 {
+    public ImmutableArray<Palladium.Code.ConnectionUse> Connections { get; init; } = [];
+
     /// <summary>Returns <see cref="Image"/>.</summary>
     /// <exception cref="InvalidScriptException">The source has errors.</exception>
     public ProgramImage GetImage() => Image ?? throw new InvalidScriptException(Errors);

@@ -33,9 +33,19 @@ public sealed record Deployment
     /// </summary>
     public DeploymentPlan? Plan { get; init; }
 
-    /// <summary>The compiler's warnings, in the result of a deploy.</summary>
+    /// <summary>
+    /// The probable mistakes that were found when the version was deployed. The result of a deploy has all of them. A
+    /// version keeps the first 20, without those about what is unsupported in imported modules.
+    /// </summary>
     [JsonIgnore]
     public ImmutableArray<SourceError> Warnings { get; init; } = [];
+
+    [JsonInclude, JsonPropertyName("warnings")]
+    internal IReadOnlyList<SourceProblem> WarningsInJson
+    {
+        get => [.. Warnings.Select(SourceProblem.From)];
+        init => Warnings = ImmutableArray.CreateRange(value.Select(warning => warning.ToError()));
+    }
 
     /// <summary>
     /// The share of keys that the version is limited to; <see langword="null"/> if it was given to all.

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Text.Json.Serialization;
+using Iridium.Palladium.Errors;
 using static System.FormattableString;
 
 namespace Iridium.Actors;
@@ -81,6 +82,23 @@ public sealed record DeploymentPlan
     /// </summary>
     public ImmutableArray<string> UndefinedNames { get; init; } = [];
 
+    /// <summary>The probable mistakes in the source, as the version would keep them. They reject no deploy.</summary>
+    [JsonIgnore]
+    public ImmutableArray<SourceError> Warnings { get; init; } = [];
+
+    [JsonInclude, JsonPropertyName("warnings")]
+    internal IReadOnlyList<SourceProblem> WarningsInJson
+    {
+        get => [.. Warnings.Select(SourceProblem.From)];
+        init => Warnings = ImmutableArray.CreateRange(value.Select(warning => warning.ToError()));
+    }
+
+    /// <summary>One line for each warning that <see cref="UndefinedNames"/> does not already stand for.</summary>
+    internal IEnumerable<string> WarningLines =>
+        from warning in Warnings
+        where warning.Kind != SourceErrorKind.NameError || UndefinedNames.IsEmpty
+        select $"{warning.File}:{warning.Line}  {warning.Message}{(warning.Hint is null ? "" : $"; {warning.Hint}")}";
+
     /// <summary>
     /// Whether a call is newly failing or a name is undefined, so that the deploy needs
     /// <see cref="DeployOptions.AllowFailures"/>.
@@ -136,6 +154,8 @@ public sealed record DeploymentPlan
             yield return Line("undefined", $"{name}");
         if (UndefinedNames.Length > MaxShown)
             yield return Line("undefined", $"{UndefinedNames.Length - MaxShown:N0} more");
+        foreach (string warning in WarningLines)
+            yield return Line("warning", $"{warning}");
     }
 
     private IEnumerable<string> UpgradeLines()

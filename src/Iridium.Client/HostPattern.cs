@@ -32,6 +32,9 @@ internal static partial class HostPattern
             ? (port == 0 || port == url.Port) && (address is null || range.Contains(address))
             : MatchesName(pattern, url, isDefaultPort: true);
 
+    public static bool IsLoopback(string pattern) =>
+        RangeOf(pattern) is var (range, _) && IPAddress.IsLoopback(range.BaseAddress);
+
     private static bool MatchesName(string pattern, Uri url, bool isDefaultPort)
     {
         int colon = pattern.IndexOf(':', StringComparison.Ordinal);

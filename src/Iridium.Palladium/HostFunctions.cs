@@ -170,6 +170,9 @@ public sealed class HostFunctions
     /// </summary>
     internal IReadOnlyDictionary<string, string>? MissingGrants { get; init; }
 
+    /// <summary>Whether scripts are compiled for a node, which alone has grants to report.</summary>
+    internal bool IsOfNode => MissingGrants is not null;
+
     /// <summary>Returns a copy to which functions can be added, without the modules that are not granted.</summary>
     internal HostFunctions Copy(IReadOnlyDictionary<string, string>? missingGrants = null)
     {

@@ -17,6 +17,7 @@ public sealed class PythonScript
         Image = made.Image;
         Errors = made.Errors;
         Warnings = made.Warnings;
+        Connections = made.Connections;
         File = file;
         _verified = new Lazy<VerifiedImage>(Verify);
     }
@@ -35,6 +36,8 @@ public sealed class PythonScript
 
     /// <summary>The name of the source file.</summary>
     public string File { get; }
+
+    internal ImmutableArray<ConnectionUse> Connections { get; }
 
     internal HostFunctions? Host { get; }
 

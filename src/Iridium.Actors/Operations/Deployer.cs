@@ -4,6 +4,7 @@ using Iridium.Actors.Protocol;
 using Iridium.Actors.Store;
 using Iridium.Actors.Tenants;
 using Iridium.Palladium.Code;
+using Iridium.Palladium.Errors;
 using Iridium.Vm.Image;
 
 namespace Iridium.Actors.Operations;
@@ -64,17 +65,22 @@ internal sealed class Deployer(
     /// <param name="script">
     /// The settings of a durable script; null for a service, or to keep the deployment's settings.
     /// </param>
-    public async Task<Candidate> PrepareAsync(ProgramImage image, Template? script = null)
+    public async Task<Candidate> PrepareAsync(
+        ProgramImage image,
+        Template? script = null,
+        IEnumerable<SourceError>? warnings = null
+    )
     {
         Rollout? current = await FindAsync().ConfigureAwait(false);
-        return await PrepareAsync(image, script, current, rolledBackTo: 0).ConfigureAwait(false);
+        IEnumerable<StoredWarning> kept = StoredWarning.Of(warnings ?? [], image.File);
+        return await PrepareAsync(image, script, current, kept, rolledBackTo: 0).ConfigureAwait(false);
     }
 
     public async Task<Candidate> CompileAsync(ProgramSource source)
     {
         var client = new IridiumClient(tenant, context);
         var compiled = await client.CompileAsync(name, source, options, cancellationToken).ConfigureAwait(false);
-        return await PrepareAsync(compiled.GetImage()).ConfigureAwait(false);
+        return await PrepareAsync(compiled.GetImage(), warnings: compiled.Warnings).ConfigureAwait(false);
     }
 
     public async Task<Candidate> PrepareRollbackAsync()
@@ -89,7 +95,7 @@ internal sealed class Deployer(
             );
         Template template = await node.Catalog.GetTemplateAsync(tenant, earlier.Template.Hex).ConfigureAwait(false);
         var image = new ProgramImage(template.File, await store.Blobs.GetAsync(earlier.Image).ConfigureAwait(false));
-        return await PrepareAsync(image, template, current, earlier.Version).ConfigureAwait(false);
+        return await PrepareAsync(image, template, current, template.Warnings, earlier.Version).ConfigureAwait(false);
     }
 
     public async Task<DeploymentPlan> PlanAsync(Candidate candidate)
@@ -212,6 +218,7 @@ internal sealed class Deployer(
             Deployment = name,
             FromVersion = candidate.Template.Version - 1,
             ToVersion = candidate.Template.Version - (candidate.IsUnchanged ? 1 : 0),
+            Warnings = StoredWarning.In(candidate.Template),
         };
 
     /// <inheritdoc cref="DeploymentPlan.UndefinedNames"/>
@@ -261,6 +268,7 @@ internal sealed class Deployer(
         ProgramImage image,
         Template? settings,
         Rollout? current,
+        IEnumerable<StoredWarning> warnings,
         int rolledBackTo
     )
     {
@@ -294,6 +302,7 @@ internal sealed class Deployer(
             options.Arguments is { } arguments ? context.CheckStrings(arguments, nameof(options)) : settings.Arguments
         );
         template.Environment.AddRange(settings.Environment);
+        template.Warnings.AddRange(warnings);
         Sign(template, options);
         // A rollback keeps the current grants, so that it never brings back one that was taken away.
         template.Grants = options.Grants?.ToStored() ?? previous?.Template.Grants ?? "";

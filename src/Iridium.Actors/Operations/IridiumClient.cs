@@ -76,8 +76,12 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
     public Task<long> DiscardEventsAsync(EventQuery query, CancellationToken cancellationToken = default) =>
         Events.DiscardAsync(query, cancellationToken);
 
-    public async Task<IReadOnlyList<PythonModule>> GetStubsAsync(CancellationToken cancellationToken = default) =>
-        [.. (await GetGrantedAsync(new Grants(), cancellationToken).ConfigureAwait(false)).GetStubs()];
+    public async Task<IReadOnlyList<PythonModule>> GetStubsAsync(CancellationToken cancellationToken = default)
+    {
+        HostFunctions host = await GetGrantedAsync(new Grants(), cancellationToken).ConfigureAwait(false);
+        TenantConnections connections = await ReadConnectionsAsync(cancellationToken).ConfigureAwait(false);
+        return [.. host.GetStubs().Select(connections.AddTo)];
+    }
 
     /// <summary>
     /// Compiles Python against the tenant's host functions, in a worker of the tenant. A deploy does
@@ -127,7 +131,27 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
         TenantTools tools = await node.ToolsOfAsync(tenant).ConfigureAwait(false);
         HostFunctions host = await GetGrantedAsync(grants, cancellationToken).ConfigureAwait(false);
-        return await tools.CompileAsync(source, host, cancellationToken).ConfigureAwait(false);
+        CompilationResult compiled = await tools.CompileAsync(source, host, cancellationToken).ConfigureAwait(false);
+        if (compiled.Connections.IsEmpty)
+            return compiled;
+        TenantConnections connections = await ReadConnectionsAsync(cancellationToken).ConfigureAwait(false);
+        return compiled with { Warnings = connections.AddWarnings(compiled.Warnings, compiled.Connections, grants) };
+    }
+
+    private async Task<TenantConnections> ReadConnectionsAsync(CancellationToken cancellationToken)
+    {
+        NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
+        Grants grants = (await node.Tenants.GetAsync(tenant).ConfigureAwait(false)).Grants;
+        string[] defaults = context.Options.Modules.Http.AllowedHosts.Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        IReadOnlyList<SecretDescription> secrets = await Secrets.ListAsync(cancellationToken).ConfigureAwait(false);
+        return new(
+            tenant,
+            grants with
+            {
+                HttpHosts = grants.HttpHosts ?? defaults,
+            },
+            [.. secrets.Select(one => one.Name)]
+        );
     }
 
     public async Task<Deployment> DeployAsync(
@@ -141,7 +165,7 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         CompilationResult compiled = await CompileAsync(name, source, options, cancellationToken).ConfigureAwait(false);
         ProgramImage image = compiled.GetImage();
         Deployer deployer = await handle.OpenAsync(options, cancellationToken).ConfigureAwait(false);
-        Candidate candidate = await deployer.PrepareAsync(image).ConfigureAwait(false);
+        Candidate candidate = await deployer.PrepareAsync(image, warnings: compiled.Warnings).ConfigureAwait(false);
         Deployment deployed = await deployer.DeployAsync(candidate).ConfigureAwait(false);
         return deployed with { Warnings = compiled.Warnings };
     }

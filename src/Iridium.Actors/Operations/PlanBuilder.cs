@@ -162,6 +162,7 @@ internal sealed class PlanBuilder(Candidate candidate, long instances)
             StartFailure = StartFailure,
             Rejections = [.. _rejections],
             Items = [.. Items(), .. Warnings()],
+            Warnings = StoredWarning.In(candidate.Template),
             NewMigrations = previous.Version == 0 ? [] : [.. next.Migrations.Except(previous.Migrations)],
             ReplayedCalls = _replayed,
             FixedCalls = _fixed,

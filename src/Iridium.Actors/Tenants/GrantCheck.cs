@@ -1,5 +1,6 @@
 using System.Net;
 using Iridium.Palladium;
+using Iridium.Palladium.Code;
 using Iridium.Palladium.Errors;
 using Iridium.Palladium.Exchange;
 
@@ -62,6 +63,19 @@ internal sealed class GrantCheck(string tenant, Grants ofTenant, Grants ofDeploy
     public string? DenyName() => Deny(grants => grants.CallPrograms, "choose the names of children", "call-programs");
 
     public string? DenyEnd() => Deny(grants => grants.EndPrograms, "end other programs", "end-programs");
+
+    /// <summary>Returns <see cref="HostFunctions.MissingGrants"/>.</summary>
+    /// <param name="modules">The host's modules, each with the reason why it is denied, or null.</param>
+    public Dictionary<string, string> ListMissing(Dictionary<string, string?> modules)
+    {
+        var denials = new Dictionary<string, string?>(modules)
+        {
+            [ProgramGrantCheck.Call] = DenyCall(),
+            [ProgramGrantCheck.Start] = DenyStart(),
+            [ProgramGrantCheck.End] = DenyEnd(),
+        };
+        return denials.Where(one => one.Value is not null).ToDictionary(one => one.Key, one => one.Value!);
+    }
 
     public string? DenyModule(string module)
     {

@@ -118,6 +118,7 @@ internal sealed class ProgramCatalog(StoreSession session, TenantRegistry tenant
             RolledBackTo = template.RolledBackTo > 0 ? template.RolledBackTo : null,
             Author = template.Author.Length > 0 ? template.Author : null,
             Note = template.Note.Length > 0 ? template.Note : null,
+            Warnings = StoredWarning.In(template),
             Grants = Grants.FromStored(template.Grants),
             ExpireAfter =
                 template.ExpireAfter > 0
@@ -151,6 +152,7 @@ internal sealed class ProgramCatalog(StoreSession session, TenantRegistry tenant
             template.Arguments.Count
             + template.Environment.Count
             + 2 * template.HostFunctions.Count
+            + 4 * template.Warnings.Count
             + template.Migrations.Count;
         return EntryBytes + 2L * template.CalculateSize() + (long)StringBytes * strings;
     }

@@ -1,7 +1,6 @@
 using Iridium.Actors.Diagnostics;
 using Iridium.Actors.Workers;
 using Iridium.Palladium;
-using Iridium.Palladium.Code;
 using Iridium.Palladium.Errors;
 using Iridium.Palladium.Exchange;
 using Microsoft.Extensions.Logging;
@@ -60,10 +59,7 @@ internal sealed class TenantHosts(
         Dictionary<string, string?> denials = modules.ToDictionary(module => module, check.DenyModule);
         if (!modules.Contains("kv"))
             denials["kv"] = "it is off on this node; an operator can turn it on with iridium.modules.kv";
-        denials[ProgramGrantCheck.Call] = check.DenyCall();
-        denials[ProgramGrantCheck.Start] = check.DenyStart();
-        denials[ProgramGrantCheck.End] = check.DenyEnd();
-        return all.Copy(denials.Where(one => one.Value is not null).ToDictionary(one => one.Key, one => one.Value!));
+        return all.Copy(check.ListMissing(denials));
     }
 
     /// <summary>Returns a function's contract. It asks the suppliers only for one that the node lacks.</summary>

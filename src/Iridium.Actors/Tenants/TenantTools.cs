@@ -53,6 +53,6 @@ internal sealed class TenantTools(WorkerPool pool, Tenant tenant)
         Compiled compiled = await AskAsync<Compiled>(CompilationOf(source, host), cancellationToken)
             .ConfigureAwait(false);
         ProgramImage? image = compiled.Image is null ? null : new ProgramImage(source.File, compiled.Image);
-        return new CompilationResult(image, compiled.Errors, compiled.Warnings);
+        return new CompilationResult(image, compiled.Errors, compiled.Warnings) { Connections = compiled.Connections };
     }
 }

@@ -98,9 +98,13 @@ internal static class DeploymentRoutes
     private static SourceFile[] FilesOf(IEnumerable<PythonModule> modules) =>
         [.. modules.Select(module => new SourceFile(module.File, module.Text))];
 
+    /// <summary>Warnings quote the source, which a role such as call or operate may not see.</summary>
+    private static Deployment ForCaller(ApiRequest request, Deployment deployment) =>
+        request.Caller.HasAny(IridiumRoles.Read | IridiumRoles.Deploy) ? deployment : deployment with { Warnings = [] };
+
     private static async Task<DeploymentDetails> DescribeAsync(ApiRequest request)
     {
-        Deployment deployment = await FindAsync(request);
+        Deployment deployment = ForCaller(request, await FindAsync(request));
         DeploymentInterface found = await RolloutRoutes
             .HandleOf(request)
             .GetInterfaceAsync(deployment.Version, request.Cancellation);
@@ -111,10 +115,11 @@ internal static class DeploymentRoutes
         );
     }
 
-    private static Task<Deployment> SetStateAsync(ApiRequest request, StateRequest body)
+    private static async Task<Deployment> SetStateAsync(ApiRequest request, StateRequest body)
     {
         request.AuditDetail = body.State.ToName();
-        return RolloutRoutes.HandleOf(request).SetStateAsync(body.State, Authorize, request.Cancellation);
+        DeploymentHandle handle = RolloutRoutes.HandleOf(request);
+        return ForCaller(request, await handle.SetStateAsync(body.State, Authorize, request.Cancellation));
 
         void Authorize(DeploymentState current)
         {

@@ -22,6 +22,7 @@ internal static class DeploymentsPage
             new("Name", one => DeploymentLink(visit, one.Name), "name"),
             new("Version", VersionBadge),
             new("State", StateOf),
+            new("", one => When(!one.Warnings.IsEmpty, Badge("Warnings", "warn"))),
             new("~Kind", one => one.Kind),
             new("~File", one => (Html)$"""<code class="muted">{one.File}</code>""", "grow"),
             new("Deployed", one => Time(one.DeployedAt)),
@@ -68,7 +69,8 @@ internal static class DeploymentsPage
             <div id="result" data-keep aria-live="polite"></div>
             <div class="totals">{summary.RenderStatuses()}</div>
             <div class="columns">
-            <div>{sources.Render()}</div>
+            <div><div>{Warnings(visit, versions.FirstOrDefault(one => one.Version == shown))}</div>
+            {sources.Render()}</div>
             <div>{Card("Versions", $"""<ol class="list">{history}</ol>{LagNote(status)}""")}
             <div>{rejected}</div>
             {(canCall ? ProgramActions.CallForms(visit, code, current.Name, asksForKey: true) : None)}
@@ -92,6 +94,15 @@ internal static class DeploymentsPage
             $""" <span class="muted">next run {Time(deployment.NextOccurrence)}</span>"""
         );
         return $"{Badge($"{deployment.State}", isActive ? "good" : "warn")}{next}";
+    }
+
+    private static Html Warnings(Visit visit, Deployment? version)
+    {
+        Html rows = Each(version?.Warnings ?? [], warning => $"""
+                <li><span class="grow"><code>{warning.File}:{warning.Line}</code> {visit.Wording.Of(warning.Message)}<br>
+                  <span class="muted">{visit.Wording.Of(warning.Hint)}</span></span></li>
+                """);
+        return rows.IsEmpty ? None : Card("Warnings when it was deployed", $"""<ul class="list">{rows}</ul>""");
     }
 
     private static Html EmptyHint(Visit visit)

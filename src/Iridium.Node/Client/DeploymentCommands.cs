@@ -21,8 +21,11 @@ internal static partial class DeploymentCommands
         };
 
         string PathOf(ClientSession session) => RolloutCommands.PathOf(session.Get(deployment));
-        Command show = new ClientCommand("show", "Show a deployment's functions", [deployment], async session =>
-            session.Print(await session.Api.GetAsync<DeploymentDetails>(PathOf(session)), Describe)
+        Command show = new ClientCommand(
+            "show",
+            "Show a deployment's functions and warnings",
+            [deployment],
+            async session => session.Print(await session.Api.GetAsync<DeploymentDetails>(PathOf(session)), Describe)
         );
         Command versions = new ClientCommand("versions", "List a deployment's versions", [deployment], async session =>
             await session.PrintTableAsync(
@@ -33,7 +36,8 @@ internal static partial class DeploymentCommands
                 ("DEPLOYED", row => row.DeployedAt),
                 ("ROLLBACK TO", row => row.RolledBackTo),
                 ("AUTHOR", row => row.Author),
-                ("NOTE", row => row.Note)
+                ("NOTE", row => row.Note),
+                ("WARNINGS", row => row.Warnings.IsEmpty ? null : row.Warnings.Length)
             )
         );
         Command delete = JobCommands.DefineStart(
@@ -101,7 +105,8 @@ internal static partial class DeploymentCommands
         $"{details.Deployment.Name}, version {details.Deployment.Version}"
         + (details.Deployment.State == DeploymentState.Active ? "" : $", {details.Deployment.State.ToName()}")
         + (details.Deployment.NextOccurrence is { } next ? $", next scheduled for {ClientSession.Format(next)}" : "")
-        + string.Concat(details.Functions.Select(function => $"\n  {function.Signature}"));
+        + string.Concat(details.Functions.Select(function => $"\n  {function.Signature}"))
+        + string.Concat(details.Deployment.Warnings.Select(warning => $"\n{warning.ToText()}"));
 
     private static async Task ListAsync(ClientSession session)
     {

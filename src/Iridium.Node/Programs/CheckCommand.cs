@@ -1,4 +1,8 @@
 using System.Collections.Immutable;
+using System.Text.Json;
+using Iridium.Actors;
+using Iridium.Actors.Operations;
+using Iridium.Actors.Tenants;
 using Iridium.Node.Options;
 using Iridium.Node.Shell;
 using Iridium.Node.Text;
@@ -20,6 +24,8 @@ internal sealed class CheckCommand(TextWriter output, TextWriter errors, bool js
 {
     /// <summary>The full paths of the modules that were checked as part of a program.</summary>
     private readonly HashSet<string> _imported = [];
+
+    private bool _hasUncheckedConnections;
 
     /// <summary>The packages and data files that the options name.</summary>
     public PythonDependencies Dependencies { get; init; } = PythonDependencies.None;
@@ -67,16 +73,17 @@ internal sealed class CheckCommand(TextWriter output, TextWriter errors, bool js
             errors.WriteLine(
                 "If a missing module is a host module of your application, run `iridium stubs` in the program's folder."
             );
+        if (_hasUncheckedConnections)
+            errors.WriteLine("To check secrets and hosts too, run `iridium stubs` in the program's folder.");
         return found == 0 ? ExitCode.Ok : ExitCode.NotAProgram;
     }
 
     /// <summary>
-    /// A finding that does not keep a program from running, such as an undefined name, fails the check only in a file
-    /// that the command names. Unsupported code that is guarded or imported never does.
+    /// Of the findings that let a program run, only an undefined name rejects a deploy. So only that fails the check,
+    /// and only in a file that the command names.
     /// </summary>
     private static bool IsMistakeOfUser(ProgramError finding, HashSet<string> namedFiles) =>
-        finding.Kind != nameof(SourceErrorKind.UnsupportedWarning)
-        && namedFiles.Contains(Path.GetFullPath(finding.File));
+        finding.Kind == nameof(SourceErrorKind.NameError) && namedFiles.Contains(Path.GetFullPath(finding.File));
 
     /// <summary>
     /// Lists the files that probably import the others first. A folder without programs is returned itself, to be
@@ -119,10 +126,28 @@ internal sealed class CheckCommand(TextWriter output, TextWriter errors, bool js
             return Of(tests.Errors, tests.Warnings);
         }
         var files = new PythonFiles(path) { Imported = _imported, Dependencies = Dependencies };
+        TenantConnections? tenant = ReadConnections(Path.Combine(files.Folders[0], TenantConnections.StubFile));
+        var grants = new GrantCheck(tenant?.Tenant ?? "", tenant?.Grants ?? new Grants(), new Grants());
         PythonScript script = ProjectFile.IsInPackage(path)
             ? new ProjectFile(path, named, _imported, Dependencies).CompileModule(text)
-            : files.Compile(text, path);
-        return Of(script.Errors, script.Warnings);
+            : files.Compile(text, path, new HostFunctions { MissingGrants = grants.ListMissing([]) });
+        _hasUncheckedConnections |= tenant is null && !script.Connections.IsEmpty;
+        return Of(
+            script.Errors,
+            tenant?.AddWarnings(script.Warnings, script.Connections, new Grants()) ?? script.Warnings
+        );
+    }
+
+    private static TenantConnections? ReadConnections(string stub)
+    {
+        try
+        {
+            return File.Exists(stub) ? TenantConnections.FromStub(SourceFiles.ReadBytes(stub).Text ?? "") : null;
+        }
+        catch (Exception damage) when (damage is JsonException or ArgumentException)
+        {
+            throw new UnreadableFileException($"{stub} is damaged. Run `iridium stubs` again.");
+        }
     }
 
     private static IEnumerable<Finding> Of(IEnumerable<SourceError> errors, IEnumerable<SourceError> warnings) =>

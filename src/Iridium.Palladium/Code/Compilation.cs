@@ -11,4 +11,7 @@ internal sealed record Compilation(
     byte[]? Image,
     ImmutableArray<SourceError> Errors,
     ImmutableArray<SourceError> Warnings
-);
+)
+{
+    public ImmutableArray<ConnectionUse> Connections { get; init; } = [];
+}

@@ -28,6 +28,11 @@ internal sealed class HandlerReader(SourceModule module)
             ? Read(SourceModule.Read(code.Name, new SourceText(source, code.File))).Select(one => one.Handler)
             : [];
 
+    public static Handler[] Of(SourceModule module) =>
+        module.Errors.Source.Text.Contains(Package, StringComparison.Ordinal)
+            ? [.. Read(module).Select(one => one.Handler)]
+            : [];
+
     /// <summary>Reports the subscriptions that cannot work, and those to types that the host does not have.</summary>
     /// <param name="maySubscribe">Whether the module is the main one, or one that a test deploys.</param>
     /// <param name="findHost">Returns the stub of <c>host</c>.</param>
@@ -36,6 +41,9 @@ internal sealed class HandlerReader(SourceModule module)
         if (!module.Errors.Source.Text.Contains(Package, StringComparison.Ordinal))
             return;
         string[]? declared = null;
+        var published = new Lazy<string[]>(() =>
+            [.. new HandlerReader(module).PublishedTypes().Distinct().Take(Handler.Max)]
+        );
         foreach ((Handler handler, Span span) in Read(module))
         {
             declared ??= DeclaredIn(findHost()?.Text ?? "");
@@ -46,7 +54,7 @@ internal sealed class HandlerReader(SourceModule module)
                 || declared.Any(type => EventNames.Matches(handler.Pattern, type));
             if (!maySubscribe)
                 module.Errors.Add(SourceErrorKind.TypeError, span, "only the main module can have handlers", "move it");
-            else if (!isKnown)
+            else if (!isKnown && !published.Value.Any(type => EventNames.Matches(handler.Pattern, type)))
                 findings.Warnings.Add(
                     SourceErrorKind.RuntimeWarning,
                     span,
@@ -93,6 +101,12 @@ internal sealed class HandlerReader(SourceModule module)
             Reject(bare, "@on needs the type of the events, as in @on(\"ticket.created\")");
         return handlers;
     }
+
+    private IEnumerable<string> PublishedTypes() =>
+        module
+            .Names.Calls.Where(found => found.Call is { Function.LastName: "publish", Arguments.Length: > 0 })
+            .Select(found => _origins.StringOf(found.Call.Arguments[0].Value))
+            .OfType<string>();
 
     private bool IsOn(Expression function, Scope scope) =>
         _origins.Of(function, scope) is { } origin

@@ -43,6 +43,7 @@ internal sealed class LibraryCheck(
     /// <summary>The imports to omit, because their targets are missing and unused.</summary>
     private readonly HashSet<object> _unused = new(ReferenceEqualityComparer.Instance);
     private readonly HashSet<string> _missingModules = [];
+    private readonly HashSet<string> _entryPoints = [];
     private readonly HashSet<int> _reported = [];
     private readonly Dictionary<string, string?> _modulesOfNames = [];
     private readonly Dictionary<Scope, bool> _called = [];
@@ -52,10 +53,14 @@ internal sealed class LibraryCheck(
 
     private int _missing;
 
+    /// <summary>The functions that events start.</summary>
+    public IEnumerable<Handler> Handlers { get; init; } = [];
+
     /// <returns>The imports to omit.</returns>
     public IReadOnlySet<object> Run()
     {
         _read.UnionWith(own.NamesUsedFrom(importer.Name));
+        _entryPoints.UnionWith(Handlers.Select(handler => handler.Function));
         RecordExternalUses();
         if (findings.IsImported)
             findings.Placeholders.UnionWith(Placeholders.FindMembers(importer));
@@ -251,10 +256,8 @@ internal sealed class LibraryCheck(
             || import.Statement is Statement.ImportFrom { Level: 0 } from && IsLibrary(from.Module)
         );
 
-    /// <summary>
-    /// A node calls the functions of a main module that nothing else refers to. Only a node has grants to report.
-    /// </summary>
-    private bool MayBeCalledByNode => host?.MissingGrants is not null && !findings.IsImported;
+    /// <summary>A node calls the functions of a main module that nothing else refers to.</summary>
+    private bool MayBeCalledByNode => host is { IsOfNode: true } && !findings.IsImported;
 
     private HashSet<object> Unconditional => field ??= new(importer.Tree.Body, ReferenceEqualityComparer.Instance);
 
@@ -423,9 +426,18 @@ internal sealed class LibraryCheck(
             && _read.Contains(owner.Name)
             && own.UsedMembers.Contains(scope.Name);
         return _called[scope] =
-            (implicitly || byOthers || _read.Contains(scope.Name) || importer.Names.Members.Contains(scope.Name))
-            && IsCalled(scope.Parent);
+            (
+                implicitly
+                || byOthers
+                || IsEntryPoint(scope)
+                || _read.Contains(scope.Name)
+                || importer.Names.Members.Contains(scope.Name)
+            ) && IsCalled(scope.Parent);
     }
+
+    private bool IsEntryPoint(Scope function) =>
+        function.Parent?.Frame.Kind == ScopeKind.Module
+        && (_entryPoints.Contains(function.Name) || MayBeCalledByNode && Handler.IsFunction(function.Name));
 
     /// <summary>Whether a library module lacks a member that the program neither tests for nor imports.</summary>
     private bool LacksMember(string module, string member) =>

@@ -37,37 +37,7 @@ internal static class NoEffectCheck
     {
         foreach (Span tuple in module.Names.AssertedTuples)
             found.Add(SourceErrorKind.SyntaxWarning, tuple, ErrorMessages.AlwaysTrue);
-        HashSet<(Scope, string)> methods =
-        [
-            .. from type in module.Tree.Body.OfType<Statement.Class>()
-            from method in type.Body.OfType<Statement.Function>()
-            where MakesCoroutine(module, method)
-            select (module.Names[type], method.Name),
-        ];
-        foreach ((Expression.Call call, Scope scope) in module.Names.DroppedCalls)
-        {
-            string? name = call.Function switch
-            {
-                Expression.Name { Id: var id }
-                    when scope.Find(id) is null
-                        && module.Names.Binding[id].Count() == 1
-                        && MakesCoroutine(module, module.Names.Binding[id].First().Statement) => id,
-                Expression.Attribute(Expression.Name { Id: "self" }, var id, _)
-                    when methods.Contains((scope.Parent!, id)) => id,
-                _ => null,
-            };
-            string hint = scope.IsAsync
-                ? "write `await` before it"
-                : "pass it to asyncio.run(), or await it in an async function";
-            if (name is not null)
-                found.Add(SourceErrorKind.RuntimeWarning, call.Span, ErrorMessages.NeverAwaited(name), hint);
-        }
     }
-
-    // A decorator can turn a function into anything.
-    private static bool MakesCoroutine(SourceModule module, Statement statement) =>
-        statement is Statement.Function { IsAsync: true, Decorators.IsEmpty: true }
-        && !module.Names[statement].IsGenerator;
 
     private static void CheckTests(SourceModule module, ImmutableArray<Statement> body, bool isInFunction)
     {

@@ -49,6 +49,10 @@ internal sealed class ProgramCompiler(Func<string, PythonModule?> find, ProgramF
     /// <summary>The packages that <see cref="WarnOfReplacedCopies"/> has looked for.</summary>
     private readonly HashSet<string> _replaced = [];
 
+    private readonly List<ConnectionUse> _connections = [];
+
+    private HostDeclarations Declarations => field ??= new(_modules.GetValueOrDefault, () => find("host"));
+
     private ReachableCode Reachable => field ??= new ReachableCode(Find);
 
     /// <param name="source">The main module.</param>
@@ -92,9 +96,14 @@ internal sealed class ProgramCompiler(Func<string, PythonModule?> find, ProgramF
                 Files = files,
                 IsAlwaysImported = hasTests || required.Contains(module.Name),
             };
-            _unused.UnionWith(new LibraryCheck(module, findings, Find, own, host, hasTests).Run());
+            Handler[] handlers = HandlerReader.Of(module);
+            _unused.UnionWith(
+                new LibraryCheck(module, findings, Find, own, host, hasTests) { Handlers = handlers }.Run()
+            );
             HandlerReader.Check(module, findings, maySubscribe: !isImported || tests is not null, () => find("host"));
             WarnOfReplacedCopies(module, findings);
+            bool isDeployed = tests is null && (handlers.Length > 0 || host is { IsOfNode: true });
+            FindMistakes(module, handlers, isDeployed, hasTests);
             if (hasTests)
                 NoEffectCheck.RunOnTests(module);
         }
@@ -103,7 +112,7 @@ internal sealed class ProgramCompiler(Func<string, PythonModule?> find, ProgramF
         ImmutableArray<SourceError> warnings = Warnings();
         ImmutableArray<SourceError> errors = Errors();
         if (!errors.IsEmpty)
-            return new Compilation(null, errors, warnings);
+            return new Compilation(null, errors, warnings) { Connections = [.. _connections] };
         byte[] image = Write(explainsAsserts: tests is not null);
         if (image.Length > Vm.Isa.Limits.MaxImageBytes)
             throw new ProgramTooLargeException(
@@ -112,7 +121,24 @@ internal sealed class ProgramCompiler(Func<string, PythonModule?> find, ProgramF
             );
         // Some limits are detected only during code generation.
         errors = Errors();
-        return new Compilation(errors.IsEmpty ? image : null, errors, warnings);
+        return new Compilation(errors.IsEmpty ? image : null, errors, warnings) { Connections = [.. _connections] };
+    }
+
+    /// <summary>Runs the checks for code that is valid, but does not do what its author meant.</summary>
+    private void FindMistakes(SourceModule module, Handler[] handlers, bool isDeployed, bool hasTests)
+    {
+        // A package is usually someone else's code, which the author of the script cannot correct.
+        bool checksAll = isDeployed && !module.IsPackage && !module.Name.Contains('.');
+        if (!checksAll && !module.Names.Scopes.Any(scope => scope.IsAsync))
+            return;
+        var index = new ModuleIndex(module, _findings[module], _modules.GetValueOrDefault);
+        new CoroutineCheck(index, Declarations, handlers, hasTests).Run();
+        if (!checksAll)
+            return;
+        new DeclaredValueCheck(index, new DeclaredValues(index, Declarations, handlers), Declarations).Run();
+        AssignmentCheck.Run(index, handlers);
+        new InstanceCheck(index, handlers).Run();
+        _connections.AddRange(new ConnectionReader(index).Read().Take(ErrorList.MaxErrors - _connections.Count));
     }
 
     /// <summary>

@@ -54,7 +54,9 @@ internal static class StubWriter
                 classes.Append(CultureInfo.InvariantCulture, $"    {member.Name}: {type}\n");
                 classes.Append(Docstring(XmlDocumentation.SummaryOf(member.AttributeProvider as MemberInfo), "    "));
             }
-            if (members.Length == 0)
+            if (HasUndeclaredFields(info) && !methods.ContainsKey(name))
+                classes.Append("    def __getattr__(self, name: str) -> Any: ...\n");
+            else if (members.Length == 0)
                 classes.Append("    ...\n");
             classes.Append(methods.GetValueOrDefault(name)).Append('\n');
         }
@@ -75,6 +77,9 @@ internal static class StubWriter
         }
         return text.ToString();
     }
+
+    private static bool HasUndeclaredFields(JsonTypeInfo info) =>
+        info.Type.IsAbstract || info.PolymorphismOptions is not null || info.Properties.Any(one => one.IsExtensionData);
 
     /// <param name="isTaken">As in <see cref="PythonTypes.ForStub"/>.</param>
     public static string TypeOf(HostParameter parameter, PythonTypes types, bool isTaken)

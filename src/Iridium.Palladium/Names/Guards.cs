@@ -47,6 +47,10 @@ internal sealed class Guards(SourceText source)
 
     public bool Handles(SourceErrorKind kind, Span span) => (MaskAt(span) & Bit(kind)) != 0;
 
+    /// <summary>Whether the code catches an error by its name, and not merely among all others.</summary>
+    public bool Expects(SourceErrorKind kind, Span span) =>
+        Handles(kind, span) && (MaskAt(span) & AnyError) != AnyError;
+
     /// <summary>
     /// Whether the code expects that a name may be missing: it catches <c>NameError</c> by name, or depends on a
     /// feature test.

@@ -80,7 +80,7 @@ internal sealed class RuntimeTools(ImageCache images, IEngine engine)
             files,
             cancellationToken
         );
-        return new Compiled(script.Image, script.Errors, script.Warnings);
+        return new Compiled(script.Image, script.Errors, script.Warnings) { Connections = script.Connections };
 
         // A folder without __init__.py is a package too, and can be imported by itself.
         PythonModule? FindFolder(string name)

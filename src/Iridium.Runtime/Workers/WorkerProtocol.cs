@@ -105,7 +105,10 @@ internal sealed record Compile(SourceData Source, HostInterface Host) : WorkerRe
 
 /// <param name="Image">Null if there are errors.</param>
 internal sealed record Compiled(byte[]? Image, ImmutableArray<SourceError> Errors, ImmutableArray<SourceError> Warnings)
-    : WorkerResponse;
+    : WorkerResponse
+{
+    public ImmutableArray<Palladium.Code.ConnectionUse> Connections { get; init; } = [];
+}
 
 /// <summary>Verifies an image. The answer is <see cref="Examined"/>.</summary>
 internal sealed record Examine(Blob Image) : WorkerRequest;

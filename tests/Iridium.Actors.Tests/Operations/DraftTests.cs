@@ -147,10 +147,7 @@ public sealed class DraftTests : IDisposable
 
         CompilationResult result = await tenant.Client.GetDeploymentHandle("shop").CompileAsync(source);
 
-        Assert.Equal(
-            (2, "No module named 'payments'"),
-            (Assert.Single(result.Warnings).Line, result.Warnings[0].Message)
-        );
+        Assert.Equal((2, "No module named 'payments'"), (Assert.Single(result.Errors).Line, result.Errors[0].Message));
     }
 
     [Fact]

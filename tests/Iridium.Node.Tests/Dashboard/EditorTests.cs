@@ -117,6 +117,34 @@ public sealed class EditorTests(DashboardHost host)
     }
 
     [Fact]
+    public async Task A_warning_is_shown_in_the_editor_in_the_plan_and_with_its_version()
+    {
+        const string Warning = "this script may not reach crm.example.com";
+        using HttpClient client = await LogInAsync("admin");
+
+        Assert.Contains(Warning, await PostAsync("check"));
+        Assert.Contains(Warning, await PostAsync("plan"));
+        await PostAsync("deploy");
+        await host.Acme.DeployAsync("warned", new ProgramSource("def sync(): pass", "warned.py"));
+
+        string page = await client.GetStringAsync("product/deployment?name=warned&version=1");
+        Assert.Matches($"(?s){Warning}.*ask your administrator to allow it</span>", page);
+        Assert.DoesNotContain(Warning, await client.GetStringAsync("product/deployment?name=warned"));
+
+        async Task<string> PostAsync(string action)
+        {
+            using var form = Form(
+                ("source", "from iridium import http\ndef sync(): http.get('https://crm.example.com')")
+            );
+            using HttpResponseMessage response = await client.PostAsync(
+                $"product/{action}?name=warned&version=0",
+                form
+            );
+            return await response.Content.ReadAsStringAsync();
+        }
+    }
+
+    [Fact]
     public void Settings_that_could_change_a_policy_or_a_style_sheet_are_rejected()
     {
         IridiumDashboardOptions[] invalid =

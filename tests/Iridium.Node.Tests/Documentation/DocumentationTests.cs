@@ -89,16 +89,30 @@ public sealed class DocumentationTests
     /// A block can import the named blocks of its page, the samples, and the fake host functions of the samples.
     /// </summary>
     [Fact]
-    public void Every_Python_block_compiles() =>
-        Assert.Empty(
+    public void Every_Python_block_compiles_without_a_warning() =>
+        Assert.All(
             from page in Page.All
             // ReleasingTests deploys the scripts of this page, each against another release of its host.
             where page.Name != "docs/embed/releasing-your-application.md"
             let blocks = page.Blocks.Where(block => block.Language == "python").ToArray()
             from block in blocks
-            from error in PythonScript.Compile(block.Text, page.Name, name => FindModule(name, blocks)).Errors
-            select error.ToString()
+            from finding in Check(block.Text, page.Name, name => FindModule(name, blocks))
+            // A notebook's cell has its tools as variables.
+            where !(page.Name == "docs/embed/agents.md" && finding.Contains(": NameError: "))
+            select finding,
+            Assert.Fail
         );
+
+    [Fact]
+    public void The_samples_get_no_warning()
+    {
+        string[] folders = [Samples, HelpdeskScripts, "src/Iridium.Node/Demo"];
+        using var output = new StringWriter();
+
+        new CheckCommand(output, output, json: false).Run([.. folders.Select(one => Path.Combine(Page.Root, one))]);
+
+        Assert.Matches(@"^\d+ programs, no errors\.", output.ToString());
+    }
 
     [Fact]
     public async Task Snippets_and_generated_sections_are_current()
@@ -148,6 +162,13 @@ public sealed class DocumentationTests
 
     [Fact]
     public void The_sandbox_example_runs() => Assert.Equal(["we do not deliver to CH"], Embedding.CheckOrder());
+
+    private static IEnumerable<string> Check(string source, string file, Func<string, PythonModule?> find)
+    {
+        var node = new HostFunctions { MissingGrants = new Dictionary<string, string>() };
+        PythonScript script = PythonScript.Compile(source, file, find, node);
+        return script.Errors.Concat(script.Warnings).Select(finding => finding.ToText());
+    }
 
     private static PythonModule? FindModule(string name, CodeBlock[] blocks) =>
         blocks.LastOrDefault(block => Path.GetFileNameWithoutExtension(block.File) == name) is { } named

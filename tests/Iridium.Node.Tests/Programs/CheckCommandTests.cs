@@ -108,7 +108,7 @@ public sealed class CheckCommandTests : IDisposable
         new CheckCommand(_output, _errors, json: false).Run([_folder.Path]);
         Assert.Contains("SyntaxWarning: assertion is always true", _output.ToString());
         Assert.Contains("idle.py:6:9: RuntimeWarning: coroutine 'save' is never awaited", _output.ToString());
-        Assert.Equal("1 program, 3 errors.\n", _errors.ToString());
+        Assert.Equal("1 program, no errors, 3 warnings.\n", _errors.ToString());
     }
 
     [Fact]

@@ -80,6 +80,17 @@ public sealed class RoleTests(SecuredApplication app) : IClassFixture<SecuredApp
         (await app.SendAsync($"DELETE {job}", null, deploy)).Is(403);
     }
 
+    [Theory]
+    [InlineData(IridiumRoles.Read, 1), InlineData(IridiumRoles.Call, 0)]
+    public async Task Warnings_quote_the_source_so_a_mere_caller_gets_none(IridiumRoles role, int count)
+    {
+        await app.Client.ForTenant("warned").DeployAsync("shop", new ProgramSource("n = 0\ndef f(): n = 1", "shop.py"));
+
+        Reply reply = await app.SendAsync("GET /deployments/shop", null, await app.CreateTokenAsync(role, "warned"));
+
+        Assert.Equal(count, reply.Is(200).Json.GetProperty("deployment").GetProperty("warnings").GetArrayLength());
+    }
+
     [Fact]
     public async Task Pausing_needs_operate_and_only_deploy_disables_or_undoes_that()
     {
