@@ -99,7 +99,8 @@ internal static class DeploymentsPage
     private static Html Warnings(Visit visit, Deployment? version)
     {
         Html rows = Each(version?.Warnings ?? [], warning => $"""
-                <li><span class="grow"><code>{warning.File}:{warning.Line}</code> {visit.Wording.Of(warning.Message)}<br>
+                <li><span class="grow"><code>{warning.File}:{warning.Line}</code>
+                  {visit.Wording.Of(warning.Message)}<br>
                   <span class="muted">{visit.Wording.Of(warning.Hint)}</span></span></li>
                 """);
         return rows.IsEmpty ? None : Card("Warnings when it was deployed", $"""<ul class="list">{rows}</ul>""");

@@ -21,6 +21,14 @@ internal sealed class CoroutineCheck(ModuleIndex index, HostDeclarations host, H
         .. ConnectionReader.Methods.Append("request").Select(name => $"httpx.AsyncClient().{name}"),
     ];
 
+    private static readonly HashSet<string> TakeData =
+    [
+        "iridium.publish",
+        "json.dumps",
+        "decimal.Decimal",
+        .. "print str len int float bool round sum".Split(' ').Select(name => $"builtins.{name}"),
+    ];
+
     private readonly Dictionary<IndexedVariable, bool> _isLost = [];
     private readonly HashSet<string> _handlers = [.. handlers.Select(handler => handler.Function)];
 
@@ -131,8 +139,7 @@ internal sealed class CoroutineCheck(ModuleIndex index, HostDeclarations host, H
             Expression.Conditional either => place.Is(either.Test) || IsLost(place.Parent, depth + 1),
             Expression.Comprehension items => !(place.Is(items.Element) || place.Is(items.Value))
                 || place.Parent.Parent!.Syntax is Statement.Evaluation,
-            Expression.Call call => index.OriginOf(call.Function) is var origin
-                && (origin is "builtins.print" or "builtins.str" or "builtins.len" || host.FindFunction(origin) is { }),
+            Expression.Call or Expression.Dict or Expression.Sequence => IsTakenAsData(place, depth),
             Statement.Return => place.Scope.IsAsync && _handlers.Contains(place.Scope.QualifiedName),
             Statement.Assignment([Expression.Name name], _, _) => IsLost(index.VariableOf(name), depth),
             Statement.Annotation { Target: Expression.Name name } => IsLost(index.VariableOf(name), depth),
@@ -140,10 +147,29 @@ internal sealed class CoroutineCheck(ModuleIndex index, HostDeclarations host, H
             _ => false,
         };
 
+    /// <summary>Whether a value, by itself or in a display, goes to a function that awaits nothing.</summary>
+    private bool IsTakenAsData(Place place, int depth) =>
+        place.Parent!.Syntax switch
+        {
+            Expression.Dict or Expression.Sequence => depth < ModuleIndex.MaxDepth
+                && IsTakenAsData(place.Parent, depth + 1),
+            Expression.Call call when index.OriginOf(call.Function) is { } origin => TakeData.Contains(origin)
+                || host.FindFunction(origin) is not null,
+            _ => false,
+        };
+
     private bool IsLost(IndexedVariable variable, int depth)
     {
         if (_isLost.TryAdd(variable, false))
-            _isLost[variable] = variable.Reads.TrueForAll(read => IsLost(read, depth + 1));
+            _isLost[variable] =
+                variable.Reads.TrueForAll(read => IsLost(read, depth + 1))
+                || variable.Bindings.Count == 1 && variable.Reads.Exists(ReadsField);
         return _isLost[variable];
+
+        // In `job = task or work()`, the variable can hold something that has the field.
+        bool ReadsField(Place read) =>
+            variable.OnlyValue is Expression.Call
+            && read.Parent!.Syntax is Expression.Attribute or Expression.Subscript
+            && IsLost(read, depth + 1);
     }
 }

@@ -14,8 +14,14 @@ internal sealed class DeclaredValueCheck(ModuleIndex index, DeclaredValues value
         .. "get keys values items copy pop popitem setdefault update clear fromkeys".Split(' '),
     ];
 
-    /// <summary>The fields that the module adds to some value, or tests for. They need no declaration.</summary>
-    private readonly HashSet<string> _optional = [.. index.Module.Names.OptionalMembers];
+    /// <summary>The fields that the module adds to a record, or tests for. They need no declaration.</summary>
+    private readonly HashSet<string> _optional = [];
+
+    /// <summary>
+    /// The fields whose use may be guarded, as by <c>if data.get("x")</c>, or that are added to a value that could be a
+    /// record. Reading one is no error.
+    /// </summary>
+    private readonly HashSet<string> _doubtful = [];
 
     /// <summary>Whether the module adds fields to a record without naming them, as with <c>update</c>.</summary>
     private bool _extendsRecords;
@@ -56,13 +62,22 @@ internal sealed class DeclaredValueCheck(ModuleIndex index, DeclaredValues value
     {
         switch (place.Syntax)
         {
-            case Expression.Comparison(Expression.Constant { Value: string key }, [("in" or "not in", _)], _):
-                _optional.Add(key);
+            case Expression.Comparison(Expression.Constant { Value: string key }, [("in" or "not in", var owner)], _):
+                NoteOptional(owner, key);
                 break;
-            case Expression.Subscript(_, Expression.Constant { Value: string key }, _) when place.IsTarget:
-                _optional.Add(key);
+            case Expression.Call({ LastName: "hasattr" or "getattr" or "setattr" }, [var owner, var name, ..], _)
+                when name.Value is Expression.Constant { Value: string key }:
+                NoteOptional(owner.Value, key);
                 break;
-            case Expression.Subscript item when place.IsTarget:
+            case Expression.Call get when DeclaredValues.AsField(get) is var (owner, key) && MayBeRecord(owner):
+                _doubtful.Add(key);
+                break;
+            case Expression target
+                when place is { IsTarget: true, Parent.Syntax: not Statement.Augmentation }
+                    && DeclaredValues.AsField(target) is var (owner, key):
+                NoteOptional(owner, key);
+                break;
+            case Expression.Subscript { Index: not Expression.Constant } item when place.IsTarget:
                 _extendsRecords |= values.Of(item.Value)?.Fields is not null;
                 break;
             case Expression.Attribute(var owner, "update" or "setdefault", _):
@@ -71,12 +86,25 @@ internal sealed class DeclaredValueCheck(ModuleIndex index, DeclaredValues value
         }
     }
 
+    private void NoteOptional(Expression owner, string name)
+    {
+        if (values.Of(owner)?.Fields is not null)
+            _optional.Add(name);
+        else if (MayBeRecord(owner))
+            _doubtful.Add(name);
+    }
+
+    /// <summary>In <c>payload["emial"] = data.emial</c>, the script's own dict says nothing about the event.</summary>
+    private bool MayBeRecord(Expression value) =>
+        value is not Expression.Name name
+        || name.Id != "self" && index.VariableOf(name).OnlyValue is not Expression.Dict;
+
     private void CheckField(Expression access, Expression owner, string name)
     {
         if (values.Of(owner) is not { Fields: { } fields } record || fields.ContainsKey(name))
             return;
         bool isOfDict = access is Expression.Attribute && (DictMethods.Contains(name) || name is ['_', '_', ..]);
-        if (isOfDict || _optional.Contains(name) || host.IsFormerName(name))
+        if (isOfDict || _optional.Contains(name) || host.RenamedFrom(name).Any(fields.ContainsKey))
             return;
         string? correction = FindCorrection(owner, name, fields);
         bool mayExist = record.IsOpen || _extendsRecords;
@@ -94,13 +122,13 @@ internal sealed class DeclaredValueCheck(ModuleIndex index, DeclaredValues value
             access is Expression.Attribute ? SourceErrorKind.AttributeError : SourceErrorKind.LookupError;
         if (index.Module.Names.Guards.Expects(kind, span))
             return;
-        bool isCertain = !mayExist && record.IsOfEvent && !index.Module.Names.Guards.Handles(kind, span);
+        bool isCertain =
+            !mayExist
+            && record.IsOfEvent
+            && !_doubtful.Contains(name)
+            && !index.Module.Names.Guards.Handles(kind, span);
         if (access is Expression.Call)
-        {
             index.Warn(span, $"{message}, so get() never finds it", hint);
-            // As in `if data.get("x"): print(data["x"])`, which does not fail.
-            _optional.Add(name);
-        }
         else if (isCertain)
             index.Module.Errors.Add(kind, span, message, hint);
         else

@@ -14,8 +14,9 @@ internal sealed partial class HostDeclarations(Func<string, SourceModule?> findI
 
     private Stub OfEvents => field ??= new Stub(findHost() is { IsStub: true } host ? host.Text : "", isOfEvents: true);
 
-    /// <summary>Whether a stub that has been read gives some field this former name, which still works.</summary>
-    public bool IsFormerName(string name) => _stubs.Values.Append(OfEvents).Any(stub => stub.Former.Contains(name));
+    /// <summary>Returns the current names of the fields that have a former name, which still works.</summary>
+    public IEnumerable<string> RenamedFrom(string name) =>
+        _stubs.Values.Append(OfEvents).SelectMany(stub => stub.Renamed[name]);
 
     /// <param name="origin">A qualified name, such as <c>crm.find</c>.</param>
     public (Statement.Function Function, DeclaredType? Result)? FindFunction(string? origin) =>
@@ -66,9 +67,10 @@ internal sealed partial class HostDeclarations(Func<string, SourceModule?> findI
             ? _stubs.GetOrAdd(module, _ => new Stub(stub.Errors.Source.Text, isOfEvents: false))
             : null;
 
+    /// <summary>Finds a renamed member in the JSON of a contract.</summary>
     [GeneratedRegex(
         """
-            "formerNames":\[(?:"([^"]*)",?)*
+            "(\w+)":\{[^{}]*"formerNames":\[(?:"([^"]*)",?)*
             """
     )]
     private static partial Regex FormerNames();
@@ -84,10 +86,10 @@ internal sealed partial class HostDeclarations(Func<string, SourceModule?> findI
 
         public Stub(string text, bool isOfEvents)
         {
-            Former =
-            [
-                .. FormerNames().Matches(text).SelectMany(one => one.Groups[1].Captures).Select(one => one.Value),
-            ];
+            Renamed = FormerNames()
+                .Matches(text)
+                .SelectMany(member => member.Groups[2].Captures, (member, former) => (member, former))
+                .ToLookup(one => one.former.Value, one => one.member.Groups[1].Value);
             Statement[] body = Parse(text);
             Statement.Class[] classes = [.. body.OfType<Statement.Class>()];
             foreach (Statement.Class type in classes)
@@ -124,7 +126,7 @@ internal sealed partial class HostDeclarations(Func<string, SourceModule?> findI
 
         public Dictionary<string, (Statement.Function, DeclaredType?)> Functions { get; } = [];
 
-        public HashSet<string> Former { get; }
+        public ILookup<string, string> Renamed { get; }
 
         public List<(string Type, DeclaredType? Data)> Events { get; } = [];
 

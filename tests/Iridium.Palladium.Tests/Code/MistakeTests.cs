@@ -35,7 +35,7 @@ public sealed class MistakeTests
         Paid,
     }
 
-    public sealed record Customer(string Name);
+    public sealed record Customer([FormerName("Label")] string Name);
 
     public sealed record Line(string Text, decimal Price);
 
