@@ -72,6 +72,8 @@ items:
     href: ../write-scripts/files.md
   - name: Change running code
     href: ../write-scripts/changing-running-code.md
+  - name: Try a change on last week's events
+    href: ../write-scripts/backtests.md
   - name: Deploy script versions
     href: ../write-scripts/deploying-script-versions.md
 - name: Operate Iridium

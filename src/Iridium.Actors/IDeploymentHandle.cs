@@ -27,8 +27,8 @@ public interface IDeploymentHandle
     Task<ProgramSource?> GetSourceAsync(int? version = null, CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// Tries a new version on copies of instances, and replays their recent calls on it. It changes nothing, and calls
-    /// nothing outside.
+    /// Tries a new version on copies of instances, replays their recent calls on it, and runs a <see cref="Backtest"/>
+    /// of the logged events. It changes nothing, and calls only read-only host functions.
     /// </summary>
     /// <param name="source">The next version.</param>
     /// <param name="options">The options that the version would be deployed with.</param>

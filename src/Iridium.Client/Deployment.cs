@@ -126,7 +126,7 @@ public sealed record DeployOptions
     public bool Force { get; init; }
 
     /// <summary>
-    /// Whether to deploy although replayed calls are newly failing, or the source reads an undefined name.
+    /// Whether to deploy although calls or runs are newly failing, or the source reads an undefined name.
     /// <see cref="Force"/> does not imply it.
     /// </summary>
     public bool AllowFailures { get; init; }
@@ -138,7 +138,7 @@ public sealed record DeployOptions
 
     /// <summary>
     /// How many instances the plan tries, as far as it gets in 20 seconds. The default is 100.
-    /// <see cref="int.MaxValue"/> tries all, without a time limit.
+    /// <see cref="int.MaxValue"/> tries all, without a time limit, and lifts the budget of the backtest.
     /// </summary>
     public int PlanInstances { get; init; } = 100;
 
@@ -151,7 +151,10 @@ public sealed record DeployOptions
     /// </summary>
     public int? ExpectedVersion { get; init; }
 
-    /// <summary>Is told after each instance that the plan has tried. The HTTP client does not tell it.</summary>
+    /// <summary>
+    /// Is told after each instance that the plan has tried, and after each batch of its backtest, whose subjects are
+    /// added to the total when it begins. The HTTP client does not tell it.
+    /// </summary>
     public IProgress<OperationProgress>? Progress { get; init; }
 }
 

@@ -81,11 +81,20 @@ public sealed record DeploymentPlan
     /// </summary>
     public ImmutableArray<string> UndefinedNames { get; init; } = [];
 
+    /// <summary>The events that wait for the deployment. The new version's handlers would get them.</summary>
+    public long WaitingEvents { get; init; }
+
     /// <summary>
-    /// Whether a call is newly failing or a name is undefined, so that the deploy needs
+    /// What both versions would have done with the logged events. It is <see langword="null"/> if neither has a
+    /// handler, or if there is a <see cref="StartFailure"/>.
+    /// </summary>
+    public Backtest? Backtest { get; init; }
+
+    /// <summary>
+    /// Whether a call or a run is newly failing or a name is undefined, so that the deploy needs
     /// <see cref="DeployOptions.AllowFailures"/>.
     /// </summary>
-    public bool HasFailures => NewlyFailingCalls > 0 || !UndefinedNames.IsEmpty;
+    public bool HasFailures => NewlyFailingCalls > 0 || Backtest?.NewlyFailingRuns > 0 || !UndefinedNames.IsEmpty;
 
     /// <summary>
     /// Whether a copy rejected the upgrade or a new instance cannot start, so that the deploy needs
@@ -106,7 +115,10 @@ public sealed record DeploymentPlan
     public string ToText() =>
         FromVersion == ToVersion
             ? $"{Deployment}: version {FromVersion} has this source already"
-            : string.Join('\n', [Headline(), .. FailureLines(), .. UpgradeLines(), .. ReplayLines()]);
+            : string.Join(
+                '\n',
+                [Headline(), .. FailureLines(), .. UpgradeLines(), .. ReplayLines(), .. BacktestLines()]
+            );
 
     private string Headline()
     {
@@ -142,6 +154,11 @@ public sealed record DeploymentPlan
     {
         foreach (PlanItem item in Items)
             yield return Line(LabelOf(item.Kind), $"{item.Text}");
+        if (WaitingEvents > 0)
+            yield return Line(
+                "waiting",
+                $"{WaitingEvents:N0} {(WaitingEvents == 1 ? "event" : "events")}, for the new handlers"
+            );
         var reasons = Rejections.GroupBy(rejection => rejection.Reason).Take(MaxShown).ToArray();
         foreach (IGrouping<string, UpgradeRejection> same in reasons)
         {
@@ -172,6 +189,37 @@ public sealed record DeploymentPlan
         yield return Invariant($"Replayed {ReplayedCalls:N0} recent {calls}: {string.Join(", ", counts)}");
         foreach (ReplayDifference difference in Differences.Take(MaxShown))
             yield return $"  {difference.Program}  {difference.Call}  {difference.Description}";
+    }
+
+    private IEnumerable<string> BacktestLines()
+    {
+        if (Backtest is not { TotalSubjects: > 0 } backtest)
+            yield break;
+        yield return $"Backtest of {backtest.Coverage}";
+        var rows = backtest.Compare().ToArray();
+        int width = rows.Max(row => row.Name.Length);
+        foreach ((string name, long? current, long draft) in rows)
+        {
+            string before = current is null || current == draft ? "" : Invariant($"{current:N0} -> ");
+            yield return Invariant($"  {name.PadRight(width)}  {before}{draft:N0}");
+        }
+        if (backtest is { Current: not null, ChangedSubjects: [_, ..] changed })
+        {
+            string others = changed.Length > MaxShown ? Invariant($" and {changed.Length - MaxShown:N0} more") : "";
+            yield return Line("differs", $"{string.Join(", ", changed.Take(MaxShown))}{others}");
+        }
+        foreach (BacktestFailure failure in backtest.Failures)
+        {
+            string error = $"{failure.Location}  {failure.Error}".TrimStart();
+            string runs = failure.Runs == 1 ? "1 run, of" : Invariant($"{failure.Runs:N0} runs, such as one of");
+            string excuse = failure.Excuse is null ? "" : $"; {failure.Excuse}";
+            yield return Line(
+                failure.Excuse is null ? "failing" : "warning",
+                $"{error}\n{runs} {failure.Subject}{excuse}"
+            );
+        }
+        foreach (string caveat in backtest.ListCaveats())
+            yield return Line("note", $"{caveat}");
     }
 
     private static string Line(string label, FormattableString text) =>

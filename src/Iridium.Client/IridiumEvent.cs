@@ -6,8 +6,8 @@ namespace Iridium.Actors;
 /// <summary>Something that has happened in a tenant, with the attributes of a CloudEvent.</summary>
 public sealed record IridiumEvent
 {
-    /// <summary>The depth of the events that the running host function causes.</summary>
-    internal static readonly AsyncLocal<int> AmbientDepth = new();
+    /// <summary>What the events inherit that the running host function causes.</summary>
+    internal static readonly AsyncLocal<(int Depth, string? Cause)> Ambient = new();
 
     /// <summary>A handler's argument adds a few levels, and programs exchange data up to 64 deep.</summary>
     private static readonly JsonSerializerOptions Format = new(PythonJson.Default) { MaxDepth = 47 };
@@ -45,7 +45,13 @@ public sealed record IridiumEvent
     /// How many events in a row have caused this one. At 20 it becomes a failure, which ends a loop. An event that is
     /// created in a host function gets its depth by itself, so only code that stores and relays events sets it.
     /// </summary>
-    public int Depth { get; init; } = AmbientDepth.Value;
+    public int Depth { get; init; } = Ambient.Value.Depth;
+
+    /// <summary>
+    /// Identifies the host call in which the event was created, so that a backtest feeds it in only when a copy makes
+    /// that call; otherwise <see langword="null"/>. Code that stores and relays events passes it on unchanged.
+    /// </summary>
+    public string? Cause { get; init; } = Ambient.Value.Cause;
 
     /// <summary>Validates an event, and returns its data as JSON; null if that is bytes.</summary>
     /// <exception cref="ArgumentException">An attribute is invalid, or the data cannot be serialized.</exception>
@@ -57,6 +63,10 @@ public sealed record IridiumEvent
         EventNames.ValidateSource(published.Source);
         if (published.Subject is not null)
             EventNames.ValidateSubject(published.Subject);
+        if (published.Cause?.Length > 3 * Names.MaxBytes)
+            throw new ArgumentException(
+                "The event's cause is too long. Pass on the one that Iridium has set, or none."
+            );
         if (published.Depth < 0)
             throw new ArgumentException("The event's depth must not be negative.");
         try

@@ -102,14 +102,18 @@ internal sealed class Pipeline(IServiceProvider services, Site site)
         {
             if (HttpMethods.IsPost(context.Request.Method))
                 await ReadFormAsync(context, route, deadline.Token);
+            SetHeaders(context.Response, route);
             body = await route.Render(visit);
         }
         catch (Exception failure) when (StatusOf(failure) is { } status)
         {
-            context.Response.StatusCode = status;
             string? limit = (failure as QuotaExceededException)?.Limit ?? (failure as PayloadTooLargeException)?.Limit;
-            if (limit is not null)
+            // The progress of a plan precedes its failure.
+            if (!context.Response.HasStarted)
+            {
+                context.Response.StatusCode = status;
                 context.Response.Headers["Iridium-Limit"] = limit;
+            }
             body = ErrorPage.Render(context, site.Options, route, visit, failure);
         }
         if (route.IsAudited)
@@ -117,13 +121,19 @@ internal sealed class Pipeline(IServiceProvider services, Site site)
         return body;
     }
 
-    private async Task WriteAsync(HttpContext context, DashboardRoute route, Html body)
+    private void SetHeaders(HttpResponse response, DashboardRoute route)
     {
-        HttpResponse response = context.Response;
         response.Headers.ContentSecurityPolicy = ContentPolicy.Of(site.Options, isEditor: route.Path == "editor");
         response.ContentType = "text/html; charset=utf-8";
         response.Headers.XContentTypeOptions = "nosniff";
         response.Headers.CacheControl = "no-store";
+    }
+
+    private async Task WriteAsync(HttpContext context, DashboardRoute route, Html body)
+    {
+        HttpResponse response = context.Response;
+        if (!response.HasStarted)
+            SetHeaders(response, route);
         using var writing = new CancellationTokenSource(_limits.RequestTimeout);
         try
         {

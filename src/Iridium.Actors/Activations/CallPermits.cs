@@ -32,7 +32,7 @@ internal sealed class CallPermits(
     private static readonly TimeSpan Reminder = TimeSpan.FromHours(1);
 
     /// <summary>How soon a call that cannot wait in the store asks again.</summary>
-    private static readonly TimeSpan Repetition = TimeSpan.FromMilliseconds(250);
+    public static readonly TimeSpan Repetition = TimeSpan.FromMilliseconds(250);
 
     private RateLimitLease? _slot;
     private long? _ticket;

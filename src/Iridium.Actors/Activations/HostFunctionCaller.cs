@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Security.Cryptography;
 using System.Text;
+using System.Threading.RateLimiting;
 using Iridium.Actors.Diagnostics;
 using Iridium.Actors.RateLimits;
 using Iridium.Actors.Tenants;
@@ -46,8 +47,10 @@ internal sealed class HostFunctionCaller(
             Started = call => running = call,
             Meter = activation.Tenant.CpuRate is { } cpu ? (time, used => cpu.Spend(used.TotalSeconds)) : null,
         };
-        if (effect.Depth > 0)
-            IridiumEvent.AmbientDepth.Value = effect.Depth;
+        string? cause = activation.Template is { Deployment: [_, ..] deployment, Module: "" }
+            ? $"{program.Tenant}/{deployment}/{effect.Cause:N}"
+            : null;
+        IridiumEvent.Ambient.Value = (effect.Depth, cause);
         long began = Stopwatch.GetTimestamp();
         using Activity? span = Telemetry.StartHostCall(program, function.Name, effect.TraceParent);
         HostResultData result;
@@ -66,7 +69,7 @@ internal sealed class HostFunctionCaller(
         }
         finally
         {
-            _ = ReleaseAfterAsync(running, permits);
+            _ = ReleaseAfterAsync(running, permits.Dispose);
         }
         Telemetry.EndHostCall(span, program.Tenant, function.Name, began, result.Type);
         return result;
@@ -76,6 +79,62 @@ internal sealed class HostFunctionCaller(
             HostFunctionOptions? options = function.Target is null ? host.Function(function.Name)?.Options : null;
             return await permits.AdmitAsync(function, options, context, ledger.IsApproved).ConfigureAwait(false)
                 ?? await HostCalls.CallAsync(host, function, context, heapBytes, cancelled).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Calls a read-only function for a backtest, within the same limits. It stores nothing.</summary>
+    /// <returns>Null if the function is not read-only. The worker that has named it is not trusted.</returns>
+    public async Task<HostResultData?> ReadAsync(
+        Tenant tenant,
+        GrantCheck grants,
+        string program,
+        HostCallRequest.HostFunction function,
+        CancellationToken cancelled
+    )
+    {
+        HostFunctions host = await hosts.GetAsync(tenant).ConfigureAwait(false);
+        if (function.Target is not null || host.Function(function.Name)?.Options is not { IsReadOnly: true } options)
+            return null;
+        if (grants.Deny(function, program) is { } denial)
+            return HostResultData.Error(GrantCheck.ErrorType, denial);
+        Task running = Task.CompletedTask;
+        var context = new HostCallContext(KeyOf(Guid.NewGuid(), tenant.Name))
+        {
+            Program = program,
+            Caller = grants,
+            IsFromSharedWorker = tenant.ToolsWorker.Kind == IsolationKind.Shared,
+            Started = call => running = call,
+            Meter = tenant.CpuRate is { } cpu ? (time, used => cpu.Spend(used.TotalSeconds)) : null,
+        };
+        RateLimitLease? slot = null;
+        long? ticket = null;
+        try
+        {
+            while (options.RateLimit is { } limit && ticket is null)
+            {
+                ticket = await rateLimits
+                    .AskAsync(limit, tenant.Name, isSummoned: false, isTransient: true, cancelled)
+                    .ConfigureAwait(false);
+                if (ticket is null)
+                    await Task.Delay(CallPermits.Repetition, time, cancelled).ConfigureAwait(false);
+            }
+            slot = await tenant.HostCalls.AcquireAsync(1, cancelled).ConfigureAwait(false);
+            HostResultData result = await HostCalls
+                .CallAsync(host, function, context, tenant.ProgramLimits.HeapBytes, cancelled)
+                .WaitAsync(cancelled)
+                .ConfigureAwait(false);
+            return result with { Retry = null };
+        }
+        finally
+        {
+            _ = ReleaseAfterAsync(running, Release);
+        }
+
+        void Release()
+        {
+            slot?.Dispose();
+            if (ticket is { } taken)
+                rateLimits.Return(taken);
         }
     }
 
@@ -102,12 +161,12 @@ internal sealed class HostFunctionCaller(
     /// Keeps permits while their function runs on after a cancellation. Otherwise a program could start any number of
     /// threads by abandoning its calls. A function that hangs does not keep them for good.
     /// </summary>
-    private async Task ReleaseAfterAsync(Task running, CallPermits permits)
+    private async Task ReleaseAfterAsync(Task running, Action release)
     {
         await running
             .WaitAsync(limits.EffectiveHostCallTimeout, time)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        permits.Dispose();
+        release();
     }
 
     /// <summary>Derives a host call's idempotency key.</summary>

@@ -123,6 +123,9 @@ internal sealed class KvModule(NodeAccessor accessor)
         IResponse response = await SendAsync(null).ConfigureAwait(false);
         if (response is Failed { Kind: FailureKind.NotFound })
         {
+            // A read must change nothing, because a backtest can make it.
+            if (function is "get" or "keys")
+                return function is "get" ? arguments[1] : new List<string>();
             await RequireCallerAsync(node, call.Tenant, cancellationToken).ConfigureAwait(false);
             response = await SendAsync(await StoreAsync(node, call.Tenant, cancellationToken).ConfigureAwait(false))
                 .ConfigureAwait(false);

@@ -27,6 +27,7 @@ internal sealed record NodeServices(
     HostFunctions Host,
     TenantHosts Hosts,
     NodePermits Permits,
+    HostFunctionCaller Functions,
     Routes Routes,
     Transmitter Transmitter,
     InboxDelivery Inbox,

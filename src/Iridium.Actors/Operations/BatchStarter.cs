@@ -221,7 +221,7 @@ internal sealed class BatchStarter(string tenant, ClientContext context, Cancell
             CallTried tried = await copies
                 .AskAsync<CallTried>(2 * program.State.MemoryBytes, PrepareAsync)
                 .ConfigureAwait(false);
-            var status = tried.Result.Error is null ? JobOutcomeStatus.Succeeded : JobOutcomeStatus.Failed;
+            var status = tried.Error is null ? JobOutcomeStatus.Succeeded : JobOutcomeStatus.Failed;
             return Outcome(status, Describe(tried));
         }
         catch (Exception failure) when (failure is ProgramRejectedException || HistoryLoader.IsDamage(failure))
@@ -232,32 +232,23 @@ internal sealed class BatchStarter(string tenant, ClientContext context, Cancell
         JobOutcome Outcome(JobOutcomeStatus status, string detail) =>
             new(program.Id.Name, status, BatchActions.Shorten(detail));
 
-        async Task<WorkerRequest> PrepareAsync(RecordedLimits limits)
+        async Task<WorkerRequest> PrepareAsync(RecordedLimits _)
         {
             RecordedHistory history = await new HistoryLoader(node, program).LoadLatestAsync().ConfigureAwait(false);
             int version = Math.Max(program.Origin.Version, program.State.HeldVersion);
             OfferedVersion? offer = await node
                 .Upgrades.FindAsync(program.Id, program.Origin.Deployment, version)
                 .ConfigureAwait(false);
-            return new TryCall(
-                program.Id,
-                history,
-                offer,
-                limits,
-                node.RuntimeOptions,
-                definition.Function,
-                definition.Arguments,
-                node.Clock.Now
-            );
+            return new TryCall(history, offer, definition.Function, definition.Arguments, node.Clock.Now);
         }
     }
 
     private static string Describe(CallTried tried) =>
         tried switch
         {
-            { Result.Error: { } error } => error,
-            { Result.Result: { } value } => $"It would return {value}.",
-            { Result.Requests: [var call, ..] } => $"It would call {call}. The trial ends there.",
+            { Error: { } error } => error,
+            { Result: { } value } => $"It would return {value}.",
+            { Request: { } call } => $"It would call {call}. The trial ends there.",
             { IsOutOfFuel: true } => "It computes for longer than a trial lasts.",
             _ => "It would wait.",
         };

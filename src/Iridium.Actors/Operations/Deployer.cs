@@ -26,6 +26,11 @@ internal sealed record Candidate(StoredVersion Code, Rollout? Current, StoredVer
         && previous.IsEquivalentTo(Template);
 
     public Blob Image => Code.Image!;
+
+    /// <summary>Whether it or the latest version gets events.</summary>
+    public bool HasHandlers =>
+        Template.ProgramKind == ProgramKind.Service
+        && (Template.ParsedHandlers.Length > 0 || Previous?.Template.ParsedHandlers.Length > 0);
 }
 
 /// <summary>
@@ -94,10 +99,13 @@ internal sealed class Deployer(
 
     public async Task<DeploymentPlan> PlanAsync(Candidate candidate)
     {
+        var planner = new Planner(tenant, context, node, store, candidate, options, cancellationToken)
+        {
+            AddBaseAsync = AddBaseAsync,
+        };
         if (candidate.IsUnchanged)
-            return EmptyPlan(candidate);
+            return await planner.AddBacktestAsync(EmptyPlan(candidate)).ConfigureAwait(false);
         await CheckMigrationsAsync(candidate).ConfigureAwait(false);
-        var planner = new Planner(tenant, context, node, store, candidate, options, cancellationToken);
         DeploymentPlan plan = await planner.RunAsync().ConfigureAwait(false);
         return await AddUndefinedNamesAsync(plan, candidate).ConfigureAwait(false);
     }
@@ -140,7 +148,7 @@ internal sealed class Deployer(
         return await node.Catalog.DescribeAsync(record).ConfigureAwait(false) with
         {
             IsNew = true,
-            Plan = record.Version > 1 ? plan : null,
+            Plan = record.Version > 1 || plan?.Backtest?.TotalSubjects > 0 ? plan : null,
         };
     }
 

@@ -133,27 +133,13 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
     public Task<CompilationResult> CompileAsync(ProgramSource source, CancellationToken cancellationToken = default) =>
         new IridiumClient(tenant, context).CompileAsync(name, source, null, cancellationToken);
 
-    /// <summary>
-    /// Upgrades a copy of one instance to undeployed source, and calls a function on it. It changes nothing, and calls
-    /// nothing outside: the call runs until it returns, or waits for an answer. The tenant is charged for the fuel.
-    /// </summary>
-    /// <param name="source">The next version.</param>
-    /// <param name="key">The instance to copy. If there is none with this key, the call runs on a new one.</param>
-    /// <param name="function">The function to call.</param>
-    /// <param name="arguments">The arguments, as for <see cref="JsonArguments"/>.</param>
-    /// <param name="cancellationToken">Cancels the call.</param>
-    /// <exception cref="InvalidScriptException">The source has errors.</exception>
-    /// <exception cref="ArgumentMismatchException">The arguments do not match the function's signature.</exception>
-    /// <exception cref="ProgramEndedException">The instance has ended.</exception>
-    /// <exception cref="ProgramRejectedException">The deployment is a script.</exception>
-    /// <exception cref="TenantSuspendedException">The tenant is suspended.</exception>
-    public Task<DraftResult> TryCallAsync(
+    /// <inheritdoc cref="DraftRunner.TryEventAsync"/>
+    public Task<EventTrial> TryEventAsync(
         ProgramSource source,
-        string key,
-        string function,
-        JsonElement arguments = default,
+        string wanted,
+        JsonElement? data = null,
         CancellationToken cancellationToken = default
-    ) => new DraftRunner(tenant, name, source, context, cancellationToken).TryCallAsync(key, function, arguments);
+    ) => new DraftRunner(tenant, name, source, context, cancellationToken).TryEventAsync(wanted, data);
 
     /// <summary>
     /// Runs the tests of undeployed source in a worker of the tenant, in virtual time and without host functions. The

@@ -174,6 +174,23 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         return new DeploymentHandle(tenant, name, context);
     }
 
+    /// <summary>Opens the journal of a copy that has failed in a backtest of this tenant.</summary>
+    public async Task<IProgramHistory> OpenHistoryAsync(BacktestFailure failure, CancellationToken cancellationToken)
+    {
+        NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
+        Tenant owner = await node.Tenants.GetAsync(tenant).ConfigureAwait(false);
+        var journal = (RecordedHistory)failure.History!;
+        var history = new RemoteHistory(
+            node,
+            owner,
+            () => Task.FromResult(journal),
+            Random.Shared.NextInt64(),
+            reached: 0
+        );
+        await history.OpenAsync(cancellationToken).ConfigureAwait(false);
+        return history;
+    }
+
     public IAsyncEnumerable<Deployment> ListDeploymentsAsync(CancellationToken cancellationToken = default) =>
         context
             .ReadAllAsync<DeploymentRecord>(

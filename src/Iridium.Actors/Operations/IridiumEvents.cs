@@ -44,6 +44,8 @@ internal sealed class IridiumEvents(string tenant, ClientContext context)
             Source = published.Source,
             Subject = published.Subject ?? "",
             Depth = published.Depth,
+            // A host function can publish to another tenant, which may have a deployment of the same name.
+            Cause = published.Cause?.Split('/', 2) is [var owner, var call] && owner == tenant ? call.AsStored() : "",
         };
         object? data = published.Data as byte[];
         mismatch = null;
@@ -87,6 +89,22 @@ internal sealed class IridiumEvents(string tenant, ClientContext context)
                 cancellationToken
             );
     }
+
+    /// <summary>Lists the end of the log, the latest event first.</summary>
+    public Task<(string Id, string Type, string Subject)[]> ListLatestAsync(
+        int count,
+        CancellationToken cancellationToken
+    ) =>
+        context.UseStoreAsync(
+            store =>
+                new BacktestQueries(store.Database, tenant)
+                    .ReadBackwardAsync(new EventQuery(), cancellationToken)
+                    .Take(count)
+                    .Select(logged => (logged.Header.Id, logged.Header.Type, logged.Header.Subject))
+                    .ToArrayAsync(cancellationToken)
+                    .AsTask(),
+            cancellationToken
+        );
 
     /// <inheritdoc cref="EventQueries.CountWaitingAsync"/>
     public Task<long> CountWaitingAsync(EventQuery query, CancellationToken cancellationToken) =>

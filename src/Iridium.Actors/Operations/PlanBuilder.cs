@@ -1,5 +1,6 @@
 using System.Globalization;
 using Iridium.Palladium;
+using Iridium.Palladium.Code;
 
 namespace Iridium.Actors.Operations;
 
@@ -40,6 +41,9 @@ internal sealed class PlanBuilder(Candidate candidate, long instances)
 
     /// <summary>The picked instances that were left out because the plan's time had run out.</summary>
     public long Unreached { get; set; }
+
+    /// <inheritdoc cref="DeploymentPlan.WaitingEvents"/>
+    public long WaitingEvents { get; set; }
 
     public void Add(StartTried tried)
     {
@@ -157,6 +161,7 @@ internal sealed class PlanBuilder(Candidate candidate, long instances)
             Tried = _tried,
             Untried = Unreached + _skipped.Count,
             Rejected = Rejected,
+            WaitingEvents = WaitingEvents,
             WaitingOnOldCode = _waitingOnOldCode,
             Movable = _waitingOnOldCode - _immovable.Count,
             StartFailure = StartFailure,
@@ -237,7 +242,8 @@ internal sealed class PlanBuilder(Candidate candidate, long instances)
                         + $"code gets the migrated state"
                 );
         }
-        if (_hasTriedReplay && _replayed == 0)
+        warnings.AddRange(DescribeReplacedHandlers());
+        if (_hasTriedReplay && _replayed == 0 && !candidate.HasHandlers)
             warnings.Add(
                 "no call could be replayed, so changed results do not show here; the replay needs calls since "
                     + "an instance's latest upgrade, retry or restore"
@@ -252,6 +258,28 @@ internal sealed class PlanBuilder(Candidate candidate, long instances)
             );
         }
         return warnings.Select(warning => new PlanItem(PlanItemKind.Warning, warning));
+    }
+
+    /// <summary>A waiting event follows a handler by its name or by its form, so one of the two must stay.</summary>
+    private IEnumerable<string> DescribeReplacedHandlers()
+    {
+        Handler[] before = candidate.Previous?.Template.ParsedHandlers ?? [];
+        Handler[] after = candidate.Template.ParsedHandlers;
+        IEnumerable<string> warnings =
+            from gone in Missing(before, after)
+            let heirs = Missing(after, before).Where(added => Covers(added, gone) || Covers(gone, added)).ToArray()
+            where heirs.Length > 0 && heirs.All(added => FormOf(added) != FormOf(gone))
+            select $"the {FormOf(gone)} handler {gone.Function}() becomes the {FormOf(heirs[0])} handler "
+                + $"{heirs[0].Function}(); it changes both its name and its form, so an event that is waiting can miss "
+                + "it; change one of the two in each deploy";
+        return warnings.Distinct();
+
+        static IEnumerable<Handler> Missing(Handler[] some, Handler[] others) =>
+            some.Where(one => others.All(other => other.Function != one.Function));
+
+        static bool Covers(Handler one, Handler other) => EventNames.Matches(one.Pattern, other.Pattern);
+
+        static string FormOf(Handler handler) => handler.Kind == HandlerKind.Own ? "plain" : "per-subject";
     }
 
     /// <summary>

@@ -38,6 +38,10 @@ internal static class PlanGate
             { UndefinedNames: [var first, ..] } =>
                 $"Version {plan.ToVersion} of '{plan.Deployment}' uses an undefined name, so nothing was deployed. "
                     + $"{Advice} {first}",
+            { Backtest: { NewlyFailingRuns: > 0, Failures: [var first, ..] } backtest } =>
+                $"{backtest.NewlyFailingRuns:N0} of {backtest.Draft.Runs:N0} runs of recent events would newly fail on "
+                    + $"version {plan.ToVersion} of '{plan.Deployment}', so nothing was deployed. {Advice} "
+                    + $"Subject {first.Subject}: {first.Location}  {first.Error}",
             _ => null,
         };
     }

@@ -6,7 +6,7 @@ namespace Iridium.Actors.Operations;
 
 /// <summary>
 /// Makes the plan of one version: it picks instances, copies them from the store or their nodes, and tries the upgrade
-/// on each.
+/// on each. Then it runs the backtest.
 /// </summary>
 internal sealed class Planner(
     string tenant,
@@ -42,6 +42,11 @@ internal sealed class Planner(
         DefersUsage = true,
     };
 
+    private long _completed;
+
+    /// <summary>Saves each copy of a backtest the imports of the draft, as a deploy does for real instances.</summary>
+    public required Func<StoredVersion, Task<StoredVersion>> AddBaseAsync { get; init; }
+
     private string Name => candidate.Template.Deployment;
 
     public async Task<DeploymentPlan> RunAsync()
@@ -51,7 +56,6 @@ internal sealed class Planner(
             .WaitAsync(cancellationToken)
             .ConfigureAwait(false);
         var plan = new PlanBuilder(candidate, versions.Sum(version => version.Instances));
-        long completed = 0;
         long total = Math.Min(options.PlanInstances, plan.Instances);
         RecordedLimits limits = (await node.Tenants.GetAsync(tenant).ConfigureAwait(false)).ProgramLimits;
         DateTimeOffset deadline =
@@ -69,14 +73,14 @@ internal sealed class Planner(
                 {
                     plan.Skip(program.Id, unreadable.Message);
                 }
-                options.Progress?.Report(new OperationProgress(++completed, total));
+                options.Progress?.Report(new OperationProgress(++_completed, total));
                 // An endless top level or migration would take a call's fuel from every copy, only to say the same
                 // again.
                 if (plan.FuelOfRejections >= limits.CallFuel)
                     break;
                 if (node.Clock.Now >= deadline)
                 {
-                    plan.Unreached = total - completed;
+                    plan.Unreached = total - _completed;
                     break;
                 }
             }
@@ -87,7 +91,40 @@ internal sealed class Planner(
         {
             await _copies.RecordUsageAsync().ConfigureAwait(false);
         }
-        return plan.Build();
+        if (candidate.Previous is not null)
+            plan.WaitingEvents = await new IridiumEvents(tenant, context)
+                .CountWaitingAsync(new EventQuery { Deployment = Name }, cancellationToken)
+                .ConfigureAwait(false);
+        // Each run would only repeat the failure of the top-level code.
+        return plan.StartFailure is null ? await AddBacktestAsync(plan.Build()).ConfigureAwait(false) : plan.Build();
+    }
+
+    public async Task<DeploymentPlan> AddBacktestAsync(DeploymentPlan plan)
+    {
+        if (!candidate.HasHandlers)
+            return plan;
+        DateTimeOffset now = node.Clock.Now;
+        IAsyncEnumerable<EventOutline> events = new BacktestQueries(store.Database, tenant).ReadBackwardAsync(
+            new EventQuery(),
+            cancellationToken
+        );
+        BacktestLog log = await BacktestLog
+            .ReadAsync(events, candidate, now, () => node.Clock.Now)
+            .ConfigureAwait(false);
+        int total = log.Subjects.Length;
+        StoredVersion draft = candidate.IsUnchanged ? candidate.Previous! : candidate.Code;
+        if (!candidate.IsUnchanged && total > 0)
+            draft = await AddBaseAsync(draft).ConfigureAwait(false);
+        // After a return to an older release, the current version may be one that this node cannot run.
+        StoredVersion? current =
+            candidate.Previous?.Template.OldestLevel <= Compatibility.Level ? candidate.Previous : null;
+        using var backtester = new Backtester(tenant, context, node, store, draft, current, cancellationToken)
+        {
+            IsExhaustive = options.PlanInstances == int.MaxValue,
+            Progress = done => options.Progress?.Report(new(_completed + Math.Min(done, total), _completed + total)),
+        };
+        Backtest backtest = await backtester.RunAsync(log, now).ConfigureAwait(false);
+        return plan with { Backtest = backtest, Fuel = plan.Fuel + backtester.Fuel };
     }
 
     /// <remarks>It reserves no memory, so that a deploy does not wait for the memory that programs hold.</remarks>

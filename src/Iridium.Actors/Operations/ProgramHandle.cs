@@ -231,7 +231,13 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
         try
         {
             Tenant tenant = await node.Tenants.GetAsync(id.Tenant).ConfigureAwait(false);
-            var history = new RemoteHistory(node, tenant, record, reached);
+            var history = new RemoteHistory(
+                node,
+                tenant,
+                () => new HistoryLoader(node, record).LoadAsync(),
+                record.Instance,
+                reached
+            );
             await history.OpenAsync(cancellationToken).ConfigureAwait(false);
             return history;
         }
@@ -483,7 +489,7 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
             IdempotencyKey = options?.IdempotencyKey,
             DelayMilliseconds = (long)Math.Ceiling(delay.TotalMilliseconds),
             TraceParent = Telemetry.TraceParent,
-            Depth = IridiumEvent.AmbientDepth.Value,
+            Depth = IridiumEvent.Ambient.Value.Depth,
         };
     }
 

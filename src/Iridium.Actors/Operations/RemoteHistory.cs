@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Iridium.Actors.Node;
-using Iridium.Actors.Store;
 using Iridium.Actors.Tenants;
 using Iridium.Actors.Workers;
 
@@ -11,8 +10,14 @@ namespace Iridium.Actors.Operations;
 /// many megabytes. If the worker has dropped the history, it is read again, so this needs no disposing.
 /// </summary>
 /// <param name="reached">The fuel that the program is known to have used.</param>
-internal sealed class RemoteHistory(NodeServices node, Tenant tenant, ProgramRecord program, long reached)
-    : IProgramHistory
+/// <param name="instance">The number under which the worker keeps its timeline.</param>
+internal sealed class RemoteHistory(
+    NodeServices node,
+    Tenant tenant,
+    Func<Task<RecordedHistory>> load,
+    long instance,
+    long reached
+) : IProgramHistory
 {
     /// <summary>Many readers want only the latest entries, and each further one can need a replay.</summary>
     private const int FirstPage = 4;
@@ -135,10 +140,7 @@ internal sealed class RemoteHistory(NodeServices node, Tenant tenant, ProgramRec
 
         async Task<WorkerRequest> PrepareAsync()
         {
-            RecordedHistory history = await new HistoryLoader(node, program)
-                .LoadAsync()
-                .WaitAsync(cancellationToken)
-                .ConfigureAwait(false);
+            RecordedHistory history = await load().WaitAsync(cancellationToken).ConfigureAwait(false);
             long last = _lastSequence ??= history.Stored.LastSequence;
             StoredHistory stored = history.Stored with
             {
@@ -148,7 +150,7 @@ internal sealed class RemoteHistory(NodeServices node, Tenant tenant, ProgramRec
             };
             return position is not null && stored is { Snapshots: [], Entries: [] }
                 ? throw Expired()
-                : new OpenHistory(_session, history with { Stored = stored }, reached, program.Instance, position);
+                : new OpenHistory(_session, history with { Stored = stored }, reached, instance, position);
         }
     }
 

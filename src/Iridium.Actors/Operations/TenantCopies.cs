@@ -14,6 +14,9 @@ internal sealed class TenantCopies(string tenant, ClientContext context, Cancell
 {
     private long _unrecordedFuel;
 
+    /// <summary>All that has been charged.</summary>
+    public long Fuel { get; private set; }
+
     /// <summary>Whether the owner calls <see cref="RecordUsageAsync"/> itself, once for many requests.</summary>
     public bool DefersUsage { get; init; }
 
@@ -71,6 +74,7 @@ internal sealed class TenantCopies(string tenant, ClientContext context, Cancell
     {
         owner.FuelRate?.Spend(fuel);
         _unrecordedFuel += fuel;
+        Fuel += fuel;
     }
 
     /// <summary>Adds the charged fuel to the tenant's usage. An outage must not replace the copies' outcome.</summary>

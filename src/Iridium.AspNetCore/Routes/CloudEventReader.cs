@@ -171,6 +171,7 @@ internal sealed class CloudEventReader(ApiRequest request)
             Subject = ReadHeader("ce-subject"),
             Time = ReadHeader("ce-time"),
             Depth = depth,
+            Cause = ReadHeader("ce-iridiumcause"),
         };
         return attributes.ToEvent();
     }

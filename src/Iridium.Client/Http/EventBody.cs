@@ -31,6 +31,11 @@ internal sealed record EventBody
     [JsonPropertyName("iridiumdepth")]
     public int Depth { get; init; }
 
+    /// <inheritdoc cref="IridiumEvent.Cause"/>
+    [JsonPropertyName("iridiumcause")]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Cause { get; init; }
+
     /// <summary>Other attributes, such as <c>datacontenttype</c> and extensions. They are ignored.</summary>
     [JsonExtensionData]
     public Dictionary<string, JsonElement>? Others { get; init; }
@@ -47,6 +52,7 @@ internal sealed record EventBody
             Subject = published.Subject,
             Time = published.Time?.ToString("O", CultureInfo.InvariantCulture),
             Depth = published.Depth,
+            Cause = published.Cause,
         };
 
     /// <exception cref="ArgumentException">It is not a CloudEvent.</exception>
@@ -68,6 +74,7 @@ internal sealed record EventBody
             Subject = Subject,
             Time = ReadTime(),
             Depth = Depth,
+            Cause = Cause,
         };
         return published with { Id = Id ?? published.Id, Source = Source ?? published.Source };
     }

@@ -55,14 +55,14 @@
     if (chosen !== null && [...node.options].some(option => option.value === chosen)) node.value = chosen;
   }
 
-  async function request(url, options) {
+  async function request(url, options, read = response => response.text()) {
     try {
       const response = await fetch(url, options);
-      const html = await response.text();
+      const html = await read(response);
       document.getElementById('offline').hidden = true;
       return { response, page: parse(html) };
     } catch {
-      document.getElementById('offline').hidden = false;
+      document.getElementById('offline').hidden = !!options?.signal?.aborted;
       return {};
     }
   }
@@ -163,6 +163,27 @@
 
   const post = (url, form) => request(url, { method: 'POST', headers: { 'Iridium-Dashboard': '1' }, body: new URLSearchParams(new FormData(form)) });
 
+  /** Posts a form whose reply begins with comments about its progress. The panel shows that, and can cancel the request. */
+  async function postWithProgress(url, form, panel) {
+    const stop = new AbortController(), bar = panel.querySelector('progress');
+    panel.querySelector('button').onclick = () => stop.abort();
+    bar.removeAttribute('value');
+    panel.hidden = false;
+    const headers = { 'Iridium-Dashboard': '1', 'Iridium-Progress': '1' };
+    const reply = await request(url, { method: 'POST', headers, body: new URLSearchParams(new FormData(form)), signal: stop.signal }, async response => {
+      const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
+      let html = '';
+      for (let part; !(part = await reader.read()).done;) {
+        html += part.value;
+        const [, done, total] = html.match(/^(?:<!--(\d+)\/(\d+)-->)+/) ?? [];
+        if (total > 0) bar.value = done / total;
+      }
+      return html;
+    });
+    panel.hidden = true;
+    return reply;
+  }
+
   function confirmed(question) {
     const dialog = document.getElementById('confirm');
     document.getElementById('question').textContent = question;
@@ -178,7 +199,8 @@
     if (form.isBusy) return;
     form.isBusy = true;
     button?.setAttribute('aria-busy', 'true');
-    const { response, page } = await post(url, form);
+    const panel = document.getElementById(button?.dataset.progress);
+    const { response, page } = await (panel ? postWithProgress(url, form, panel) : post(url, form));
     form.isBusy = false;
     button?.removeAttribute('aria-busy');
     if (!page) return;

@@ -156,6 +156,7 @@
 
   function onChange() {
     // A plan, a trial and the tests say nothing about another source.
+    element('planning')?.querySelector('button').click();
     for (const id of ['plan', 'trial', 'tests']) element(id)?.replaceChildren();
     drawTabs();
     keepDraft();
@@ -166,7 +167,6 @@
 
   async function check() {
     const ticket = latestCheck;
-    listFunctions();
     const request = { method: 'POST', headers: { 'Iridium-Dashboard': '1' }, body: addDraft(new URLSearchParams()) };
     const html = await fetch(settings.check, request).then(response => response.text(), () => null);
     element('offline').hidden = html !== null;
@@ -182,15 +182,6 @@
     startLineNumber: +line, endLineNumber: +line, startColumn: +column, endColumn: +column + +length,
     message: lastElementChild.textContent, severity: monaco.MarkerSeverity[classList.contains('bad') ? 'Error' : 'Warning'],
   });
-
-  function listFunctions() {
-    const list = document.querySelector('[name=function]'), chosen = list?.value;
-    if (!list) return;
-    const functions = [...completion.definitionsOf(files.get('').model.getValue()).values()].filter(one => one.kind === 'Function' && one.name[0] !== '_');
-    list.replaceChildren(...functions.map(one => new Option(one.name, one.name, false, one.name === chosen)));
-    list.onchange = () => { list.form.elements.arguments.placeholder = functions[list.selectedIndex]?.parameters.join(', ') ?? ''; };
-    list.onchange();
-  }
 
   function startEditing() {
     for (const form of document.querySelectorAll('form[data-draft]')) {

@@ -8,7 +8,8 @@ namespace Iridium.Dashboard.Pages;
 /// The time-travel debugger. Its whole state is its address: the position, the frame and the breakpoints. Each command
 /// is a link that adds <c>do</c>, and the reply names the address of the place that it led to.
 /// </summary>
-internal sealed class DebuggerPage(Visit visit, ProgramDescription program, IProgramHistory history)
+/// <param name="program">Null for a copy in a backtest.</param>
+internal sealed class DebuggerPage(Visit visit, ProgramDescription? program, IProgramHistory history)
 {
     /// <summary>A longer file is shown only around the current line.</summary>
     private const int MaxLines = 2000;
@@ -49,13 +50,13 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription program, IPro
 
     public static async Task<Html> RenderAsync(Visit visit)
     {
-        ProgramDescription program = await visit.Program.DescribeAsync(visit.Cancellation);
+        ProgramDescription? program = await visit.DescribeDebuggedAsync();
         // Going forward must reach what the program has done since the history was loaded.
         long? needed = visit.Text("do") is "continue" or "failure" ? null : visit.Number("end") ?? visit.Number("at");
         Html content = await visit.UseHistoryAsync(program, needed, history =>
             new DebuggerPage(visit, program, history).Render()
         );
-        return Layout.Render(visit, $"Debug {program.Id.Name}", "programs", content);
+        return Layout.Render(visit, $"Debug {program?.Id.Name ?? "a draft"}", "programs", content);
     }
 
     public static IEnumerable<(string Name, object? Value)> BreakpointsOf(Visit visit) =>
@@ -98,6 +99,8 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription program, IPro
 
     private Html Heading(ProgramFrame? frame)
     {
+        if (program is null)
+            return TitleBar("Debugger", Muted("A run of the draft. Nothing was changed or sent."), None);
         string parent = visit.Link("program", program.Id);
         string editor = visit.Link(
             "editor",
@@ -123,7 +126,7 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription program, IPro
                   title="{command.Title} ({command.Key.Replace("Arrow", "")})"
                   aria-label="{command.Title}">{Icon(command.Icon)}<span>{command.Title}</span></a>
                 """);
-        string seek = visit.Link("debug", program.Id, [("do", "seek"), .. BreakpointsOf(visit)]);
+        string seek = visit.LinkInto("debug", program, [("do", "seek"), .. BreakpointsOf(visit)]);
         return $"""
             <div class="card toolbar"><div class="row" role="group" aria-label="Steps">{buttons}</div>
               <input class="grow" type="range" min="{history.Start}" max="{history.End}" value="{history.Position}"
@@ -280,9 +283,9 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription program, IPro
 
     private Html CallRow(TimelineEntry entry, bool isCurrent)
     {
-        string link = visit.Link(
+        string link = visit.LinkInto(
             "debug",
-            program.Id,
+            program,
             [("do", "entry"), ("at", entry.Start), ("end", entry.End), .. BreakpointsOf(visit)]
         );
         string style = entry.Failure is null ? "" : "error";
@@ -293,9 +296,9 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription program, IPro
     }
 
     private string Link(IEnumerable<Breakpoint> breakpoints, (string, object?) more) =>
-        visit.Link(
+        visit.LinkInto(
             "debug",
-            program.Id,
+            program,
             [("at", history.Position), more, .. breakpoints.Select(one => ("break", (object?)$"{one.File}:{one.Line}"))]
         );
 }

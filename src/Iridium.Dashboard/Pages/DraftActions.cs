@@ -47,30 +47,11 @@ internal static class DraftActions
     public static async Task<Html> TryAsync(Visit visit)
     {
         RequireRead(visit, "Running a draft");
-        JsonElement arguments = ParseArguments(visit.Field("arguments"));
+        JsonElement? data = ParseData(visit.Field("data"));
         ProgramSource source = await Draft.ReadAsync(visit);
-        DraftResult trial = await HandleOf(visit)
-            .TryCallAsync(source, visit.Field("key"), visit.Field("function"), arguments, visit.Cancellation);
-        string subject = trial.IsNewInstance ? "On a new instance" : "On the copy";
-        Html outcome = trial switch
-        {
-            { Error: { } error } => Problem(visit.Wording.Of(error), visit.Wording.Of(trial.Traceback)),
-            { Result: { } result } => Done($"<strong>{subject}, the call returns</strong><pre>{result}</pre>"),
-            _ => $"""<div class="notice">{subject}, the call gets this far, and then waits.</div>""",
-        };
-        Html requests = PlanView.Rows(trial.Requests, "Not sent", "warn");
-        Html changes = Each(trial.Variables.Where(variable => variable.Before != variable.After), Change);
-        Html output = trial.Output.Length > 0 ? PlanView.Rows([visit.Wording.Of(trial.Output)], "Printed", "") : None;
-        return $"""{outcome}<ul class="plan">{requests}{changes}{output}</ul>""";
-
-        static Html Change(DraftVariable variable)
-        {
-            Html before = When(variable.Before is not null, $"{variable.Before} → ");
-            return PlanView.Row(
-                variable.Before is null ? Badge("New", "good") : Badge("Changed", "info"),
-                $"<pre>{variable.Name} = {before}<strong>{variable.After}</strong></pre>"
-            );
-        }
+        EventTrial trial = await HandleOf(visit)
+            .TryEventAsync(source, visit.Field("event").Trim(), data, visit.Cancellation);
+        return BacktestView.Render(visit, trial);
     }
 
     public static async Task<Html> TestAsync(Visit visit)
@@ -117,8 +98,10 @@ internal static class DraftActions
         RequireRead(visit, "A plan");
         await CheckNewNameAsync(visit);
         var options = new DeployOptions { ExpectedVersion = visit.Count("version") };
-        DeploymentPlan plan = await HandleOf(visit)
-            .PlanAsync(await Draft.ReadAsync(visit), options, visit.Cancellation);
+        ProgramSource source = await Draft.ReadAsync(visit);
+        DeploymentPlan plan = await ProgressWriter.RunAsync(visit, progress =>
+            HandleOf(visit).PlanAsync(source, options with { Progress = progress }, visit.Cancellation)
+        );
         string deploy = visit.Link(
             "deploy",
             ("name", visit.Text("name")),
@@ -171,17 +154,15 @@ internal static class DraftActions
 
     private static DeploymentHandle HandleOf(Visit visit) => visit.Client.GetDeploymentHandle(Draft.NameOf(visit));
 
-    private static JsonElement ParseArguments(string text)
+    private static JsonElement? ParseData(string text)
     {
         try
         {
-            return JsonElement.Parse($"[{text}]");
+            return string.IsNullOrWhiteSpace(text) ? null : JsonElement.Parse(text);
         }
         catch (JsonException)
         {
-            throw new BadHttpRequestException(
-                """The arguments are not JSON values separated by commas, such as "tea", 2, true."""
-            );
+            throw new BadHttpRequestException("""The data is not JSON, such as {"amount": 50}.""");
         }
     }
 

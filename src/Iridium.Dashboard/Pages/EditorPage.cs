@@ -13,8 +13,9 @@ internal static class EditorPage
     /// <summary>Vendored packages can have hundreds of files, so the others are loaded when they are opened.</summary>
     private const int MaxTabs = 8;
 
-    /// <summary>Keeps the editor from listing every instance of a large deployment when it opens.</summary>
-    private const int MaxSuggestedKeys = 20;
+    /// <summary>Run offers a few events of each type, from among the latest of the log.</summary>
+    private const int RecentEvents = 200,
+        EventsPerType = 3;
 
     private const string Template = """"
         """A counter. Its variables are its state, and its functions are its messages."""
@@ -39,7 +40,7 @@ internal static class EditorPage
         string parent = version == 0 ? visit.Link("deployments") : visit.Link("deployment", ("name", name));
         Html stubs = Each(modules, stub => Text("data-stub", stub.File, stub.Text));
         Html actions = visit.Can(IridiumRoles.Deploy)
-            ? $"{DeployCard(visit, target)}{await TrialCardAsync(visit, version, target)}{TestCard(visit, target)}"
+            ? $"{DeployCard(visit, target)}{await TrialCardAsync(visit, modules, target)}{TestCard(visit, target)}"
             : Card("Deploy", Empty($"You can read these files, but not deploy them."));
         Html content = $"""
             <link rel="stylesheet" href="{Assets.Link("editor.css")}">
@@ -63,15 +64,17 @@ internal static class EditorPage
         return Layout.Render(visit, name is null ? "New deployment" : $"Edit {name}", "deployments", content);
     }
 
-    /// <summary>Returns an automation if the host declares events, and otherwise a counter.</summary>
-    private static string TemplateFor(IReadOnlyList<PythonModule> stubs)
-    {
-        string[] types =
+    private static string[] DeclaredTypes(IReadOnlyList<PythonModule> stubs) =>
         [
             .. from line in stubs.SelectMany(stub => stub.Text.Split('\n'))
             where line.StartsWith(HandlerReader.Declaration, StringComparison.Ordinal)
             select line[HandlerReader.Declaration.Length..].Split(' ')[0],
         ];
+
+    /// <summary>Returns an automation if the host declares events, and otherwise a counter.</summary>
+    private static string TemplateFor(IReadOnlyList<PythonModule> stubs)
+    {
+        string[] types = DeclaredTypes(stubs);
         if (types.Length == 0)
             return Template;
         return $$""""
@@ -143,32 +146,33 @@ internal static class EditorPage
         Html name = visit.Text("name") is null ? TextField("Name", "deployment", "rules", $"required") : None;
         Html fields = $"""
             <div class="reply" id="problems" aria-live="polite"></div>{name}{NoteField("What changes, and why")}
-            <button id="show-plan">Show the plan</button>
+            <button id="show-plan" data-progress="planning">Show the plan</button>
+            <div class="row" id="planning" hidden><progress class="grow" aria-label="Progress of the plan"></progress>
+              <button type="button">Cancel</button></div>
             """;
         return Card("Deploy", DraftForm(visit.Link("plan", target), "plan", fields));
     }
 
-    private static async Task<Html> TrialCardAsync(Visit visit, int version, (string, object?)[] target)
+    private static async Task<Html> TrialCardAsync(
+        Visit visit,
+        IReadOnlyList<PythonModule> stubs,
+        (string, object?)[] target
+    )
     {
-        List<ProgramDescription> instances =
-            version == 0
-                ? []
-                : await visit
-                    .Client.ListProgramsAsync(new ProgramQuery { Deployment = visit.Name }, visit.Cancellation)
-                    .Take(MaxSuggestedKeys)
-                    .ToListAsync(visit.Cancellation);
-        if (instances.Exists(instance => instance.Kind != ProgramKind.Service))
-            return None;
-        Html keys = Each(instances, instance => $"""<option value="{instance.Id.Key}"></option>""");
+        var recent = await visit.Client.Events.ListLatestAsync(RecentEvents, visit.Cancellation);
+        Html logged = Each(recent.GroupBy(one => one.Type).SelectMany(same => same.Take(EventsPerType)), one =>
+            $"""<option value="{one.Id}">{one.Type} {one.Subject}</option>"""
+        );
+        Html samples = Each(DeclaredTypes(stubs), type => $"""<option value="{type}">A sample</option>""");
         Html fields = $"""
-            {TextField("Key or subject", "key", "Any, or a new one", $"list=\"keys\"")}
-            <label class="grow">Function <select name="function" required></select></label>
-            <datalist id="keys">{keys}</datalist>
-            <label class="grow whole">Arguments as JSON, separated by commas, or the event's data
-            <input name="arguments" autocomplete="off" spellcheck="false"></label><button>Run</button>
+            {TextField("A logged event's id, or a type for a sample", "event", "A sample", $"list=\"events\"")}
+            <datalist id="events">{samples}{logged}</datalist>
+            <label class="grow whole">The sample's data as JSON
+            <input name="data" placeholder="From its declared type" autocomplete="off" spellcheck="false"></label>
+            <button>Run</button>
             """;
         Html form = DraftForm(visit.Link("try", target), "trial", fields);
-        return Card("Run on a copy", form, Muted("Nothing is changed or sent"));
+        return Card("Run on one event", form, Muted("Nothing is changed or sent"));
     }
 
     private static Html TestCard(Visit visit, (string, object?)[] target) =>

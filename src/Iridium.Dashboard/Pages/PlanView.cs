@@ -10,7 +10,10 @@ internal static class PlanView
     /// <summary>Matches the length of the lists in the text of a <c>DeploymentPlan</c>.</summary>
     private const int MaxShown = 10;
 
-    public static Html Render(Visit visit, DeploymentPlan plan)
+    public static Html Render(Visit visit, DeploymentPlan plan) =>
+        $"{Upgrade(visit, plan)}{BacktestView.Render(visit, plan)}";
+
+    private static Html Upgrade(Visit visit, DeploymentPlan plan)
     {
         if (plan.StartFailure is { } failure)
             return Problem("The top-level code fails in a new instance.", visit.Wording.Of(failure));
@@ -20,11 +23,16 @@ internal static class PlanView
         if (plan.FromVersion == 0)
             return $"""
                 <div class="notice">This creates the deployment <code>{plan.Deployment}</code>.
-                The first call to a key creates its instance.</div><ul class="plan">{items}</ul>
+                {When(plan.Backtest is null, $"The first call to a key creates its instance.")}
+                </div><ul class="plan">{items}</ul>
                 """;
         if (plan.FromVersion == plan.ToVersion)
             return Notice($"Version {plan.FromVersion} has this source already.");
-        Html changes = $"""<ul class="plan">{items}{Rejections(visit, plan)}</ul>""";
+        Html waiting = When(
+            plan.WaitingEvents > 0,
+            Row(Badge("Waiting", ""), $"{Count(plan.WaitingEvents, "event")}, for the new handlers")
+        );
+        Html changes = $"""<ul class="plan">{items}{waiting}{Rejections(visit, plan)}</ul>""";
         return $"{Verdict(plan)}{Failures(visit, plan)}{changes}{Differences(visit, plan)}";
     }
 
@@ -61,8 +69,19 @@ internal static class PlanView
         {
             { Rejected: > 0 } => Notice("bad", rejected, "Change the code, or add a migration."),
             { NewlyFailingCalls: > 0 } => Notice("bad", $"Version {version} breaks calls.", "Correct the code."),
+            { Backtest.NewlyFailingRuns: > 0 } => Notice(
+                "bad",
+                $"Version {version} fails on recent events.",
+                "Correct the code."
+            ),
             { HasFailures: true } => Notice("bad", $"Version {version} uses an undefined name.", "Correct the code."),
             { Untried: > 0 } => Notice("warn", $"The plan is incomplete.", incomplete),
+            { Backtest.Draft.Failed: > 0 } => Notice(
+                "warn",
+                $"Version {version} can be deployed.",
+                "But some of its runs fail."
+            ),
+            { Tried: 0, Backtest.Subjects: > 0 } => Notice("good", $"Version {version} can be deployed.", ""),
             { Tried: 0 } => Parts.Notice($"There was no instance to try version {version} on."),
             _ => Notice("good", $"Version {version} can be deployed.", $"It was tried on copies of {tried}."),
         };

@@ -3,12 +3,13 @@ using static Iridium.Dashboard.Pages.Parts;
 namespace Iridium.Dashboard.Pages;
 
 /// <summary>Variables as a tree, of which the browser loads one page of one level at a time.</summary>
+/// <param name="Program">Null for a copy in a backtest.</param>
 /// <param name="At">The position in the program's history; null for its latest state.</param>
 /// <param name="Frame">The frame of local variables; null for those of the main module.</param>
 /// <param name="TaskId">The id of a waiting task, to show its local variables.</param>
 internal sealed record VariablesView(
     Visit Visit,
-    ProgramDescription Program,
+    ProgramDescription? Program,
     long? At = null,
     int? Frame = null,
     string? TaskId = null
@@ -18,7 +19,7 @@ internal sealed record VariablesView(
 
     public static async Task<Html> RenderPartAsync(Visit visit)
     {
-        ProgramDescription program = await visit.Program.DescribeAsync(visit.Cancellation);
+        ProgramDescription? program = await visit.DescribeDebuggedAsync();
         var view = new VariablesView(visit, program, visit.Number("at"), visit.Count("frame"), visit.Text("task"));
         var query = new VariableQuery(visit.Text("path") ?? "", visit.Count("offset") ?? 0) { TaskId = view.TaskId };
         return view.Items(query, await view.ReadAsync(query));
@@ -26,7 +27,7 @@ internal sealed record VariablesView(
 
     public Task<VariablePage> ReadAsync(VariableQuery query)
     {
-        if (!Program.IsDurable)
+        if (Program is { IsDurable: false })
             return Visit.Program.BrowseVariablesAsync(query, Visit.Cancellation);
         return Visit.UseHistoryAsync(Program, At, history =>
         {
@@ -77,7 +78,7 @@ internal sealed record VariablesView(
                       <summary>{row}{size}</summary><ul data-keep></ul></details>
                     """;
         Html clock = When(
-            Program.IsDurable && TaskId is null,
+            Program is not { IsDurable: false } && TaskId is null,
             $"""
             <a class="rewind" href="{rewind}" title="Run back to its last change"
               aria-label="Run back to the last change of {variable.Path}">{Icon(RewindIcon)}</a>
@@ -91,5 +92,5 @@ internal sealed record VariablesView(
 
     /// <summary>Returns a link that keeps the debugger's position, frame and breakpoints.</summary>
     private string Link(string page, params (string, object?)[] query) =>
-        Visit.Link(page, Program.Id, [("at", At), ("frame", Frame), .. query, .. DebuggerPage.BreakpointsOf(Visit)]);
+        Visit.LinkInto(page, Program, [("at", At), ("frame", Frame), .. query, .. DebuggerPage.BreakpointsOf(Visit)]);
 }

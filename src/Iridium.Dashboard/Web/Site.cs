@@ -37,6 +37,8 @@ internal sealed partial class Site(IridiumDashboardOptions options, DashboardRou
 
     public HistoryCache Histories { get; } = new();
 
+    public FailedCopies FailedCopies { get; } = new();
+
     public BackgroundReads Reads { get; } = new();
 
     public ActivityCache Activity { get; } = new();

@@ -54,8 +54,19 @@ internal sealed record Visit(
     public string? AuditDetail { get; set; }
 
     /// <inheritdoc cref="HistoryCache.UseAsync"/>
-    public Task<T> UseHistoryAsync<T>(ProgramDescription program, long? position, Func<IProgramHistory, T> use) =>
-        Site.Histories.UseAsync(Client, program, position, use, Cancellation);
+    /// <param name="program">Null for the copy in a backtest that the request names.</param>
+    public Task<T> UseHistoryAsync<T>(ProgramDescription? program, long? position, Func<IProgramHistory, T> use) =>
+        program is null
+            ? Site.FailedCopies.UseAsync(this, use)
+            : Site.Histories.UseAsync(Client, program, position, use, Cancellation);
+
+    /// <summary>Describes the program that the debugger is in; null for a copy in a backtest.</summary>
+    public async Task<ProgramDescription?> DescribeDebuggedAsync() =>
+        Text("copy") is null ? await Program.DescribeAsync(Cancellation) : null;
+
+    /// <summary>Links to a page about that program or copy.</summary>
+    public string LinkInto(string page, ProgramDescription? program, IEnumerable<(string Name, object? Value)> query) =>
+        program is null ? Link(page, [("copy", Text("copy")), .. query]) : Link(page, program.Id, query);
 
     public bool Can(IridiumRoles role) => !IsReadOnly && Caller.HasAny(role);
 

@@ -19,12 +19,12 @@ internal sealed class RolloutCommands
     );
     private readonly FlagOption _allowFailures = new(
         "--allow-failures",
-        "Deploy even if recent calls would newly fail, or a name is undefined"
+        "Deploy even if recent calls or events would newly fail, or a name is undefined"
     );
     private readonly FlagOption _noPlan = new("--no-plan", "Deploy without trying the upgrade on copies first");
     private readonly FlagOption _all = new(
         "--all",
-        "Try the upgrade on every instance instead of 100, however long that takes"
+        "Try every instance instead of 100, and backtest every subject, however long that takes"
     );
     private readonly FlagOption _prune = new(
         "--prune",
@@ -181,7 +181,7 @@ internal sealed class RolloutCommands
     /// <summary>Runs a plan, and shows its progress.</summary>
     private static async Task<Received<PlanResult>> PlanAsync(ClientSession session, string path, RolloutRequest body)
     {
-        using ProgressBar bar = session.ShowProgress("plan", "instances");
+        using ProgressBar bar = session.ShowProgress("plan", "instances and subjects");
         Received<PlanResult> result = new(default);
         await foreach (var progress in session.Api.ReadEventsAsync<ProgressEvent<PlanResult>>(path, body))
         {
@@ -231,9 +231,10 @@ internal sealed class RolloutCommands
             return null;
         long failing = plan.NewlyFailingCalls;
         string problem =
-            failing > 0
-                ? $"{failing:N0} of {plan.ReplayedCalls:N0} recent calls would newly fail"
-                : "the source uses an undefined name";
+            failing > 0 ? $"{failing:N0} of {plan.ReplayedCalls:N0} recent calls would newly fail"
+            : plan is { UndefinedNames: [], Backtest: { } backtest }
+                ? $"{backtest.NewlyFailingRuns:N0} of {backtest.Draft.Runs:N0} runs of recent events would newly fail"
+            : "the source uses an undefined name";
         return (problem, "correct the source; --allow-failures deploys anyway");
     }
 
@@ -264,7 +265,7 @@ internal sealed class RolloutCommands
             int from = plan.FromVersion;
             bool isUpgrade = from > 0 && from != plan.ToVersion;
             bool hasProblems = plan.HasRejections || plan.HasFailures;
-            if (isDryRun || isUpgrade || hasProblems)
+            if (isDryRun || isUpgrade || hasProblems || (from == 0 && plan.Backtest?.TotalSubjects > 0))
                 session.Print(result, planned => planned.Text);
             if (FindObstacle(session, plan) is var (problem, advice))
                 throw new UserErrorException(

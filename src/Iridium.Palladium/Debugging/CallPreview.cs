@@ -26,6 +26,8 @@ internal sealed class CallPreview(Machine machine)
             _ => "…",
         };
 
+    public string Arguments(IEnumerable<Value> positional) => Join(positional.Select(Of));
+
     public string Value(ReadOnlyMemory<byte> data) =>
         Read(data) is { IsBound: true } value ? ValuePreview.Of(Values, value) : "…";
 

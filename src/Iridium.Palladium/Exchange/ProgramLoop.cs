@@ -155,6 +155,19 @@ internal sealed class ProgramLoop
         return isInFlight ? FindWaiter(operations.ItemAt(index).Ref as InstanceObject, ref visits) : (0, false);
     }
 
+    /// <summary>Returns the coroutine that awaits the <c>gather()</c> of the executing task, if any.</summary>
+    public GeneratorObject? FindGatherer()
+    {
+        var task = Instance?.GetAttribute("_current").Ref as InstanceObject;
+        if (task?.GetAttribute("_waiter").Ref is not InstanceObject outer || !outer.GetAttribute("_children").IsBound)
+            return null;
+        int visits = MaxWaiters;
+        var frame = TaskThatAwaits(outer, ref visits)?.GetAttribute("_coro").Ref as GeneratorObject;
+        while (frame?.Awaited.Ref is GeneratorObject { IsCoroutine: true } inner)
+            frame = inner;
+        return frame;
+    }
+
     /// <summary>Notes that the program's own code runs, which can change the conditions of <c>until()</c>.</summary>
     public void NoteChange()
     {

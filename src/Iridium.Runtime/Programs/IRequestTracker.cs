@@ -57,6 +57,9 @@ internal sealed record OutsideRequest(string Program, string Function, ByteStrin
     /// <summary>The object whose method it calls; otherwise empty.</summary>
     public ByteString Target { get; init; } = ByteString.Empty;
 
+    /// <summary>What the node is asked; null unless it calls a host function.</summary>
+    public HostCallRequest.HostFunction? HostFunction { get; init; }
+
     /// <summary>Whether it cancels the call whose number is in its arguments.</summary>
     public bool IsCancellation { get; init; }
 
@@ -85,6 +88,7 @@ internal sealed record OutsideRequest(string Program, string Function, ByteStrin
             Number = operation.Number,
             Message = operation.Message,
             Operation = operation,
+            HostFunction = operation.Message == 0 ? Operations.RequestOf(operation) : null,
         };
 
     public static OutsideRequest Of(ScheduledCall message)
@@ -106,6 +110,7 @@ internal sealed record OutsideRequest(string Program, string Function, ByteStrin
             HostCallRequest.HostFunction function => new("", function.Name, function.Arguments.ToByteString(), cause)
             {
                 Target = function.Target?.ToByteString() ?? ByteString.Empty,
+                HostFunction = function,
             },
             HostCallRequest.Call call => new(call.Program, call.Function, call.Arguments.ToByteString(), cause)
             {

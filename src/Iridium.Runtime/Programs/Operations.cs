@@ -145,19 +145,21 @@ internal sealed class Operations(
     /// <summary>The host functions that are running, in the order of their start.</summary>
     public Operation[] Functions => [.. InFlight.Where(operation => operation is { Message: 0, RetryDue: 0 })];
 
+    public static HostCallRequest.HostFunction RequestOf(Operation function) =>
+        new(function.Function, function.Arguments.ToArrayWithoutCopy())
+        {
+            Signature = function.HasSignature ? function.Signature : null,
+        };
+
     public void Emit(Operation operation, long acknowledged = 0, bool isRepeated = false)
     {
         if (!log.IsLive)
             return;
         if (operation.Message == 0)
         {
-            var request = new HostCallRequest.HostFunction(operation.Function, operation.Arguments.ToArrayWithoutCopy())
-            {
-                Signature = operation.HasSignature ? operation.Signature : null,
-            };
             Guid key = Causation.KeyOf(Causation.FromBytes(operation.Cause), operation.Checksum, operation.Kept);
             gate.Emit(
-                new ProgramEffect.CallHost(operation.Number, request, key, operation.TraceParent)
+                new ProgramEffect.CallHost(operation.Number, RequestOf(operation), key, operation.TraceParent)
                 {
                     IsDeferred = operation.IsDeferred,
                     MayHaveStarted = operation.MayHaveStarted,

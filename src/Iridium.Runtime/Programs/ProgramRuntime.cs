@@ -634,11 +634,12 @@ internal sealed class ProgramRuntime
     }
 
     /// <summary>Lets a copy continue as if everything so far had been committed.</summary>
-    public void DiscardCommit()
+    public RuntimeCommit DiscardCommit()
     {
         Execution.Service.TakeSnapshotRequest();
-        TakeCommit(withSnapshot: false);
+        RuntimeCommit commit = TakeCommit(withSnapshot: false);
         Committed();
+        return commit;
     }
 
     /// <summary>Notes that the store has confirmed the commit in flight.</summary>

@@ -89,6 +89,15 @@ internal sealed partial class StoredEvent
     /// <summary>Returns a copy without the data.</summary>
     public StoredEvent ToHeader() => new(this) { Json = ByteString.Empty, Value = ByteString.Empty };
 
+    public bool IsPublishedBy(string deployment) =>
+        $"{Source}/".StartsWith($"{EventNames.ProgramSourcePrefix}{deployment}/", StringComparison.Ordinal);
+
+    /// <summary>Returns the host call of a deployment that has caused the event; null if none has.</summary>
+    public Guid? FindCauseIn(string deployment) =>
+        Cause.Split('/') is [var name, var key] && name == deployment && Guid.TryParse(key, out Guid call)
+            ? call
+            : null;
+
     /// <summary>Returns the calls that take the event to the handlers of one version.</summary>
     /// <param name="salt">Makes the keys differ from those of an earlier event that has had the same id.</param>
     public IEnumerable<EventRoute> Route(string deployment, IEnumerable<Handler> handlers, long salt) =>
@@ -116,7 +125,7 @@ internal sealed partial class StoredEvent
             Event = mark with { Refusal = Depth < MaxDepth ? null : DescribeLoop(route) },
         };
 
-    private bool IsFor(string deployment, Handler handler) =>
+    public bool IsFor(string deployment, Handler handler) =>
         handler.Times is null
             ? !IsOccurrence && EventNames.Matches(handler.Pattern, Type)
             : Source == SourceOfSchedule(deployment, handler.Function);

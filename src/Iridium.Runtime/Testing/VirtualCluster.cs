@@ -16,7 +16,8 @@ namespace Iridium.Runtime.Testing;
 /// The programs of one test: each is a <see cref="ProgramRuntime"/> in memory, and all run on the test's thread and its
 /// virtual clock. Every module that the test imports is a deployment of the same name.
 /// </summary>
-internal sealed class VirtualCluster(
+/// <remarks>A backtest overrides where programs come from, and what becomes of their requests.</remarks>
+internal class VirtualCluster(
     VerifiedImage image,
     Limits limits,
     DateTimeOffset start,
@@ -39,7 +40,7 @@ internal sealed class VirtualCluster(
     /// <summary>Bounds the memory of a schedule that fails for a year.</summary>
     private const int MaxFailures = 1000;
 
-    private readonly OrderedDictionary<string, ProgramRuntime> _programs = [];
+    private readonly Dictionary<string, ProgramRuntime> _programs = [];
     private readonly List<(string Watcher, HostCallRequest.Watch Watch)> _watches = [];
     private readonly Dictionary<ProgramRuntime, long> _senders = [];
 
@@ -62,6 +63,13 @@ internal sealed class VirtualCluster(
     /// <summary>A fake can publish or sleep, which runs the programs. So it starts only between their turns.</summary>
     private readonly Queue<Action> _fakeCalls = [];
 
+    /// <summary>The programs that may have something to do. A step must not visit thousands that only wait.</summary>
+    private readonly HashSet<string> _awake = [];
+
+    /// <summary>An entry is outdated unless <see cref="_due"/> has the same time for its program.</summary>
+    private readonly PriorityQueue<string, DateTimeOffset> _wakeUps = new();
+    private readonly Dictionary<string, DateTimeOffset?> _due = [];
+
     private long _latestSender = Test;
     private long _requests;
     private long _answers;
@@ -80,7 +88,7 @@ internal sealed class VirtualCluster(
     /// <summary>The failures that no caller has received, and that the test has not fetched.</summary>
     public List<(string Program, ProgramFailure Failure)> Failures { get; } = [];
 
-    private (string Name, Handler[] Handlers)[] Deployments =>
+    protected virtual (string Name, Handler[] Handlers)[] Deployments =>
         field ??= [
             .. from module in image.Values!.ModulesByName.Keys
             where PythonListing.HasOwnModule(image, module)
@@ -89,8 +97,23 @@ internal sealed class VirtualCluster(
 
     private DateTimeOffset? NextAlarm => _alarms.TryPeek(out _, out DateTimeOffset due) ? due : null;
 
-    private DateTimeOffset? NextWakeUp =>
-        _programs.Values.Select(program => program.NextWakeUp).Append(NextAlarm).Min();
+    private DateTimeOffset? NextWakeUp => NextTimer is { } timer && !(NextAlarm < timer) ? timer : NextAlarm;
+
+    private DateTimeOffset? NextTimer
+    {
+        get
+        {
+            for (; _wakeUps.TryPeek(out string? name, out DateTimeOffset due); _wakeUps.Dequeue())
+            {
+                if (_due.GetValueOrDefault(name) == due)
+                    return due;
+            }
+            return null;
+        }
+    }
+
+    /// <summary>Gives a program a turn. It must follow every input, or the program would not notice that.</summary>
+    public void Wake(string name) => _awake.Add(name);
 
     public void SetAlarm(TimeSpan delay, Action ring) => _alarms.Enqueue(ring, After(delay));
 
@@ -205,30 +228,54 @@ internal sealed class VirtualCluster(
     {
         Inbox? inbox = _programs.GetValueOrDefault(route.Target)?.Inbox;
         return inbox?.Queued.Concat(inbox.Tasks).Any(call => call.IdempotencyKey == route.IdempotencyKey) == true
-            || _events[route.Target].Any(call => call.IdempotencyKey == route.IdempotencyKey);
+            || _events.GetValueOrDefault(route.Target, []).Any(call => call.IdempotencyKey == route.IdempotencyKey);
     }
 
-    /// <summary>Drops an event's own instance if it has ended, because each step looks at all programs.</summary>
+    /// <summary>Drops an event's own instance if it has ended, so that a schedule does not fill the memory.</summary>
     public void Forget(EventRoute route)
     {
-        if (!route.IsPlain || IsRunning(route.Target))
-            return;
-        _events.Remove(route.Target);
-        if (_programs.Remove(route.Target, out ProgramRuntime? program))
-            _senders.Remove(program);
+        if (route.IsPlain && !IsRunning(route.Target))
+            Forget(route.Target);
     }
 
     public HostResultData Publish(StoredEvent published)
     {
-        foreach (EventRoute route in Deployments.SelectMany(one => published.Route(one.Name, one.Handlers, salt: 0)))
-        {
-            _events.TryAdd(route.Target, []);
-            var mark = new EventMark(++_requests, route.IsSerial) { Version = 1, PublishedAt = Now };
-            _events[route.Target].Enqueue(published.ToCall(route, mark, published.ToByteArray()));
-            if (_events[route.Target].Count == 1)
-                SendFirstEvent(route.Target);
-        }
+        Route(published);
         return HostResultData.OfObject(published.Id);
+    }
+
+    protected virtual void Route(StoredEvent published)
+    {
+        foreach (EventRoute route in Deployments.SelectMany(one => published.Route(one.Name, one.Handlers, salt: 0)))
+            Enqueue(published, route, version: 1);
+    }
+
+    protected void Enqueue(StoredEvent published, EventRoute route, int version)
+    {
+        _events.TryAdd(route.Target, []);
+        var mark = new EventMark(++_requests, route.IsSerial) { Version = version, PublishedAt = Now };
+        _events[route.Target].Enqueue(published.ToCall(route, mark, published.ToByteArray()));
+        if (_events[route.Target].Count == 1)
+            SendFirstEvent(route.Target);
+    }
+
+    protected void Forget(string name)
+    {
+        _events.Remove(name);
+        _due.Remove(name);
+        if (_programs.Remove(name, out ProgramRuntime? program))
+            _senders.Remove(program);
+    }
+
+    protected virtual bool IsDeployed(string deployment) => PythonListing.HasOwnModule(image, deployment);
+
+    /// <summary>Returns whether a program takes no more turns and gets no more requests.</summary>
+    protected virtual bool IsHalted(string name) => false;
+
+    protected virtual void Commit(string name, ProgramRuntime program)
+    {
+        if (program.NeedsCommit)
+            program.DiscardCommit();
     }
 
     private void SendFirstEvent(string name)
@@ -249,6 +296,15 @@ internal sealed class VirtualCluster(
     private bool IsRunning(string name) => _programs.GetValueOrDefault(name) is { Execution.HasEnded: false };
 
     private ProgramRuntime Create(string name, string module)
+    {
+        ProgramRuntime program = Instantiate(name, module);
+        program.Activate(Now);
+        program.Host.Events.CloseFailures(0);
+        _senders[program] = ++_latestSender;
+        return _programs[name] = program;
+    }
+
+    protected virtual ProgramRuntime Instantiate(string name, string module)
     {
         var id = ProgramId.Parse(ProgramId.DefaultTenant, name);
         var template = new Template
@@ -271,15 +327,11 @@ internal sealed class VirtualCluster(
             PayloadBytes = RuntimeOptions.DefaultPayloadBytes,
             CallTimeout = (long)RuntimeOptions.DefaultCallTimeout.TotalMilliseconds,
         };
-        var program = ProgramRuntime.Create(
+        return ProgramRuntime.Create(
             new ProgramContext(id, template, image, RuntimeOptions.Default) { IsDurable = false },
             RandomNumberGenerator.GetBytes(16),
             recorded
         );
-        program.Activate(Now);
-        program.Host.Events.CloseFailures(0);
-        _senders[program] = ++_latestSender;
-        return _programs[name] = program;
     }
 
     /// <summary>Delivers a request, again and again while the program is busy.</summary>
@@ -306,9 +358,11 @@ internal sealed class VirtualCluster(
 
     private void Deliver(string name, IRequest body, long sender, long number, bool creates, Action<IResponse> done)
     {
+        if (IsHalted(name))
+            return;
         string deployment = name.Split('/')[0];
         ProgramRuntime? program = _programs.GetValueOrDefault(name)
-            ?? (body is Invoke && PythonListing.HasOwnModule(image, deployment) ? Create(name, deployment) : null);
+            ?? (body is Invoke && IsDeployed(deployment) ? Create(name, deployment) : null);
         var request = new Request(new ProgramId(ProgramId.DefaultTenant, name), body)
         {
             Sender = sender,
@@ -322,6 +376,7 @@ internal sealed class VirtualCluster(
             done(new Failed(FailureKind.NotFound, message));
             return;
         }
+        Wake(name);
         _unanswered.Add(request.Correlation, (request, done));
         var delivery = new DeliveredRequest(request.Correlation, request);
         if (body is Invoke { Event: not null })
@@ -330,7 +385,7 @@ internal sealed class VirtualCluster(
             program.Requests.Handle(delivery, Now);
     }
 
-    private void RunAt(DateTimeOffset time)
+    protected void RunAt(DateTimeOffset time)
     {
         if (time > Now)
             Now = time;
@@ -356,8 +411,7 @@ internal sealed class VirtualCluster(
         for (bool isBusy = true; isBusy; )
         {
             isBusy = _watches.Count > 0 && NotifyWatchers();
-            for (int index = 0; index < _programs.Count; index++)
-                isBusy |= Run(index);
+            isBusy |= RunAwake();
             for (; _fakeCalls.TryDequeue(out Action? call); isBusy = true)
                 call();
         }
@@ -375,11 +429,38 @@ internal sealed class VirtualCluster(
         return due.Length > 0;
     }
 
+    /// <summary>Gives one turn to each program that is awake or due, in the order of their creation.</summary>
+    /// <returns>Whether any did anything.</returns>
+    private bool RunAwake()
+    {
+        while (NextTimer <= Now)
+        {
+            string name = _wakeUps.Dequeue();
+            _due.Remove(name);
+            Wake(name);
+        }
+        string[] awake = [.. _awake.Where(_programs.ContainsKey).OrderBy(name => _senders[_programs[name]])];
+        _awake.Clear();
+        foreach (string name in awake)
+        {
+            if (Run(name, _programs[name]))
+                Wake(name);
+            DateTimeOffset? next = IsHalted(name) ? null : _programs.GetValueOrDefault(name)?.NextWakeUp;
+            if (next == _due.GetValueOrDefault(name))
+                continue;
+            _due[name] = next;
+            if (next is { } due)
+                _wakeUps.Enqueue(name, due);
+        }
+        return _awake.Count > 0;
+    }
+
     /// <returns>Whether the program did anything.</returns>
-    private bool Run(int index)
+    protected virtual bool Run(string name, ProgramRuntime program)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        (string name, ProgramRuntime program) = _programs.GetAt(index);
+        if (IsHalted(name))
+            return false;
         if (program.NextWakeUp <= Now)
             program.Tick(Now);
         bool isBusy = program.CanRun;
@@ -394,10 +475,9 @@ internal sealed class VirtualCluster(
             );
         foreach (ReportedFailure reported in program.Execution.Failures.Take().Where(one => one.IsUnobserved))
             NoteFailure(name, reported.Failure);
-        if (program.NeedsCommit)
-            program.DiscardCommit();
+        Commit(name, program);
         for (; program.TryTakeEffect(out ProgramEffect? effect); isBusy = true)
-            Perform(name, program, _senders[program], effect);
+            Perform(name, program, effect);
         return isBusy;
     }
 
@@ -413,7 +493,7 @@ internal sealed class VirtualCluster(
             Failures.Add((name, failure));
     }
 
-    private void Perform(string name, ProgramRuntime program, long sender, ProgramEffect effect)
+    protected virtual void Perform(string name, ProgramRuntime program, ProgramEffect effect)
     {
         switch (effect)
         {
@@ -429,9 +509,11 @@ internal sealed class VirtualCluster(
                 output(print.Chunk.Text);
                 break;
             case ProgramEffect.Send send:
-                Send(send.Program, send.Invoke, sender, send.Number, response =>
-                    program.CompleteMessage(send.Number, response, Now)
-                );
+                Send(send.Program, send.Invoke, _senders[program], send.Number, response =>
+                {
+                    program.CompleteMessage(send.Number, response, Now);
+                    Wake(name);
+                });
                 break;
             // The next call could start the program again before its watchers have seen that it is not running.
             case ProgramEffect.Exited when program.Execution.IsNameFree:
@@ -439,7 +521,16 @@ internal sealed class VirtualCluster(
                 NotifyWatchers();
                 break;
             case ProgramEffect.CallHost call:
-                Perform(name, call.Request, result => program.CompleteHostCall(call.Number, result, Now), call.Depth);
+                Perform(
+                    name,
+                    call.Request,
+                    result =>
+                    {
+                        program.CompleteHostCall(call.Number, result, Now);
+                        Wake(name);
+                    },
+                    call.Depth
+                );
                 break;
         }
     }

@@ -88,7 +88,7 @@ internal sealed class ImageCache
         return query;
     }
 
-    private ProgramVersion Load(StoredVersion version) => new(version.Template, Find(version)!);
+    public ProgramVersion Load(StoredVersion version) => new(version.Template, Find(version)!);
 
     private VerificationResult ResultOf(Blob image) =>
         _images.GetOrAdd(image, static (blob, cache) => new(() => cache.Decode(blob)), this).Value;

@@ -57,6 +57,8 @@ internal sealed class RuntimeTools(ImageCache images, IEngine engine)
                 VersionBase.Compute(new(id, code.Template, images.Find(code), RuntimeOptions.Default), limits, copies)
             ),
             TryCall trial => new CallTrial(trial, images, copies).Run(),
+            ReadAnswers read => new BacktestRunner(images, copies).Read(read),
+            RunBacktest backtest => new BacktestRunner(images, copies).Run(backtest),
             TryRetry retry => new HistoryRetrier(retry, images, copies).Run(),
             Search search => new FilterRunner(search, images, copies).Run(),
             RunTests tests => new DraftTestRun(tests).Run(copies),

@@ -1,3 +1,4 @@
+using Iridium.Palladium.Code;
 using Iridium.Palladium.Upgrades;
 using Iridium.Runtime.Programs;
 using Iridium.Vm.Values;
@@ -206,6 +207,14 @@ internal sealed class UpgradeTrial(TryUpgrade request, ImageCache images, CopyRu
         int records = 0;
         for (int index = entries.Length - 1; index >= 0 && found < calls; index--)
         {
+            // The new code would never get that event under that name. The backtest shows what it does with it instead.
+            if (
+                entries[index]
+                    .Records.Any(record =>
+                        record.CallAccepted is { Event: not null } call && !KeepsHandler(call.Function)
+                    )
+            )
+                break;
             records += entries[index].Records.Count;
             int accepted = entries[index].Records.Count(record => record.IsCall);
             if (found > 0 && records > CallReplay.MaxRecords)
@@ -221,6 +230,19 @@ internal sealed class UpgradeTrial(TryUpgrade request, ImageCache images, CopyRu
         }
         starts.Reverse();
         return starts;
+    }
+
+    /// <summary>Returns whether the new code has a handler of this name for the same events and instances.</summary>
+    private bool KeepsHandler(string function)
+    {
+        return FormsIn(_context.Template) is { Count: > 0 } forms && forms.IsSubsetOf(FormsIn(_offer.Target.Template));
+
+        HashSet<(string, bool)> FormsIn(Template version) =>
+            [
+                .. version
+                    .ParsedHandlers.Where(one => one.Function == function)
+                    .Select(one => (one.Pattern, one.Kind == HandlerKind.Own)),
+            ];
     }
 
     private UpgradeOffer CurrentCodeAs(int version)

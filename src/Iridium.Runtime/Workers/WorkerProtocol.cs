@@ -210,31 +210,27 @@ internal sealed record ComputeBase(ProgramId Id, StoredVersion Code, RecordedLim
 internal sealed record BaseComputed(byte[] Base) : CopyResponse;
 
 /// <summary>Makes a call on a copy of a program. The answer is <see cref="CallTried"/>.</summary>
-/// <param name="History">That of the instance; null to create one from the offer.</param>
 /// <param name="Offer">The version that the copy is upgraded to first; null if it is up to date.</param>
-/// <param name="Limits">Those of a new instance.</param>
 internal sealed record TryCall(
-    ProgramId Id,
-    RecordedHistory? History,
+    RecordedHistory History,
     OfferedVersion? Offer,
-    RecordedLimits Limits,
-    RuntimeOptions Options,
     string Function,
     byte[] Arguments,
     DateTimeOffset Now
-) : WorkerRequest
+) : WorkerRequest;
+
+/// <summary>What the call did. Its texts are shortened. With neither a result nor an error, it has not ended.</summary>
+internal sealed record CallTried : CopyResponse
 {
-    /// <summary>
-    /// Whether the offer is undeployed code. The copy must then take it, and runs on past its sends. Otherwise this is
-    /// a dry run, and the copy does what the program would.
-    /// </summary>
-    public bool IsDraft { get; init; }
+    public string? Result { get; init; }
 
-    /// <summary>Whether the arguments are a <see cref="StoredEvent"/>, for a handler.</summary>
-    public bool IsEvent { get; init; }
+    public string? Error { get; init; }
+
+    /// <summary>Its first call to a host function or another program, which was not delivered.</summary>
+    public string? Request { get; init; }
+
+    public bool IsOutOfFuel { get; init; }
 }
-
-internal sealed record CallTried(DraftResult Result, bool IsOutOfFuel = false) : CopyResponse;
 
 /// <summary>Runs the tests among a program's files. The answer is <see cref="TestsRun"/>.</summary>
 /// <param name="Limits">The tenant's limits for a program, which apply to each test.</param>

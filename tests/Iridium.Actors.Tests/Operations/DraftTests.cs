@@ -3,7 +3,7 @@ using Iridium.Palladium;
 
 namespace Iridium.Actors.Tests.Operations;
 
-/// <summary>Undeployed source is compiled, called on copies and tested, and a version says who deployed it.</summary>
+/// <summary>Undeployed source is compiled, run and tested, and a version says who deployed it.</summary>
 public sealed class DraftTests : IDisposable
 {
     private const string Counter = """
@@ -24,67 +24,6 @@ public sealed class DraftTests : IDisposable
     private readonly TestStore _store = new();
 
     public void Dispose() => _store.Dispose();
-
-    [Fact]
-    public async Task A_call_runs_on_a_copy_that_has_the_state_of_the_instance_and_the_code_of_the_draft()
-    {
-        await using TestTenant tenant = await TestTenant.CreateAsync();
-        ProgramHandle counter = await tenant.DeployAsync("counter", Counter);
-        await counter.Call("add", 5);
-
-        DraftResult copy = await TryAsync(tenant, Counter.Replace("* 1", "* 10"), "", "add", "[2]");
-        DraftResult created = await TryAsync(tenant, Counter.Replace("* 1", "* 10"), "new", "add", "[2]");
-
-        Assert.Equal(("25", "added\n", false), (copy.Result, copy.Output, copy.IsNewInstance));
-        Assert.Contains(new DraftVariable("total", "5", "25"), copy.Variables);
-        Assert.Equal(("20", true), (created.Result, created.IsNewInstance));
-        Assert.Equal(6, await counter.Call<int>("add", 1));
-        Assert.Equal(1, await tenant.Client.CountProgramsAsync());
-    }
-
-    [Fact]
-    public async Task A_handler_gets_an_event_whose_data_is_the_argument()
-    {
-        const string Rules = """
-            from iridium import on
-            @on("ticket.*", per="subject")
-            async def follow(event): return event.type, event.subject, event.data.customer.name
-            @on("webhook.shop")
-            def hook(event): return event.data.json()["id"]
-            """;
-        await using TestTenant tenant = await TestTenant.CreateAsync();
-
-        DraftResult followed = await TryAsync(tenant, Rules, "t-7", "follow", """[{"customer": {"name": "Ada"}}]""");
-        DraftResult hooked = await TryAsync(tenant, Rules, "", "hook", """[{"id": 7}]""");
-        var missing = await Assert.ThrowsAsync<ArgumentException>(() => TryAsync(tenant, Rules, "", "follow"));
-
-        Assert.Equal((null, "('ticket.example', 't-7', 'Ada')"), (followed.Error, followed.Result));
-        Assert.Equal((null, "7"), (hooked.Error, hooked.Result));
-        Assert.Contains("the event's data", missing.Message);
-    }
-
-    [Fact]
-    public async Task A_copy_reports_its_requests_and_failures_and_delivers_nothing()
-    {
-        await using TestTenant tenant = await TestTenant.CreateAsync();
-        await tenant.SetLimitsAsync(new TenantLimits { MaxFuelPerCall = 1_000_000 });
-        await tenant.DeployAsync("audit", "def note(text): pass");
-        await (await tenant.DeployAsync("counter", Counter)).Call("add", 5);
-
-        DraftResult waiting = await TryAsync(tenant, Counter, "", "pay");
-        DraftResult failed = await TryAsync(tenant, Counter.Replace("* 1", "// 0"), "", "add", "[1]");
-
-        Assert.Equal<string>(["audit.note('paying')", "bank.charge(5)"], waiting.Requests);
-        Assert.Equal((null, null), (waiting.Result, waiting.Error));
-        Assert.Contains("ZeroDivisionError", failed.Error);
-        Assert.Contains("number // 0", failed.Traceback);
-        Assert.Contains("1,000,000", (await TryAsync(tenant, Counter, "", "spin")).Error);
-        Assert.Contains("ValueError", (await TryAsync(tenant, $"{Counter}\nint('x')", "", "pay")).Traceback);
-        Assert.Contains("ValueError", (await TryAsync(tenant, $"{Counter}\nint('x')", "new", "pay")).Error);
-        await Assert.ThrowsAsync<ArgumentMismatchException>(() => TryAsync(tenant, Counter, "", "add", "[\"two\"]"));
-        await Assert.ThrowsAsync<InvalidScriptException>(() => TryAsync(tenant, "def", "", "add"));
-        Assert.Equal(1, await tenant.Client.CountProgramsAsync());
-    }
 
     [Fact]
     [Trait("Category", "Long")]
@@ -125,7 +64,7 @@ public sealed class DraftTests : IDisposable
     }
 
     [Fact]
-    public async Task A_call_has_its_result_although_its_usage_cannot_be_recorded()
+    public async Task A_run_has_its_result_although_its_usage_cannot_be_recorded()
     {
         var faults = new FaultyStore();
         await using TestNode node = await TestNode.StartAsync(_store.Location, build: iridium =>
@@ -133,9 +72,14 @@ public sealed class DraftTests : IDisposable
         );
         faults.Before = operation => operation.Name == "usage" ? FaultyStore.Refuse(operation) : Task.CompletedTask;
 
-        DraftResult tried = await TryAsync(node, Counter, "new", "add", "[2]");
+        ProgramSource draft = TestNode.Source(
+            "from iridium import on\n@on('a')\ndef show(event): print(event.data)",
+            "a.py"
+        );
 
-        Assert.Equal("2", tried.Result);
+        EventTrial tried = await node.Client.GetDeploymentHandle("a").TryEventAsync(draft, "a", JsonElement.Parse("2"));
+
+        Assert.Equal("2", tried.Result.Timelines[0].Draft[^1].Text);
         Assert.Contains(faults.Operations, operation => operation.Name == "usage");
     }
 
@@ -172,15 +116,4 @@ public sealed class DraftTests : IDisposable
         Task DeployAsync(string text, DeployOptions options) =>
             tenant.Client.DeployAsync("rates", new ProgramSource(text, "rates.py"), options);
     }
-
-    private static Task<DraftResult> TryAsync(
-        ITestTenant tenant,
-        string source,
-        string key,
-        string function,
-        string arguments = "[]"
-    ) =>
-        tenant
-            .Client.GetDeploymentHandle("counter")
-            .TryCallAsync(TestNode.Source(source, "counter.py"), key, function, JsonElement.Parse(arguments));
 }

@@ -20,22 +20,20 @@ public sealed class CallTrialTests
         using var cancellation = new CancellationTokenSource();
         var engine = new CancellingEngine(cancellation, cancelsAt: 3 * CopyRunner.SliceFuel);
 
-        WorkerResponse answer = Try("spin", isDraft: true, engine, cancellation.Token);
+        WorkerResponse answer = Try("spin", engine, cancellation.Token);
 
         Assert.InRange(Assert.IsType<CopiesCancelled>(answer).Fuel, 3 * CopyRunner.SliceFuel, 5 * CopyRunner.SliceFuel);
     }
 
-    [Theory]
-    [InlineData(true, "mail/ada.deliver(7)", "'sent'")]
-    [InlineData(false, "deliver() of 'mail/ada'", null)]
-    public void A_draft_runs_on_past_a_send_and_a_dry_run_ends_there(bool isDraft, string request, string? result)
+    [Fact]
+    public void A_trial_ends_at_its_first_send()
     {
-        var tried = (CallTried)Try("notify", isDraft, Interpreter.Instance, CancellationToken.None);
+        var tried = (CallTried)Try("notify", Interpreter.Instance, CancellationToken.None);
 
-        Assert.Equal((request, result), (Assert.Single(tried.Result.Requests), tried.Result.Result));
+        Assert.Equal(("deliver() of 'mail/ada'", null), (tried.Request, tried.Result));
     }
 
-    private static WorkerResponse Try(string function, bool isDraft, IEngine engine, CancellationToken cancellation)
+    private static WorkerResponse Try(string function, IEngine engine, CancellationToken cancellation)
     {
         var images = new ImageCache();
         var image = Blob.Of(DrivenHost.Compile(Source).ToBytes());
@@ -50,17 +48,18 @@ public sealed class CallTrialTests
             CallFuel = int.MaxValue,
             PayloadBytes = 1 << 20,
         };
+        var id = new ProgramId(ProgramId.DefaultTenant, "a");
+        var context = new ProgramContext(id, code.Template, images.Verify(image), RuntimeOptions.Default);
+        RuntimeCommit created = CopyRunner.Create(context, limits, DateTimeOffset.UnixEpoch).DiscardCommit();
+        var stored = new StoredHistory([], [new StoredEntry(1, DateTimeOffset.UnixEpoch, created.Entry)]);
         var call = new TryCall(
-            new ProgramId(ProgramId.DefaultTenant, "a"),
-            History: null,
-            new OfferedVersion(code, [], Obstacle: null),
-            limits,
-            RuntimeOptions.Default,
+            new RecordedHistory(id, [code], stored, RuntimeOptions.Default),
+            Offer: null,
             function,
             CallBinder.Bind(images, image: null, function, json: [], maxBytes: 1 << 20).Arguments,
             DateTimeOffset.UnixEpoch
         );
-        return new RuntimeTools(images, engine).Handle(call with { IsDraft = isDraft }, cancellation);
+        return new RuntimeTools(images, engine).Handle(call, cancellation);
     }
 
     private sealed class CancellingEngine(CancellationTokenSource cancellation, long cancelsAt) : IEngine

@@ -81,8 +81,8 @@ public sealed class ConsoleTests(DashboardHost host) : IClassFixture<DashboardHo
         Dictionary<string, string> form = new()
         {
             ["source"] = Rules,
-            ["function"] = "greet",
-            ["arguments"] = """{"customer": {"name": "<b>Ada"}}""",
+            ["event"] = "ticket.created",
+            ["data"] = """{"customer": {"name": "<b>Ada"}}""",
         };
 
         using HttpResponseMessage reply = await http.PostAsync("product/try", new FormUrlEncodedContent(form));

@@ -19,6 +19,11 @@ public sealed class EditorBrowserTests(DashboardHost host) : IClassFixture<Dashb
             posts.append(text)
             return len(posts)
 
+
+        from iridium import on
+        @on("webhook.blog")
+        def written(event): post(event.data.json())
+
         """";
 
     [Fact]
@@ -64,6 +69,58 @@ public sealed class EditorBrowserTests(DashboardHost host) : IClassFixture<Dashb
         await tab.ShowsAsync("#problems", "No errors");
         await tab.ShowsAsync("#restored[hidden]", "");
         tab.AssertNoProblems();
+    }
+
+    [Fact]
+    public async Task A_backtest_shows_both_timelines_can_be_cancelled_and_opens_the_debugger()
+    {
+        const string Dunning = """
+            import asyncio, host
+            from iridium import on
+
+            @on("ticket.updated")
+            async def remind(event):
+                amount = event.data["amount"]
+                host.publish(f"Please pay {amount}")
+                await asyncio.sleep(7 * 86400)
+                host.publish("A fee is due")
+            """;
+        const string Edit = "text => monaco.editor.getEditors()[0].setValue(text)";
+        foreach (int amount in (int[])[0, 50, 120])
+            await host.Acme.PublishAsync(
+                new IridiumEvent("ticket.updated", new { amount }) { Subject = $"invoice-{amount}", Id = $"e{amount}" }
+            );
+        await host.Acme.DeployAsync("dunning", new ProgramSource(Dunning, "dunning.py"));
+        await using DashboardTab tab = await DashboardTab.OpenAsync();
+        await tab.Page.GoToAsync($"{host.Address}login?role=admin");
+        await tab.Page.GoToAsync($"{host.Address}ops/ui/editor?name=dunning");
+        await tab.ShowsAsync("#problems", "No errors");
+
+        await tab.Page.EvaluateFunctionAsync(Edit, Dunning.Replace("{amount}", "{6000 // amount}"));
+        await tab.ClickAsync("#show-plan");
+        await tab.ShowsAsync("#plan", "fails on recent events");
+        await tab.ShowsAsync("#plan [open] .versions > :first-child mark", "Please pay 120");
+        await tab.ShowsAsync("#plan [open] .versions > :last-child mark", "Please pay 50");
+        await tab.ShowsAsync("#planning progress[value='1']", "");
+        await tab.Page.TypeAsync("[name=event]", "e50\n");
+        await tab.ShowsAsync("#trial", "after 7 days");
+        await tab.ReviewAsync("editor-backtest");
+        string debugger = await tab.Page.EvaluateExpressionAsync<string>("document.querySelector('.backtest a').href");
+        tab.AssertNoProblems();
+
+        await tab.Page.EvaluateFunctionAsync(Edit, Dunning.Replace("amount = ", "while True: amount = "));
+        await tab.ClickAsync("#show-plan");
+        await tab.ClickAsync("#planning:not([hidden]) button");
+        await tab.ShowsAsync("#planning[hidden] + #plan:empty", "");
+
+        await tab.Page.EvaluateFunctionAsync(Edit, Dunning);
+        await tab.Page.GoToAsync(debugger);
+        await tab.ShowsAsync(".line.current", "6000 // amount");
+        await tab.ClickAsync("[data-command=back]");
+        await tab.ShowsAsync("#locals", "event");
+        await tab.ClickAsync("#locals summary", "event");
+        await tab.ShowsAsync("#locals details[open] li", "invoice-0");
+        await tab.CaptureAsync("editor-backtest-debugger");
     }
 
     [Fact]
@@ -132,10 +189,9 @@ public sealed class EditorBrowserTests(DashboardHost host) : IClassFixture<Dashb
         await tab.Page.Keyboard.TypeAsync("text)");
         await tab.ShowsAsync("#problems", "No errors");
 
-        await tab.Page.TypeAsync("[name=key]", "ada");
-        await tab.Page.TypeAsync("[name=arguments]", "\"Again\"\n");
+        await tab.Page.TypeAsync("[name=data]", "\"Again\"\n");
         await tab.ShowsAsync("#trial", "host.publish('Again')");
-        await tab.ShowsAsync("#trial", "['Hello'] → ['Hello', 'Again']");
+
         await tab.CaptureAsync("editor-trial");
     }
 

@@ -13,14 +13,15 @@ public sealed class EditorTests(DashboardHost host)
     public async Task A_draft_of_several_files_is_run_tested_and_deployed_with_its_tests_and_its_note()
     {
         using HttpClient client = await LogInAsync("admin");
+        const string Handler = "from iridium import on\n@on('sold')\ndef sell(event): print(total(event.data))";
         (string, string)[] draft =
         [
-            ("source", "from prices import TEA\ndef total(count: int): return TEA * count"),
+            ("source", "from prices import TEA\ndef total(count: int): return TEA * count\n" + Handler),
             ("file:prices.py", "TEA = 450"),
             ("file:tests/test_till.py", "import till\ndef test_two(): assert till.total(2) == 900"),
         ];
 
-        Assert.Contains("1350", await PostAsync("try", 0, [.. draft, ("function", "total"), ("arguments", "3")]));
+        Assert.Contains("1350", await PostAsync("try", 0, [.. draft, ("data", "3")]));
         Assert.Contains("1 passed, 0 failed", await PostAsync("test", 0, draft));
         await PostAsync("deploy", 0, [.. draft, ("note", "Opens the till")]);
 
@@ -50,7 +51,7 @@ public sealed class EditorTests(DashboardHost host)
     [InlineData("check", "file:payments.pyi", "def charge(): ...")]
     [InlineData("check", "file:../up.py", "")]
     [InlineData("check", "file:notes.py", "")]
-    [InlineData("try", "arguments", "'single quotes'")]
+    [InlineData("try", "data", "'single quotes'")]
     public async Task A_malformed_draft_is_a_client_error(string action, string field, string value)
     {
         using HttpClient client = await LogInAsync("admin");

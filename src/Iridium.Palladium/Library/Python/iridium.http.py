@@ -467,6 +467,8 @@ class _Sender:
             arguments = request._arguments()
             try:
                 outcome = _ask(_SEND, *arguments) if _handler is None else _faked(_handler(request))
+                if outcome is None:            # a backtest has not sent it, and knows that nothing reads the response
+                    return None
                 resume = steps.send
             except Exception as error:
                 resume, outcome = steps.throw, error
@@ -482,6 +484,8 @@ class _Sender:
                 return end.value
             try:
                 outcome = await (step if _is_coroutine(step) else _reply_in_task(step))
+                if outcome is None and not _is_coroutine(step):    # as in __call__
+                    return None
                 resume = steps.send
             except Exception as error:
                 resume, outcome = steps.throw, error

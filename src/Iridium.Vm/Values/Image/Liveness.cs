@@ -52,6 +52,50 @@ internal static class Liveness
         return live;
     }
 
+    /// <summary>Finds what can become of the result of a call or an await, on any path that follows it.</summary>
+    /// <param name="seesVariables">Whether storing it in a variable counts as reading it.</param>
+    /// <returns>Whether an instruction can look at it, and whether the function can return it.</returns>
+    public static (bool IsRead, bool IsReturned) FollowResult(FunctionBody function, int call, bool seesVariables)
+    {
+        EncodedInstruction[] code = EncodedInstruction.AllOf(function);
+        if (code[call].Opcode is not (Opcode.Callv or Opcode.Callx or Opcode.Delegate))
+            return (true, false);
+        int[] handlers = FindHandlers(function.Code);
+        HashSet<(int, int)> visited = [];
+        Stack<(int Index, int Register)> holders = new([(call + 1, code[call].A)]);
+        bool isReturned = false;
+        while (holders.TryPop(out (int Index, int Register) holder))
+        {
+            (int index, int register) = holder;
+            if (index >= code.Length || !visited.Add(holder))
+                continue;
+            EncodedInstruction op = code[index];
+            (RegisterSet read, RegisterSet written) = EffectsOf(op, function);
+            bool isOperand = read.Contains(register);
+            if (
+                (isOperand && op.Opcode is not (Opcode.Move or Opcode.Return))
+                || (seesVariables && register < function.Variables)
+            )
+                return (true, isReturned);
+            isReturned |= isOperand && op.Opcode == Opcode.Return;
+            if (isOperand && op.Opcode == Opcode.Move)
+                holders.Push((index + 1, op.A));
+            if (
+                handlers[index] >= 0
+                && function.Code.Handlers[handlers[index]] is var range
+                && range.Register != register
+            )
+                holders.Push((range.Handler, register));
+            // NEXT writes its result unless it jumps.
+            bool isReplaced = written.Contains(register) || (op.Opcode == Opcode.Next && op.A == register);
+            if (!isReplaced && FallsThrough(op.Opcode))
+                holders.Push((index + 1, register));
+            if (op.KindOfD == OperandKind.Instruction)
+                holders.Push((op.D, register));
+        }
+        return (false, isReturned);
+    }
+
     /// <summary>
     /// Returns the first handler that covers each instruction, or -1. An exception reaches the others only through that
     /// one's code.

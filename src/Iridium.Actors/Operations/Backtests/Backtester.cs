@@ -1,0 +1,284 @@
+using System.Collections.Immutable;
+using Iridium.Actors.Node;
+using Iridium.Actors.Store;
+using Iridium.Actors.Tenants;
+using Iridium.Palladium;
+using Iridium.Palladium.Exchange;
+using Iridium.Runtime.Backtests;
+
+namespace Iridium.Actors.Operations;
+
+/// <summary>
+/// Runs one backtest: it gives the tenant's worker batches of subjects with their events and recorded answers, and
+/// calls the read-only functions that the copies ask for.
+/// </summary>
+/// <remarks>
+/// Each subject first runs alone, so that the budget can end between any two. Subjects that turn out to cause each
+/// other's events then run again, together.
+/// </remarks>
+internal sealed class Backtester : IDisposable
+{
+    /// <summary>The benchmark <c>backtest</c> prints what 10,000 events need.</summary>
+    private const long MaxFuel = 3_000_000_000;
+
+    /// <summary>The first batch is small, so that even a slow script has some subjects covered in time.</summary>
+    private const int FirstBatchEvents = 10,
+        BatchEvents = 500;
+
+    /// <summary>The most that one request carries. A subject or a group that has more is not covered.</summary>
+    private const long MaxBytes = 16 << 20;
+
+    /// <summary>Each round answers one more read of each copy, and runs its group from the start.</summary>
+    private const int MaxRounds = 200;
+
+    /// <summary>With the 20 seconds for instances, a plan ends before its HTTP request times out.</summary>
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(25);
+
+    private readonly ProgramId _deployment;
+    private readonly NodeServices _node;
+    private readonly StoredVersion _draft;
+    private readonly StoredVersion? _current;
+    private readonly CancellationToken _cancellation;
+    private readonly CancellationTokenSource _timeout;
+    private readonly CancellationTokenSource _stop;
+    private readonly TenantCopies _copies;
+    private readonly BacktestQueries _queries;
+    private readonly RecordedAnswers _answers;
+    private readonly BacktestBuilder _result;
+    private readonly SubjectLinks _links = new();
+
+    /// <summary>The subjects that have logged events which the deployment itself has caused.</summary>
+    private readonly HashSet<string> _dependent = [];
+
+    public Backtester(
+        string tenant,
+        ClientContext context,
+        NodeServices node,
+        ProgramStore store,
+        StoredVersion draft,
+        StoredVersion? current,
+        CancellationToken cancellationToken
+    )
+    {
+        _deployment = new ProgramId(tenant, draft.Template.Deployment);
+        (_node, _draft, _current, _cancellation) = (node, draft, current, cancellationToken);
+        _timeout = new CancellationTokenSource(Timeout.InfiniteTimeSpan, context.Time);
+        _stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _timeout.Token);
+        _copies = new TenantCopies(tenant, context, _stop.Token) { DefersUsage = true };
+        _queries = new BacktestQueries(store.Database, tenant);
+        _answers = new RecordedAnswers(_deployment, node, store, _copies);
+        _result = new BacktestBuilder(current is not null, failure =>
+            new(new ProgramId(tenant, failure.Program), [draft], failure.History!, node.RuntimeOptions)
+        );
+    }
+
+    /// <summary>Whether neither the fuel nor the time of the whole backtest is limited.</summary>
+    public bool IsExhaustive { get; init; }
+
+    /// <summary>Is told how many subjects are done.</summary>
+    public Action<int>? Progress { get; init; }
+
+    /// <summary>The fuel that the tenant has been charged.</summary>
+    public long Fuel => _copies.Fuel;
+
+    /// <summary>Runs the subjects of the log until now.</summary>
+    public async Task<Backtest> RunAsync(BacktestLog log, DateTimeOffset now)
+    {
+        BacktestSettings settings = await SettingsAsync(now).ConfigureAwait(false);
+        await WithinBudgetAsync(RunAllAsync).ConfigureAwait(false);
+        bool isPartial = _result.Count < log.Subjects.Length;
+        Backtest result = _result.Build(log.Subjects.Concat(_dependent), (subject, company) =>
+            _dependent.Contains(subject) && (isPartial || _links.GroupOf(subject).Count > company)
+        );
+        return result with { LacksOlderEvents = log.IsCut };
+
+        async Task RunAllAsync()
+        {
+            for (string[][] groups = [.. log.Subjects.Chunk(1)]; groups.Length > 0; groups = _links.TakeGrown())
+            {
+                foreach (string[][] batch in Batch(groups, log))
+                {
+                    SubjectHistory[] subjects = await LoadAsync([.. batch.SelectMany(group => group)], log)
+                        .ConfigureAwait(false);
+                    await RunAsync(settings, [.. batch], subjects).ConfigureAwait(false);
+                }
+            }
+        }
+    }
+
+    /// <summary>Follows one event into the future.</summary>
+    /// <param name="log">Has one subject. For a logged event, it has that event and the subject's later ones.</param>
+    public async Task<Backtest> RunOneAsync(PastEvent only, BacktestLog log, DateTimeOffset end)
+    {
+        BacktestSettings settings = await SettingsAsync(end).ConfigureAwait(false) with { IsSingleEvent = true };
+        await WithinBudgetAsync(async () =>
+            {
+                SubjectHistory subject = (await LoadAsync(log.Subjects, log).ConfigureAwait(false))[0];
+                IEnumerable<PastEvent> caused = subject.Events.Where(past =>
+                    past.Cause is not null && past.Number != only.Number
+                );
+                await RunAsync(settings, [log.Subjects], [subject with { Events = [only, .. caused] }])
+                    .ConfigureAwait(false);
+            })
+            .ConfigureAwait(false);
+        return _result.Build(log.Subjects, (_, _) => false);
+    }
+
+    public void Dispose()
+    {
+        _stop.Dispose();
+        _timeout.Dispose();
+    }
+
+    private static IEnumerable<string[][]> Batch(string[][] groups, BacktestLog log)
+    {
+        List<string[]> batch = [];
+        (long events, long bytes, int room) = (0, 0, FirstBatchEvents);
+        foreach (string[] group in groups)
+        {
+            EventOutline[] logged = [.. group.SelectMany(subject => log.Events[subject])];
+            long size = logged.Sum(one => one.Bytes + EventLog.RowBytes);
+            if (size > MaxBytes)
+                continue;
+            if (batch.Count > 0 && (events + logged.Length > room || bytes + size > MaxBytes))
+            {
+                yield return [.. batch];
+                batch.Clear();
+                (events, bytes, room) = (0, 0, Math.Min(4 * room, BatchEvents));
+            }
+            batch.Add(group);
+            (events, bytes) = (events + logged.Length, bytes + size);
+        }
+        if (batch.Count > 0)
+            yield return [.. batch];
+    }
+
+    private async Task<BacktestSettings> SettingsAsync(DateTimeOffset end)
+    {
+        Tenant owner = await _node.Tenants.GetAsync(_deployment.Tenant).ConfigureAwait(false);
+        HostFunctions host = await _node.Hosts.GetAsync(owner).ConfigureAwait(false);
+        return new(owner.Name, owner.ProgramLimits, _node.RuntimeOptions, [.. host.ReadOnlyNames], end);
+    }
+
+    private async Task WithinBudgetAsync(Func<Task> run)
+    {
+        if (!IsExhaustive)
+            _timeout.CancelAfter(TimeLimit);
+        try
+        {
+            await run().ConfigureAwait(false);
+        }
+        catch (OperationCanceledException)
+            when (_timeout.IsCancellationRequested && !_cancellation.IsCancellationRequested)
+        {
+            // The result says how many subjects were finished by then.
+        }
+        finally
+        {
+            await _copies.RecordUsageAsync().ConfigureAwait(false);
+        }
+    }
+
+    private async Task<SubjectHistory[]> LoadAsync(string[] names, BacktestLog log)
+    {
+        long[] numbers = [.. names.SelectMany(name => log.Events[name]).Select(logged => logged.Number)];
+        var whole = (await _queries.ReadAsync(numbers).WaitAsync(_stop.Token).ConfigureAwait(false)).ToDictionary();
+        SubjectHistory[] subjects = Array.ConvertAll(names, name => new SubjectHistory(name, [.. EventsOf(name)])
+        {
+            SchedulesStart = name == SubjectHistory.NoSubject ? log.SchedulesStart : null,
+        });
+        subjects = await _answers.AddToAsync(subjects, log.Events, _stop.Token).ConfigureAwait(false);
+        foreach (SubjectHistory subject in subjects)
+        {
+            _links.Add(subject);
+            if (subject.Events.Count(past => past.Cause is null) < log.Events[subject.Name].Count())
+                _dependent.Add(subject.Name);
+        }
+        return subjects;
+
+        // The copies publish their own events, and have their own schedules.
+        IEnumerable<PastEvent> EventsOf(string subject) =>
+            from logged in log.Events[subject]
+            let stored = whole.GetValueOrDefault(logged.Number)
+            where stored is { IsOccurrence: false } && !stored.IsPublishedBy(_deployment.Name)
+            select new PastEvent(logged.Number, logged.PublishedAt, stored, stored.FindCauseIn(_deployment.Name));
+    }
+
+    private async Task RunAsync(BacktestSettings settings, List<string[]> groups, SubjectHistory[] loaded)
+    {
+        Dictionary<string, SubjectHistory> subjects = loaded.ToDictionary(subject => subject.Name);
+        Dictionary<string[], int> rounds = [];
+        while (groups.Count > 0)
+        {
+            if (_result.IsFull || (Fuel >= MaxFuel && !IsExhaustive))
+                await _timeout.CancelAsync().ConfigureAwait(false);
+            _stop.Token.ThrowIfCancellationRequested();
+            var request = new RunBacktest(
+                settings,
+                _draft,
+                _current,
+                [.. groups.Select(group => group.Select(name => subjects[name]).ToImmutableArray())]
+            );
+            BacktestRun run = await _copies.AskAsync<BacktestRun>(_ => request).ConfigureAwait(false);
+            if (run.Groups.IsEmpty)
+                throw TenantCopies.Impossible("it has run no subject");
+            List<string[]> repeated = [];
+            foreach ((string[] group, GroupOutcome outcome) in groups.Zip(run.Groups))
+            {
+                Add([.. group.Select(name => subjects[name])], outcome);
+                rounds[group] = rounds.GetValueOrDefault(group) + 1;
+                if (outcome.Reads.IsEmpty || subjects[group[0]].IsOutOfReads)
+                    continue;
+                bool hasRoom = await TryReadAsync(outcome.Reads, group, subjects).ConfigureAwait(false);
+                foreach (string name in group)
+                    subjects[name] = subjects[name] with { IsOutOfReads = !hasRoom || rounds[group] == MaxRounds };
+                repeated.Add(group);
+            }
+            groups = [.. repeated, .. groups.Skip(run.Groups.Length)];
+            Progress?.Invoke(_result.Count);
+        }
+    }
+
+    private void Add(SubjectHistory[] group, GroupOutcome outcome)
+    {
+        foreach ((SubjectHistory subject, SubjectOutcome result) in group.Zip(outcome.Subjects))
+            _result.Add(subject, result, group.Length);
+        foreach (
+            string reached in outcome.Reached.TakeWhile(name =>
+                name.Length <= Names.MaxBytes && _dependent.Count < BacktestLog.MaxEvents
+            )
+        )
+        {
+            _dependent.Add(reached);
+            _links.Join(group[0].Name, reached);
+        }
+    }
+
+    /// <returns>False if the answers are too large for a request.</returns>
+    private async Task<bool> TryReadAsync(
+        ImmutableArray<WantedRead> reads,
+        string[] group,
+        Dictionary<string, SubjectHistory> subjects
+    )
+    {
+        Tenant owner = await _node.Tenants.GetAsync(_deployment.Tenant).ConfigureAwait(false);
+        var grants = new GrantCheck(owner.Name, owner.Grants, Grants.FromStored(_draft.Template.Grants));
+        // Each group has its share of the request, so that large answers for one do not stop the others.
+        long room = MaxBytes * group.Length / subjects.Count;
+        long bytes = group.SelectMany(name => subjects[name].Today).Sum(read => RecordedAnswer.SizeOf(read.Result));
+        foreach (WantedRead read in reads.TakeWhile(_ => bytes <= room))
+        {
+            if (!group.Contains(read.Subject) || read.Program.Split('/')[0] != _deployment.Name)
+                throw TenantCopies.Impossible("it reads for a program that is not in the backtest");
+            HostResultData result = await _node
+                .Functions.ReadAsync(owner, grants, read.Program, read.Function, _stop.Token)
+                .ConfigureAwait(false)
+                ?? throw TenantCopies.Impossible("it calls a function that is not read-only");
+            bytes += RecordedAnswer.SizeOf(result);
+            SubjectHistory subject = subjects[read.Subject];
+            if (bytes <= room)
+                subjects[read.Subject] = subject with { Today = subject.Today.Add((read.Request, result)) };
+        }
+        return bytes <= room;
+    }
+}

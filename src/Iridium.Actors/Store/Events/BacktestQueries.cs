@@ -1,0 +1,61 @@
+using Iridium.Actors.Store.Sql;
+
+namespace Iridium.Actors.Store;
+
+/// <param name="Header">The event without its data.</param>
+internal sealed record EventOutline(long Number, DateTimeOffset PublishedAt, StoredEvent Header, long Bytes);
+
+/// <summary>A run of an event, with the program that still has its history.</summary>
+internal sealed record RunOfEvent(long Event, string Handler, ProgramRecord Program);
+
+/// <summary>Reads one tenant's log for a backtest.</summary>
+internal sealed class BacktestQueries(SqlDatabase database, string tenant)
+{
+    private const int Page = 1000;
+
+    /// <summary>Lists the log, the latest event first.</summary>
+    public IAsyncEnumerable<EventOutline> ReadBackwardAsync(EventQuery query, CancellationToken cancellationToken) =>
+        Paging.ReadAllAsync<EventOutline>(Page, last => ListAsync(query, last), cancellationToken);
+
+    /// <summary>Reads whole events by their numbers. Those that have been removed meanwhile are missing.</summary>
+    public Task<IReadOnlyList<(long Number, StoredEvent Event)>> ReadAsync(long[] numbers) =>
+        database.QueryAsync(
+            $"""
+            SELECT number, data FROM iridium_event
+            WHERE tenant = {TenantTable.IdOf(tenant)} AND number IN {numbers} AND id IS NOT NULL
+            """,
+            row => (row.Long("number"), StoredEvent.Parser.ParseFrom(row.Bytes("data")))
+        );
+
+    /// <summary>Lists a deployment's runs of some events, in the order in which they were queued.</summary>
+    public Task<IReadOnlyList<RunOfEvent>> ListRunsAsync(string deployment, long[] events) =>
+        database.QueryAsync(
+            $"""
+            SELECT u.event, u.handler, {CatalogTable.Columns}
+            FROM iridium_run u {Db.Index("iridium_run_event")}
+            CROSS JOIN iridium_program p {Db.ByName} CROSS JOIN iridium_origin o
+            WHERE u.tenant = {TenantTable.IdOf(tenant)} AND u.event IN {events} AND p.tenant = u.tenant
+                AND p.name = u.program AND o.id = p.origin AND o.deployment = {deployment}
+            ORDER BY u.event, u.number
+            """,
+            row => new RunOfEvent(row.Long("event"), row.TextOrNull("handler") ?? "", CatalogTable.Read(row, tenant))
+        );
+
+    private Task<IReadOnlyList<EventOutline>> ListAsync(EventQuery query, EventOutline? last)
+    {
+        SqlText precedes = $"AND (e.published_at, e.number) < ({last?.PublishedAt}, {last?.Number})";
+        return database.QueryAsync(
+            $"""
+            SELECT e.number, e.published_at, {EventLog.HeaderColumns}, length(e.data) AS bytes
+            {EventQueries.Logged(tenant, query)} {SqlText.If(last is not null, precedes)}
+            ORDER BY e.published_at DESC, e.number DESC LIMIT {Page}
+            """,
+            row => new EventOutline(
+                row.Long("number"),
+                row.Time("published_at"),
+                EventLog.ToHeader(row),
+                row.Long("bytes")
+            )
+        );
+    }
+}

@@ -1,0 +1,276 @@
+using System.IO.Hashing;
+using System.Text;
+using Iridium.Palladium.Errors;
+using Iridium.Palladium.Exchange;
+using Iridium.Runtime.Programs;
+using Iridium.Runtime.Protocol;
+
+namespace Iridium.Runtime.Backtests;
+
+/// <summary>Stands in for the outside world of one instance in a backtest, and notes what the instance does.</summary>
+/// <remarks>
+/// A request is decided while the program makes it, because only then does the stack show whether its answer is used.
+/// The program must not be changed at that point, so the answer is delivered with the request's effect.
+/// </remarks>
+/// <param name="run">As in <see cref="RecordedAnswer.Run"/>.</param>
+internal sealed class BacktestCopy(BacktestCluster cluster, SubjectTrace subject, string run) : IRequestTracker
+{
+    private const int MaxError = 500;
+
+    /// <summary>The lines of output that a timeline shows for one run.</summary>
+    private const int MaxPrints = 10;
+
+    /// <summary>The events that have not been handled yet, by the idempotency keys of their calls.</summary>
+    private readonly Dictionary<string, (string Type, string Trigger, int Bytes)> _events = [];
+    private readonly Queue<Action> _replies = [];
+    private readonly List<StoredEntry> _entries = [];
+    private readonly List<int> _uncommittedFailures = [];
+    private ProgramRuntime _program = null!;
+    private long _journalBytes;
+    private int _prints;
+    private bool _isSuspended;
+
+    public bool IsHalted => _isSuspended || subject.StoppedAt is not null;
+
+    /// <summary>Whether it is an event's own instance that has ended, or that only a retry could continue.</summary>
+    public bool IsFinished =>
+        IsPlain
+        && (
+            IsHalted
+            || _program.Execution.HasEnded
+            || _program is { Execution.Failures.Count: > 0, IsIdle: true, NextWakeUp: null }
+        );
+
+    /// <summary>The memory that it is counted with.</summary>
+    public long Bytes { get; private set; }
+
+    private string Name => _program.Context.Id.Name;
+
+    private bool IsPlain => run.Length > 0;
+
+    public void Follow(ProgramRuntime program)
+    {
+        _program = program;
+        program.Track(this, includesMessages: false);
+    }
+
+    public void Expect(EventRoute route, StoredEvent published)
+    {
+        // The id of an occurrence has the name of its handler.
+        string trigger = published.IsOccurrence ? $"{published.Time}" : $"{published.Type} {published.Id}";
+        _events[route.IdempotencyKey] = (published.Type, trigger, published.CalculateSize());
+        cluster.Hold(published.CalculateSize());
+    }
+
+    /// <summary>Keeps what a node would store, so that the debugger can replay a failure.</summary>
+    public void Commit()
+    {
+        NoteOutput();
+        if (!IsPlain)
+            _program.Host.Events.CloseFailures(subject.History.ClosedFailures);
+        if (!_program.NeedsCommit && _uncommittedFailures.Count == 0)
+            return;
+        RuntimeCommit commit = _program.DiscardCommit();
+        if (commit.Entry is { } entry && _journalBytes <= DraftFailure.MaxJournalBytes)
+        {
+            _journalBytes += entry.Length;
+            _entries.Add(new StoredEntry(commit.SequenceNr, cluster.Now, entry));
+        }
+        foreach (int index in _uncommittedFailures.Where(_ => _journalBytes <= DraftFailure.MaxJournalBytes))
+        {
+            TracedFailure failure = subject.Failures[index];
+            var journal = new StoredHistory([], [.. _entries]) { LastSequence = commit.SequenceNr };
+            subject.Failures[index] = failure with { Description = failure.Description with { History = journal } };
+        }
+        _uncommittedFailures.Clear();
+        long before = Bytes;
+        Bytes = _program.EstimateBytes() + _journalBytes;
+        cluster.Hold(Bytes - before);
+    }
+
+    /// <returns>False for an effect that stays within the cluster.</returns>
+    public bool TryPerform(ProgramEffect effect)
+    {
+        switch (effect)
+        {
+            case ProgramEffect.Send send when send.Program == Name:
+            case ProgramEffect.CallHost { Request: HostCallRequest.Link }:
+                return false;
+            case ProgramEffect.Send { Invoke.Mode: CallMode.OneWay } send:
+                _program.CompleteMessage(send.Number, new Accepted(), cluster.Now);
+                return true;
+            case ProgramEffect.Send or ProgramEffect.CallHost:
+                while (_replies.TryDequeue(out Action? reply))
+                    reply();
+                return true;
+            default:
+                return false;
+        }
+    }
+
+    public void CallStarted(Call call)
+    {
+        if (IsHalted)
+            return;
+        NoteOutput();
+        _prints = 0;
+        string cause = _events.TryGetValue(call.IdempotencyKey, out var published) ? published.Type : "timer";
+        cluster.Note(subject, BacktestStepKind.Run, $"{cause}: {call.Function}()");
+    }
+
+    public void CallFinished(Call? call, CallResult result)
+    {
+        NoteOutput();
+        _events.Remove(call?.IdempotencyKey ?? "", out var published);
+        cluster.Hold(-published.Bytes);
+        if (IsHalted || result.Failure == 0 || result.Type == CallResult.Cancelled || call?.CallMode == CallMode.Call)
+            return;
+        if (call is null)
+            cluster.Note(subject, BacktestStepKind.Run, "the top-level code");
+        Fail(published.Trigger ?? "", result);
+        _isSuspended = call is null;
+    }
+
+    public void TaskFailed(string function, CallResult result)
+    {
+        if (!IsHalted)
+            Fail(trigger: "", result);
+    }
+
+    public void Requested(OutsideRequest request)
+    {
+        HostCallRequest? blocking = request.Pending is null ? null : _program.Host.Request;
+        if (IsHalted || request.IsCancellation || request.Program == Name || blocking is HostCallRequest.Link)
+            return;
+        NoteOutput();
+        var summary = new RequestSummary(request);
+        bool isReadOnly =
+            request.HostFunction is { Target: null } && cluster.Settings.ReadOnly.Contains(request.Function);
+        RecordedAnswer? recorded = subject.Take(summary.Key, cluster.IsFirst ? run : null);
+        string text = summary.ToText(_program.Current);
+        if (isReadOnly || request.IsLookup)
+        {
+            cluster.Note(subject, BacktestStepKind.Read, isReadOnly && recorded is null ? $"today's {text}" : text);
+        }
+        else
+        {
+            cluster.Note(subject, BacktestStepKind.Effect, text);
+            subject.Effects.Add(new TracedEffect(cluster.Now, summary.Key, summary.Function, subject.Steps.Count - 1));
+        }
+        cluster.LacksInput |= request.Program.Split('/')[0] == _program.Context.Template.Deployment;
+        if (request.IsMessage)
+            return;
+        if (blocking is HostCallRequest.Publish publish && recorded is not { Result.Type.Length: > 0 })
+            _replies.Enqueue(() => Complete(request, Publish(publish, summary.Key, recorded)));
+        else if (recorded is not null)
+            _replies.Enqueue(() => Repeat(request, recorded));
+        else if (isReadOnly)
+            ReadToday(request, summary.Key);
+        else if (NeedsNoAnswer(request))
+            _replies.Enqueue(() => Complete(request, HostResultData.None));
+        else
+            cluster.Stop(subject, $"The script uses the answer of {summary.Function}(), and none is recorded.");
+    }
+
+    /// <summary>Output becomes an effect only after the turn, which would put it behind the turn's requests.</summary>
+    private void NoteOutput()
+    {
+        _program.Output.Flush(cluster.Now);
+        foreach (OutputChunk chunk in _program.Output.Take().Where(chunk => !chunk.IsError))
+        {
+            _prints++;
+            if (!IsHalted && _prints <= MaxPrints)
+                cluster.Note(subject, BacktestStepKind.Output, chunk.Text.TrimEnd('\n'));
+        }
+    }
+
+    private bool NeedsNoAnswer(OutsideRequest request)
+    {
+        RuntimeMachine machine = _program.Current;
+        bool hasCaller = _program.RunningCall is { CallMode: CallMode.Call };
+        return AnswerUse.IsDiscarded(machine.Python.Values, machine.Loop, hasCaller)
+            || (
+                request.HostFunction?.Signature is { } signature && FunctionContract.Parse(signature)?.Result == "None"
+            );
+    }
+
+    /// <summary>A worker cannot call the host. The node does, and then has the whole group run again.</summary>
+    private void ReadToday(OutsideRequest request, Guid key)
+    {
+        if (subject.Today.TryGetValue(key, out HostResultData? result))
+        {
+            (subject.SawToday, cluster.SawToday) = (true, true);
+            _replies.Enqueue(() => Complete(request, result));
+            return;
+        }
+        if (subject.History.IsOutOfReads)
+        {
+            cluster.Stop(subject, "The script reads more of today's data than a backtest does for one subject.");
+            return;
+        }
+        cluster.Reads.Add(new WantedRead(subject.History.Name, Name, key, request.HostFunction!));
+        cluster.Hold(request.Arguments.Length);
+        _isSuspended = true;
+    }
+
+    private void Repeat(OutsideRequest request, RecordedAnswer recorded)
+    {
+        if (recorded.Delay > TimeSpan.Zero)
+        {
+            cluster.SetAlarm(recorded.Delay, () => Repeat(request, recorded with { Delay = TimeSpan.Zero }));
+            return;
+        }
+        if (recorded.Result is { } result)
+            Complete(request, result);
+        cluster.FeedCausedBy(recorded.Call);
+    }
+
+    /// <summary>The event gets the id that it really had, or else one that the other version gives it too.</summary>
+    private HostResultData Publish(HostCallRequest.Publish request, Guid key, RecordedAnswer? recorded)
+    {
+        int count = subject.Published.GetValueOrDefault(key);
+        subject.Published[key] = count + 1;
+        Guid id = recorded?.Call
+            ?? new Guid(XxHash128.Hash(Encoding.UTF8.GetBytes($"{key} {count} {subject.History.Name}")));
+        StoredEvent published;
+        try
+        {
+            published = StoredEvent.Of(request, Name, id, _program.Host.Events.DepthOf(_program.Current), cluster.Now);
+        }
+        catch (ArgumentException invalid)
+        {
+            return HostResultData.Error("ValueError", invalid.Message);
+        }
+        cluster.Route(published, subject);
+        return HostResultData.OfObject(published.Id);
+    }
+
+    private void Complete(OutsideRequest request, HostResultData data)
+    {
+        _program.Journal.Advance(cluster.Now);
+        var result = HostResult.Of(request.Number, 0, data, 0, _program.Journal.Clock);
+        result.At = _program.Monotonic;
+        _program.Repeat(request.Number, result);
+        cluster.Wake(Name);
+    }
+
+    private void Fail(string trigger, CallResult result)
+    {
+        var cause = new Failed(result.FailureKind, result.Message, result.Type, result.Traceback);
+        Excuse? excuse =
+            result.Type == "EventMismatch" ? Excuse.OutdatedEvent
+            : cluster.SawToday ? Excuse.TodaysData
+            : !IsPlain && (subject.History.IsIncomplete || cluster.LacksInput) ? Excuse.IncompleteHistory
+            : null;
+        string location = Excerpt.Of(ReplayFinding.LocationOf(cause));
+        string error = Excerpt.Of(result.Message.Split('\n')[0], MaxError);
+        var failure = new DraftFailure(Excerpt.Of(result.Type), location, error, IsPlain, excuse) { Program = Name };
+        if (!subject.Failures.Exists(known => (known.Cause.Type, known.Description.Location) == (cause.Type, location)))
+            _uncommittedFailures.Add(subject.Failures.Count);
+        subject.Failures.Add(new TracedFailure(cluster.Now, trigger, cause, failure));
+        cluster.Hold(sizeof(char) * (result.Message.Length + result.Traceback.Length));
+        cluster.Note(subject, BacktestStepKind.Failure, $"{location}  {error}".TrimStart());
+        if (result.FailureKind == FailureKind.Limit && !cluster.HasSpareFuel)
+            cluster.Stop(subject, "That run has used up the subject's share of the backtest.");
+    }
+}

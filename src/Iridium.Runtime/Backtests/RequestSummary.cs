@@ -1,0 +1,87 @@
+using System.IO.Hashing;
+using System.Text;
+using Iridium.Palladium.Debugging;
+using Iridium.Palladium.Errors;
+using Iridium.Palladium.Exchange;
+using Iridium.Palladium.Library.Modules.Programs;
+using Iridium.Palladium.Linkage;
+using Iridium.Runtime.Programs;
+using Iridium.Vm.Values;
+
+namespace Iridium.Runtime.Backtests;
+
+/// <summary>What a request asks for, however the script has written it.</summary>
+internal sealed class RequestSummary
+{
+    private readonly OutsideRequest _request;
+
+    /// <summary>The arguments of a host function by their names or positions; null for any other request.</summary>
+    private readonly OrderedDictionary<string, Value>? _arguments;
+
+    public RequestSummary(OutsideRequest request)
+    {
+        _request = request;
+        if (request.HostFunction is { } function && CallPreview.Read(function.Arguments) is { IsBound: true } given)
+            _arguments = ByName(function, CallPreview.ItemsOf(given));
+        var hash = new XxHash128();
+        hash.Append(Encoding.UTF8.GetBytes($"{request.Name}\n"));
+        hash.Append(request.Target.Span);
+        if (_arguments is null)
+            hash.Append(request.Arguments.Span);
+        foreach ((string name, Value value) in (_arguments ?? []).OrderBy(one => one.Key, StringComparer.Ordinal))
+        {
+            hash.Append(Encoding.UTF8.GetBytes($"\n{name}="));
+            hash.Append(DataWriter.TryToBytes(value) ?? request.Arguments.ToByteArray());
+        }
+        Key = new Guid(hash.GetCurrentHash());
+    }
+
+    /// <summary>Equal for equal requests, such as <c>charge(5)</c> and <c>await call(charge, cents=5)</c>.</summary>
+    public Guid Key { get; }
+
+    /// <summary>The name under which it is counted. The instances of another deployment share one.</summary>
+    public string Function =>
+        Excerpt.Of(
+            _request switch
+            {
+                { Program: [_, ..] program } => $"{program.Split('/')[0]}.{_request.Function}",
+                { HostFunction: null } => _request.Function[ProgramsModule.Prefix.Length..],
+                { Function: HttpLibrary.SendFunction } => $"http.{ArgumentAt(0).String?.ToLowerInvariant()}",
+                _ => _request.Function,
+            }
+        );
+
+    /// <summary>Formats it as a call. The program must still be making it.</summary>
+    public string ToText(RuntimeMachine program)
+    {
+        if (_arguments is null)
+            return _request.ToText(program);
+        // The headers of an HTTP request can have a key, so only its URL and its body are shown.
+        IEnumerable<Value> shown =
+            _request.Function == HttpLibrary.SendFunction ? [ArgumentAt(1), ArgumentAt(3)] : _arguments.Values;
+        return $"{Function}({program.Preview.Arguments(shown.Where(value => value.IsBound))})";
+    }
+
+    private Value ArgumentAt(int index) => _arguments?.Values.ElementAtOrDefault(index) ?? default;
+
+    private static OrderedDictionary<string, Value> ByName(HostCallRequest.HostFunction function, Value[] given)
+    {
+        DeclaredParameter[] declared =
+        [
+            .. DeclaredParameter.Parse(function.Signature ?? "").TakeWhile(one => !one.IsRest),
+        ];
+        Value[] positional = function.IsArranged ? given : CallPreview.ItemsOf(given.FirstOrDefault());
+        OrderedDictionary<string, Value> arguments = [];
+        foreach ((int index, Value value) in positional.Index().Where(one => one.Item.IsBound))
+            arguments[index < declared.Length ? declared[index].Name : $"{index}"] = value;
+        if (!function.IsArranged && given is [_, { Ref: DictObject named }])
+        {
+            foreach (int index in named.Indexes)
+                arguments[named.KeyAt(index).String ?? ""] = named.ItemAt(index);
+        }
+        // A stub passes its literal defaults, and call() bypasses the stub.
+        foreach (DeclaredParameter parameter in declared.Where(one => one.Literal.IsBound))
+            arguments.TryAdd(parameter.Name, parameter.Literal);
+        return arguments;
+    }
+}

@@ -1,0 +1,109 @@
+using System.Collections.Immutable;
+using Iridium.Runtime.Programs;
+
+namespace Iridium.Runtime.Backtests;
+
+/// <summary>Runs groups of subjects on the current version and on the draft, and finds what differs.</summary>
+internal sealed class VersionComparison(
+    BacktestSettings settings,
+    ProgramVersion draft,
+    ProgramVersion? current,
+    CopyRunner copies
+)
+{
+    /// <summary>The timelines of one group, and the journals of one request, that the answer has room for.</summary>
+    private const int MaxTimelines = 100,
+        MaxJournals = 10;
+
+    private readonly HashSet<(string Type, string Location, Excuse?)> _debuggable = [];
+
+    public GroupOutcome Run(ImmutableArray<SubjectHistory> group)
+    {
+        BacktestCluster? before = current is null ? null : Run(current, group, baseline: null);
+        BacktestCluster after = Run(
+            draft,
+            before is null ? group : [.. before.Subjects.Select(one => one.Reordered)],
+            current
+        );
+        ImmutableArray<WantedRead> reads =
+        [
+            .. after.Reads.Concat(before?.Reads ?? []).DistinctBy(read => (read.Subject, read.Request)),
+        ];
+        if (!reads.IsEmpty)
+            return new GroupOutcome([]) { Reads = reads };
+        return new GroupOutcome([.. Compare(before, after)])
+        {
+            Reached = [.. after.Reached.Union(before?.Reached ?? [])],
+        };
+    }
+
+    private BacktestCluster Run(ProgramVersion version, ImmutableArray<SubjectHistory> group, ProgramVersion? baseline)
+    {
+        var cluster = new BacktestCluster(settings, version, baseline, group, copies) { Engine = copies };
+        cluster.Run();
+        return cluster;
+    }
+
+    private IEnumerable<SubjectOutcome> Compare(BacktestCluster? before, BacktestCluster after)
+    {
+        int timelines = 0;
+        foreach ((int index, SubjectTrace now) in after.Subjects.Index())
+        {
+            SubjectTrace? was = before?.Subjects[index];
+            bool isChanged =
+                after.IsOverBudget != (before?.IsOverBudget ?? false)
+                || now.DepartsFrom(was)
+                || was?.DepartsFrom(now) == true;
+            bool isRemarkable = isChanged || now.Failures.Count > 0 || (now.StoppedAt ?? was?.StoppedAt) is not null;
+            timelines += isRemarkable ? 1 : 0;
+            bool hasSteps = settings.IsSingleEvent || (isRemarkable && timelines <= MaxTimelines);
+            yield return new(
+                now.ToOutcome(was, hasSteps),
+                was?.ToOutcome(now, hasSteps),
+                isChanged,
+                [.. Group(Judge(was, now))]
+            );
+        }
+    }
+
+    /// <summary>Handlers can be renamed and split, so failures are matched by their events.</summary>
+    private static IEnumerable<DraftFailure> Judge(SubjectTrace? was, SubjectTrace now)
+    {
+        var known = (was?.Failures ?? [])
+            .GroupBy(one => one.Trigger)
+            .ToDictionary(same => same.Key, same => same.ToList());
+        foreach (TracedFailure failure in now.Failures)
+        {
+            List<TracedFailure> candidates = known.GetValueOrDefault(failure.Trigger, []);
+            int match = candidates.FindIndex(old => !ReplayFinding.IsWorse(old.Cause, failure.Cause));
+            // A handler that fails already must not excuse a second one of its event. Timers can only be counted, and
+            // the draft may set more of them.
+            if (match >= 0 && failure.Trigger.Length > 0)
+                candidates.RemoveAt(match);
+            Excuse? excuse =
+                was is null ? Excuse.FirstVersion
+                : match >= 0 ? Excuse.FailsAlready
+                : failure.At > was.StoppedAt ? Excuse.CurrentUnknown
+                : failure.Description.Excuse;
+            yield return failure.Description with
+            {
+                Excuse = excuse,
+            };
+        }
+    }
+
+    private IEnumerable<DraftFailure> Group(IEnumerable<DraftFailure> failures)
+    {
+        foreach (var same in failures.GroupBy(one => (one.Type, one.Location, one.Excuse)))
+        {
+            DraftFailure first = same.First();
+            bool keepsJournal =
+                first.History is not null && _debuggable.Count < MaxJournals && _debuggable.Add(same.Key);
+            yield return first with
+            {
+                Runs = same.Count(),
+                History = keepsJournal ? first.History : null,
+            };
+        }
+    }
+}
