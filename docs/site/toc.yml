@@ -31,6 +31,8 @@ items:
     href: ../embed/events.md
   - name: Publish from EF Core
     href: ../embed/outbox.md
+  - name: Report failures to customers
+    href: ../embed/health-events.md
   - name: Isolate and bill tenants
     href: ../embed/tenants.md
   - name: Grant access and secrets
@@ -72,6 +74,8 @@ items:
     href: ../write-scripts/files.md
   - name: Change running code
     href: ../write-scripts/changing-running-code.md
+  - name: Try a change on last week's events
+    href: ../write-scripts/backtests.md
   - name: Deploy script versions
     href: ../write-scripts/deploying-script-versions.md
 - name: Operate Iridium
@@ -87,6 +91,8 @@ items:
     href: ../operate/dashboard.md
   - name: Find and retry failures
     href: ../operate/finding-and-retrying-failures.md
+  - name: Pause a deployment
+    href: ../operate/pausing-deployments.md
   - name: Export and import
     href: ../operate/archives.md
   - name: Split tenants
@@ -106,6 +112,8 @@ items:
     href: ../reference/python.md
   - name: The Python library
     href: ../reference/python-library.md
+  - name: Checks of a script
+    href: ../reference/checks.md
   - name: Command line
     href: ../reference/cli.md
   - name: Shell

@@ -41,9 +41,6 @@ public sealed record RetryOptions
 
     /// <summary>The key of the run to retry, for the dashboard.</summary>
     internal long? Run { get; init; }
-
-    /// <summary>The present name of the handler to which an event is sent again; null for its earlier one.</summary>
-    internal string? Handler { get; init; }
 }
 
 /// <summary>A retry that has been committed, or that a dry run has found possible.</summary>
@@ -74,6 +71,12 @@ public sealed record RetryResult
     /// <see cref="RetryOptions.Again"/> repeats it. Like the other lists, it has at most 50 lines.
     /// </summary>
     public ImmutableArray<string> Effects { get; init; } = [];
+
+    /// <summary>
+    /// The calls of read-only host functions that get their recorded answers, each with its age, such as
+    /// <c>billing.get_invoice(7), from 3 days ago</c>. Those after the last wait and the last effect are made again.
+    /// </summary>
+    public ImmutableArray<string> Answers { get; init; } = [];
 
     /// <summary>The variables whose previews have changed since the call began, each with both values.</summary>
     public ImmutableArray<string> Changes { get; init; } = [];

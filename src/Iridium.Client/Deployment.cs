@@ -33,9 +33,19 @@ public sealed record Deployment
     /// </summary>
     public DeploymentPlan? Plan { get; init; }
 
-    /// <summary>The compiler's warnings, in the result of a deploy.</summary>
+    /// <summary>
+    /// The probable mistakes that were found when the version was deployed. The result of a deploy has all of them. A
+    /// version keeps the first 20, without those about what is unsupported in imported modules.
+    /// </summary>
     [JsonIgnore]
     public ImmutableArray<SourceError> Warnings { get; init; } = [];
+
+    [JsonInclude, JsonPropertyName("warnings")]
+    internal IReadOnlyList<SourceProblem> WarningsInJson
+    {
+        get => [.. Warnings.Select(SourceProblem.From)];
+        init => Warnings = ImmutableArray.CreateRange(value.Select(warning => warning.ToError()));
+    }
 
     /// <summary>
     /// The share of keys that the version is limited to; <see langword="null"/> if it was given to all.
@@ -58,6 +68,50 @@ public sealed record Deployment
 
     /// <summary>How long an instance may be idle before it ends; <see langword="null"/> for ever.</summary>
     public TimeSpan? ExpireAfter { get; init; }
+
+    /// <summary>Whether the deployment runs. All its versions have the same state, which no deploy changes.</summary>
+    public DeploymentState State { get; init; }
+
+    /// <summary>The version's subscriptions and schedules, in the order of its source.</summary>
+    public ImmutableArray<DeploymentTrigger> Triggers { get; init; } = [];
+
+    /// <summary>
+    /// For the latest version, when a schedule next occurs; <see langword="null"/> if none will. During a pause this
+    /// can be in the past, and that occurrence then runs when the pause ends.
+    /// </summary>
+    public DateTimeOffset? NextOccurrence { get; init; }
+}
+
+/// <summary>Whether a deployment runs.</summary>
+public enum DeploymentState
+{
+    /// <summary>It handles events, timers and calls.</summary>
+    Active,
+
+    /// <summary>Nothing runs. Its events, timers and schedules wait, and clients' calls are rejected.</summary>
+    Paused,
+
+    /// <summary>Its instances have ended. It gets no events and rejects calls, and keeps its history.</summary>
+    Disabled,
+}
+
+/// <summary>One <c>@on</c> of a deployment: a subscription to events, or a schedule.</summary>
+public sealed record DeploymentTrigger
+{
+    /// <summary>The name of the function that it starts.</summary>
+    public required string Handler { get; init; }
+
+    /// <summary>A type of events, or a prefix that ends in <c>*</c>; <see langword="null"/> for a schedule.</summary>
+    public string? EventType { get; init; }
+
+    /// <summary>The cron expression of a schedule that has one; otherwise <see langword="null"/>.</summary>
+    public string? Cron { get; init; }
+
+    /// <summary>The IANA time zone of <see cref="Cron"/>; <see langword="null"/> without that.</summary>
+    public string? TimeZone { get; init; }
+
+    /// <summary>The interval of a schedule that has one; otherwise <see langword="null"/>.</summary>
+    public TimeSpan? Every { get; init; }
 }
 
 /// <summary>
@@ -126,7 +180,8 @@ public sealed record DeployOptions
     public bool Force { get; init; }
 
     /// <summary>
-    /// Whether to deploy although replayed calls are newly failing, or the source reads an undefined name.
+    /// Whether to deploy although calls or runs are newly failing, or the source reads an undefined name.
+    /// It also accepts unchanged lines that use a value whose type or name the application has changed.
     /// <see cref="Force"/> does not imply it.
     /// </summary>
     public bool AllowFailures { get; init; }
@@ -138,7 +193,7 @@ public sealed record DeployOptions
 
     /// <summary>
     /// How many instances the plan tries, as far as it gets in 20 seconds. The default is 100.
-    /// <see cref="int.MaxValue"/> tries all, without a time limit.
+    /// <see cref="int.MaxValue"/> tries all, without a time limit, and lifts the budget of the backtest.
     /// </summary>
     public int PlanInstances { get; init; } = 100;
 
@@ -151,7 +206,10 @@ public sealed record DeployOptions
     /// </summary>
     public int? ExpectedVersion { get; init; }
 
-    /// <summary>Is told after each instance that the plan has tried. The HTTP client does not tell it.</summary>
+    /// <summary>
+    /// Is told after each instance that the plan has tried, and after each batch of its backtest, whose subjects are
+    /// added to the total when it begins. The HTTP client does not tell it.
+    /// </summary>
     public IProgress<OperationProgress>? Progress { get; init; }
 }
 

@@ -129,9 +129,16 @@ public sealed class IridiumTestClock
         CancellationToken cancellationToken
     )
     {
+        await store.Database.Storage.CountNearlyFullAsync().ConfigureAwait(false);
+        if (await store.Health.SweepAsync(UtcNow).ConfigureAwait(false))
+            return (UtcNow, "Deployments keep failing and recovering.");
+        if (await node.Schedules.PublishDueAsync(store).ConfigureAwait(false))
+            return (UtcNow, "The schedules of deployments are still being published.");
         // An event that was turned away waits for an operator, or for a commit that wakes it.
         TimeSpan ever = TimeSpan.FromDays(1);
-        IReadOnlyList<InboxRange> ranges = await store.Inbox.ListDueRangesAsync(ahead: ever).ConfigureAwait(false);
+        (InboxRange[] ranges, _) = await store
+            .Inbox.PollAsync(UtcNow, ahead: ever, withHealth: node.Inbox.DeliversHealth)
+            .ConfigureAwait(false);
         if (ranges.FirstOrDefault(one => one.State == InboxState.Due) is { } range)
         {
             await node
@@ -139,7 +146,7 @@ public sealed class IridiumTestClock
                 .WaitAsync(cancellationToken)
                 .ConfigureAwait(false);
             return range.Deployment is null
-                ? (UtcNow, $"A program of tenant {range.Tenant} cannot be told that what it waits for has ended.")
+                ? (UtcNow, $"A program or the health event handler does not take a notice of tenant {range.Tenant}.")
                 : (UtcNow, $"Events of tenant {range.Tenant} keep being published or delivered.");
         }
         IReadOnlyList<DueProgram> programs = await store
@@ -147,7 +154,11 @@ public sealed class IridiumTestClock
             .ConfigureAwait(false);
         DueProgram[] due = [.. programs.TakeWhile(program => program.WakeAt <= UtcNow)];
         if (due.Length == 0)
-            return (programs.Count > 0 ? programs[0].WakeAt : DateTimeOffset.MaxValue, null);
+        {
+            DateTimeOffset timer = programs.Count > 0 ? programs[0].WakeAt : DateTimeOffset.MaxValue;
+            DateTimeOffset? occurrence = await store.Schedules.FindNextAsync(UtcNow).ConfigureAwait(false);
+            return (occurrence < timer ? occurrence.Value : timer, null);
+        }
         // The transmitter repeats these until they succeed, and the next probe waits for that.
         foreach (DueProgram program in due)
             node.Transmitter.Submit(new PendingRequest(program.Id, new Wake()));

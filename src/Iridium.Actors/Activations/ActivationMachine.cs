@@ -169,12 +169,25 @@ internal sealed class ActivationMachine
             _callers.TurnAway(requester, _phase == Phase.Retired ? _output.AnswerRetired(requester) : new Resend());
             return;
         }
+        if (_intake.FindMissingHost(request) is { } missing)
+        {
+            _callers.TurnAway(requester, missing);
+            // The event's next attempt places the program anew, and so finds a node that has joined meanwhile.
+            if (_steps.IsLive)
+                OnPassivate(Passivation.Pressure);
+            return;
+        }
         _passivator.NoteRequest(request);
         _planner.NoteRequest(request);
         if (_phase == Phase.Starting)
             _loader.NoteRequest(request);
         if (!_intake.TryAdd(requester, isStarting: _phase == Phase.Starting))
+        {
+            // The pause may have ended, and then the request must not wait for this activation's turn to leave.
+            if (_activation.IsPaused)
+                Continue();
             return;
+        }
         if (_loader.IsAdmitted && request.Body is Invoke { Mode: CallMode.Call })
             Load(request);
         Continue();
@@ -258,6 +271,7 @@ internal sealed class ActivationMachine
             case ActivationTimer.Evict when _phase <= Phase.Running:
                 if (_passivator.CheckEviction())
                     OnPassivate(Passivation.Ordinary);
+                _planner.IsLeaving = _passivator.DefersCalls;
                 break;
             // Other programs may be waiting for its memory, and the store has all that it has committed.
             case ActivationTimer.Leave:
@@ -435,6 +449,12 @@ internal sealed class ActivationMachine
     {
         if (IsClosed)
             return;
+        if (_phase <= Phase.Running && _activation.IsPaused)
+        {
+            if (_activation.Gate!.IsDrained)
+                OnPassivate(Passivation.Ordinary);
+            return;
+        }
         if (!_memory.TryHold())
         {
             Fail(new ActivationFailure("the node holds too much for its tenant (MaxMemoryBytes)"), Backoff);

@@ -44,6 +44,14 @@ internal sealed class RequestIntake(
         return true;
     }
 
+    /// <summary>Returns why an event must wait for a release of the application; null for any other request.</summary>
+    public Busy? FindMissingHost(Request request) =>
+        request.Body is Invoke { Event.Position: > 0 }
+        && activation.AwaitedUpgrade is { } offer
+        && offer.Version > row.State.HeldVersion
+            ? new Busy($"its node cannot serve version {offer.Version}, because of {offer.Obstacle}")
+            : null;
+
     /// <summary>Fails every request, because the tenant has too many programs for this one to be created.</summary>
     public void FailForQuota()
     {
@@ -71,6 +79,13 @@ internal sealed class RequestIntake(
         {
             Coverage.Reach(RareBranch.RequestFromLostHistory);
             return new Busy("the store has gone back in time");
+        }
+        if (activation.IsPaused)
+        {
+            string deployment = activation.Template.Deployment;
+            return activation.Tenant.StateOf(deployment) is DeploymentState.Paused and var state
+                ? new Busy(DeploymentStates.Explain(deployment, state)) { IsSuspended = true }
+                : new Busy("it is being paused");
         }
         // No commit fences these, and another node may have taken the program and changed it.
         if (request.Body is Query or Inspect or ReadVariables or ReadCells && activation.IsNamed && !host.HasLease)

@@ -134,6 +134,9 @@ internal static partial class Log
     )]
     public static partial void UpgradeRejected(this ILogger logger, string tenant, string program, int version);
 
+    [LoggerMessage(47, LogLevel.Warning, "A health event of tenant {Tenant} will not reach {Recipient}")]
+    public static partial void HealthEventMissed(this ILogger logger, string tenant, string recipient);
+
     [LoggerMessage(
         50,
         LogLevel.Warning,
@@ -174,7 +177,7 @@ internal static partial class Log
     [LoggerMessage(
         11,
         LogLevel.Warning,
-        "An event {Type} of tenant {Tenant} does not match its declaration, so handlers get its data as plain JSON: "
+        "An event {Type} of tenant {Tenant} does not match its declaration, so the runs that it does not fit fail: "
             + "{Reason}"
     )]
     public static partial void EventMismatch(this ILogger logger, string type, string tenant, string reason);

@@ -47,6 +47,8 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers, ISchedulerHost
         Receive<Released>(released => _machine.OnReleased(released.Programs));
         Receive<WorkFound>(found => _machine.OnWorkFound(found.Nodes, found.HasDueWork));
         Receive<Maintained>(_ => _machine.OnMaintained());
+        Receive<Polled>(polled => _machine.OnPolled(polled.HasOccurrences));
+        Receive<OccurrencesPublished>(_ => _machine.OnOccurrencesPublished());
         Receive<Swept>(swept => _machine.OnSwept(swept.HasMore));
     }
 
@@ -56,6 +58,7 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers, ISchedulerHost
         ClusterMembership Membership,
         Transmitter Transmitter,
         InboxDelivery Inbox,
+        SchedulePublisher Schedules,
         ClusterClock Clock,
         IridiumOptions Options,
         ILogger Logger
@@ -76,6 +79,10 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers, ISchedulerHost
     private sealed record WorkFound(IReadOnlyList<NodeRecord> Nodes, bool HasDueWork);
 
     private sealed record Maintained;
+
+    private sealed record Polled(bool HasOccurrences);
+
+    private sealed record OccurrencesPublished;
 
     private sealed record Swept(bool HasMore);
 
@@ -141,10 +148,13 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers, ISchedulerHost
             return new Released(programs);
         });
 
-    void ISchedulerHost.PollInbox() => Run(new Maintained(), async _ =>
+    void ISchedulerHost.PollInbox() =>
+        Run(new Polled(false), async _ => new Polled(await _parts.Inbox.PollAsync(Horizon).ConfigureAwait(false)));
+
+    void ISchedulerHost.PublishOccurrences() => Run(new OccurrencesPublished(), async store =>
         {
-            await _parts.Inbox.PollAsync().ConfigureAwait(false);
-            return new Maintained();
+            await _parts.Schedules.PublishDueAsync(store).ConfigureAwait(false);
+            return new OccurrencesPublished();
         });
 
     void ISchedulerHost.FindWork() => Run(new Maintained(), async store =>
@@ -153,8 +163,14 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers, ISchedulerHost
                 return new Maintained();
             var due = await store.Catalog.ListDueProgramsAsync(Horizon, DueProgram.Start, 1).ConfigureAwait(false);
             IReadOnlyList<JobRecord> jobs = await store.Jobs.ListRunningAsync().ConfigureAwait(false);
-            IReadOnlyList<InboxRange> inbox = await store.Inbox.ListDueRangesAsync().ConfigureAwait(false);
-            bool hasDueWork = due.Count + inbox.Count > 0 || jobs.Any(job => !job.IsDeletion);
+            (InboxRange[] inbox, bool hasOccurrences) = await store
+                .Inbox.PollAsync(Horizon, withHealth: store.HealthNotices.HasHandler)
+                .ConfigureAwait(false);
+            bool hasDueWork =
+                due.Count + inbox.Length > 0
+                || hasOccurrences
+                || jobs.Any(job => !job.IsDeletion)
+                || await store.Health.HasWorkAsync(_parts.Clock.Now).ConfigureAwait(false);
             return new WorkFound(_parts.Session.Status.Nodes, hasDueWork);
         });
 
@@ -162,11 +178,17 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers, ISchedulerHost
 
     void ISchedulerHost.Sweep() => Run(new Swept(HasMore: false), async store =>
         {
-            bool hasMore = await store
-                .Sweeper.SweepAsync(_parts.Clock.Now, _parts.Clock.StoreNow)
-                .ConfigureAwait(false);
-            await _gauges.RefreshAsync(store).ConfigureAwait(false);
-            return new Swept(hasMore);
+            try
+            {
+                return new Swept(
+                    await store.Sweeper.SweepAsync(_parts.Clock.Now, _parts.Clock.StoreNow).ConfigureAwait(false)
+                );
+            }
+            finally
+            {
+                // A damaged row or a full disk fails every sweep, and the alerts must not fall silent just then.
+                await _gauges.RefreshAsync(store).ConfigureAwait(false);
+            }
         });
 
     /// <summary>Runs an operation on the store, and sends its result to this actor.</summary>

@@ -4,6 +4,8 @@ using Iridium.Actors.Protocol;
 using Iridium.Actors.Store;
 using Iridium.Actors.Tenants;
 using Iridium.Palladium.Code;
+using Iridium.Palladium.Errors;
+using Iridium.Palladium.Exchange;
 using Iridium.Vm.Image;
 
 namespace Iridium.Actors.Operations;
@@ -15,7 +17,7 @@ internal sealed record Candidate(StoredVersion Code, Rollout? Current, StoredVer
 {
     public Template Template => Code.Template;
 
-    /// <summary>Whether the node can serve its host calls, but not those of the latest version.</summary>
+    /// <summary>Whether the node can serve its host calls and events, but not those of the latest version.</summary>
     public bool IsRepair { get; init; }
 
     /// <remarks>After going back to an older release, the same source replaces a version that it cannot run.</remarks>
@@ -26,6 +28,11 @@ internal sealed record Candidate(StoredVersion Code, Rollout? Current, StoredVer
         && previous.IsEquivalentTo(Template);
 
     public Blob Image => Code.Image!;
+
+    /// <summary>Whether it or the latest version gets events.</summary>
+    public bool HasHandlers =>
+        Template.ProgramKind == ProgramKind.Service
+        && (Template.ParsedHandlers.Length > 0 || Previous?.Template.ParsedHandlers.Length > 0);
 }
 
 /// <summary>
@@ -64,17 +71,22 @@ internal sealed class Deployer(
     /// <param name="script">
     /// The settings of a durable script; null for a service, or to keep the deployment's settings.
     /// </param>
-    public async Task<Candidate> PrepareAsync(ProgramImage image, Template? script = null)
+    public async Task<Candidate> PrepareAsync(
+        ProgramImage image,
+        Template? script = null,
+        IEnumerable<SourceError>? warnings = null
+    )
     {
         Rollout? current = await FindAsync().ConfigureAwait(false);
-        return await PrepareAsync(image, script, current, rolledBackTo: 0).ConfigureAwait(false);
+        IEnumerable<StoredWarning> kept = StoredWarning.Of(warnings ?? [], image.File);
+        return await PrepareAsync(image, script, current, kept, rolledBackTo: 0).ConfigureAwait(false);
     }
 
     public async Task<Candidate> CompileAsync(ProgramSource source)
     {
         var client = new IridiumClient(tenant, context);
         var compiled = await client.CompileAsync(name, source, options, cancellationToken).ConfigureAwait(false);
-        return await PrepareAsync(compiled.GetImage()).ConfigureAwait(false);
+        return await PrepareAsync(compiled.GetImage(), warnings: compiled.Warnings).ConfigureAwait(false);
     }
 
     public async Task<Candidate> PrepareRollbackAsync()
@@ -89,15 +101,18 @@ internal sealed class Deployer(
             );
         Template template = await node.Catalog.GetTemplateAsync(tenant, earlier.Template.Hex).ConfigureAwait(false);
         var image = new ProgramImage(template.File, await store.Blobs.GetAsync(earlier.Image).ConfigureAwait(false));
-        return await PrepareAsync(image, template, current, earlier.Version).ConfigureAwait(false);
+        return await PrepareAsync(image, template, current, template.Warnings, earlier.Version).ConfigureAwait(false);
     }
 
     public async Task<DeploymentPlan> PlanAsync(Candidate candidate)
     {
+        var planner = new Planner(tenant, context, node, store, candidate, options, cancellationToken)
+        {
+            AddBaseAsync = AddBaseAsync,
+        };
         if (candidate.IsUnchanged)
-            return EmptyPlan(candidate);
+            return await planner.AddBacktestAsync(EmptyPlan(candidate)).ConfigureAwait(false);
         await CheckMigrationsAsync(candidate).ConfigureAwait(false);
-        var planner = new Planner(tenant, context, node, store, candidate, options, cancellationToken);
         DeploymentPlan plan = await planner.RunAsync().ConfigureAwait(false);
         return await AddUndefinedNamesAsync(plan, candidate).ConfigureAwait(false);
     }
@@ -137,10 +152,10 @@ internal sealed class Deployer(
             return await OnOvertakenAsync(record, template).ConfigureAwait(false);
         if (record.Version > 1)
             await AnnounceAsync().ConfigureAwait(false);
-        return await node.Catalog.DescribeAsync(record).ConfigureAwait(false) with
+        return await DescribeAsync(record).ConfigureAwait(false) with
         {
             IsNew = true,
-            Plan = record.Version > 1 ? plan : null,
+            Plan = record.Version > 1 || plan?.Backtest?.TotalSubjects > 0 ? plan : null,
         };
     }
 
@@ -156,12 +171,12 @@ internal sealed class Deployer(
                     + $"cannot be a canary."
             );
         bool isChange = latest.Canary?.Percent != percent;
-        if (isChange && !await store.Deployments.SetCanaryAsync(latest, percent).ConfigureAwait(false))
+        if (isChange && !await store.Deployments.SetCanaryAsync(latest, percent, node.Clock.Now).ConfigureAwait(false))
             throw Overtaken();
         if (latest.Version > 1)
             await AnnounceAsync().ConfigureAwait(false);
         Canary? canary = percent is { } share ? latest.Canary! with { Percent = share } : null;
-        return await node.Catalog.DescribeAsync(latest with { Canary = canary }).ConfigureAwait(false);
+        return await DescribeAsync(latest with { Canary = canary }).ConfigureAwait(false);
     }
 
     /// <summary>Waits until every node that may run programs has offered them the stored versions.</summary>
@@ -195,6 +210,15 @@ internal sealed class Deployer(
         template.Note = options.Note ?? "";
     }
 
+    /// <summary>Reads a version back, because only the store knows the state and the next occurrence.</summary>
+    private async Task<Deployment> DescribeAsync(DeploymentRecord written)
+    {
+        DeploymentRecord? stored = await store
+            .Deployments.FindAsync(tenant, name, written.Version)
+            .ConfigureAwait(false);
+        return await node.Catalog.DescribeAsync(stored ?? written).ConfigureAwait(false);
+    }
+
     private Task<Rollout?> FindAsync() => Rollout.ReadAsync(store, tenant, name).WaitAsync(cancellationToken);
 
     private DeploymentPlan EmptyPlan(Candidate candidate) =>
@@ -203,6 +227,7 @@ internal sealed class Deployer(
             Deployment = name,
             FromVersion = candidate.Template.Version - 1,
             ToVersion = candidate.Template.Version - (candidate.IsUnchanged ? 1 : 0),
+            Warnings = StoredWarning.In(candidate.Template),
         };
 
     /// <inheritdoc cref="DeploymentPlan.UndefinedNames"/>
@@ -252,6 +277,7 @@ internal sealed class Deployer(
         ProgramImage image,
         Template? settings,
         Rollout? current,
+        IEnumerable<StoredWarning> warnings,
         int rolledBackTo
     )
     {
@@ -285,6 +311,7 @@ internal sealed class Deployer(
             options.Arguments is { } arguments ? context.CheckStrings(arguments, nameof(options)) : settings.Arguments
         );
         template.Environment.AddRange(settings.Environment);
+        template.Warnings.AddRange(warnings);
         Sign(template, options);
         // A rollback keeps the current grants, so that it never brings back one that was taken away.
         template.Grants = options.Grants?.ToStored() ?? previous?.Template.Grants ?? "";
@@ -299,11 +326,29 @@ internal sealed class Deployer(
         if (candidate.IsUnchanged)
             return candidate;
         string? obstacle = await FindObstacleAsync(candidate, summary).ConfigureAwait(false);
+        obstacle ??= await FindChangeOfMeaningAsync(candidate).ConfigureAwait(false);
         return obstacle is null ? candidate : throw new DeploymentRejectedException(obstacle);
     }
 
     private async Task<bool> HasObstacleAsync(Template version) =>
-        await node.Hosts.FindObstacleAsync(tenant, version).ConfigureAwait(false) is not null;
+        version.DeclaredEvents.Any(one =>
+            new ContractComparison(one.Signature, node.Host.ContractOf(one.Name)).Changes.Count > 0
+        ) || await node.Hosts.FindObstacleAsync(tenant, version).ConfigureAwait(false) is not null;
+
+    /// <remarks>A rollback is not compiled again, so its code means what it did.</remarks>
+    private async Task<string?> FindChangeOfMeaningAsync(Candidate candidate)
+    {
+        if (candidate.Previous?.Image is not { } previous || candidate.Template.RolledBackTo > 0)
+            return null;
+        TenantTools tools = await node.ToolsOfAsync(tenant).ConfigureAwait(false);
+        var request = new CompareMeanings(candidate.Image, previous, IncludesDoubts: !options.AllowFailures);
+        var compared = await tools.AskAsync<MeaningsCompared>(request, cancellationToken).ConfigureAwait(false);
+        if (compared.Changes.IsEmpty)
+            return null;
+        return $"The application has changed since version {candidate.Template.Version - 1} of '{name}', and code that "
+            + $"you have not changed would now mean something else, so nothing was deployed.\n"
+            + string.Join('\n', compared.Changes.Take(MeaningsCompared.Max).Select(line => Excerpt.Of(line, 1000)));
+    }
 
     /// <summary>Returns the code of the latest version, after replacing what is damaged with the new source.</summary>
     /// <remarks>Blobs are stored by their hashes, so only the very bytes that were lost can replace them.</remarks>

@@ -18,6 +18,42 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
 
     public string Name => name;
 
+    public Task<Deployment> SetStateAsync(DeploymentState state, CancellationToken cancellationToken = default) =>
+        SetStateAsync(state, authorize: null, cancellationToken);
+
+    /// <param name="authorize">Gets the state that is replaced, and throws if the caller must not replace it.</param>
+    public async Task<Deployment> SetStateAsync(
+        DeploymentState state,
+        Action<DeploymentState>? authorize,
+        CancellationToken cancellationToken
+    )
+    {
+        if (!Enum.IsDefined(state))
+            throw new ArgumentOutOfRangeException(nameof(state), "The state must be Active, Paused or Disabled.");
+        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        var pauses = new PauseSwitch(tenant, context, node, store);
+        for (bool isSet = false; ; )
+        {
+            DeploymentRecord latest = await RequireAsync(store, null)
+                .WaitAsync(cancellationToken)
+                .ConfigureAwait(false);
+            if (isSet)
+                return await node.Catalog.DescribeAsync(latest).ConfigureAwait(false);
+            authorize?.Invoke(latest.State);
+            isSet = await pauses
+                .TrySetStateAsync(latest, state, cancellationToken)
+                .WaitAsync(cancellationToken)
+                .ConfigureAwait(false);
+        }
+    }
+
+    public async Task<long> CountUnfinishedRunsAsync(CancellationToken cancellationToken = default)
+    {
+        (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        await RequireAsync(store, null).WaitAsync(cancellationToken).ConfigureAwait(false);
+        return await store.Runs.CountUnfinishedAsync(tenant, name).WaitAsync(cancellationToken).ConfigureAwait(false);
+    }
+
     public async Task<IReadOnlyList<Deployment>> ListVersionsAsync(CancellationToken cancellationToken = default)
     {
         (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
@@ -133,27 +169,13 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
     public Task<CompilationResult> CompileAsync(ProgramSource source, CancellationToken cancellationToken = default) =>
         new IridiumClient(tenant, context).CompileAsync(name, source, null, cancellationToken);
 
-    /// <summary>
-    /// Upgrades a copy of one instance to undeployed source, and calls a function on it. It changes nothing, and calls
-    /// nothing outside: the call runs until it returns, or waits for an answer. The tenant is charged for the fuel.
-    /// </summary>
-    /// <param name="source">The next version.</param>
-    /// <param name="key">The instance to copy. If there is none with this key, the call runs on a new one.</param>
-    /// <param name="function">The function to call.</param>
-    /// <param name="arguments">The arguments, as for <see cref="JsonArguments"/>.</param>
-    /// <param name="cancellationToken">Cancels the call.</param>
-    /// <exception cref="InvalidScriptException">The source has errors.</exception>
-    /// <exception cref="ArgumentMismatchException">The arguments do not match the function's signature.</exception>
-    /// <exception cref="ProgramEndedException">The instance has ended.</exception>
-    /// <exception cref="ProgramRejectedException">The deployment is a script.</exception>
-    /// <exception cref="TenantSuspendedException">The tenant is suspended.</exception>
-    public Task<DraftResult> TryCallAsync(
+    /// <inheritdoc cref="DraftRunner.TryEventAsync"/>
+    public Task<EventTrial> TryEventAsync(
         ProgramSource source,
-        string key,
-        string function,
-        JsonElement arguments = default,
+        string wanted,
+        JsonElement? data = null,
         CancellationToken cancellationToken = default
-    ) => new DraftRunner(tenant, name, source, context, cancellationToken).TryCallAsync(key, function, arguments);
+    ) => new DraftRunner(tenant, name, source, context, cancellationToken).TryEventAsync(wanted, data);
 
     /// <summary>
     /// Runs the tests of undeployed source in a worker of the tenant, in virtual time and without host functions. The
@@ -242,6 +264,7 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
             .ConfigureAwait(false);
         Deployer deployer = await OpenAsync(options: null, cancellationToken).ConfigureAwait(false);
         DeploymentRecord latest = (await deployer.ReadAsync().ConfigureAwait(false)).Latest;
+        DeploymentStates.RequireActive(name, latest.State);
         // Active instances that try again need the watches that they have now.
         await deployer.AnnounceAsync().ConfigureAwait(false);
         if (node.Session is { IsStandalone: true, HasLease: false })
@@ -285,7 +308,9 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
     private async Task<Redeliverer> GetRedelivererAsync(CancellationToken cancellationToken)
     {
         (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        await RequireAsync(store, version: null).WaitAsync(cancellationToken).ConfigureAwait(false);
+        DeploymentRecord latest = await RequireAsync(store, null).WaitAsync(cancellationToken).ConfigureAwait(false);
+        if (latest.State == DeploymentState.Disabled)
+            DeploymentStates.RequireActive(name, latest.State);
         return new Redeliverer(tenant, context, node, store);
     }
 

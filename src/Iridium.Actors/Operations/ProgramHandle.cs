@@ -231,7 +231,13 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
         try
         {
             Tenant tenant = await node.Tenants.GetAsync(id.Tenant).ConfigureAwait(false);
-            var history = new RemoteHistory(node, tenant, record, reached);
+            var history = new RemoteHistory(
+                node,
+                tenant,
+                () => new HistoryLoader(node, record).LoadAsync(),
+                record.Instance,
+                reached
+            );
             await history.OpenAsync(cancellationToken).ConfigureAwait(false);
             return history;
         }
@@ -388,17 +394,25 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
         CancellationToken cancellationToken
     )
     {
-        context.CheckSize("The arguments are", failed.Arguments.Length);
-        var invoke = new Invoke(failed.Summary.Function, failed.Arguments, CallMode.Send)
+        context.CheckSize("The arguments are", failed.Arguments.Length + (failed.Signature?.Length ?? 0));
+        string function = failed.IsSerial is null
+            ? failed.Summary.Function
+            : await FindHandlerAsync(failed, cancellationToken).ConfigureAwait(false);
+        var invoke = new Invoke(function, failed.Arguments, CallMode.Send)
         {
             IdempotencyKey = failed.IdempotencyKey,
             Depth = failed.Depth,
-            Event = failed.IsSerial is { } isSerial ? new EventMark(Position: 0, isSerial) : null,
+            Event = failed.IsSerial is { } isSerial
+                ? new EventMark(Position: 0, isSerial) { Replaces = failed.Run, Signature = failed.Signature }
+                : null,
         };
         var request = new PendingRequest(id, invoke);
         IResponse response = await DeliverAsync(request, invoke.Arguments.Length, options: null, cancellationToken)
             .ConfigureAwait(false);
         response.ThrowIfFailed();
+        // The commit that accepts an event has closed its failure, so that no crash lets it be sent a third time.
+        if (invoke.Event is not null)
+            return request.CallId;
         await store
             .Runs.MarkRetriedAsync(record, failed.Run, ProgramRun.KeyOf(failed.IdempotencyKey))
             .ConfigureAwait(false);
@@ -408,6 +422,27 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
             await store.DismissAsync(record with { State = upToIt }).ConfigureAwait(false);
         }
         return request.CallId;
+    }
+
+    /// <summary>Returns the present name of a failed run's handler.</summary>
+    private async Task<string> FindHandlerAsync(RetryVerdict.Found failed, CancellationToken cancellationToken)
+    {
+        // Only the instance knows whether it takes the deployed version.
+        var upgrade = new PendingRequest(id, new Upgrade()) { Creation = null };
+        (await DeliverAsync(upgrade, 0, options: null, cancellationToken).ConfigureAwait(false)).ThrowIfFailed();
+        ProgramRecord record = await FindAsync(cancellationToken).ConfigureAwait(false);
+        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        Template template = await node
+            .Catalog.GetTemplateAsync(id.Tenant, record.Origin.Template.Hex)
+            .ConfigureAwait(false);
+        IReadOnlyList<RunCause> runs = await store.Runs.ListOfSameEventAsync(record, failed.Run).ConfigureAwait(false);
+        string function = failed.Summary.Function;
+        return RedeliveryRules.FindSuccessor(function, template.ParsedHandlers, runs)
+            ?? throw RetryRules.Reject(
+                id,
+                RetryRejection.NotRetryable,
+                $"{function}() is no handler in version {template.Version}, and no single one has taken its place"
+            );
     }
 
     /// <summary>Terminates a program that cannot be activated.</summary>
@@ -421,6 +456,7 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
             return false;
         bool cannotRun =
             record.State.Status is ProgramStatus.Faulted or ProgramStatus.Stalled
+            || record is { DeploymentState: DeploymentState.Paused, State.Status: StoredStatus.Passivated }
             || record is { Suspension: not null, State.Status: StoredStatus.Passivated }
             || (
                 record.State.Status == StoredStatus.Passivated
@@ -483,7 +519,7 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
             IdempotencyKey = options?.IdempotencyKey,
             DelayMilliseconds = (long)Math.Ceiling(delay.TotalMilliseconds),
             TraceParent = Telemetry.TraceParent,
-            Depth = IridiumEvent.AmbientDepth.Value,
+            Depth = IridiumEvent.Ambient.Value.Depth,
         };
     }
 

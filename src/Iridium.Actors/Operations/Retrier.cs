@@ -70,6 +70,7 @@ internal sealed class Retrier(
             RetryResult? result = await PlanAsync(plan, program, order).ConfigureAwait(false);
             if (result is null || options.DryRun)
                 return result;
+            DeploymentStates.RequireActive(program.Origin.Deployment, program.DeploymentState);
             // Taking the row would interrupt a parallel step, which would then be called a second time.
             bool interrupts = await InterruptsHostCallAsync(plan).ConfigureAwait(false);
             if (interrupts && node.Clock.Now < deadline)
@@ -107,7 +108,7 @@ internal sealed class Retrier(
         RetryVerdict.Found found = trial.Verdict as RetryVerdict.Found ?? throw FailureOf(trial);
         if (await store.Runs.WasRedeliveredAsync(program, found.Run).ConfigureAwait(false))
             throw RetryRules.Reject(program.Id, RetryRejection.NoFailure, "its event has been delivered again already");
-        return found with { Summary = found.Summary with { Function = options.Handler ?? found.Summary.Function } };
+        return found;
     }
 
     private static Exception FailureOf(Trial trial) =>
@@ -293,9 +294,11 @@ internal sealed class Retrier(
         async Task<TryRetry> PrepareAsync(OfferedVersion? target)
         {
             RecordedHistory history = await new HistoryLoader(node, program).LoadAsync().ConfigureAwait(false);
+            var host = await node.Hosts.GetAsync(node.Tenants[program.Id.Tenant]).ConfigureAwait(false);
             return new TryRetry(history, target, order with { IsOfBatch = IsOfBatch }, node.Clock.Now)
             {
                 LatestDeletion = node.Transmitter.LatestDeletion.Value,
+                ReadOnlyFunctions = host.ReadOnlyNames,
                 PrefersUnobserved = program.OpenFailures > 0,
             };
         }

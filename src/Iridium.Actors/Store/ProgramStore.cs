@@ -14,6 +14,8 @@ namespace Iridium.Actors.Store;
 /// </remarks>
 internal sealed class ProgramStore(SqlDatabase database, StoreOptions options, ILogger logger) : IAsyncDisposable
 {
+    private readonly ILogger _logger = logger;
+
     /// <exception cref="StoreUnavailableException">
     /// The location is invalid. The database is not contacted yet.
     /// </exception>
@@ -75,9 +77,20 @@ internal sealed class ProgramStore(SqlDatabase database, StoreOptions options, I
 
     public PauseTable Pauses { get; } = new(database);
 
+    public DeploymentStates States { get; } = new(database);
+
+    public ScheduleTable Schedules => new(database, Events);
+
     public FailureInbox FailureInbox { get; } = new(database);
 
     public FailureTable Failures { get; } = new(database);
+
+    public HealthNotices HealthNotices { get; } = new(database);
+
+    /// <summary>The <c>MaxStoredBytes</c> of a tenant that has none of its own; null without a node.</summary>
+    public long? DefaultMaxStoredBytes { get; set; }
+
+    public HealthSweep Health => new(this, _logger);
 
     public UsageSamples Usage { get; } = new(database);
 

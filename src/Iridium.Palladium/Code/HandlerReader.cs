@@ -18,7 +18,7 @@ internal sealed class HandlerReader(SourceModule module)
 
     private const string Package = LibrarySources.NativePackage;
 
-    private readonly Origins _origins = new(module, name => name == Package);
+    private readonly Origins _origins = new(module, name => name is Package or "datetime");
 
     /// <param name="name">One of the image's modules; empty for the first.</param>
     public static IEnumerable<Handler> Of(VerifiedImage image, string name) =>
@@ -26,6 +26,11 @@ internal sealed class HandlerReader(SourceModule module)
         && program.Modules[program.ModulesByName.GetValueOrDefault(name)] is { Source: { } source } code
         && source.Contains(Package, StringComparison.Ordinal)
             ? Read(SourceModule.Read(code.Name, new SourceText(source, code.File))).Select(one => one.Handler)
+            : [];
+
+    public static Handler[] Of(SourceModule module) =>
+        module.Errors.Source.Text.Contains(Package, StringComparison.Ordinal)
+            ? [.. Read(module).Select(one => one.Handler)]
             : [];
 
     /// <summary>Reports the subscriptions that cannot work, and those to types that the host does not have.</summary>
@@ -36,21 +41,26 @@ internal sealed class HandlerReader(SourceModule module)
         if (!module.Errors.Source.Text.Contains(Package, StringComparison.Ordinal))
             return;
         string[]? declared = null;
+        var published = new Lazy<string[]>(() =>
+            [.. new HandlerReader(module).PublishedTypes().Distinct().Take(Handler.Max)]
+        );
         foreach ((Handler handler, Span span) in Read(module))
         {
             declared ??= DeclaredIn(findHost()?.Text ?? "");
+            string[] known = EventNames.IsSystem(handler.Pattern) ? [.. EventNames.HealthTypes] : declared;
             bool isKnown =
-                declared.Length == 0
+                known.Length == 0
+                || handler.Times is not null
                 || handler.Pattern.StartsWith(EventNames.WebhookPrefix, StringComparison.Ordinal)
-                || declared.Any(type => EventNames.Matches(handler.Pattern, type));
+                || known.Any(type => EventNames.Matches(handler.Pattern, type));
             if (!maySubscribe)
                 module.Errors.Add(SourceErrorKind.TypeError, span, "only the main module can have handlers", "move it");
-            else if (!isKnown)
+            else if (!isKnown && !published.Value.Any(type => EventNames.Matches(handler.Pattern, type)))
                 findings.Warnings.Add(
                     SourceErrorKind.RuntimeWarning,
                     span,
                     $"the host publishes no event '{handler.Pattern}'",
-                    module.Errors.Source.Suggest(handler.Pattern, declared) is { } near
+                    module.Errors.Source.Suggest(handler.Pattern, known) is { } near
                         ? $"did you mean '{near}'?"
                         : "this is fine if a program publishes it"
                 );
@@ -63,6 +73,15 @@ internal sealed class HandlerReader(SourceModule module)
             where line.StartsWith(Declaration, StringComparison.Ordinal)
             select line[Declaration.Length..].Split(' ')[0],
         ];
+
+    /// <summary>Returns the signatures of the declared events to which a module subscribes; null for none.</summary>
+    public static string? FormatEvents(SourceModule module, HostFunctions? host)
+    {
+        if (host is null or { EventSignatures: [] })
+            return null;
+        string events = Linkage.HostSignatures.FormatMethods(host.EventsOf(Read(module).Select(one => one.Handler)));
+        return events.Length == 0 ? null : events;
+    }
 
     private static List<(Handler Handler, Span Span)> Read(SourceModule module) => new HandlerReader(module).Read();
 
@@ -93,6 +112,12 @@ internal sealed class HandlerReader(SourceModule module)
         return handlers;
     }
 
+    private IEnumerable<string> PublishedTypes() =>
+        module
+            .Names.Calls.Where(found => found.Call is { Function.LastName: "publish", Arguments.Length: > 0 })
+            .Select(found => _origins.StringOf(found.Call.Arguments[0].Value))
+            .OfType<string>();
+
     private bool IsOn(Expression function, Scope scope) =>
         _origins.Of(function, scope) is { } origin
             ? origin == $"{Package}.on"
@@ -102,6 +127,8 @@ internal sealed class HandlerReader(SourceModule module)
 
     private Handler? Read(Expression.Call call, string function)
     {
+        if (ScheduleReader.IsSchedule(call))
+            return new ScheduleReader(module, _origins).Read(call, function);
         if (
             call.Arguments is not [{ Kind: ArgumentKind.Positional } first, .. var options]
             || _origins.StringOf(first.Value) is not { } pattern
@@ -109,7 +136,7 @@ internal sealed class HandlerReader(SourceModule module)
         )
             return Reject(
                 call,
-                "@on takes a literal type such as \"ticket.created\", or a prefix such as \"ticket.*\""
+                "@on takes a literal type such as \"ticket.created\", a prefix such as \"ticket.*\", cron= or every="
             );
         (bool isPerSubject, bool isSerial) = (false, false);
         foreach (Argument option in options)

@@ -69,8 +69,8 @@ internal sealed class HostClass
         if (!_methods.TryGetValue(name, out MethodInfo? method))
             return null;
         object? original = target.Original,
-            copy = original is null ? writer.Write(target.Fields, Type) : null;
-        var bound = HostFunction.Of(Name, name, method, target: null, _naming, async call =>
+            copy = original is null ? writer.Copy(target.Fields, Type) : null;
+        var bound = HostFunction.Of(Name, name, method, target: null, _naming, async (_, call) =>
         {
             object self = original ?? _find(copy!);
             return (await call(self).ConfigureAwait(false), self);

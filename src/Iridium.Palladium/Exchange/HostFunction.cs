@@ -1,7 +1,6 @@
 using System.Reflection;
 using System.Text.Json;
 using Iridium.Palladium.Host;
-using Iridium.Palladium.Library.Modules.Programs;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Exchange;
@@ -14,7 +13,7 @@ internal delegate Task<object?> HostCall(
 );
 
 /// <summary>Obtains the object for one call of a method, runs the call, and releases the object.</summary>
-internal delegate Task<object?> HostCallScope(Func<object?, Task<object?>> call);
+internal delegate Task<object?> HostCallScope(HostCallContext context, Func<object?, Task<object?>> call);
 
 /// <summary>A host function that programs can call.</summary>
 /// <param name="module">The module that exports the function.</param>
@@ -91,7 +90,7 @@ internal sealed class HostFunction(
         ];
         HostCall call = scope is null
             ? (arguments, context, token) => Call(target, arguments, context, token)
-            : (arguments, context, token) => scope(scoped => Call(scoped, arguments, context, token));
+            : (arguments, context, token) => scope(context, scoped => Call(scoped, arguments, context, token));
         return new HostFunction(module, name, given, result, call)
         {
             IsAsynchronous = wait is not null,
@@ -241,35 +240,21 @@ internal sealed class HostFunction(
     {
         if (value.IsNone && !parameter.MayBeNone)
             throw Invalid(parameter, "None");
-        if (ValueWriter.TryWriteDirectly(value, parameter.Type) is { } exact)
-            return exact;
         try
         {
-            object? copy = writer.Write(value, parameter.Type);
-            // These two do not pass through JSON, so nothing in them can change.
-            bool isDirect =
-                parameter.Type == typeof(object) || (value.Ref is HostObject { Original: var own } && own == copy);
-            if (!value.IsNone && !isDirect)
-                Check(writer, parameter, value);
-            return copy;
+            object? copy = writer.Write(value, parameter.Type, parameter.Nullability, out Mismatch? found);
+            return found is var (path, problem)
+                ? throw new ProgramError(ErrorKind.TypeError, $"{name}() argument '{parameter.Name}{path}' {problem}")
+                : copy;
         }
         catch (InvalidCastException wrong)
         {
-            // The serializer's own message does not say what is wrong in Python's terms.
-            if (wrong.InnerException is JsonException)
-                Check(writer, parameter, value);
             // Report the path of a mismatch inside a list or object.
             string type = wrong.InnerException is JsonException { Path.Length: > 1 } mismatch
                 ? $"{Classes.Of(value).FullName} (at {ValueWriter.PathOf(mismatch)})"
                 : Classes.Of(value).Name;
             throw Invalid(parameter, type);
         }
-    }
-
-    private void Check(ValueWriter writer, HostParameter parameter, Value value)
-    {
-        if (writer.Check.Find(value, parameter.Type, parameter.Nullability) is var (path, problem))
-            throw new ProgramError(ErrorKind.TypeError, $"{name}() argument '{parameter.Name}{path}' {problem}");
     }
 
     private ProgramError Invalid(HostParameter parameter, string given) =>

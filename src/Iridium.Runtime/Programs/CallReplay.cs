@@ -290,7 +290,9 @@ internal sealed class CallReplay(ProgramRuntime copy, JournalRecord[] records, C
         var invoke = new Invoke(call.Function, call.Arguments.ToByteArray(), CallMode.Call)
         {
             Cause = Causation.Of(call),
-            Event = call.Event is null ? null : new EventMark(Position: 0, IsSerial: false),
+            Event = call.Event is null
+                ? null
+                : new EventMark(Position: 0, IsSerial: false) { Signature = call.Event.Signature },
             DelayMilliseconds = call.Due > 0 ? Math.Max(1, call.Due / 1000 - call.At) : 0,
         };
         CopyRunner.Call(copy, invoke, _inputs.Count, _now);
@@ -316,7 +318,7 @@ internal sealed class CallReplay(ProgramRuntime copy, JournalRecord[] records, C
             copies.Drain(copy, _now);
             while (copy.TryTakeEffect(out ProgramEffect? effect))
                 Observe(effect);
-            foreach ((_, ProgramFailure failure, _) in copy.Execution.Failures.Take())
+            foreach ((_, ProgramFailure failure, _, _) in copy.Execution.Failures.Take())
                 Observe(failure);
             if (_pending.Find(HasResult) is not { } ready)
                 return;

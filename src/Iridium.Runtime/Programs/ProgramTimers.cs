@@ -59,6 +59,7 @@ internal sealed class ProgramTimers(ProgramId id, ProgramClock clock, Schedule s
             timer.Due = send.At is { } at
                 ? clock.Monotonic + Math.Clamp(at - clock.Reading.Wall, 0, MaxDelayMicroseconds)
                 : clock.After(send.Delay);
+            timer.Call.IsDelayed = timer.Due > clock.Monotonic;
         }
         else if (rule.Validate(clock.Now) is { } problem)
             return HostResultData.Error("ValueError", $"schedule(): {problem}");
@@ -183,7 +184,7 @@ internal sealed class ProgramTimers(ProgramId id, ProgramClock clock, Schedule s
         if (rule.Interval > 0)
             return previous + (Math.Max(0, clock.Monotonic - previous) / rule.Interval + 1) * rule.Interval;
         var latest = DateTimeOffset.FromUnixTimeSeconds(rule.Occurrence);
-        if (rule.Next(latest > clock.Now ? latest : clock.Now) is not { } next)
+        if (rule.Times.Next(latest > clock.Now ? latest : clock.Now) is not { } next)
             return null;
         rule.Occurrence = next.ToUnixTimeSeconds();
         return clock.After(next - clock.Now);

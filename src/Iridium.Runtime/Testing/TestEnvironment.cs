@@ -28,16 +28,17 @@ internal sealed class TestEnvironment : VirtualEnvironment
         _began = cluster.Now;
         _schedule = new Schedule(new ProgramSnapshot(), _clock);
         _timers = new ProgramTimers(Id, _clock, _schedule, new Inbox(new OutputGate(isDurable: false)));
+        cluster.StartSchedules();
     }
 
     public override long TimestampFrequency => TimeSpan.TicksPerSecond;
 
     public override bool HasCalls => _calls.Count > 0;
 
-    public override string? UnobservedFailure => _cluster.UnobservedFailure;
-
     private double SecondsToNextTimer =>
         _schedule.NextTimer is { } timer ? Math.Max(0, timer.Due - _clock.Monotonic) / 1e6 : double.PositiveInfinity;
+
+    public override void Share(TestFakes fakes) => _cluster.Fakes = fakes;
 
     public override DateTimeOffset GetUtcNow() => _cluster.Now;
 
@@ -76,10 +77,34 @@ internal sealed class TestEnvironment : VirtualEnvironment
             ),
             "iridium.testing.deliver" when test.ReadHostCall(int.MaxValue) is HostCallRequest.Publish sent =>
                 _cluster.Wait(done => done(_cluster.Publish(EventOf(sent)))),
+            "iridium.testing.fake_call" => _cluster.Fakes!.Arguments,
+            "iridium.testing.dismiss" => DismissFailures(),
+            "iridium.testing.failures" => TakeFailures(),
             "iridium.testing.find_link" => FindLink(UrlOf(test)),
             "iridium.testing.use_link" => _cluster.Links.NoteUse(UrlOf(test)),
             _ => Perform(test.ReadHostCall(int.MaxValue)),
         };
+    }
+
+    private HostResultData DismissFailures()
+    {
+        HostResultData failures = TakeFailures();
+        _cluster.DismissFailures();
+        return failures;
+    }
+
+    private HostResultData TakeFailures()
+    {
+        var failures = _cluster.Failures.ConvertAll(one => new
+        {
+            one.Program,
+            one.Failure.Function,
+            one.Failure.Type,
+            one.Failure.Message,
+            one.Failure.Traceback,
+        });
+        _cluster.Failures.Clear();
+        return HostResultData.OfObject(failures);
     }
 
     private StoredEvent EventOf(HostCallRequest.Publish sent) =>

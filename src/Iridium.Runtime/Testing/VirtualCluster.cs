@@ -16,7 +16,8 @@ namespace Iridium.Runtime.Testing;
 /// The programs of one test: each is a <see cref="ProgramRuntime"/> in memory, and all run on the test's thread and its
 /// virtual clock. Every module that the test imports is a deployment of the same name.
 /// </summary>
-internal sealed class VirtualCluster(
+/// <remarks>A backtest overrides where programs come from, and what becomes of their requests.</remarks>
+internal class VirtualCluster(
     VerifiedImage image,
     Limits limits,
     DateTimeOffset start,
@@ -36,7 +37,10 @@ internal sealed class VirtualCluster(
     /// </summary>
     private const int MaxWakeUps = 1_000_000;
 
-    private readonly OrderedDictionary<string, ProgramRuntime> _programs = [];
+    /// <summary>Bounds the memory of a schedule that fails for a year.</summary>
+    private const int MaxFailures = 1000;
+
+    private readonly Dictionary<string, ProgramRuntime> _programs = [];
     private readonly List<(string Watcher, HostCallRequest.Watch Watch)> _watches = [];
     private readonly Dictionary<ProgramRuntime, long> _senders = [];
 
@@ -56,6 +60,19 @@ internal sealed class VirtualCluster(
 
     private readonly PriorityQueue<Action, DateTimeOffset> _alarms = new();
 
+    /// <summary>A fake can publish or sleep, which runs the programs. So it starts only between their turns.</summary>
+    private readonly Queue<Action> _fakeCalls = [];
+
+    private readonly VirtualHealth _health = new();
+
+    /// <summary>The programs that may have something to do. A step must not visit thousands that only wait.</summary>
+    private readonly HashSet<string> _awake = [];
+
+    /// <summary>An entry is outdated unless <see cref="_due"/> has the same time for its program.</summary>
+    private readonly PriorityQueue<string, DateTimeOffset> _wakeUps = new();
+    private readonly Dictionary<string, DateTimeOffset?> _due = [];
+
+    private long _latestSender = Test;
     private long _requests;
     private long _answers;
     private long _fuel;
@@ -67,22 +84,58 @@ internal sealed class VirtualCluster(
 
     public VirtualLinks Links { get; } = new();
 
-    /// <inheritdoc cref="VirtualEnvironment.UnobservedFailure"/>
-    public string? UnobservedFailure { get; private set; }
+    /// <summary>Null if the programs run without a test.</summary>
+    public TestFakes? Fakes { get; set; }
+
+    /// <summary>The failures that no caller has received, and that the test has not fetched.</summary>
+    public List<(string Program, ProgramFailure Failure)> Failures { get; } = [];
+
+    protected virtual (string Name, Handler[] Handlers)[] Deployments =>
+        field ??= [
+            .. from module in image.Values!.ModulesByName.Keys
+            where PythonListing.HasOwnModule(image, module)
+            select (module, Handler.Parse(ImageSummary.Of(image, module).Handlers).ToArray()),
+        ];
 
     private DateTimeOffset? NextAlarm => _alarms.TryPeek(out _, out DateTimeOffset due) ? due : null;
 
-    private DateTimeOffset? NextWakeUp =>
-        _programs.Values.Select(program => program.NextWakeUp).Append(NextAlarm).Min();
+    private DateTimeOffset? NextWakeUp => NextTimer is { } timer && !(NextAlarm < timer) ? timer : NextAlarm;
+
+    private DateTimeOffset? NextTimer
+    {
+        get
+        {
+            for (; _wakeUps.TryPeek(out string? name, out DateTimeOffset due); _wakeUps.Dequeue())
+            {
+                if (_due.GetValueOrDefault(name) == due)
+                    return due;
+            }
+            return null;
+        }
+    }
+
+    /// <summary>Gives a program a turn. It must follow every input, or the program would not notice that.</summary>
+    public void Wake(string name) => _awake.Add(name);
 
     public void SetAlarm(TimeSpan delay, Action ring) => _alarms.Enqueue(ring, After(delay));
+
+    /// <summary>Closes the failures of all programs, as an operator's dismissal would.</summary>
+    public void DismissFailures()
+    {
+        foreach (ProgramRuntime program in _programs.Values)
+            program.Host.Events.CloseFailures(program.Execution.Failures.Count);
+        _health.CloseAll();
+        RunAt(Now);
+    }
 
     public void Advance(TimeSpan time)
     {
         DateTimeOffset end = After(time);
         while (NextWakeUp is { } next && next <= end)
             RunAt(next);
-        Now = end;
+        // A fake that sleeps can have passed the end.
+        if (end > Now)
+            Now = end;
     }
 
     /// <summary>
@@ -145,17 +198,18 @@ internal sealed class VirtualCluster(
                 int? run = owner?.Execution.Run;
                 done(Links.Add(link, target, Now, () => owner?.Execution is { HasEnded: false } now && now.Run == run));
                 break;
+            case HostCallRequest.HostFunction { Name: TestFakes.Call } fake when Fakes is not null:
+                _fakeCalls.Enqueue(() => done(Fakes.Run(fake.Arguments)));
+                break;
             case HostCallRequest.HostFunction { Name: HttpLibrary.SendFunction }:
                 done(HostResultData.Error("HostError", HttpLibrary.NoNode));
                 break;
+            case HostCallRequest.HostFunction function:
+                string advice = "assign a fake to the name by which the script calls it";
+                done(HostResultData.HostError($"a test has no host function {function.Name}(); {advice}"));
+                break;
             default:
-                done(
-                    HostResultData.Error(
-                        "HostError",
-                        "a test has no host functions and cannot watch a program itself; put fakes into a "
-                            + "module such as host.py"
-                    )
-                );
+                done(HostResultData.HostError("a test cannot watch a program itself"));
                 break;
         }
     }
@@ -172,29 +226,76 @@ internal sealed class VirtualCluster(
         }
     }
 
+    /// <summary>Starts the schedules of all deployments now, as their deploys do.</summary>
+    public void StartSchedules()
+    {
+        foreach ((string deployment, Handler[] handlers) in Deployments)
+        foreach (var schedules in handlers.Where(one => one.Times is not null).GroupBy(one => one.Function))
+            new VirtualSchedule(this, deployment, [.. schedules]).SetAlarm();
+    }
+
+    /// <summary>Returns whether the handler of an event has yet to start, or to end.</summary>
+    public bool IsUnfinished(EventRoute route)
+    {
+        Inbox? inbox = _programs.GetValueOrDefault(route.Target)?.Inbox;
+        return inbox?.Queued.Concat(inbox.Tasks).Any(call => call.IdempotencyKey == route.IdempotencyKey) == true
+            || _events.GetValueOrDefault(route.Target, []).Any(call => call.IdempotencyKey == route.IdempotencyKey);
+    }
+
+    /// <summary>Drops an event's own instance if it has ended, so that a schedule does not fill the memory.</summary>
+    public void Forget(EventRoute route)
+    {
+        if (route.IsPlain && !IsRunning(route.Target))
+            Forget(route.Target);
+    }
+
     public HostResultData Publish(StoredEvent published)
     {
-        IEnumerable<EventRoute> routes =
-            from module in image.Values!.ModulesByName.Keys
-            where PythonListing.HasOwnModule(image, module)
-            from route in published.Route(module, Handler.Parse(ImageSummary.Of(image, module).Handlers), salt: 0)
-            select route;
-        foreach (EventRoute route in routes)
-        {
-            _events.TryAdd(route.Target, []);
-            var mark = new EventMark(++_requests, route.IsSerial) { Version = 1, PublishedAt = Now };
-            _events[route.Target].Enqueue(published.ToCall(route, mark, published.ToByteArray()));
-            if (_events[route.Target].Count == 1)
-                SendFirstEvent(route.Target);
-        }
+        Route(published);
         return HostResultData.OfObject(published.Id);
+    }
+
+    protected virtual void Route(StoredEvent published)
+    {
+        foreach (EventRoute route in Deployments.SelectMany(one => published.Route(one.Name, one.Handlers, salt: 0)))
+            Enqueue(published, route, version: 1);
+    }
+
+    protected void Enqueue(StoredEvent published, EventRoute route, int version)
+    {
+        _events.TryAdd(route.Target, []);
+        var mark = new EventMark(++_requests, route.IsSerial) { Version = version, PublishedAt = Now };
+        _events[route.Target].Enqueue(published.ToCall(route, mark, published.ToByteArray()));
+        if (_events[route.Target].Count == 1)
+            SendFirstEvent(route.Target);
+    }
+
+    protected void Forget(string name)
+    {
+        _events.Remove(name);
+        _due.Remove(name);
+        if (_programs.Remove(name, out ProgramRuntime? program))
+            _senders.Remove(program);
+    }
+
+    protected virtual bool IsDeployed(string deployment) => PythonListing.HasOwnModule(image, deployment);
+
+    /// <summary>Returns whether a program takes no more turns and gets no more requests.</summary>
+    protected virtual bool IsHalted(string name) => false;
+
+    protected virtual void Commit(string name, ProgramRuntime program)
+    {
+        if (program.NeedsCommit)
+            program.DiscardCommit();
     }
 
     private void SendFirstEvent(string name)
     {
         if (_events[name].TryPeek(out Invoke? first))
-            Send(name, first, Test, message: 0, _ =>
+            Send(name, first, Test, message: 0, response =>
             {
+                if (response is Failed failed)
+                    NoteFailure(name, new ProgramFailure(Now, "", failed.Type, failed.Message, failed.Traceback));
                 _events[name].Dequeue();
                 SendFirstEvent(name);
             });
@@ -206,6 +307,15 @@ internal sealed class VirtualCluster(
     private bool IsRunning(string name) => _programs.GetValueOrDefault(name) is { Execution.HasEnded: false };
 
     private ProgramRuntime Create(string name, string module)
+    {
+        ProgramRuntime program = Instantiate(name, module);
+        program.Activate(Now);
+        program.Host.Events.CloseFailures(0);
+        _senders[program] = ++_latestSender;
+        return _programs[name] = program;
+    }
+
+    protected virtual ProgramRuntime Instantiate(string name, string module)
     {
         var id = ProgramId.Parse(ProgramId.DefaultTenant, name);
         var template = new Template
@@ -228,15 +338,11 @@ internal sealed class VirtualCluster(
             PayloadBytes = RuntimeOptions.DefaultPayloadBytes,
             CallTimeout = (long)RuntimeOptions.DefaultCallTimeout.TotalMilliseconds,
         };
-        var program = ProgramRuntime.Create(
+        return ProgramRuntime.Create(
             new ProgramContext(id, template, image, RuntimeOptions.Default) { IsDurable = false },
             RandomNumberGenerator.GetBytes(16),
             recorded
         );
-        program.Activate(Now);
-        program.Host.Events.CloseFailures(0);
-        _senders[program] = Test + 1 + _senders.Count;
-        return _programs[name] = program;
     }
 
     /// <summary>Delivers a request, again and again while the program is busy.</summary>
@@ -263,9 +369,11 @@ internal sealed class VirtualCluster(
 
     private void Deliver(string name, IRequest body, long sender, long number, bool creates, Action<IResponse> done)
     {
+        if (IsHalted(name))
+            return;
         string deployment = name.Split('/')[0];
         ProgramRuntime? program = _programs.GetValueOrDefault(name)
-            ?? (body is Invoke && PythonListing.HasOwnModule(image, deployment) ? Create(name, deployment) : null);
+            ?? (body is Invoke && IsDeployed(deployment) ? Create(name, deployment) : null);
         var request = new Request(new ProgramId(ProgramId.DefaultTenant, name), body)
         {
             Sender = sender,
@@ -279,21 +387,25 @@ internal sealed class VirtualCluster(
             done(new Failed(FailureKind.NotFound, message));
             return;
         }
+        Wake(name);
         _unanswered.Add(request.Correlation, (request, done));
         var delivery = new DeliveredRequest(request.Correlation, request);
         if (body is Invoke { Event: not null })
-            program.Requests.HandleEvent(delivery, Now, catchUp: () => program.RunSlice(Engine, SliceFuel, Now));
+            program.Requests.HandleEvent(delivery, Now, catchUp: () => RunSlice(program));
         else
             program.Requests.Handle(delivery, Now);
     }
 
-    private void RunAt(DateTimeOffset time)
+    protected void RunAt(DateTimeOffset time)
     {
         if (time > Now)
             Now = time;
         Settle();
         while (NextAlarm <= Now)
+        {
             _alarms.Dequeue()();
+            Settle();
+        }
         for (long answers = -1; _retries.Count > 0 && answers != _answers; )
         {
             answers = _answers;
@@ -310,8 +422,11 @@ internal sealed class VirtualCluster(
         for (bool isBusy = true; isBusy; )
         {
             isBusy = _watches.Count > 0 && NotifyWatchers();
-            for (int index = 0; index < _programs.Count; index++)
-                isBusy |= Run(index);
+            isBusy |= RunAwake();
+            for (; _fakeCalls.TryDequeue(out Action? call); isBusy = true)
+                call();
+            for (; _health.Events.TryDequeue(out StoredEvent? health); isBusy = true)
+                Publish(new StoredEvent(health) { Id = $"{++_requests:x32}", At = Now });
         }
     }
 
@@ -327,36 +442,74 @@ internal sealed class VirtualCluster(
         return due.Length > 0;
     }
 
+    /// <summary>Gives one turn to each program that is awake or due, in the order of their creation.</summary>
+    /// <returns>Whether any did anything.</returns>
+    private bool RunAwake()
+    {
+        while (NextTimer <= Now)
+        {
+            string name = _wakeUps.Dequeue();
+            _due.Remove(name);
+            Wake(name);
+        }
+        string[] awake = [.. _awake.Where(_programs.ContainsKey).OrderBy(name => _senders[_programs[name]])];
+        _awake.Clear();
+        foreach (string name in awake)
+        {
+            if (Run(name, _programs[name]))
+                Wake(name);
+            DateTimeOffset? next = IsHalted(name) ? null : _programs.GetValueOrDefault(name)?.NextWakeUp;
+            if (next == _due.GetValueOrDefault(name))
+                continue;
+            _due[name] = next;
+            if (next is { } due)
+                _wakeUps.Enqueue(name, due);
+        }
+        return _awake.Count > 0;
+    }
+
     /// <returns>Whether the program did anything.</returns>
-    private bool Run(int index)
+    protected virtual bool Run(string name, ProgramRuntime program)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        (string name, ProgramRuntime program) = _programs.GetAt(index);
+        if (IsHalted(name))
+            return false;
         if (program.NextWakeUp <= Now)
             program.Tick(Now);
         bool isBusy = program.CanRun;
         long before = program.Execution.Fuel;
         if (isBusy)
-            program.RunSlice(Engine, SliceFuel, Now);
+            RunSlice(program);
         _fuel += program.Execution.Fuel - before;
         if (_fuel > limits.Fuel)
             throw new LimitException(
                 nameof(Limits.Fuel),
                 $"The programs of the test were ended after {limits.Fuel} instructions: see Limits.Fuel."
             );
-        if (program.Execution.Failures.Take().FirstOrDefault(one => one.IsUnobserved)?.Failure is { } failure)
+        foreach (ReportedFailure reported in program.Execution.Failures.Take().Where(one => one.IsUnobserved))
         {
-            string details = failure.Traceback.Length > 0 ? failure.Traceback : failure.Message;
-            UnobservedFailure ??= $"'{name}' had a failure that nobody waited for:\n{details.TrimEnd('\n')}";
+            NoteFailure(name, reported.Failure);
+            _health.Open(name, reported);
         }
-        if (program.NeedsCommit)
-            program.DiscardCommit();
+        Commit(name, program);
         for (; program.TryTakeEffect(out ProgramEffect? effect); isBusy = true)
-            Perform(name, program, _senders[program], effect);
+            Perform(name, program, effect);
         return isBusy;
     }
 
-    private void Perform(string name, ProgramRuntime program, long sender, ProgramEffect effect)
+    private void RunSlice(ProgramRuntime program)
+    {
+        IEngine engine = Fakes is null ? Engine : new FakingEngine(Engine, Fakes, program, fuel => _fuel += fuel);
+        program.RunSlice(engine, SliceFuel, Now);
+    }
+
+    private void NoteFailure(string name, ProgramFailure failure)
+    {
+        if (Failures.Count < MaxFailures)
+            Failures.Add((name, failure));
+    }
+
+    protected virtual void Perform(string name, ProgramRuntime program, ProgramEffect effect)
     {
         switch (effect)
         {
@@ -372,9 +525,11 @@ internal sealed class VirtualCluster(
                 output(print.Chunk.Text);
                 break;
             case ProgramEffect.Send send:
-                Send(send.Program, send.Invoke, sender, send.Number, response =>
-                    program.CompleteMessage(send.Number, response, Now)
-                );
+                Send(send.Program, send.Invoke, _senders[program], send.Number, response =>
+                {
+                    program.CompleteMessage(send.Number, response, Now);
+                    Wake(name);
+                });
                 break;
             // The next call could start the program again before its watchers have seen that it is not running.
             case ProgramEffect.Exited when program.Execution.IsNameFree:
@@ -382,7 +537,16 @@ internal sealed class VirtualCluster(
                 NotifyWatchers();
                 break;
             case ProgramEffect.CallHost call:
-                Perform(name, call.Request, result => program.CompleteHostCall(call.Number, result, Now), call.Depth);
+                Perform(
+                    name,
+                    call.Request,
+                    result =>
+                    {
+                        program.CompleteHostCall(call.Number, result, Now);
+                        Wake(name);
+                    },
+                    call.Depth
+                );
                 break;
         }
     }

@@ -278,7 +278,10 @@ internal sealed class HostedProgram
     private void CatchUp(Step step)
     {
         for (int slice = 0; step.Pace == Pace.Running && slice < step.Slices && _runtime.CanRun; slice++)
+        {
             RunSlice(Context.Options.SliceFuel, step.Now);
+            FireTimers(step);
+        }
     }
 
     private IResponse Answer(IRequest request, DateTimeOffset now)
@@ -396,7 +399,9 @@ internal sealed class HostedProgram
     private void NoteChanges()
     {
         foreach (ReportedFailure reported in _runtime.Execution.Failures.Take())
-            _observer.Note(new StepNotice.Failed(reported.Count, reported.Failure, reported.IsUnobserved));
+            _observer.Note(
+                new StepNotice.Failed(reported.Count, reported.Failure, reported.IsUnobserved, reported.Depth)
+            );
         // Tasks change only while the program runs, or when it ends.
         if (_runtime.Execution.Fuel == _tasksDescribedAt && !_runtime.Execution.HasEnded)
             return;

@@ -37,6 +37,42 @@ public sealed class VirtualTimeTests
         );
 
     [Fact]
+    public void The_schedules_of_a_deployment_start_with_the_test() =>
+        AssertPass(
+            1,
+            """
+            import other
+            from iridium import instance, testing
+            def test_day():
+                testing.advance(24 * 3600)
+                assert instance("other").state() == {"at 3:30": 1, "skip": 4, "queue": 5, "allow": 12}
+            """,
+            other: """
+            import asyncio
+            from datetime import timedelta
+            from iridium import instance, on, send
+            HOUR = 60 * 60
+            seen = {}
+            def state(): return seen
+            def note(name): seen[name] = seen.get(name, 0) + 1
+            async def work(name):
+                send(instance("other").note, name)
+                await asyncio.sleep(5 * HOUR)
+            @on(cron="0 9 * * *", tz="Asia/Kolkata")
+            @on(cron="30 3 * * *")
+            def daily(event): send(instance("other").note, f"at {event.time.hour}:{event.time.minute}")
+            @on(every=2 * HOUR)
+            async def skip(event): await work("skip")
+            @on(every=timedelta(hours=2), overlap="allow")
+            async def allow(event): await work("allow")
+            @on(every=7200, overlap="queue")
+            async def queue(event): await work("queue")
+            @on("*", per="subject")
+            def anything(event): note("anything")
+            """
+        );
+
+    [Fact]
     public void Advancing_completes_the_work_that_is_due_at_its_very_end() =>
         AssertPass(
             1,
@@ -147,7 +183,7 @@ public sealed class VirtualTimeTests
             """
             import other, pytest
             from iridium import instance, publish
-            from iridium.testing import advance
+            from iridium.testing import advance, failures
             def test_serial():
                 for number in range(3): publish("ticket.updated", {"number": number}, subject="t")
                 assert instance("other", "t").state() == [0]
@@ -157,6 +193,7 @@ public sealed class VirtualTimeTests
             def test_loop():
                 publish("ping")
                 assert len(instance("other").state()) == 20
+                assert [failure.function for failure in failures()] == ["ping"]
             """,
             other: """
             import asyncio
@@ -231,6 +268,37 @@ public sealed class VirtualTimeTests
                 if part == "all":
                     return [last.id, last.type, data.method, data.headers.get("X-KIND"), data.query, data.body]
                 return data.json() if part == "json" else data.form()
+            """
+        );
+
+    [Fact]
+    public void A_test_gets_health_events() =>
+        AssertPass(
+            1,
+            """
+            import counter, other, pytest
+            from iridium import instance, publish, send, testing
+            def test_health():
+                seen = []
+                other.page = lambda *parts: seen.append(parts)
+                for key in "ab": send(instance("counter", key).missing)
+                send(instance("other").missing)
+                assert seen == [("iridium.deployment.failing", "counter", "AttributeError")]
+                assert len(testing.failures(dismiss=True)) == 3
+                assert seen[1:] == [("iridium.deployment.recovered", "counter", None)]
+                with pytest.raises(ValueError): publish("iridium.deployment.failing")
+                for number in 0, 1: publish("divide", number)
+                assert not seen[2:]
+                testing.failures(dismiss=True)
+                assert seen[2:] == [(1,)]
+            """,
+            other: """
+            from iridium import on
+            def page(*parts): pass
+            @on("iridium.deployment.*")
+            def watch(event): page(event.type, event.subject, event.data.get("exception"))
+            @on("*", per="subject", serial=True)
+            def everything(event): page(1 // event.data)
             """
         );
 

@@ -192,6 +192,9 @@ public abstract class ClientContractTests(TestApplication node)
             (await node.Client.ForTenant(Client.Tenant).GetDeploymentAsync("rules"))!.ExpireAfter
         );
         await Assert.ThrowsAsync<ArgumentException>(() => Client.PublishAsync(new IridiumEvent("webhook.a")));
+        await Assert.ThrowsAsync<ArgumentException>(() =>
+            Client.PublishAsync(new IridiumEvent("iridium.deployment.failing"))
+        );
         await Assert.ThrowsAsync<ArgumentException>(() => Client.PublishAsync(first with { Subject = "\n" }));
     }
 
@@ -254,6 +257,21 @@ public abstract class ClientContractTests(TestApplication node)
         Assert.True(await Client.IsCompletedAsync(failed));
     }
 
+    [Theory]
+    [InlineData("{'unit_prize': 5}", "The result[0] has the field 'unit_prize', which the host's Line lacks.")]
+    [InlineData("{'unit_price': 5}", "The result[0] lacks the field 'due', which the host's Line requires.")]
+    [InlineData("{'unit_price': '5'}", "The result[0].unit_price must be Decimal, not str.")]
+    [InlineData("Line(5, datetime(2031, 1, 1))", "The result[0].due must be a datetime with a time zone")]
+    public async Task A_result_is_converted_as_strictly_as_an_argument(string line, string message)
+    {
+        IProgramHandle shop = await DeployAsync();
+        await shop.CallAsync<int>("add", [1]);
+
+        var invalid = await Assert.ThrowsAsync<InvalidResultException>(() => shop.QueryAsync<Line[]>($"[{line}]"));
+
+        Assert.StartsWith(message, invalid.Message);
+    }
+
     [Fact]
     public async Task What_the_node_rejects_has_its_own_exception()
     {
@@ -279,6 +297,22 @@ public abstract class ClientContractTests(TestApplication node)
         await Assert.ThrowsAsync<ProgramEndedException>(() => shop.CallAsync<int>("add", [1]));
         await Tenants.SuspendAsync(Client.Tenant);
         await Assert.ThrowsAsync<TenantSuspendedException>(() => second.CallAsync<int>("add", [1]));
+    }
+
+    [Fact]
+    public async Task A_deploy_reports_the_state_and_the_schedules()
+    {
+        IProgramHandle shop = await DeployAsync();
+        await node.Client.ForTenant(Client.Tenant).GetDeploymentHandle("shop").SetStateAsync(DeploymentState.Paused);
+
+        Deployment next = await Client.DeployAsync(
+            "shop",
+            new("from iridium import on\n@on(every=60)\ndef f(event): pass", "shop.py")
+        );
+
+        Assert.Equal((DeploymentState.Paused, next.DeployedAt.AddMinutes(1)), (next.State, next.NextOccurrence));
+        Assert.Equal(TimeSpan.FromMinutes(1), Assert.Single(next.Triggers).Every);
+        await Assert.ThrowsAsync<ProgramSuspendedException>(() => shop.CallAsync<int>("add", [1]));
     }
 
     [Fact]

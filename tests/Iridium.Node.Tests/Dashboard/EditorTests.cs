@@ -13,14 +13,15 @@ public sealed class EditorTests(DashboardHost host)
     public async Task A_draft_of_several_files_is_run_tested_and_deployed_with_its_tests_and_its_note()
     {
         using HttpClient client = await LogInAsync("admin");
+        const string Handler = "from iridium import on\n@on('sold')\ndef sell(event): print(total(event.data))";
         (string, string)[] draft =
         [
-            ("source", "from prices import TEA\ndef total(count: int): return TEA * count"),
+            ("source", "from prices import TEA\ndef total(count: int): return TEA * count\n" + Handler),
             ("file:prices.py", "TEA = 450"),
             ("file:tests/test_till.py", "import till\ndef test_two(): assert till.total(2) == 900"),
         ];
 
-        Assert.Contains("1350", await PostAsync("try", 0, [.. draft, ("function", "total"), ("arguments", "3")]));
+        Assert.Contains("1350", await PostAsync("try", 0, [.. draft, ("data", "3")]));
         Assert.Contains("1 passed, 0 failed", await PostAsync("test", 0, draft));
         await PostAsync("deploy", 0, [.. draft, ("note", "Opens the till")]);
 
@@ -50,7 +51,7 @@ public sealed class EditorTests(DashboardHost host)
     [InlineData("check", "file:payments.pyi", "def charge(): ...")]
     [InlineData("check", "file:../up.py", "")]
     [InlineData("check", "file:notes.py", "")]
-    [InlineData("try", "arguments", "'single quotes'")]
+    [InlineData("try", "data", "'single quotes'")]
     public async Task A_malformed_draft_is_a_client_error(string action, string field, string value)
     {
         using HttpClient client = await LogInAsync("admin");
@@ -114,6 +115,34 @@ public sealed class EditorTests(DashboardHost host)
 
         Assert.True(found.Count == 0, string.Join('\n', found));
         Assert.Contains("Overview · Acme rules</title>", await client.GetStringAsync("product/"));
+    }
+
+    [Fact]
+    public async Task A_warning_is_shown_in_the_editor_in_the_plan_and_with_its_version()
+    {
+        const string Warning = "this script may not reach crm.example.com";
+        using HttpClient client = await LogInAsync("admin");
+
+        Assert.Contains(Warning, await PostAsync("check"));
+        Assert.Contains(Warning, await PostAsync("plan"));
+        await PostAsync("deploy");
+        await host.Acme.DeployAsync("warned", new ProgramSource("def sync(): pass", "warned.py"));
+
+        string page = await client.GetStringAsync("product/deployment?name=warned&version=1");
+        Assert.Matches($"(?s){Warning}.*ask your administrator to allow it</span>", page);
+        Assert.DoesNotContain(Warning, await client.GetStringAsync("product/deployment?name=warned"));
+
+        async Task<string> PostAsync(string action)
+        {
+            using var form = Form(
+                ("source", "from iridium import http\ndef sync(): http.get('https://crm.example.com')")
+            );
+            using HttpResponseMessage response = await client.PostAsync(
+                $"product/{action}?name=warned&version=0",
+                form
+            );
+            return await response.Content.ReadAsStringAsync();
+        }
     }
 
     [Fact]

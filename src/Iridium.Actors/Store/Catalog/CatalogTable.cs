@@ -16,6 +16,7 @@ internal static class CatalogTable
             p.waits_at,
         p.labels, p.preferred_node, p.dismissed_failures, p.sender, p.previous_deletion, p.started_by, p.parent,
         p.parent_sender, p.old_calls, p.is_dormant, {PauseTable.OfProgram} AS pause,
+        {DeploymentStates.Of($"p.tenant", $"o.deployment")} AS deployment_state,
         {ImportTable.IsPublished("p")} AS is_published
         """;
 
@@ -64,6 +65,7 @@ internal static class CatalogTable
             $"""
             INSERT INTO iridium_program (tenant, origin, {columns:names})
             SELECT o.tenant, o.id, {columns:values} {OriginTable.ByKey(origin)} AND {PauseTable.OfOrigin} IS NULL
+                AND {DeploymentStates.Of($"o.tenant", $"o.deployment")} IS NULL
                 AND NOT EXISTS (SELECT 1 FROM iridium_tombstone WHERE instance = {program.Instance})
                 AND NOT EXISTS (SELECT 1 FROM iridium_deletion WHERE tenant = {origin.Tenant}
                     AND subject = {DeletionLog.SubjectOf(name)} AND number > {program.PreviousDeletion})
@@ -84,7 +86,7 @@ internal static class CatalogTable
         transaction.Add(
             $"""
             UPDATE iridium_program SET epoch = {commit.Program.Epoch}, {ColumnsOf(state):assignments},
-                reserved_until = {state.ReservedUntil},
+                reserved_until = {state.ReservedUntil}, is_parked = FALSE,
                 status = CASE WHEN {state.Status == StoredStatus.Passivated}
                     AND {state.UnobservedFailures} > dismissed_failures THEN 'failing'
                     ELSE {status} END,
@@ -116,7 +118,10 @@ internal static class CatalogTable
     public static void CloseFailure(SqlTransaction transaction, long instance) =>
         transaction.Add(
             $"""
-            UPDATE iridium_program SET dismissed_failures = dismissed_failures + 1
+            UPDATE iridium_program SET dismissed_failures = dismissed_failures + 1, status = CASE
+                WHEN status <> 'failing' OR unobserved_failures > dismissed_failures + 1 THEN status
+                WHEN waits_at IS NULL THEN 'idle'
+                ELSE 'waiting' END
             WHERE instance = {instance} AND dismissed_failures < unobserved_failures
             """
         );
@@ -214,6 +219,7 @@ internal static class CatalogTable
                 ? new Parentage(name, sender)
                 : null,
             Suspension = row.LongOrNull("pause"),
+            DeploymentState = DeploymentStates.Read(row),
             IsStaged = !row.Bool("is_published"),
         };
 

@@ -220,13 +220,15 @@ internal sealed class Deletions(SqlDatabase database)
         {
             TenantTable.Lock(transaction, script.Tenant);
             DeploymentTable.Delete(transaction, script.Tenant, script.Record.Origin.Deployment);
+            // The programs that it has started outlive its deployment, and so its pause.
+            PauseTable.Unpark(transaction, $"{script.Tenant}", script.Record.Origin.Deployment);
         }
         foreach (string tenant in scripts.Select(script => script.Record.Id.Tenant).Distinct())
             Revisions.Advance(transaction, tenant);
     }
 
     /// <summary>Notifies the program's watchers, and drops the calls that a successor would otherwise get.</summary>
-    private static void EndWatches(SqlTransaction transaction, LockedProgram program)
+    public static void EndWatches(SqlTransaction transaction, LockedProgram program)
     {
         Notices.AnnounceEnd(transaction, $"{program.Tenant}", program.Record.Id.Name);
         Notices.DeleteByTarget(transaction, $"{program.Tenant}", program.Record.Id.Name);

@@ -39,8 +39,9 @@ internal sealed class RunTable(SqlDatabase database)
     /// <summary>About how many runs of calls and timers a program keeps, apart from those in progress.</summary>
     public const int MaxPerProgram = 1000;
 
-    /// <summary>The only reason for which a skipped run must not be delivered again.</summary>
-    public const string HandledBefore = "Its instance has handled it before the export.";
+    /// <summary>The only reasons for which a skipped run must not be delivered again.</summary>
+    public const string HandledBefore = "Its instance has handled it before the export.",
+        Overlapped = "An earlier occurrence of its schedule had not ended.";
 
     public const string InstanceDeleted = "Its instance was deleted.";
 
@@ -102,7 +103,9 @@ internal sealed class RunTable(SqlDatabase database)
         foreach (AcceptedEvent accepted in commit.AcceptedEvents)
         {
             long key = ProgramRun.KeyOf(accepted.Key);
-            if (!commit.Runs.Any(run => run.Key == key))
+            if (accepted.Replaces is { } failed)
+                Retry(transaction, commit.Program, failed, key, accepted.Handler);
+            else if (!commit.Runs.Any(run => run.Key == key))
                 transaction.Add(Accept(commit.Program, key, accepted.IsNew));
         }
         foreach (ProgramRun run in commit.Runs)
@@ -140,18 +143,29 @@ internal sealed class RunTable(SqlDatabase database)
         );
 
     /// <summary>Finishes the runs of deleted programs' events, and keeps them from being purged with those.</summary>
-    public static void Detach(SqlTransaction transaction, long tenant, long[] instances)
-    {
+    public static void Detach(SqlTransaction transaction, long tenant, long[] instances) =>
         transaction.Add(
             $"""
-            UPDATE {ByInstance} SET instance = NULL, ended_at = COALESCE(ended_at, {Db.Now}),
-                status = CASE WHEN ended_at IS NULL THEN 'cancelled' WHEN status = 'failed' THEN 'dismissed'
-                    ELSE status END,
-                outcome = CASE WHEN ended_at IS NULL THEN {InstanceDeleted:encoded} ELSE outcome END
+            UPDATE {ByInstance} SET instance = NULL, {Closed(InstanceDeleted, Db.Now)}
             WHERE tenant = {tenant} AND instance IN {instances} AND instance IS NOT NULL AND event IS NOT NULL
             """
         );
-    }
+
+    /// <summary>Finishes the runs of programs that have been ended without running.</summary>
+    public static void Close(
+        SqlTransaction transaction,
+        long tenant,
+        long[] instances,
+        string reason,
+        DateTimeOffset now
+    ) =>
+        transaction.Add(
+            $"""
+            UPDATE {ByInstance} SET {Closed(reason, $"{now}")}
+            WHERE tenant = {tenant} AND instance IN {instances} AND instance IS NOT NULL
+                AND (ended_at IS NULL OR status = 'failed')
+            """
+        );
 
     public static void DeleteOfEvents(SqlTransaction transaction, long tenant, long[] events) =>
         transaction.Add($"DELETE FROM iridium_run WHERE tenant = {tenant} AND event IN {events}");
@@ -180,6 +194,18 @@ internal sealed class RunTable(SqlDatabase database)
             SELECT key FROM {ByInstance} WHERE {Owned.By(instance)} AND status = 'failed' AND +event IS NOT NULL
             ORDER BY +event, number LIMIT 1
             """
+        );
+
+    /// <summary>Returns a deployment's runs for a run's event, unless they were skipped or replaced.</summary>
+    public Task<IReadOnlyList<RunCause>> ListOfSameEventAsync(ProgramRecord program, long key) =>
+        database.QueryAsync(
+            $"""
+            SELECT cause FROM iridium_run {Db.Index("iridium_run_event")}
+            WHERE tenant = {TenantTable.IdOf(program.Id.Tenant)}
+                AND event = (SELECT event FROM iridium_run WHERE {IsOfCall(program, key)} AND retry = 0)
+                AND deployment || '' = {program.Origin.Deployment} AND status NOT IN ('skipped', 'retried')
+            """,
+            row => RunCause.Parser.ParseFrom(row.Bytes("cause"))
         );
 
     /// <summary>Returns whether a redelivery has replaced a run, which its program's history does not show.</summary>
@@ -213,6 +239,24 @@ internal sealed class RunTable(SqlDatabase database)
         );
     }
 
+    public Task<long> CountUnfinishedAsync(string tenant, string deployment) =>
+        database.FindAsync<long>(
+            $"""
+            SELECT COUNT(*) FROM iridium_run r {Db.Index("iridium_run_status")}
+            WHERE tenant = {TenantTable.IdOf(tenant)} AND status IN ('queued', 'running', 'waiting')
+                AND status <> 'succeeded' AND deployment || '' = {deployment} AND {ImportTable.IsPublished("r")}
+            """
+        );
+
+    /// <summary>Returns the assignments that cancel an unfinished run, and dismiss a failed one.</summary>
+    private static SqlText Closed(string reason, SqlText now) =>
+        $"""
+            ended_at = COALESCE(ended_at, {now}),
+                status = CASE WHEN ended_at IS NULL THEN 'cancelled' WHEN status = 'failed' THEN 'dismissed'
+                    ELSE status END,
+                outcome = CASE WHEN ended_at IS NULL THEN {reason:encoded} ELSE outcome END
+            """;
+
     private static SqlText IsOfCall(ProgramRecord program, long key) =>
         $"tenant = {TenantTable.IdOf(program.Id.Tenant)} AND program = {program.Id.Name} AND key = {key}";
 
@@ -229,7 +273,13 @@ internal sealed class RunTable(SqlDatabase database)
     }
 
     /// <summary>Makes room for the run that continues a call, and gives that run the call's event.</summary>
-    private static SqlStatement Retry(SqlTransaction transaction, ProgramRecord program, long key, long successor)
+    private static SqlStatement Retry(
+        SqlTransaction transaction,
+        ProgramRecord program,
+        long key,
+        long successor,
+        string? handler = null
+    )
     {
         SqlText isOfCall = IsOfCall(program, key);
         transaction.Add(
@@ -242,8 +292,8 @@ internal sealed class RunTable(SqlDatabase database)
             $"""
             INSERT INTO iridium_run
                 (tenant, deployment, program, key, status, instance, event, handler, started_at, output_start, cause)
-            SELECT tenant, deployment, program, {successor}, 'waiting', {program.Instance}, event, handler, ended_at,
-                COALESCE(output_end, 0), cause
+            SELECT tenant, deployment, program, {successor}, 'waiting', {program.Instance}, event,
+                COALESCE({handler}, handler), ended_at, COALESCE(output_end, 0), cause
             FROM iridium_run WHERE {isOfCall} AND retry > 0 AND event IS NOT NULL ORDER BY retry DESC LIMIT 1
             ON CONFLICT (tenant, program, key, retry)
             DO UPDATE SET event = excluded.event, handler = excluded.handler, expires_at = NULL

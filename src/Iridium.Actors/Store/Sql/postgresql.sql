@@ -16,6 +16,7 @@ CREATE TABLE iridium_store (
     revision BIGINT NOT NULL,               -- Advances with each change to a tenant's settings or deployments.
     generation BIGINT NOT NULL,             -- Changes when a node finds that the store has gone back in time.
     link_key BYTEA,                         -- Seals the links of all tenants.
+    has_health_handler BOOLEAN NOT NULL DEFAULT FALSE, -- Whether any node has ever had one.
     PRIMARY KEY (id)
 );
 INSERT INTO iridium_store (id, schema_version, oldest_level, revision, generation)
@@ -49,6 +50,7 @@ CREATE TABLE iridium_node (
     is_removed BOOLEAN NOT NULL DEFAULT FALSE, -- It is no longer a member, and stops when it reads this.
     unreachable TEXT NOT NULL DEFAULT '',   -- The ids of the lease holders that it cannot reach.
     problem TEXT,                           -- Why it cannot join.
+    applied_revision BIGINT,                -- It obeys every pause up to this revision of the store.
     iridium_version TEXT NOT NULL,
     host_functions TEXT NOT NULL,
     PRIMARY KEY (id)
@@ -80,6 +82,7 @@ CREATE TABLE iridium_tenant (
     expired_deletion BIGINT NOT NULL DEFAULT 0, -- The number of its latest deletion whose row has expired.
     stored_bytes BIGINT NOT NULL DEFAULT 0, -- Code, state, results and unfinished work.
     history_bytes BIGINT NOT NULL DEFAULT 0,
+    nearly_full_at TIMESTAMPTZ,             -- When it was last told that it is nearly full.
     recounts BIGINT NOT NULL DEFAULT 0,     -- Fences the repairs of iridium_usage.
     sampled_calls BIGINT NOT NULL DEFAULT 0, -- These three are the sums of all samples that were ever taken.
     sampled_fuel BIGINT NOT NULL DEFAULT 0,
@@ -160,12 +163,14 @@ CREATE TABLE iridium_rate_limit (
 
 -- What does not run, and why. The scope is a tenant, a deployment, or the rows whose imported_by is this id. An import
 -- begins as 'staging', and becomes 'import' when it is published or else 'abandoned'. Only published rows are visible.
+-- A disabled deployment has the reason 'disabling' until its instances have ended and its runs are cancelled.
 CREATE TABLE iridium_pause (
     tenant BIGINT NOT NULL,
     id BIGINT NOT NULL UNIQUE,
     scope TEXT NOT NULL CHECK (scope IN ('tenant', 'deployment', 'import')),
     deployment TEXT COLLATE "C",
-    reason TEXT NOT NULL CHECK (reason IN ('operator', 'move', 'staging', 'import', 'abandoned')),
+    reason TEXT NOT NULL CHECK (reason IN
+        ('operator', 'disabling', 'disabled', 'move', 'staging', 'import', 'abandoned')),
     renewed_at TIMESTAMPTZ,                 -- When the node that stages an import was last alive.
     steps BIGINT NOT NULL DEFAULT 0,        -- The transactions that an import has committed.
     PRIMARY KEY (tenant, id),
@@ -223,8 +228,12 @@ CREATE TABLE iridium_deployment (
     awaited_at TIMESTAMPTZ,                 -- When the sweep last found a waiting program that may have run on it.
     imported_by BIGINT,                     -- The import that has brought it, unless it was resumed on its own.
     handlers TEXT,                          -- Null unless it has any, or its instances expire.
+    schedules TEXT,                         -- In the latest version: how far each schedule has come, as JSON.
+    occurs_at TIMESTAMPTZ,                  -- When to try them next, on the programs' clock; null during a pause.
     PRIMARY KEY (tenant, name, version)
 );
+-- The deployments whose schedules are due.
+CREATE INDEX iridium_deployment_occurs ON iridium_deployment (occurs_at, tenant, name) WHERE occurs_at IS NOT NULL;
 -- The old versions to check.
 CREATE INDEX iridium_deployment_check ON iridium_deployment (check_at) WHERE check_at IS NOT NULL;
 -- Whether a version refers to a blob.
@@ -275,6 +284,7 @@ CREATE TABLE iridium_program (
     owner BIGINT,                           -- The node that has it in memory.
     preferred_node TEXT,
     wake_at TIMESTAMPTZ,                    -- When it is due. A stalled program is due since 1970, before all timers.
+    is_parked BOOLEAN NOT NULL DEFAULT FALSE, -- It is due, but an operator's pause holds it, so no poll reads it.
     reserved_until TIMESTAMPTZ,             -- A restore keeps it inactive until then.
     imported_by BIGINT,                     -- The import that has brought it, unless it was resumed on its own.
     ended_at TIMESTAMPTZ,
@@ -328,8 +338,8 @@ CREATE UNIQUE INDEX iridium_program_sender ON iridium_program (tenant, sender) W
 CREATE INDEX iridium_program_owner ON iridium_program (owner) WHERE owner IS NOT NULL;
 -- The programs that are due: of all tenants, and during a backlog of each tenant in turn.
 CREATE INDEX iridium_program_wake ON iridium_program (wake_at, instance)
-    WHERE wake_at IS NOT NULL;
-CREATE INDEX iridium_program_tenant_wake ON iridium_program (tenant, wake_at, instance)
+    WHERE wake_at IS NOT NULL AND NOT is_parked;
+CREATE INDEX iridium_program_tenant_wake ON iridium_program (tenant, is_parked, wake_at, instance)
     WHERE wake_at IS NOT NULL;
 -- The ended programs, and the histories, that have passed their age limits.
 CREATE INDEX iridium_program_ended ON iridium_program (ended_at)
@@ -429,6 +439,7 @@ CREATE TABLE iridium_label (
     key BYTEA NOT NULL,                     -- The key of the groups is '#failure', which no program can set.
     value BYTEA NOT NULL,
     name TEXT COLLATE "C" NOT NULL,         -- The program's, so that the index is in the order of a list.
+    ordinal BIGINT,                         -- That of the program's latest unobserved failure in the group.
     PRIMARY KEY (tenant, instance, key, value)
 );
 -- Lists by label or by group.
@@ -466,6 +477,8 @@ CREATE TABLE iridium_occurrence (
     version BIGINT NOT NULL,
     failed_at TIMESTAMPTZ NOT NULL,
     times BIGINT NOT NULL,
+    ordinal BIGINT,                         -- Which of its program's unobserved failures it is, if it is one.
+    depth BIGINT,                           -- How many events in a row have caused that one.
     type BYTEA NOT NULL,
     place BYTEA NOT NULL,
     message BYTEA NOT NULL,
@@ -481,6 +494,10 @@ CREATE TABLE iridium_failure (
     deployment TEXT COLLATE "C" NOT NULL,
     first_at TIMESTAMPTZ NOT NULL,
     last_at TIMESTAMPTZ NOT NULL,
+    health TEXT NOT NULL DEFAULT 'closed' CHECK (health IN ('closed', 'opened', 'announced')), -- See HealthSweep.
+    open_instance BIGINT,                   -- These two name one of its open failures.
+    open_ordinal BIGINT,                    -- While that stays open, no other is looked for.
+    depth BIGINT,                           -- That of the failure which has opened it.
     program TEXT COLLATE "C" NOT NULL,      -- That of the last failure, as is the message.
     type BYTEA NOT NULL,
     place BYTEA NOT NULL,
@@ -489,8 +506,8 @@ CREATE TABLE iridium_failure (
     UNIQUE (tenant, id),
     CHECK ((id IS NULL) = is_deleted)
 );
--- The groups that have expired.
-CREATE INDEX iridium_failure_last ON iridium_failure (last_at);
+-- The groups that have open failures, and those that have expired.
+CREATE INDEX iridium_failure_last ON iridium_failure (health, last_at);
 
 -- How often a group's failure has occurred in a minute or an hour.
 CREATE TABLE iridium_failure_count (
@@ -639,8 +656,8 @@ CREATE TABLE iridium_inbox (
     tenant BIGINT NOT NULL,
     key TEXT COLLATE "C" NOT NULL,
     number BIGINT GENERATED BY DEFAULT AS IDENTITY,
-    kind TEXT NOT NULL CHECK (kind IN ('event', 'watch', 'result', 'decision', 'permit', 'dismissal')),
-    target TEXT COLLATE "C" NOT NULL,       -- The name of the program, which an event creates if necessary.
+    kind TEXT NOT NULL CHECK (kind IN ('event', 'watch', 'result', 'decision', 'permit', 'dismissal', 'health')),
+    target TEXT COLLATE "C" NOT NULL,       -- The program, which an event creates if necessary, or a health subject.
     state TEXT NOT NULL CHECK (state IN ('due', 'queued', 'blocked', 'no_room', 'postponed', 'waiting', 'delivered')),
     due_at TIMESTAMPTZ,                     -- Its next attempt, on the database's clock.
     attempts BIGINT NOT NULL DEFAULT 0,     -- How often it has been turned away since it was last woken.

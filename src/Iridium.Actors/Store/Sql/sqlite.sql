@@ -18,6 +18,7 @@ CREATE TABLE iridium_store (
     revision INTEGER NOT NULL,              -- Advances with each change to a tenant's settings or deployments.
     generation INTEGER NOT NULL,            -- Changes when a node finds that the store has gone back in time.
     link_key BLOB,                          -- Seals the links of all tenants.
+    has_health_handler BOOLEAN NOT NULL DEFAULT FALSE, -- Whether any node has ever had one.
     PRIMARY KEY (id)
 );
 INSERT INTO iridium_store (id, schema_version, oldest_level, revision, generation)
@@ -51,6 +52,7 @@ CREATE TABLE iridium_node (
     is_removed BOOLEAN NOT NULL DEFAULT FALSE, -- It is no longer a member, and stops when it reads this.
     unreachable TEXT NOT NULL DEFAULT '',   -- The ids of the lease holders that it cannot reach.
     problem TEXT,                           -- Why it cannot join.
+    applied_revision INTEGER,               -- It obeys every pause up to this revision of the store.
     iridium_version TEXT NOT NULL,
     host_functions TEXT NOT NULL,
     PRIMARY KEY (id)
@@ -82,6 +84,7 @@ CREATE TABLE iridium_tenant (
     expired_deletion INTEGER NOT NULL DEFAULT 0, -- The number of its latest deletion whose row has expired.
     stored_bytes INTEGER NOT NULL DEFAULT 0, -- Code, state, results and unfinished work.
     history_bytes INTEGER NOT NULL DEFAULT 0,
+    nearly_full_at TIMESTAMP,               -- When it was last told that it is nearly full.
     recounts INTEGER NOT NULL DEFAULT 0,    -- Fences the repairs of iridium_usage.
     sampled_calls INTEGER NOT NULL DEFAULT 0, -- These three are the sums of all samples that were ever taken.
     sampled_fuel INTEGER NOT NULL DEFAULT 0,
@@ -162,12 +165,14 @@ CREATE TABLE iridium_rate_limit (
 
 -- What does not run, and why. The scope is a tenant, a deployment, or the rows whose imported_by is this id. An import
 -- begins as 'staging', and becomes 'import' when it is published or else 'abandoned'. Only published rows are visible.
+-- A disabled deployment has the reason 'disabling' until its instances have ended and its runs are cancelled.
 CREATE TABLE iridium_pause (
     tenant INTEGER NOT NULL,
     id INTEGER NOT NULL UNIQUE,
     scope TEXT NOT NULL CHECK (scope IN ('tenant', 'deployment', 'import')),
     deployment TEXT,
-    reason TEXT NOT NULL CHECK (reason IN ('operator', 'move', 'staging', 'import', 'abandoned')),
+    reason TEXT NOT NULL CHECK (reason IN
+        ('operator', 'disabling', 'disabled', 'move', 'staging', 'import', 'abandoned')),
     renewed_at TIMESTAMP,                   -- When the node that stages an import was last alive.
     steps INTEGER NOT NULL DEFAULT 0,       -- The transactions that an import has committed.
     PRIMARY KEY (tenant, id),
@@ -225,8 +230,12 @@ CREATE TABLE iridium_deployment (
     awaited_at TIMESTAMP,                   -- When the sweep last found a waiting program that may have run on it.
     imported_by INTEGER,                    -- The import that has brought it, unless it was resumed on its own.
     handlers TEXT,                          -- Null unless it has any, or its instances expire.
+    schedules TEXT,                         -- In the latest version: how far each schedule has come, as JSON.
+    occurs_at TIMESTAMP,                    -- When to try them next, on the programs' clock; null during a pause.
     PRIMARY KEY (tenant, name, version)
 );
+-- The deployments whose schedules are due.
+CREATE INDEX iridium_deployment_occurs ON iridium_deployment (occurs_at, tenant, name) WHERE occurs_at IS NOT NULL;
 -- The old versions to check.
 CREATE INDEX iridium_deployment_check ON iridium_deployment (check_at) WHERE check_at IS NOT NULL;
 -- Whether a version refers to a blob.
@@ -277,6 +286,7 @@ CREATE TABLE iridium_program (
     owner INTEGER,                          -- The node that has it in memory.
     preferred_node TEXT,
     wake_at TIMESTAMP,                      -- When it is due. A stalled program is due since 1970, before all timers.
+    is_parked BOOLEAN NOT NULL DEFAULT FALSE, -- It is due, but an operator's pause holds it, so no poll reads it.
     reserved_until TIMESTAMP,               -- A restore keeps it inactive until then.
     imported_by INTEGER,                    -- The import that has brought it, unless it was resumed on its own.
     ended_at TIMESTAMP,
@@ -330,8 +340,8 @@ CREATE UNIQUE INDEX iridium_program_sender ON iridium_program (tenant, sender) W
 CREATE INDEX iridium_program_owner ON iridium_program (owner) WHERE owner IS NOT NULL;
 -- The programs that are due: of all tenants, and during a backlog of each tenant in turn.
 CREATE INDEX iridium_program_wake ON iridium_program (wake_at, instance)
-    WHERE wake_at IS NOT NULL;
-CREATE INDEX iridium_program_tenant_wake ON iridium_program (tenant, wake_at, instance)
+    WHERE wake_at IS NOT NULL AND NOT is_parked;
+CREATE INDEX iridium_program_tenant_wake ON iridium_program (tenant, is_parked, wake_at, instance)
     WHERE wake_at IS NOT NULL;
 -- The ended programs, and the histories, that have passed their age limits.
 CREATE INDEX iridium_program_ended ON iridium_program (ended_at)
@@ -431,6 +441,7 @@ CREATE TABLE iridium_label (
     key BLOB NOT NULL,                      -- The key of the groups is '#failure', which no program can set.
     value BLOB NOT NULL,
     name TEXT NOT NULL,                     -- The program's, so that the index is in the order of a list.
+    ordinal INTEGER,                        -- That of the program's latest unobserved failure in the group.
     PRIMARY KEY (tenant, instance, key, value)
 );
 -- Lists by label or by group.
@@ -468,6 +479,8 @@ CREATE TABLE iridium_occurrence (
     version INTEGER NOT NULL,
     failed_at TIMESTAMP NOT NULL,
     times INTEGER NOT NULL,
+    ordinal INTEGER,                        -- Which of its program's unobserved failures it is, if it is one.
+    depth INTEGER,                          -- How many events in a row have caused that one.
     type BLOB NOT NULL,
     place BLOB NOT NULL,
     message BLOB NOT NULL,
@@ -483,6 +496,10 @@ CREATE TABLE iridium_failure (
     deployment TEXT NOT NULL,
     first_at TIMESTAMP NOT NULL,
     last_at TIMESTAMP NOT NULL,
+    health TEXT NOT NULL DEFAULT 'closed' CHECK (health IN ('closed', 'opened', 'announced')), -- See HealthSweep.
+    open_instance INTEGER,                  -- These two name one of its open failures.
+    open_ordinal INTEGER,                   -- While that stays open, no other is looked for.
+    depth INTEGER,                          -- That of the failure which has opened it.
     program TEXT NOT NULL,                  -- That of the last failure, as is the message.
     type BLOB NOT NULL,
     place BLOB NOT NULL,
@@ -491,8 +508,8 @@ CREATE TABLE iridium_failure (
     UNIQUE (tenant, id),
     CHECK ((id IS NULL) = is_deleted)
 );
--- The groups that have expired.
-CREATE INDEX iridium_failure_last ON iridium_failure (last_at);
+-- The groups that have open failures, and those that have expired.
+CREATE INDEX iridium_failure_last ON iridium_failure (health, last_at);
 
 -- How often a group's failure has occurred in a minute or an hour.
 CREATE TABLE iridium_failure_count (
@@ -641,8 +658,8 @@ CREATE TABLE iridium_inbox (
     tenant INTEGER NOT NULL,
     key TEXT NOT NULL,
     number INTEGER PRIMARY KEY AUTOINCREMENT,
-    kind TEXT NOT NULL CHECK (kind IN ('event', 'watch', 'result', 'decision', 'permit', 'dismissal')),
-    target TEXT NOT NULL,                   -- The name of the program, which an event creates if necessary.
+    kind TEXT NOT NULL CHECK (kind IN ('event', 'watch', 'result', 'decision', 'permit', 'dismissal', 'health')),
+    target TEXT NOT NULL,                   -- The program, which an event creates if necessary, or a health subject.
     state TEXT NOT NULL CHECK (state IN ('due', 'queued', 'blocked', 'no_room', 'postponed', 'waiting', 'delivered')),
     due_at TIMESTAMP,                       -- Its next attempt, on the database's clock.
     attempts INTEGER NOT NULL DEFAULT 0,    -- How often it has been turned away since it was last woken.

@@ -236,7 +236,7 @@ class Response(_Message):
         return f"{self.status_code} {kind} Error: {self.reason} for url: {self.url}"
 
     def _blame(self, error):
-        """If the error ends the call, a retry sends this request again. PythonTraceback.cs reads the mark."""
+        """If the error ends the call, a retry sends this request again. FailureParts.cs reads the mark."""
         error._failed_step = self._step
         return error
 
@@ -377,9 +377,7 @@ def _send(request, response):
     try:
         reply = yield request
     except (_HostError, _ConnectionError, TimeoutError) as error:
-        failure = request._failure(error)
-        failure._failed_step = str(error)
-        raise failure from None
+        raise request._failure(error) from None
     if isinstance(reply, Response):            # from the handler of fake()
         response.status_code, response.reason, response.content = reply.status_code, reply.reason, reply.content
         response.url, response._encoding = reply.url or request.url, reply._encoding
@@ -467,6 +465,8 @@ class _Sender:
             arguments = request._arguments()
             try:
                 outcome = _ask(_SEND, *arguments) if _handler is None else _faked(_handler(request))
+                if outcome is None:            # a backtest has not sent it, and knows that nothing reads the response
+                    return None
                 resume = steps.send
             except Exception as error:
                 resume, outcome = steps.throw, error
@@ -482,6 +482,8 @@ class _Sender:
                 return end.value
             try:
                 outcome = await (step if _is_coroutine(step) else _reply_in_task(step))
+                if outcome is None and not _is_coroutine(step):    # as in __call__
+                    return None
                 resume = steps.send
             except Exception as error:
                 resume, outcome = steps.throw, error

@@ -43,6 +43,7 @@ internal abstract partial class Workload(Simulation world, Clients clients)
             new BindingWorkload(world, clients),
             new JobWorkload(world, clients),
             new SilentFailureWorkload(world, clients),
+            new HealthWorkload(world, clients),
             new ApprovalWorkload(world, clients),
             new CancellationWorkload(world, clients),
             new MutexWorkload(world, clients),
@@ -54,10 +55,11 @@ internal abstract partial class Workload(Simulation world, Clients clients)
             new ResultWorkload(world, clients),
             new ReleaseWorkload(world, clients),
             new EventWorkload(world, clients),
-            new RoutingWorkload(world, clients),
+            new ModelWorkload(world, clients),
             new RateLimitWorkload(world, clients),
             new LiveWorkload(world, clients),
             new LinkWorkload(world, clients),
+            new ScheduleWorkload(world, clients),
         ];
         if (world.Focus.Workloads is [_, ..] named)
             return Array.FindAll(all, one => named.Contains(NameOf(one.GetType())));

@@ -15,9 +15,11 @@ internal sealed class SimulatedHost(Simulation world) : INotebookToolProvider
     private string? _poison;
 
     public static ImmutableArray<string> FunctionNames { get; } =
-    ["host.charge", "host.crm", "host.flaky", "host.refund", "host.report"];
+    ["host.charge", "host.crm", "host.effect", "host.flaky", "host.refund", "host.report"];
 
     public Payments Payments { get; } = new(world);
+
+    public Billing Billing { get; } = new(world);
 
     public Crm Crm { get; } = new(world);
 
@@ -30,11 +32,17 @@ internal sealed class SimulatedHost(Simulation world) : INotebookToolProvider
     /// <summary>The item of each refund that has started.</summary>
     public List<string> Refunds { get; } = [];
 
+    /// <summary>The ids of those that the application's handler has completed, in that order.</summary>
+    public List<string> HealthEvents { get; } = [];
+
     /// <summary>The notebooks that have called the tool <c>leak</c>.</summary>
     public HashSet<string?> Leaks { get; } = [];
 
     /// <summary>Whether the next report becomes one that crashes every node that makes it.</summary>
     public bool IsPoisoned { get; set; }
+
+    /// <summary>Is raised when a report starts, with its program, what it reports, its item and its key.</summary>
+    public event Action<string?, string, string, IdempotencyKey>? Reported;
 
     public bool Has(string what, string item) => Reports.ContainsKey($"{what} {item}");
 
@@ -45,6 +53,7 @@ internal sealed class SimulatedHost(Simulation world) : INotebookToolProvider
     public void AddTo(HostFunctions functions, SimulatedNode node)
     {
         Payments.AddTo(functions, node);
+        Billing.AddTo(functions, node);
         Crm.AddTo(functions, node);
         functions.Add("report", async (HostCallContext context, IdempotencyKey key, string what, string item) =>
         {
@@ -90,6 +99,7 @@ internal sealed class SimulatedHost(Simulation world) : INotebookToolProvider
         TimeSpan now = world.Timeline.Now;
         world.Log.Write($"{node}", $"calls the host: {report}", program);
         Reports[report] = now;
+        Reported?.Invoke(program, what, item, key);
         _keys.TryAdd(report, (key, now));
         _meanings.TryAdd(key, report);
         world.Log.Check(

@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Event;
 using Iridium.Actors.Activations;
 using Iridium.Actors.Hosting;
+using Iridium.Actors.HostModules;
 using Iridium.Actors.Membership;
 using Iridium.Actors.Node;
 using Iridium.Actors.Operations;
@@ -25,7 +26,7 @@ namespace Iridium.Simulator.World;
 /// </summary>
 internal sealed class SimulatedNode : ILogger
 {
-    private const string InjectedBug = "The simulator has caused this bug.";
+    public const string InjectedBug = "The simulator has caused this bug.";
 
     /// <summary>The errors that a node logs for a fault, and not for a bug.</summary>
     private static readonly string[] ExpectedErrors = ["StoreWentBack", "ProgramFaulted", "Removed"];
@@ -230,6 +231,14 @@ internal sealed class SimulatedNode : ILogger
         var services = new ServiceCollection();
         services.AddSingleton(Options.Create(options));
         services.AddSingleton(new NodeAccessor(options, environment));
+        services.AddSingleton(
+            new HttpNetwork
+            {
+                Handler = _world.Host.Billing,
+                IsPrivate = _ => false,
+                Time = Process,
+            }
+        );
         var database = _world.Store.Connect(this, environment, _world.Settings.CommitLanes);
         services.AddSingleton(new ConfiguredStore(new ProgramStore(database, options.Store, this)));
         services
@@ -238,6 +247,9 @@ internal sealed class SimulatedNode : ILogger
             .AddHostFunctions(functions => _world.Host.AddTo(functions, this))
             .AddHostFunctions(functions => Workloads.ReleaseWorkload.AddTo(functions, this));
         services.AddSingleton<INotebookToolProvider>(_world.Host);
+        // The first node usually coordinates, and has no handler. Of the others, one can stay without the store.
+        if (Alias != "node1" || _world.Settings.Nodes < 3)
+            services.AddSingleton<IHealthEventHandler>(new Workloads.HealthWorkload.Handler(_world, this));
         return services.BuildServiceProvider();
     }
 
