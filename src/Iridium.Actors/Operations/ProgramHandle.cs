@@ -293,11 +293,15 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
         if (id.Node is not null)
             throw new ProgramRejectedException($"{id} is an unnamed script, and only services have open failures.");
         ProgramRecord record = await FindAsync(cancellationToken).ConfigureAwait(false);
-        if (record is { State.Status.IsFinal: true, OpenFailures: 0 })
+        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        // Only the failed run of an event outlives the end of its program.
+        if (
+            record.State.Status.IsFinal
+            && await store.Runs.FindOldestFailedAsync(record.Instance).ConfigureAwait(false) is null
+        )
             throw new ProgramRejectedException(
                 $"The program '{id}' has ended, so its status is final. Delete it if you no longer need it."
             );
-        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         if (record.OpenFailures > 0)
             await store.DismissAsync(record).WaitAsync(cancellationToken).ConfigureAwait(false);
         node.Inbox.NudgeNotices(id.Tenant);

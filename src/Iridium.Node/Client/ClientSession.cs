@@ -59,7 +59,7 @@ internal sealed record ClientSession(ParseResult Words, ApiClient Api, bool Json
     public static string Facts(params (string Label, object? Value)[] facts) =>
         string.Join(
             '\n',
-            facts.Where(fact => fact.Value is not null).Select(fact => $"{fact.Label + ":", -12}{Format(fact.Value)}")
+            facts.Where(fact => fact.Value is not null).Select(fact => $"{fact.Label + ": ", -12}{Format(fact.Value)}")
         );
 
     /// <summary>Returns a number with a noun whose plural ends in "s", such as "1 program" or "2 programs".</summary>

@@ -94,6 +94,9 @@ internal static class RunCommands
         ClientSession.Facts(
             ("To deliver", $"{(preview.IsComplete ? "" : "at least ")}{ClientSession.Count(preview.Count, "event")}"),
             ("The log starts", preview.LogStartsAt),
-            ("Out of order for", string.Join(", ", preview.SubjectsWithLaterEvents.DefaultIfEmpty("no subject")))
+            (
+                "Out of order for",
+                string.Join(", ", preview.SubjectsWithLaterEvents.DefaultIfEmpty("none of the subjects"))
+            )
         );
 }

@@ -87,29 +87,58 @@ internal sealed class HandlerReader(SourceModule module)
 
     private List<(Handler Handler, Span Span)> Read()
     {
-        var decorated = new Dictionary<Expression, string>(ReferenceEqualityComparer.Instance);
+        var decorated = new Dictionary<Expression, Statement.Function>(ReferenceEqualityComparer.Instance);
         // A later definition replaces an earlier one of the same name, whose events would then go to the wrong code.
-        IEnumerable<Statement.Function> functions = module.Tree.Body.OfType<Statement.Function>();
-        foreach (Statement.Function last in functions.Reverse().DistinctBy(one => one.Name))
+        Statement.Function[] functions =
+        [
+            .. module.Tree.Body.OfType<Statement.Function>().Reverse().DistinctBy(one => one.Name),
+        ];
+        foreach (Statement.Function last in functions)
         foreach (Expression decorator in last.Decorators)
-            decorated[decorator] = last.Name;
+            decorated[decorator] = last;
 
-        List<(Handler, Span)> handlers = [];
+        List<(Handler Handler, Span Span)> handlers = [];
         foreach ((Expression.Call call, _) in module.Names.Calls.Where(found => IsOn(found.Call.Function, found.Scope)))
         {
-            if (!decorated.TryGetValue(call, out string? function) || !Handler.IsFunction(function))
+            if (!decorated.TryGetValue(call, out Statement.Function? function))
                 Reject(
                     call,
-                    "@on must decorate a top-level function with a name of its own that does not start with _"
+                    "@on must decorate a top-level function with a name of its own; "
+                        + "check that the line starts with @, and that no later function has that name"
                 );
+            else if (!Handler.IsFunction(function.Name))
+                Reject(call, "@on must decorate a top-level function whose name does not start with _");
             else if (handlers.Count == Handler.Max)
                 Reject(call, $"a module can have {Handler.Max} subscriptions; use a pattern such as \"ticket.*\"");
-            else if (Read(call, function) is { } handler)
+            else if (Read(call, function.Name) is { } handler)
                 handlers.Add((handler, call.Span));
+        }
+        HashSet<string> names = [.. handlers.Select(one => one.Handler.Function)];
+        foreach (Statement.Function function in functions)
+        {
+            if (names.Contains(function.Name) && !MayTakeEvent(function))
+                module.Errors.Add(
+                    SourceErrorKind.TypeError,
+                    function.Header,
+                    "a handler gets one argument, the event",
+                    $"write `def {function.Name}(event):`"
+                );
         }
         foreach (Expression bare in decorated.Keys.Where(decorator => IsOn(decorator, module.Names.Module)))
             Reject(bare, "@on needs the type of the events, as in @on(\"ticket.created\")");
         return handlers;
+    }
+
+    /// <remarks>Another decorator can give the function any signature.</remarks>
+    private bool MayTakeEvent(Statement.Function function)
+    {
+        Parameter[] parameters = [.. function.Signature.Parameters];
+        bool takesOne =
+            parameters is [{ Kind: not (ParameterKind.KeywordOnly or ParameterKind.DoubleStar) }, ..]
+            && parameters[1..]
+                .All(one => one is { Default: not null } or { Kind: ParameterKind.Star or ParameterKind.DoubleStar });
+        return takesOne
+            || !function.Decorators.All(one => one is Expression.Call call && IsOn(call.Function, module.Names.Module));
     }
 
     private IEnumerable<string> PublishedTypes() =>

@@ -130,6 +130,9 @@ internal sealed class CallReplay(ProgramRuntime copy, JournalRecord[] records, C
     /// <summary>Returns how many calls both versions ran, and the first difference of each.</summary>
     public ReplayResult Compare(string program)
     {
+        // Events of an earlier release say nothing about a version that was written for their new shape.
+        if (_inputs.Exists(input => input.Response is Failed { Type: EventGate.Mismatch }))
+            return new ReplayResult(0, []);
         List<ReplayFinding> findings = [.. CompareTasks(program)];
         // Tasks that were waiting at the start can make calls before any input does.
         if (DifferenceOfCalls(-1) is { } early)

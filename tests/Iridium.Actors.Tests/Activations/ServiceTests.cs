@@ -208,7 +208,8 @@ public sealed class ServiceTests : IDisposable
             await TestNode.Until(program, described => described.LastFailure is not null)
         ).LastFailure!;
         Assert.Equal(("pay", "ValueError"), (failure.Function, failure.Type));
-        Assert.Contains(node.Log, line => line.Contains("declined", StringComparison.Ordinal));
+        Assert.Contains(node.Log, line => line.Contains("pay() with ValueError", StringComparison.Ordinal));
+        Assert.DoesNotContain(node.Log, line => line.Contains("declined", StringComparison.Ordinal));
     }
 
     [Fact]

@@ -34,7 +34,7 @@ public sealed class EventOrderTests : EventTest
         await Until(() => Runs("succeeded") == 6);
         string[] expected = [.. Enumerable.Range(0, 6).Select(number => $"{name} {number}")];
         Assert.Equal(expected, newForm == Serial ? Notes : Notes.Order());
-        Assert.Equal((name == "after" ? 5 : 0, 0), (Runs("skipped"), Runs("queued")));
+        Assert.Equal((0, 0), (Runs("skipped"), Runs("queued")));
     }
 
     [Fact]

@@ -477,6 +477,8 @@ public sealed class EventTests : EventTest
     [InlineData("@on(every=0)\ndef f(event): pass", "positive constant")]
     [InlineData("n = 1\nn += 1\n@on(every=n)\ndef f(event): pass", "positive constant")]
     [InlineData("@on(every=5, overlap='no')\ndef f(event): pass", "options of a schedule")]
+    [InlineData("@on('a')\ndef f(): pass", "one argument")]
+    [InlineData("@on(every=60)\ndef f(event, context): pass", "one argument")]
     [InlineData("import other", "only the main module")]
     public async Task A_subscription_that_would_not_work_is_an_error(string source, string message)
     {

@@ -35,6 +35,7 @@ public sealed class RunListTests : IAsyncLifetime
         async def work():
             block()
             await gate.wait()
+        def invert(number): return 1 / number
         """;
 
     private readonly TestStore _store = new();
@@ -123,15 +124,15 @@ public sealed class RunListTests : IAsyncLifetime
         ProgramHandle app = Client.GetProgram("app");
         await app.SendAsync("add", [1, "two"]);
         await UntilAsync("add Failed");
-        await app.SendAsync("greet", [3]);
-        ListedRun[] runs = await UntilAsync("greet Failed", "add Failed");
+        await app.SendAsync("invert", [0]);
+        ListedRun[] runs = await UntilAsync("invert Failed", "add Failed");
 
         RetryResult latest = await app.RetryAsync(new RetryOptions { Run = runs[0].Run.Key, DryRun = true });
         var earlier = await Assert.ThrowsAsync<RetryRejectedException>(() =>
             app.RetryAsync(new RetryOptions { Run = runs[1].Run.Key, DryRun = true })
         );
 
-        Assert.Equal(("greet", RetryRejection.ProgramContinued), (latest.Function, earlier.Reason));
+        Assert.Equal(("invert", RetryRejection.ProgramContinued), (latest.Function, earlier.Reason));
     }
 
     [Theory, InlineData(true), InlineData(false)]

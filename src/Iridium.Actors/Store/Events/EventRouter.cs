@@ -318,9 +318,11 @@ internal sealed class EventRouter(SqlDatabase database)
                 current.Routing
             );
         }
+        // Beside the run of a renamed handler, a skipped one under its old name would look like a lost event.
+        bool areReplaced = pinned is null && chosen.Length >= waiting.Count;
         foreach ((EventRoute route, long run, _, _) in dropped)
         {
-            if (chosen.Any(other => other.Function == route.Function))
+            if (areReplaced || chosen.Any(other => other.Function == route.Function))
                 transaction.Add($"DELETE FROM iridium_run WHERE tenant = {tenant} AND number = {run}");
             else
                 RunTable.EndQueued(transaction, tenant, [run], RunStatus.Skipped, Explain(route));

@@ -105,6 +105,20 @@ public sealed class EventReleaseTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task The_events_that_an_instance_has_handled_do_not_reject_a_version_for_their_new_shape()
+    {
+        string source = Old.Replace("\"issued\"", "\"issued\", per=\"subject\"");
+        await ReleaseAsync<First>();
+        await DeployAsync("old", source);
+        await HandleAsync(new First("a", 50, State.Open));
+        await ReleaseAsync<Cents>();
+
+        await Client.DeployAsync("old", new(source.Replace("amount!r", "amount // 100"), "old.py"));
+
+        Assert.Equal("b 50 True", await HandleAsync(new Cents("b", 5000, State.Open)));
+    }
+
+    [Fact]
     public async Task Cents_are_not_taken_for_euros_by_a_run_a_retry_or_a_deploy()
     {
         await ReleaseAsync<First>();
