@@ -93,6 +93,8 @@ internal sealed class StepCheck(bool isDurable, long sequenceNr, long outputEnd,
             )
         )
             return "it accepts an invalid event";
+        if (AcceptsTwice(commit.AcceptedEvents))
+            return "it accepts an event twice";
         if (!commit.Runs.All(IsValid))
             return "it reports an invalid run";
         long maxTime = MaxTime.ToUnixTimeMilliseconds();
@@ -132,6 +134,10 @@ internal sealed class StepCheck(bool isDurable, long sequenceNr, long outputEnd,
             return false;
         }
     }
+
+    /// <remarks>A commit that requires a row which it has already deleted would be attempted for ever.</remarks>
+    private static bool AcceptsTwice(IReadOnlyList<AcceptedEvent> events) =>
+        events.Count > 1 && events.GroupBy(one => one.Key).Any(same => same.Skip(1).Any(one => one.IsNew));
 
     private static bool IsProgram(string name) => ProgramId.TryParse(ProgramId.DefaultTenant, name) is not null;
 
