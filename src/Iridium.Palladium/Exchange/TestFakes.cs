@@ -24,12 +24,12 @@ internal sealed class TestFakes(PythonMachine test, PythonCalls calls, Action ru
     [
         .. from module in test.Values.Program.Modules
         from variable in module.Globals
-        where
-            !module.IsLibrary
-            || module.File.EndsWith(".pyi", StringComparison.Ordinal)
-            || (module.Name, variable.Name) is ("iridium.http", "_handler")
+        where !module.IsLibrary || IsStub(module.File) || (module.Name, variable.Name) is ("iridium.http", "_handler")
         select (module.Name, variable.Name, variable.Slot),
     ];
+
+    /// <summary>The variables in which a fake has replaced a function of a stub.</summary>
+    private readonly HashSet<(string? Module, string? Name)> _hostFunctions = [];
 
     private int _depth;
 
@@ -55,6 +55,8 @@ internal sealed class TestFakes(PythonMachine test, PythonCalls calls, Action ru
             bool isFaked = IsFake(test.Values.Globals[slot], original, module, name, program);
             if (isFaked == proxy is not null)
                 continue;
+            if (original.Ref is FunctionObject function && IsStub(program.Program.Modules[function.Code.Module].File))
+                _hostFunctions.Add((module, name));
             program.Globals[slot] = isFaked
                 ? new BoundMethod(new FunctionObject(forward, []), new TupleObject(module, name, original))
                 : original;
@@ -82,7 +84,7 @@ internal sealed class TestFakes(PythonMachine test, PythonCalls calls, Action ru
         runUntilServed();
         _depth--;
         return calls.ReadHostCall(int.MaxValue) is HostCallRequest.HostFunction served
-            ? new HostResultData(served.Arguments, "", "")
+            ? ResultOf(arguments, served.Arguments)
             : HostResultData.Error("TypeError", "a fake that another program calls must return plain data");
     }
 
@@ -94,6 +96,27 @@ internal sealed class TestFakes(PythonMachine test, PythonCalls calls, Action ru
         && function.Body == forward
             ? target
             : null;
+
+    private static bool IsStub(string file) => file.EndsWith(".pyi", StringComparison.Ordinal);
+
+    /// <summary>On a node, the keys of each dict that a host function returns are also attributes.</summary>
+    private HostResultData ResultOf(byte[] arguments, byte[] outcome)
+    {
+        Heap heap = HostHeap.Create();
+        try
+        {
+            if (
+                DataReader.ToValue(heap, arguments).Ref is TupleObject { Items: [var module, var name, ..] }
+                && _hostFunctions.Contains((module.String, name.String))
+            )
+                outcome = DataWriter.ToBytes(DataReader.ToRecords(heap, outcome));
+        }
+        catch (Exception unreadable) when (unreadable is InvalidDataException or ProgramError)
+        {
+            // Only the program has the classes that some data needs, such as a set of frozen dataclasses.
+        }
+        return new HostResultData(outcome, "", "");
+    }
 
     private Value OfDriver(string name) => test.Values.FindVariable(name);
 

@@ -124,6 +124,7 @@ internal class VirtualCluster(
     {
         foreach (ProgramRuntime program in _programs.Values)
             program.Host.Events.CloseFailures(program.Execution.Failures.Count);
+        _awake.UnionWith(_programs.Keys);
         _health.CloseAll();
         RunAt(Now);
     }

@@ -149,9 +149,34 @@ public sealed class HandlerFakeTests
         );
     }
 
+    [Theory]
+    [InlineData("mail.Person(name='ada')")]
+    [InlineData("{'name': 'ada'}")]
+    public void The_fake_of_a_host_function_returns_records(string result)
+    {
+        TestOutcome[] outcomes = Run(
+            $"""
+            def test_record(sent):
+                async def look_up(day): return {result}
+                rules.look_up = look_up
+                publish("daily")
+                testing.advance(86401)
+                assert sent == ["ada"]
+            """
+        );
+
+        Assert.True(Assert.Single(outcomes).HasPassed, outcomes[0].Traceback);
+    }
+
     private static TestOutcome[] Run(string source)
     {
-        const string Mail = "def send_mail(to, text=...): ...\nasync def look_up(day): ...";
+        const string Mail = """
+            from typing import Any
+            class Person(dict[str, Any]):
+                name: str
+            def send_mail(to, text=...): ...
+            async def look_up(day): ...
+            """;
         PythonTests tests = PythonTests.Compile(Imports + source, find: name => name switch
             {
                 "rules" => new PythonModule(Rules, "rules.py"),

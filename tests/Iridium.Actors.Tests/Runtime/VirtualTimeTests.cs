@@ -272,6 +272,33 @@ public sealed class VirtualTimeTests
         );
 
     [Fact]
+    public void A_dismissal_releases_the_timers_that_a_serial_failure_has_held() =>
+        AssertPass(
+            1,
+            """
+            import other
+            from iridium import publish, testing
+            def test_timer():
+                seen = []
+                other.page = seen.append
+                publish("go")
+                testing.advance(120)
+                assert not seen
+                testing.failures(dismiss=True)
+                assert seen == ["ring"]
+            """,
+            other: """
+            from iridium import on, send
+            def page(text): pass
+            def ring(): page("ring")
+            @on("go", per="subject", serial=True)
+            def go(event):
+                send(ring, after=60)
+                raise ValueError("no")
+            """
+        );
+
+    [Fact]
     public void A_test_gets_health_events() =>
         AssertPass(
             1,
