@@ -437,7 +437,8 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
             .ConfigureAwait(false);
         IReadOnlyList<RunCause> runs = await store.Runs.ListOfSameEventAsync(record, failed.Run).ConfigureAwait(false);
         string function = failed.Summary.Function;
-        return RedeliveryRules.FindSuccessor(function, template.ParsedHandlers, runs)
+        var schedules = await store.Schedules.ListAsync(id.Tenant, record.Origin.Deployment).ConfigureAwait(false);
+        return RedeliveryRules.FindSuccessor(function, template.ParsedHandlers, runs, schedules)
             ?? throw RetryRules.Reject(
                 id,
                 RetryRejection.NotRetryable,

@@ -82,6 +82,40 @@ public sealed class ScheduleTests : EventTest
         Assert.Equal(["kept", "tock"], Notes.Order());
     }
 
+    [Theory]
+    [InlineData("@on(every=86400)")]
+    [InlineData("@on('iridium.*')")]
+    public async Task The_failed_occurrence_of_a_removed_schedule_reaches_no_other_handler(string decorator)
+    {
+        string other = $"{decorator}\ndef bill(event): note('bill')\n";
+        ProgramHandle failed = await FailOnceAsync(other);
+
+        await DeployAsync("app", other);
+
+        await Assert.ThrowsAsync<RetryRejectedException>(() => failed.RetryAsync(new() { Again = true }));
+        Assert.Equal(0, (await App.PreviewRedeliveryAsync(new() { Since = _start, Again = true })).Count);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_failed_occurrence_starts_anew_in_its_renamed_function(bool isRedelivered)
+    {
+        const string Other = "@on(every=86400)\ndef bill(event): note('bill')\n";
+        ProgramHandle failed = await FailOnceAsync(Other);
+        await DeployAsync("app", Other + Hourly("tick"));
+        await PassAsync(minutes: 60);
+        await NotesAsync("tick");
+        await DeployAsync("app", Other + Hourly("tock"));
+
+        if (isRedelivered)
+            await App.StartRedeliveryAsync(new() { Since = _start, Again = true });
+        else
+            await failed.RetryAsync(new() { Again = true });
+
+        await NotesAsync("tock");
+    }
+
     [Fact]
     public async Task A_canary_runs_the_schedules_of_one_version()
     {
@@ -157,6 +191,16 @@ public sealed class ScheduleTests : EventTest
         _time.Advance(TimeSpan.FromMinutes(minutes));
         NodeServices node = Client.Context.Node.Current!;
         return Task.WhenAll(Enumerable.Range(0, 2).Select(_ => node.Schedules.PublishDueAsync(node.Session.Store!)));
+    }
+
+    /// <summary>Returns the instance in which an hourly schedule has failed.</summary>
+    private async Task<ProgramHandle> FailOnceAsync(string otherHandlers)
+    {
+        await BeginAsync($"{otherHandlers}@on(every=3600)\ndef clean_up(event): 1 // 0");
+        await PassAsync(minutes: 60);
+        await RunsAsync(RunStatus.Failed, 1);
+        var failed = await Client.Runs.ListAsync(new(1, Status: RunStatus.Failed), default);
+        return Client.GetProgram(ProgramId.Parse(Client.Tenant, failed[0].Program));
     }
 
     private async Task<List<int>> MinutesAsync(IridiumClient client) =>

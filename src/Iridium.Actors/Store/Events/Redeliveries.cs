@@ -196,12 +196,15 @@ internal sealed class Redeliveries(SqlDatabase database)
             row => (row.Long("event"), ReadRun(row))
         );
         ILookup<long, PastRun> runs = rows.ToLookup(row => row.Event, row => row.Run);
+        ScheduleState[] schedules = page.Exists(logged => logged.Header.IsOccurrence)
+            ? await ScheduleTable.ReadStoredAsync(transaction, tenant, scope.Deployment)
+            : [];
         long salt = database.Environment.NewAscendingId();
         return page.ConvertAll(logged =>
             logged with
             {
                 Deliveries = RedeliveryRules.Choose(
-                    subscriber.Route(logged.Header, salt),
+                    subscriber.Route(ScheduleState.Readdress(schedules, scope.Deployment, logged.Header), salt),
                     [.. runs[logged.Number]],
                     scope.LastFailed
                 ),

@@ -27,10 +27,21 @@ internal static class RedeliveryRules
 {
     /// <summary>Returns the handler of a name, or the only one that has not had the event, or null.</summary>
     /// <param name="runs">The runs that the deployment has for the event.</param>
-    public static string? FindSuccessor(string function, Handler[] handlers, IReadOnlyList<RunCause> runs)
+    public static string? FindSuccessor(
+        string function,
+        Handler[] handlers,
+        IReadOnlyList<RunCause> runs,
+        ScheduleState[] schedules
+    )
     {
         if (runs.Count == 0 || handlers.Any(one => one.Function == function))
             return function;
+        // All schedules have one type of event, so the type would also match an unrelated one.
+        if (runs[0].EventType == EventNames.ScheduleType)
+        {
+            string? renamed = ScheduleState.FindName(schedules, function);
+            return handlers.Any(one => one.Function == renamed) ? renamed : null;
+        }
         IEnumerable<string> subscribed =
             from one in handlers
             where EventNames.Matches(one.Pattern, runs[0].EventType)

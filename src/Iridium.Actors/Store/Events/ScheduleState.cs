@@ -13,11 +13,38 @@ internal sealed record ScheduleState(string Function, Timetable Times, DateTimeO
     /// <summary>More than the text of <see cref="Handler.Max"/> schedules can take.</summary>
     public const int MaxLength = 512 << 10;
 
+    private const int MaxFormerNames = 8;
+
     private static readonly JsonSerializerOptions Json = new()
     {
         RespectNullableAnnotations = true,
         RespectRequiredConstructorParameters = true,
     };
+
+    /// <summary>The hashes of its function's latest former names, which its logged occurrences still have.</summary>
+    public long[] FormerNames { get; init; } = [];
+
+    /// <summary>Returns the present name of a scheduled function; null if it is gone, or that is ambiguous.</summary>
+    public static string? FindName(ScheduleState[] schedules, string function)
+    {
+        if (schedules.Any(one => one.Function == function))
+            return function;
+        long hash = EventIdentity.HashOf(function);
+        IEnumerable<string> renamed = from one in schedules where one.FormerNames.Contains(hash) select one.Function;
+        return renamed.Distinct().ToArray() is [var only] ? only : null;
+    }
+
+    /// <summary>Returns an event as it is routed now: an occurrence follows a renamed function.</summary>
+    public static StoredEvent Readdress(ScheduleState[] schedules, string deployment, StoredEvent logged)
+    {
+        string prefix = StoredEvent.SourceOfSchedule(deployment, function: "");
+        if (!logged.Source.StartsWith(prefix, StringComparison.Ordinal))
+            return logged;
+        long id = EventIdentity.HashOf(logged.Id);
+        string? function = Array.Find(schedules, one => one.Unfinished.Contains(id))?.Function
+            ?? FindName(schedules, logged.Source[prefix.Length..]);
+        return function is null ? logged : new StoredEvent(logged) { Source = prefix + function };
+    }
 
     /// <returns>Null if there are none.</returns>
     public static string? Format(ScheduleState[] schedules) =>
@@ -47,8 +74,10 @@ internal sealed record ScheduleState(string Function, Timetable Times, DateTimeO
             ScheduleState? same = own.Concat(renamed).FirstOrDefault(one => one.Times == times);
             renamed.Remove(same!);
             DateTimeOffset? missed = own.Where(one => one.Next <= now).Min(one => one.Next);
-            long[] unfinished = (own.FirstOrDefault() ?? same)?.Unfinished ?? [];
-            after.Add(new ScheduleState(function, times, same?.Next ?? missed ?? times.After(now, now), unfinished));
+            ScheduleState? previous = own.FirstOrDefault() ?? same;
+            DateTimeOffset? next = same?.Next ?? missed ?? times.After(now, now);
+            long[] formerNames = previous?.NamesApartFrom(handlers) ?? [];
+            after.Add(new(function, times, next, previous?.Unfinished ?? []) { FormerNames = formerNames });
         }
         return [.. after];
     }
@@ -56,4 +85,13 @@ internal sealed record ScheduleState(string Function, Timetable Times, DateTimeO
     /// <summary>Passes over all occurrences that are due, so those that have been missed run once.</summary>
     public ScheduleState Advance(DateTimeOffset now) =>
         Next is { } due && due <= now ? this with { Next = Times.After(due, now) } : this;
+
+    /// <remarks>A name that is used again is forgotten, or this would inherit that function's occurrences.</remarks>
+    private long[] NamesApartFrom(Handler[] handlers)
+    {
+        if (FormerNames.Length == 0 && handlers.Any(one => one.Function == Function))
+            return [];
+        IEnumerable<long> used = handlers.Select(one => EventIdentity.HashOf(one.Function));
+        return [.. FormerNames.Append(EventIdentity.HashOf(Function)).Except(used).TakeLast(MaxFormerNames)];
+    }
 }

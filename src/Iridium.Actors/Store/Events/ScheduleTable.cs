@@ -37,11 +37,12 @@ internal sealed class ScheduleTable(SqlDatabase database, EventLog log)
         StoredEvent waiting
     )
     {
-        ScheduleState[] schedules = waiting.IsOccurrence ? await ReadStoredAsync(transaction, tenant, name) : [];
-        return Array.Find(schedules, one => one.Unfinished.Contains(EventIdentity.HashOf(waiting.Id))) is { } own
-            ? new StoredEvent(waiting) { Source = StoredEvent.SourceOfSchedule(name, own.Function) }
-            : waiting;
+        ScheduleState[] schedules = waiting.IsOccurrence ? await ReadStoredAsync(transaction, $"{tenant}", name) : [];
+        return ScheduleState.Readdress(schedules, name, waiting);
     }
+
+    public Task<ScheduleState[]> ListAsync(string tenant, string name) =>
+        database.ReadAsync(transaction => ReadStoredAsync(transaction, TenantTable.IdOf(tenant), name));
 
     /// <summary>Returns the first occurrence after a time, of the schedules that may run.</summary>
     public Task<DateTimeOffset?> FindNextAsync(DateTimeOffset after) =>
@@ -115,14 +116,14 @@ internal sealed class ScheduleTable(SqlDatabase database, EventLog log)
     )
     {
         SqlQuery<Subscriber> found = EventRouter.ReadSubscribers(transaction, $"{tenant}", name);
-        ScheduleState[] stored = await ReadStoredAsync(transaction, tenant, name);
+        ScheduleState[] stored = await ReadStoredAsync(transaction, $"{tenant}", name);
         Subscriber? subscriber = found.Rows.SingleOrDefault();
         return (subscriber, ScheduleState.Align(stored, subscriber?.Schedules ?? [], now));
     }
 
-    private static async ValueTask<ScheduleState[]> ReadStoredAsync(
+    public static async ValueTask<ScheduleState[]> ReadStoredAsync(
         SqlTransaction transaction,
-        long tenant,
+        SqlText tenant,
         string name
     )
     {
