@@ -59,11 +59,19 @@ internal sealed class HistoryRetrier(TryRetry request, ImageCache images, CopyRu
     }
 
     /// <summary>Returns whether a replay of one segment leads to the next, and no restore has undone it.</summary>
-    private static bool Leads(HistorySegment segment, HistorySegment next)
+    private static bool Leads(HistorySegment segment, HistorySegment next) =>
+        Adjoins(segment, next) && segment.FinalRestore is null or { Retry: not null };
+
+    private static bool Adjoins(HistorySegment segment, HistorySegment next) =>
+        (segment.Snapshot?.SequenceNr ?? 0) + segment.Entries.Count == next.Snapshot!.Value.SequenceNr;
+
+    /// <summary>Returns the first of the segments that lead to the last.</summary>
+    private static int FindOldest(List<HistorySegment> segments)
     {
-        long start = segment.Snapshot?.SequenceNr ?? 0;
-        return start + segment.Entries.Count == next.Snapshot!.Value.SequenceNr
-            && segment.FinalRestore is null or { Retry: not null };
+        int oldest = segments.Count - 1;
+        while (oldest > 0 && Leads(segments[oldest - 1], segments[oldest]))
+            oldest--;
+        return oldest;
     }
 
     private RetryVerdict Decide()
@@ -76,9 +84,7 @@ internal sealed class HistoryRetrier(TryRetry request, ImageCache images, CopyRu
             return new RetryVerdict.Repeated(new RetrySummary(done.Function, done.Call, done.Failure, false));
         if (!Matches())
             return new RetryVerdict.Unmatched();
-        int oldest = segments.Count - 1;
-        while (oldest > 0 && Leads(segments[oldest - 1], segments[oldest]))
-            oldest--;
+        int oldest = FindOldest(segments);
         if (request.Order.Mode is RetryMode.ResumeForCaller or RetryMode.Examine)
             return DecideForCaller(context, segments, oldest);
         // Most failures are in the latest call, so the history is replayed in growing parts from there.
@@ -88,9 +94,17 @@ internal sealed class HistoryRetrier(TryRetry request, ImageCache images, CopyRu
             var recording = new HistoryRecording(segments[first..], copies, readOnly: request.ReadOnlyFunctions);
             if (Decide(context, recording, out bool hasFailure) is { } verdict)
                 return verdict;
-            if (first == oldest)
+            if (first > oldest)
+            {
+                first = Math.Max(oldest, 2 * first - segments.Count);
+                continue;
+            }
+            // A restore leaves a run failed. To start it anew takes only its arguments, and no state from before.
+            bool followsRestore = oldest > 0 && Adjoins(segments[oldest - 1], segments[oldest]);
+            if (!followsRestore || hasFailure || request.Order is not { Mode: RetryMode.Again, Run: not null })
                 throw NotFound(isWhole: segments[first].Snapshot is null, hasFailure);
-            first = Math.Max(oldest, 2 * first - segments.Count);
+            segments = segments[..oldest];
+            (first, oldest) = (segments.Count - 1, FindOldest(segments));
         }
     }
 

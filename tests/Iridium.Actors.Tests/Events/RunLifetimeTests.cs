@@ -36,6 +36,64 @@ public sealed class RunLifetimeTests : EventTest
     }
 
     [Theory]
+    [InlineData(false, 0)]
+    [InlineData(true, 1)]
+    public async Task Only_an_operator_imports_programs_that_take_no_room(bool isOperator, int dormant)
+    {
+        await DeployAsync("app", "@on('go')\ndef go(event): 1 / 0");
+        await PublishAsync("go");
+        await Until(() => Database.Count("iridium_program WHERE is_dormant") == 1);
+        using var archive = new MemoryStream(await Client.ExportAsync(new ExportOptions()));
+
+        if (isOperator)
+            await Host.Tenants.ImportAsync("target", archive);
+        else
+            await Client.ForTenant("target").ImportAsync(archive);
+
+        Assert.Equal(1 + dormant, Database.Count("iridium_program WHERE is_dormant"));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_run_that_has_failed_before_a_restore_starts_anew_once(bool isPointAfterIt)
+    {
+        ProgramHandle app = await DeployAsync("app", Closing);
+        await PublishAsync("go", 1);
+        await NotesAsync("1");
+        await RunsAsync(RunStatus.Succeeded, 1);
+        long before = Database.Count("iridium_journal");
+        await PublishAsync("go", 0);
+        await RunsAsync(RunStatus.Failed, 1);
+        long run = (await Client.Runs.ListAsync(new(1, Status: RunStatus.Failed), default))[0].Run.Key;
+        await app.RestoreAsync(RestorePoint.AtEntry(isPointAfterIt ? Database.Count("iridium_journal") : before));
+        await DeployAsync("app", Closing.Replace("1 // ", ""));
+
+        await app.RetryAsync(new() { Again = true });
+
+        await NotesAsync("0");
+        await RunsAsync(RunStatus.Succeeded, 2);
+        Assert.Equal(0, Database.Count("iridium_program WHERE unobserved_failures > dismissed_failures"));
+        await Assert.ThrowsAsync<RetryRejectedException>(() => app.RetryAsync(new() { Again = true, Run = run }));
+    }
+
+    [Fact]
+    public async Task Disabling_dismisses_a_failure_that_has_outlived_its_instance()
+    {
+        await DeployAsync("app", Closing);
+        await PublishAsync("go", 0, "a");
+        await PublishAsync("close", null, "a");
+        await RunsAsync(RunStatus.Failed, 1);
+        await Until(() => Alive() == 0);
+        await Until(async () => await Client.ListEventsAsync(new() { Type = EventNames.Failing }).AnyAsync());
+
+        await Client.GetDeploymentHandle("app").SetStateAsync(DeploymentState.Disabled);
+
+        Assert.Equal(1, await Client.ListRunsAsync(new() { Status = RunStatus.Dismissed }).CountAsync());
+        await Until(async () => await Client.ListEventsAsync(new() { Type = EventNames.Recovered }).AnyAsync());
+    }
+
+    [Theory]
     [InlineData("send(ring, after=3600)")]
     [InlineData("link(ring); schedule(ring, every=3600)")]
     [InlineData("link(ring); asyncio.create_task(asyncio.sleep(3600))")]

@@ -208,10 +208,10 @@ internal sealed class RunTable(SqlDatabase database)
             row => RunCause.Parser.ParseFrom(row.Bytes("cause"))
         );
 
-    /// <summary>Returns whether a redelivery has replaced a run, which its program's history does not show.</summary>
+    /// <summary>Returns whether a run has been replaced. After a redelivery or a restore, no replay shows it.</summary>
     public Task<bool> WasRedeliveredAsync(ProgramRecord program, long key) =>
         database.FindAsync<bool>(
-            $"SELECT status = 'retried' FROM iridium_run WHERE {IsOfCall(program, key)} AND retry = 0"
+            $"SELECT status = 'retried' FROM iridium_run WHERE {IsOfCall(program, key)} ORDER BY retry LIMIT 1"
         );
 
     public Task<IReadOnlyList<ListedRun>> ListAsync(string tenant, RunSelection query)

@@ -128,6 +128,29 @@ internal sealed class DeploymentStates(SqlDatabase database)
             && !await EventRouter.TryCancelAsync(transaction, pause.Tenant, pause.Deployment!, WasDisabled);
     }
 
+    /// <summary>Dismisses a page of the failed runs that have outlived their instances, or else finishes.</summary>
+    private static async ValueTask<bool> DismissEndedAsync(SqlTransaction transaction, StoredPause pause)
+    {
+        List<long> page = await transaction.QueryAsync<long>(
+            $"""
+            SELECT p.instance FROM iridium_run r {Db.Index("iridium_run_status")} CROSS JOIN iridium_program p
+            WHERE r.tenant = {pause.Tenant} AND r.status = 'failed' AND r.status <> 'succeeded'
+                AND r.deployment || '' = {pause.Deployment} AND +r.event IS NOT NULL AND p.instance = r.instance
+                AND p.unobserved_failures > p.dismissed_failures AND {ImportTable.IsPublished("p")} LIMIT {Page}
+            """
+        );
+        if (page.Count == 0)
+        {
+            transaction.Add($"UPDATE iridium_pause SET reason = 'disabled' WHERE id = {pause.Id}");
+            return false;
+        }
+        List<LockedProgram> programs = await CatalogTable.LockAsync(transaction, page.Distinct());
+        if (!await ExistsAsync(transaction, pause))
+            return false;
+        programs.ForEach(program => CatalogTable.Dismiss(transaction, program.Record));
+        return true;
+    }
+
     private async ValueTask<bool> EndProgramsAsync(SqlTransaction transaction, StoredPause pause, DateTimeOffset now)
     {
         List<long> page = await transaction.QueryAsync<long>(
@@ -138,10 +161,7 @@ internal sealed class DeploymentStates(SqlDatabase database)
             """
         );
         if (page.Count == 0)
-        {
-            transaction.Add($"UPDATE iridium_pause SET reason = 'disabled' WHERE id = {pause.Id}");
-            return false;
-        }
+            return await DismissEndedAsync(transaction, pause);
         List<LockedProgram> programs = await CatalogTable.LockAsync(transaction, page);
         if (!await ExistsAsync(transaction, pause))
             return false;

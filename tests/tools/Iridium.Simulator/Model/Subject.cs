@@ -95,14 +95,9 @@ internal sealed record Subject(Timing Timing, bool IsInCanary, Release Latest, R
 
     public Subject Discard() => Waiting.Aggregate(this, (state, one) => state.Close(one));
 
-    /// <summary>Failures are dismissed with the instances that end, so those of an ended one stay.</summary>
+    /// <summary>All failures are dismissed, also those that have outlived their instance.</summary>
     public Subject Disable() =>
-        Discard()
-            .Finish(
-                run => run.Status == RunStatus.Failed && (!run.IsOfInstance || Instance is not null),
-                RunStatus.Dismissed
-            )
-            .Cancel(_ => true) with
+        Discard().Finish(run => run.Status == RunStatus.Failed, RunStatus.Dismissed).Cancel(_ => true) with
         {
             IsDisabled = true,
             Saved = null,
