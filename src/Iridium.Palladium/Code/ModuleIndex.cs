@@ -199,7 +199,7 @@ internal sealed class ModuleIndex
     }
 
     /// <summary>
-    /// Returns the arguments of <c>function(…)</c>, or of <c>send(function, …)</c> and the like; null for another use.
+    /// Returns the arguments of <c>function(…)</c>, or of <c>send(function, …)</c> and the like; otherwise null.
     /// </summary>
     public Argument[]? ArgumentsFor(Place function) =>
         function.Call is { } direct ? [.. direct.Arguments]

@@ -164,7 +164,8 @@ public sealed class SignaturePropertyTests
             string[] outcomes = Run(script, first, second);
 
             string story =
-                $"Seed {seed}: f({arguments}) for ({string.Join<Member>(", ", before)}) and then "
+                $"Seed {seed}: f({arguments}) for ({string.Join<Member>(", ", before)}) "
+                + $"and then "
                 + $"({string.Join<Member>(", ", after)}) gave {string.Join(" / ", outcomes)}";
             Assert.True(outcomes.Count(outcome => outcome == "delivered") == received.Count, story);
             Assert.True(received.Count == 0 || received.Count == outcomes.Length, story);
