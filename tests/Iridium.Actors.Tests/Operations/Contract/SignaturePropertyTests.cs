@@ -164,8 +164,7 @@ public sealed class SignaturePropertyTests
             string[] outcomes = Run(script, first, second);
 
             string story =
-                $"Seed {seed}: f({arguments}) for ({string.Join<Member>(", ", before)}) "
-                + $"and then "
+                $"Seed {seed}: f({arguments}) for ({string.Join<Member>(", ", before)}) and then "
                 + $"({string.Join<Member>(", ", after)}) gave {string.Join(" / ", outcomes)}";
             Assert.True(outcomes.Count(outcome => outcome == "delivered") == received.Count, story);
             Assert.True(received.Count == 0 || received.Count == outcomes.Length, story);
@@ -283,7 +282,8 @@ public sealed class SignaturePropertyTests
             string call = $"f({Pass(before, positional: _random.Next(before.Length + 1), "{0}={1}")})";
             Member[] after = Change(before, isField: false);
             string story =
-                $"Seed {seed}: {call} for ({string.Join<Member>(", ", before)}) and then ({string.Join<Member>(", ", after)})";
+                $"Seed {seed}: {call} for ({string.Join<Member>(", ", before)}) "
+                + $"and then ({string.Join<Member>(", ", after)})";
             List<object?[]> received = [];
             ProgramCode old = Compile(before).Verified.Values!;
             PythonScript script = Compile(after);
