@@ -86,13 +86,13 @@ public sealed record Deployment
 public enum DeploymentState
 {
     /// <summary>It handles events, timers and calls.</summary>
-    Active,
+    Active = 0,
 
     /// <summary>Nothing runs. Its events, timers and schedules wait, and clients' calls are rejected.</summary>
-    Paused,
+    Paused = 1,
 
     /// <summary>Its instances have ended. It gets no events and rejects calls, and keeps its history.</summary>
-    Disabled,
+    Disabled = 2,
 }
 
 /// <summary>One <c>@on</c> of a deployment: a subscription to events, or a schedule.</summary>

@@ -19,7 +19,7 @@ internal static class PlanView
             return Problem("The top-level code fails in a new instance.", visit.Wording.Of(failure));
         if (plan is { FromVersion: 0, HasFailures: true })
             return $"{Verdict(plan)}{Failures(visit, plan)}";
-        Html warnings = Rows(plan.WarningLines.Select(visit.Wording.Of), "Warning", "warn");
+        Html warnings = Rows(plan.WarningLines.Select(line => visit.Wording.Of(line)), "Warning", "warn");
         Html items = $"{warnings}{Each(plan.Items, item => Item(visit, item))}";
         if (plan.FromVersion == 0)
             return $"""

@@ -82,7 +82,7 @@ public sealed class ConsoleTests(DashboardHost host) : IClassFixture<DashboardHo
         {
             ["source"] = Rules,
             ["event"] = "ticket.created",
-            ["data"] = """{"customer": {"name": "<b>Ada"}}""",
+            ["data"] = """{"customer": {"name": "<b>Ada"}, "priority": 1}""",
         };
 
         using HttpResponseMessage reply = await http.PostAsync("product/try", new FormUrlEncodedContent(form));
