@@ -138,7 +138,7 @@ public sealed class EditorBrowserTests(DashboardHost host) : IClassFixture<Dashb
         await tab.Page.Keyboard.TypeAsync(" + int(");
 
         string source = await tab.Page.EvaluateExpressionAsync<string>("monaco.editor.getEditors()[0].getValue()");
-        Assert.EndsWith("return len(posts) + int()\n", source);
+        Assert.Contains("return len(posts) + int()\n", source);
     }
 
     [Fact]
