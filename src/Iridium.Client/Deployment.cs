@@ -211,6 +211,9 @@ public sealed record DeployOptions
     /// added to the total when it begins. The HTTP client does not tell it.
     /// </summary>
     public IProgress<OperationProgress>? Progress { get; init; }
+
+    /// <summary>Whether the caller may not read the tenant's events, and so gets only the backtest's numbers.</summary>
+    internal bool HidesEvents { get; init; }
 }
 
 /// <summary>How far an operation on many programs has come, such as a plan or an export.</summary>

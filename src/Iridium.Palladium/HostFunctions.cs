@@ -155,6 +155,14 @@ public sealed class HostFunctions
             );
         _eventContracts = _eventContracts.Add(HostSignatures.EventPrefix + type, contract);
         EventSignatures = EventSignatures.Add((type, HostSignatures.EventStart + contract.Text));
+        EventStub = null;
+    }
+
+    /// <summary>The stub of the declared events alone, for checking scripts that cannot import <c>host</c>.</summary>
+    internal PythonModule? EventStub
+    {
+        get => field ??= _events.Count == 0 ? null : new(StubWriter.Write([], [], [], _events, Writer), "host.pyi");
+        set;
     }
 
     /// <summary>What a version records about each declared event to which it subscribes.</summary>
@@ -218,6 +226,7 @@ public sealed class HostFunctions
             _writer = Writer,
             _eventContracts = _eventContracts,
             EventSignatures = EventSignatures,
+            EventStub = EventStub,
         };
         bool IsGranted(string module) => missingGrants?.ContainsKey(module) != true;
         foreach (HostFunction function in _functions.Values.Where(function => IsGranted(function.Module)))

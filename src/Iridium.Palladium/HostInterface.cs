@@ -14,6 +14,9 @@ internal sealed record HostInterface(
     /// <inheritdoc cref="HostFunctions.EventSignatures"/>
     public ImmutableArray<(string Type, string Signature)> Events { get; init; } = [];
 
+    /// <inheritdoc cref="HostFunctions.EventStub"/>
+    public PythonModule? EventStub { get; init; }
+
     public static HostInterface Of(HostFunctions? host) =>
         host is null
             ? new([], AllowsPrograms: true, [])
@@ -24,6 +27,7 @@ internal sealed record HostInterface(
             )
             {
                 Events = host.EventSignatures,
+                EventStub = host.EventStub,
             };
 
     public PythonModule? Find(string name) => Stubs.FirstOrDefault(module => module.Name == name).Stub;
@@ -35,5 +39,6 @@ internal sealed record HostInterface(
             AllowsPrograms = AllowsPrograms,
             MissingGrants = MissingGrants.ToDictionary(),
             EventSignatures = Events,
+            EventStub = EventStub,
         };
 }

@@ -326,6 +326,7 @@ internal sealed class Deployer(
         if (candidate.IsUnchanged)
             return candidate;
         string? obstacle = await FindObstacleAsync(candidate, summary).ConfigureAwait(false);
+        obstacle ??= rolledBackTo > 0 && !options.AllowFailures ? FindChangedEvent(template) : null;
         obstacle ??= await FindChangeOfMeaningAsync(candidate).ConfigureAwait(false);
         return obstacle is null ? candidate : throw new DeploymentRejectedException(obstacle);
     }
@@ -334,6 +335,18 @@ internal sealed class Deployer(
         version.DeclaredEvents.Any(one =>
             new ContractComparison(one.Signature, node.Host.ContractOf(one.Name)).Changes.Count > 0
         ) || await node.Hosts.FindObstacleAsync(tenant, version).ConfigureAwait(false) is not null;
+
+    /// <remarks>A backtest cannot find this: it takes each event that does not fit for an outdated one.</remarks>
+    private string? FindChangedEvent(Template rollback) =>
+        (
+            from declared in rollback.DeclaredEvents
+            let today = node.Host.ContractOf(declared.Name)
+            where today is not null
+            from change in new ContractComparison(declared.Signature, today).Changes
+            select $"Version {rollback.RolledBackTo} of '{name}' cannot handle today's {declared.Name} because of "
+                + $"{change}, so nothing was deployed. Adapt its source and deploy that, or roll back anyway with "
+                + "--allow-failures (AllowFailures in the API)."
+        ).FirstOrDefault();
 
     /// <remarks>A rollback is not compiled again, so its code means what it did.</remarks>
     private async Task<string?> FindChangeOfMeaningAsync(Candidate candidate)

@@ -106,6 +106,8 @@ internal sealed class DraftRunner(
 
     private (PastEvent, string) MakeSample(Handler[] handlers, string type, JsonElement? data, DateTimeOffset now)
     {
+        if (type is "" && EventNames.IsSystem(handlers[0].Pattern))
+            type = EventNames.HealthTypes.FirstOrDefault(one => EventNames.Matches(handlers[0].Pattern, one), "");
         if (type is "")
             type = handlers[0].Pattern.Replace("*", Sample, StringComparison.Ordinal);
         Handler handler = Array.Find(handlers, one => EventNames.Matches(one.Pattern, type))
@@ -118,12 +120,33 @@ internal sealed class DraftRunner(
                 new(0, now, StoredEvent.OfOccurrence(name, handler.Function, now)),
                 "An occurrence of the schedule"
             );
+        if (MakeHealthEvent(type) is { } health)
+        {
+            (health.Id, health.At) = (Sample, now);
+            if (data is not null)
+                health.Json = JsonSerializer.SerializeToUtf8Bytes(data).ToByteString();
+            context.CheckSize("The data is", health.Json.Length);
+            return (new(0, now, health), $"A sample of {type}: {health.Json.ToStringUtf8()}");
+        }
         data ??= context.Host.DataTypeOf(type) is { } declared
             ? SampleData.Of(declared, now)
             : throw new ArgumentException(
                 $$"""The data of '{{type}}' is not declared. Enter the event's data, such as {"id": 7}."""
             );
         return (new(0, now, EventOf(type, data.Value, now)), $"A sample of {type}: {data}");
+    }
+
+    private StoredEvent? MakeHealthEvent(string type)
+    {
+        // No deployment gets the events about its own health.
+        string other = name == Sample ? "other" : Sample;
+        return type switch
+        {
+            EventNames.Failing => HealthEvents.Failing(other, Sample, "ValueError", new($"{other}.py", 1), depth: 0),
+            EventNames.Recovered => HealthEvents.Recovered(other, depth: 0),
+            EventNames.NearlyFull => HealthEvents.NearlyFull(storedBytes: 900_000_000, maxStoredBytes: 1_000_000_000),
+            _ => null,
+        };
     }
 
     /// <param name="data">For a webhook, the body of its request.</param>

@@ -124,6 +124,8 @@ internal sealed class Planner(
             Progress = done => options.Progress?.Report(new(_completed + Math.Min(done, total), _completed + total)),
         };
         Backtest backtest = await backtester.RunAsync(log, now).ConfigureAwait(false);
+        if (options.HidesEvents)
+            backtest = BacktestRedaction.Apply(backtest, candidate);
         return plan with { Backtest = backtest, Fuel = plan.Fuel + backtester.Fuel };
     }
 

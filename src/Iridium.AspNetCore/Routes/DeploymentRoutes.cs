@@ -175,7 +175,7 @@ internal static class DeploymentRoutes
         string file = CheckFileName(body.File ?? $"{name}.py");
         var source = new ProgramSource(body.Source, file) { Modules = ModulesOf(body.Modules ?? []), Files = files };
         TimeSpan? expiry = body.ExpireAfter is { } idle ? Duration.Parse(idle, "expireAfter", Duration.Max) : null;
-        return (name, source, body.ToOptions(request.Caller.Name) with { ExpireAfter = expiry });
+        return (name, source, RolloutRoutes.OptionsOf(request, body) with { ExpireAfter = expiry });
     }
 
     private static async Task PlanAsync(ApiRequest request)

@@ -54,6 +54,12 @@ internal static class RolloutRoutes
                 .Writes<UpgradeSummary>(UpgradeAsync),
         ];
 
+    public static DeployOptions OptionsOf(ApiRequest request, RolloutRequest body) =>
+        body.ToOptions(request.Caller.Name) with
+        {
+            HidesEvents = !request.Caller.HasAny(IridiumRoles.Read),
+        };
+
     public static DeploymentHandle HandleOf(ApiRequest request) =>
         request.Client.GetDeploymentHandle(request.Segment("deployment"));
 
@@ -100,7 +106,7 @@ internal static class RolloutRoutes
 
     private static async Task PlanRollbackAsync(ApiRequest request)
     {
-        DeployOptions options = (await request.ReadAsync<RolloutRequest>()).ToOptions(request.Caller.Name);
+        DeployOptions options = OptionsOf(request, await request.ReadAsync<RolloutRequest>());
         await RespondAsync(request, async (progress, cancellation) =>
             PlanResult.Of(await HandleOf(request).PlanRollbackAsync(options with { Progress = progress }, cancellation))
         );
@@ -121,10 +127,7 @@ internal static class RolloutRoutes
     }
 
     private static async Task<Deployment> RollbackAsync(ApiRequest request, RolloutRequest body) =>
-        Audit(
-            request,
-            await HandleOf(request).RollbackAsync(body.ToOptions(request.Caller.Name), request.Cancellation)
-        );
+        Audit(request, await HandleOf(request).RollbackAsync(OptionsOf(request, body), request.Cancellation));
 
     private static Deployment Audit(ApiRequest request, Deployment deployment)
     {

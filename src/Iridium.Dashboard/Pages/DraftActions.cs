@@ -144,6 +144,7 @@ internal static class DraftActions
         {
             ExpectedVersion = visit.Count("version"),
             AllowFailures = visit.Text("allow-failures") == "true",
+            HidesEvents = !visit.Can(IridiumRoles.Read),
             Author = visit.Caller.Name,
             Note = visit.Field("note").Trim(),
         };

@@ -104,9 +104,11 @@ internal sealed class DeclaredValueCheck(ModuleIndex index, DeclaredValues value
         if (values.Of(owner) is not { Fields: { } fields } record || fields.ContainsKey(name))
             return;
         bool isOfDict = access is Expression.Attribute && (DictMethods.Contains(name) || name is ['_', '_', ..]);
-        if (isOfDict || _optional.Contains(name) || host.RenamedFrom(name).Any(fields.ContainsKey))
+        string? renamed = host.RenamedFrom(name).FirstOrDefault(fields.ContainsKey);
+        // A former name works as an attribute, but not as a key.
+        if (isOfDict || _optional.Contains(name) || (renamed is not null && access is Expression.Attribute))
             return;
-        string? correction = FindCorrection(owner, name, fields);
+        string? correction = renamed is null ? FindCorrection(owner, name, fields) : $"it is now named '{renamed}'";
         bool mayExist = record.IsOpen || _extendsRecords;
         if (mayExist && correction is null)
             return;
@@ -122,8 +124,10 @@ internal sealed class DeclaredValueCheck(ModuleIndex index, DeclaredValues value
             access is Expression.Attribute ? SourceErrorKind.AttributeError : SourceErrorKind.LookupError;
         if (index.Module.Names.Guards.Expects(kind, span))
             return;
+        // A rename only warns, so that the deploy goes on to list all lines that a release has affected.
         bool isCertain =
             !mayExist
+            && renamed is null
             && record.IsOfEvent
             && !_doubtful.Contains(name)
             && !index.Module.Names.Guards.Handles(kind, span);

@@ -50,10 +50,13 @@ internal sealed class ProgramCompiler(Func<string, PythonModule?> find, ProgramF
     private readonly HashSet<string> _replaced = [];
 
     private readonly List<ConnectionUse> _connections = [];
+    private HostFunctions? _host;
 
-    private HostDeclarations Declarations => field ??= new(_modules.GetValueOrDefault, () => find("host"));
+    private HostDeclarations Declarations => field ??= new(_modules.GetValueOrDefault, FindEvents);
 
     private ReachableCode Reachable => field ??= new ReachableCode(Find);
+
+    private PythonModule? FindEvents() => find("host") is { IsStub: true } stub ? stub : _host?.EventStub;
 
     /// <param name="source">The main module.</param>
     /// <param name="shape">The platform's script conventions, if any.</param>
@@ -63,6 +66,7 @@ internal sealed class ProgramCompiler(Func<string, PythonModule?> find, ProgramF
     /// <param name="host">Says what the program is granted.</param>
     public Compilation Compile(SourceText source, ProgramShape? shape, string[]? tests, HostFunctions? host)
     {
+        _host = host;
         WarmUp();
         // The other core is busy with the library, which the checks below wait for.
         GC.KeepAlive(Prelude.Value);
@@ -84,7 +88,7 @@ internal sealed class ProgramCompiler(Func<string, PythonModule?> find, ProgramF
         HashSet<string> required = FindRequiredModules(main);
         DeferOptionalModulesWithErrors(required);
         CompleteIfOpen();
-        var own = new UserDefinedNames(_found, () => find("host")) { Deferred = _deferred };
+        var own = new UserDefinedNames(_found, FindEvents) { Deferred = _deferred };
         foreach (SourceModule module in _found.ToArray())
         {
             if (module is not { IsLibrary: false, Errors.Count: 0 })
@@ -100,7 +104,7 @@ internal sealed class ProgramCompiler(Func<string, PythonModule?> find, ProgramF
             _unused.UnionWith(
                 new LibraryCheck(module, findings, Find, own, host, hasTests) { Handlers = handlers }.Run()
             );
-            HandlerReader.Check(module, findings, maySubscribe: !isImported || tests is not null, () => find("host"));
+            HandlerReader.Check(module, findings, maySubscribe: !isImported || tests is not null, FindEvents);
             WarnOfReplacedCopies(module, findings);
             bool isDeployed = tests is null && (handlers.Length > 0 || host is { IsOfNode: true });
             FindMistakes(module, handlers, isDeployed, hasTests);

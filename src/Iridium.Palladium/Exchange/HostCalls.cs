@@ -154,6 +154,17 @@ internal sealed class HostCalls(PythonMachine machine, HostFunctions? functions,
         return DataOf(Task.FromResult(result), functions, heapBytes);
     }
 
+    /// <summary>Converts a request's arguments, and calls nothing. The request is not trusted.</summary>
+    /// <returns>The error that a call would raise for them; null if there is none.</returns>
+    public static HostResultData? CheckArguments(HostFunctions functions, HostCallRequest.HostFunction request)
+    {
+        var context = new HostCallContext(new IdempotencyKey(Guid.Empty));
+        var check = Prepare(functions, request.Name, () => Decode(request), context, mayBlock: false, isCheck: true);
+        return check(CancellationToken.None) is { IsFaulted: true } failed
+            ? DataOf(failed, functions, heapBytes: 0)
+            : null;
+    }
+
     /// <summary>Returns the context of the next call of a program that runs alone.</summary>
     private HostCallContext NextContext()
     {
@@ -242,7 +253,8 @@ internal sealed class HostCalls(PythonMachine machine, HostFunctions? functions,
         string name,
         Func<GivenArguments> read,
         HostCallContext context,
-        bool mayBlock
+        bool mayBlock,
+        bool isCheck = false
     )
     {
         name = Shorten(name);
@@ -263,6 +275,8 @@ internal sealed class HostCalls(PythonMachine machine, HostFunctions? functions,
                 ? binding.Arrange(values.Items, named: null)
                 : binding.Arrange(((TupleObject)values[0].Ref!).Items, (DictObject)values[1].Ref!);
             object?[] arguments = function.Convert(functions.Writer, binding, given);
+            if (isCheck)
+                return _ => Task.FromResult<object?>(null);
             if (context.Ledger is not null)
             {
                 Value[] passed = given.ToArray();

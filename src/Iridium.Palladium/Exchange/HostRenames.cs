@@ -12,8 +12,8 @@ internal sealed class HostRenames
 
     private readonly Dictionary<string, (string Name, FunctionContract Contract)> _functions = [];
 
-    /// <summary>For each name of a renamed field: all of its names, and those of all fields of its record.</summary>
-    private readonly ILookup<string, (string[] OfField, HashSet<string> OfRecord)> _fields;
+    /// <summary>For each name of a renamed field: its names, and its record's names and number of fields.</summary>
+    private readonly ILookup<string, (string[] OfField, HashSet<string> OfRecord, int Count)> _fields;
 
     private HostRenames(ProgramCode program)
     {
@@ -33,7 +33,7 @@ internal sealed class HostRenames
             from names in record.Select(NamesOf)
             where names.Length > 1
             from name in names
-            select (name, Names: (names, all))
+            select (name, Names: (names, all, record.Count))
         ).ToLookup(one => one.name, one => one.Names);
     }
 
@@ -41,15 +41,17 @@ internal sealed class HostRenames
 
     /// <summary>
     /// Returns the key under which a record has a renamed field, or null. A record does not know its type, so it must
-    /// have only fields of the type with that field. Any other record with a <c>title</c> would gain a <c>subject</c>.
+    /// have only fields of the type with that field, or all of them beside those of a later release.
+    /// Any other record with a <c>title</c> would gain a <c>subject</c>.
     /// </summary>
     public string? FindField(Meter meter, DictObject record, string name)
     {
-        foreach ((string[] ofField, HashSet<string> ofRecord) in _fields[name])
+        foreach ((string[] ofField, HashSet<string> ofRecord, int count) in _fields[name])
         {
             meter.Work(10 * ofRecord.Count);
             string[] keys = [.. ofRecord.Where(key => record.Find(key) >= 0)];
-            if (keys.Length == record.Count && !keys.Contains(name) && Array.Find(keys, ofField.Contains) is { } found)
+            bool isOfType = keys.Length == record.Count || keys.Length == count;
+            if (isOfType && !keys.Contains(name) && Array.Find(keys, ofField.Contains) is { } found)
                 return found;
         }
         return null;

@@ -37,6 +37,9 @@ internal sealed class BacktestCluster(
     /// <summary>What all copies and timelines may hold beyond the limit of one program.</summary>
     private const long SpareBytes = 64 << 20;
 
+    /// <summary>How much of the listed requests the node is asked to check.</summary>
+    private const int MaxListedBytes = 1 << 20;
+
     private const int MaxText = 300;
 
     private readonly string _deployment = version.Template.Deployment;
@@ -54,12 +57,16 @@ internal sealed class BacktestCluster(
 
     private long _turnsLeft = BaseTurns + TurnsPerEvent * histories.Sum(subject => (long)subject.Events.Length);
     private long _bytes;
+    private long _listedBytes;
 
     public BacktestSettings Settings => settings;
 
     public IReadOnlyList<SubjectTrace> Subjects => _subjects.Values;
 
     public List<WantedRead> Reads { get; } = [];
+
+    /// <inheritdoc cref="GroupOutcome.Listed"/>
+    public List<WantedRead> Listed { get; } = [];
 
     /// <inheritdoc cref="GroupOutcome.Reached"/>
     public HashSet<string> Reached { get; } = [];
@@ -98,6 +105,8 @@ internal sealed class BacktestCluster(
                 RunAt(Now);
             }
             Advance(settings.End - Now);
+            foreach (BacktestCopy copy in _copies.Values)
+                copy.StopIfUnanswered();
         }
         catch (OverBudgetException) when (settings.IsSingleEvent)
         {
@@ -154,6 +163,13 @@ internal sealed class BacktestCluster(
             throw new OverBudgetException();
         subject.Steps.Add(new BacktestStep(Now, kind, Excerpt.Of(text, MaxText)));
         Hold(100 + sizeof(char) * subject.Steps[^1].Text.Length);
+    }
+
+    public void AddListed(WantedRead request)
+    {
+        _listedBytes += 100 + request.Function.Arguments.Length + (request.Function.Signature?.Length ?? 0);
+        if (_listedBytes <= MaxListedBytes)
+            Listed.Add(request);
     }
 
     /// <summary>Makes a subject inconclusive. None of its copies runs again.</summary>

@@ -4,6 +4,7 @@ using Iridium.Palladium.Errors;
 using Iridium.Palladium.Exchange;
 using Iridium.Runtime.Programs;
 using Iridium.Runtime.Protocol;
+using Iridium.Vm.Values;
 
 namespace Iridium.Runtime.Backtests;
 
@@ -25,6 +26,9 @@ internal sealed class BacktestCopy(BacktestCluster cluster, SubjectTrace subject
     private readonly Queue<Action> _replies = [];
     private readonly List<StoredEntry> _entries = [];
     private readonly List<int> _uncommittedFailures = [];
+
+    /// <summary>The requests whose real counterparts were interrupted, and will never have an answer.</summary>
+    private readonly List<(long Number, string Function, DateTimeOffset At)> _unanswered = [];
     private ProgramRuntime _program = null!;
     private long _journalBytes;
     private int _prints;
@@ -143,10 +147,12 @@ internal sealed class BacktestCopy(BacktestCluster cluster, SubjectTrace subject
         if (IsHalted || request.IsCancellation || request.Program == Name || blocking is HostCallRequest.Link)
             return;
         NoteOutput();
-        var summary = new RequestSummary(request);
+        var summary = new RequestSummary(request, cluster.Settings.Functions);
         bool isReadOnly =
             request.HostFunction is { Target: null } && cluster.Settings.ReadOnly.Contains(request.Function);
         RecordedAnswer? recorded = subject.Take(summary.Key, cluster.IsFirst ? run : null);
+        if (recorded is not null && recorded.SignatureHash != summary.SignatureHash && !NeedsNoAnswer(request))
+            recorded = Fit(recorded, request);
         string text = summary.ToText(_program.Current);
         if (isReadOnly || request.IsLookup)
         {
@@ -160,16 +166,61 @@ internal sealed class BacktestCopy(BacktestCluster cluster, SubjectTrace subject
         cluster.LacksInput |= request.Program.Split('/')[0] == _program.Context.Template.Deployment;
         if (request.IsMessage)
             return;
+        if (recorded is { Result: null, IsOpen: false })
+            _unanswered.Add((request.Number, summary.Function, cluster.Now));
         if (blocking is HostCallRequest.Publish publish && recorded is not { Result.Type.Length: > 0 })
             _replies.Enqueue(() => Complete(request, Publish(publish, summary.Key, recorded)));
         else if (recorded is not null)
             _replies.Enqueue(() => Repeat(request, recorded));
         else if (isReadOnly)
             ReadToday(request, summary.Key);
-        else if (NeedsNoAnswer(request))
+        else if (subject.Today.TryGetValue(summary.Key, out HostResultData? rejection))
+            _replies.Enqueue(() => Complete(request, rejection));
+        else
+            List(request, summary);
+    }
+
+    private void List(OutsideRequest request, RequestSummary summary)
+    {
+        if (request.HostFunction is { Target: null } function)
+            cluster.AddListed(new WantedRead(subject.History.Name, Name, summary.Key, function));
+        if (NeedsNoAnswer(request))
             _replies.Enqueue(() => Complete(request, HostResultData.None));
         else
             cluster.Stop(subject, $"The script uses the answer of {summary.Function}(), and none is recorded.");
+    }
+
+    /// <summary>Ends the backtest. A copy that has given up on a request, as the real run did, lacks nothing.</summary>
+    public void StopIfUnanswered()
+    {
+        foreach ((long number, string function, DateTimeOffset at) in _unanswered)
+        {
+            bool isBlocked = _program.Host.Pending is not null && number == _program.Current.HostCalls + 1;
+            if (IsHalted || (!isBlocked && _program.Host.Operations.Find(number) is null))
+                continue;
+            cluster.Stop(subject, $"The script waits for {function}(), whose real call was interrupted.");
+            subject.StoppedAt = at;
+        }
+    }
+
+    /// <summary>Converts an answer of another release as an event would be; null if it does not fit.</summary>
+    private RecordedAnswer? Fit(RecordedAnswer recorded, OutsideRequest request)
+    {
+        if (
+            recorded.Result is not { Value: { } bytes } result
+            || FunctionContract.Parse(request.HostFunction?.Signature ?? "") is not { } expected
+        )
+            return recorded;
+        Heap heap = HostHeap.Create();
+        var fit = new EventFit(_program.Context.Image!.Values!, expected, published: null, heap);
+        Value answer = DataReader.ToValue(heap, bytes);
+        Value fitted = answer.IsNone ? answer : fit.Apply(answer);
+        return fit.Mismatch is null
+            ? recorded with
+            {
+                Result = result with { Value = DataWriter.ToBytes(fitted) },
+            }
+            : null;
     }
 
     /// <summary>Output becomes an effect only after the turn, which would put it behind the turn's requests.</summary>
@@ -220,6 +271,9 @@ internal sealed class BacktestCopy(BacktestCluster cluster, SubjectTrace subject
             cluster.SetAlarm(recorded.Delay, () => Repeat(request, recorded with { Delay = TimeSpan.Zero }));
             return;
         }
+        // The arguments alone decide these errors, so they would happen again.
+        if (recorded.Result is { Type: not ("" or "TypeError" or "ValueError" or "OverflowError") })
+            subject.Outages.TryAdd(recorded.Call, (Name, cluster.Now));
         if (recorded.Result is { } result)
             Complete(request, result);
         cluster.FeedCausedBy(recorded.Call);
@@ -258,7 +312,7 @@ internal sealed class BacktestCopy(BacktestCluster cluster, SubjectTrace subject
     {
         var cause = new Failed(result.FailureKind, result.Message, result.Type, result.Traceback);
         Excuse? excuse =
-            result.Type == "EventMismatch" ? Excuse.OutdatedEvent
+            result.Type == EventGate.Mismatch ? Excuse.OutdatedEvent
             : cluster.SawToday ? Excuse.TodaysData
             : !IsPlain && (subject.History.IsIncomplete || cluster.LacksInput) ? Excuse.IncompleteHistory
             : null;
@@ -272,5 +326,11 @@ internal sealed class BacktestCopy(BacktestCluster cluster, SubjectTrace subject
         cluster.Note(subject, BacktestStepKind.Failure, $"{location}  {error}".TrimStart());
         if (result.FailureKind == FailureKind.Limit && !cluster.HasSpareFuel)
             cluster.Stop(subject, "That run has used up the subject's share of the backtest.");
+        if (excuse != Excuse.OutdatedEvent)
+            return;
+        // Later runs would lack the state and the events that this one has really left behind.
+        cluster.LacksInput = true;
+        if (!IsPlain)
+            cluster.Stop(subject, "The event does not fit this version, so the instance's state is unknown.");
     }
 }

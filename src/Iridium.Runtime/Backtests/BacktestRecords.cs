@@ -19,6 +19,8 @@ internal sealed record BacktestSettings(
     /// when it is full.
     /// </summary>
     public bool IsSingleEvent { get; init; }
+
+    public ImmutableArray<ServedFunction> Functions { get; init; } = [];
 }
 
 /// <summary>All that a backtest knows about one subject.</summary>
@@ -30,7 +32,7 @@ internal sealed record SubjectHistory(string Name, ImmutableArray<PastEvent> Eve
     /// <summary>What its real runs were told, in the order of their requests.</summary>
     public ImmutableArray<RecordedAnswer> Answers { get; init; } = [];
 
-    /// <summary>What read-only functions have answered during this backtest, by the keys of the requests.</summary>
+    /// <summary>Today's answers of read-only functions and rejections of arguments, by the requests' keys.</summary>
     public ImmutableArray<(Guid Request, HostResultData Result)> Today { get; init; } = [];
 
     /// <summary>Whether the node makes no further reads for it.</summary>
@@ -67,13 +69,19 @@ internal sealed record RecordedAnswer(
     /// <summary>The <see cref="NameOfRun"/> of a plain handler; empty for the subject's own instance.</summary>
     public string Run { get; init; } = "";
 
+    /// <summary>Whether the real program still waits for it.</summary>
+    public bool IsOpen { get; init; }
+
+    /// <summary>Its <see cref="RequestSummary.SignatureHash"/>.</summary>
+    public long SignatureHash { get; init; }
+
     public static string NameOfRun(string handler, string eventId) => $"{handler} {eventId}";
 
     public static long SizeOf(HostResultData? result) =>
         100 + ((result?.Value ?? result?.Exception)?.Length ?? 0) + (result?.Message.Length ?? 0);
 }
 
-/// <summary>A call of a read-only function that the node must make before a group can be finished.</summary>
+/// <summary>A host call that the node must make, or only check, before a group can be finished.</summary>
 internal sealed record WantedRead(string Subject, string Program, Guid Request, HostCallRequest.HostFunction Function);
 
 /// <param name="Subjects">In the order of the request. It is empty if reads are wanted.</param>
@@ -81,11 +89,15 @@ internal sealed record GroupOutcome(ImmutableArray<SubjectOutcome> Subjects)
 {
     public ImmutableArray<WantedRead> Reads { get; init; } = [];
 
+    /// <summary>The requests that were only listed. The outcome holds if the host accepts their arguments.</summary>
+    public ImmutableArray<WantedRead> Listed { get; init; } = [];
+
     /// <summary>The subjects outside the group for which its copies have published events.</summary>
     public ImmutableArray<string> Reached { get; init; } = [];
 
     public long Bytes =>
-        Reads.Sum(read => (long)read.Function.Arguments.Length) + Subjects.Sum(subject => subject.Bytes);
+        Reads.Concat(Listed).Sum(read => (long)read.Function.Arguments.Length + (read.Function.Signature?.Length ?? 0))
+        + Subjects.Sum(subject => subject.Bytes);
 }
 
 internal sealed record SubjectOutcome(
@@ -144,6 +156,7 @@ internal enum Excuse
     TodaysData,
     IncompleteHistory,
     OutdatedEvent,
+    PastOutage,
 }
 
 /// <summary>One group or one history has used up its share of a backtest.</summary>

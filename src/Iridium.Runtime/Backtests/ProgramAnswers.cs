@@ -22,7 +22,12 @@ internal sealed record ProgramAnswers(ImmutableArray<RecordedAnswer> Answers, bo
     public long Bytes => Answers.Sum(answer => RecordedAnswer.SizeOf(answer.Result));
 
     /// <summary>A journal has only the checksums of requests, so it is replayed to find their arguments.</summary>
-    public static ProgramAnswers Read(Func<ProgramContext> load, StoredHistory stored, CopyRunner copies)
+    public static ProgramAnswers Read(
+        Func<ProgramContext> load,
+        StoredHistory stored,
+        ImmutableArray<ServedFunction> functions,
+        CopyRunner copies
+    )
     {
         if (stored is { Snapshots: [], Entries: [] })
             return Unknown;
@@ -33,7 +38,7 @@ internal sealed record ProgramAnswers(ImmutableArray<RecordedAnswer> Answers, bo
             int first = segments.Count - 1;
             while (first > 0 && LeadsTo(segments[first - 1], segments[first]))
                 first--;
-            ProgramAnswers read = Of(new HistoryRecording(segments[first..], copies), segments[first]);
+            ProgramAnswers read = Of(new HistoryRecording(segments[first..], copies), segments[first], functions);
             return read.Bytes <= MaxBytes ? read : Unknown;
         }
         catch (Exception unreadable)
@@ -53,7 +58,11 @@ internal sealed record ProgramAnswers(ImmutableArray<RecordedAnswer> Answers, bo
         earlier.FinalRestore is not { Retry: null }
         && (earlier.Snapshot?.SequenceNr ?? 0) + earlier.Entries.Count == later.Snapshot?.SequenceNr;
 
-    private static ProgramAnswers Of(HistoryRecording recording, HistorySegment start)
+    private static ProgramAnswers Of(
+        HistoryRecording recording,
+        HistorySegment start,
+        ImmutableArray<ServedFunction> functions
+    )
     {
         List<RecordedAnswer> answers = [];
         bool isComplete = start.Snapshot is null;
@@ -70,23 +79,30 @@ internal sealed record ProgramAnswers(ImmutableArray<RecordedAnswer> Answers, bo
                     isComplete &= call.Event is not null || call.Sender == 0;
                     break;
                 case RecordedItem.Requested { Step: { Request.IsMessage: false } step }:
-                    answers.Add(Of(step, DateTimeOffset.UnixEpoch + TimeSpan.FromMicroseconds(microseconds)));
+                    answers.Add(
+                        Of(step, DateTimeOffset.UnixEpoch + TimeSpan.FromMicroseconds(microseconds), functions)
+                    );
                     break;
             }
         }
         return new([.. answers], isComplete);
     }
 
-    private static RecordedAnswer Of(RecordedStep step, DateTimeOffset at)
+    private static RecordedAnswer Of(RecordedStep step, DateTimeOffset at, ImmutableArray<ServedFunction> functions)
     {
         OutsideRequest request = step.Request;
         var delay = TimeSpan.FromMicroseconds(step.Result?.At - request.Operation?.StartedAt ?? 0);
+        var summary = new RequestSummary(request, functions);
         return new RecordedAnswer(
-            new RequestSummary(request).Key,
+            summary.Key,
             Causation.KeyOf(request.Cause, request.Operation?.Checksum ?? step.Result?.Request ?? 0, request.Kept),
             at,
             step.IsInterrupted ? null : step.Result!.ToData(),
             delay < MinDelay ? TimeSpan.Zero : delay
-        );
+        )
+        {
+            IsOpen = step is { Result: null, IsGivenUp: false },
+            SignatureHash = summary.SignatureHash,
+        };
     }
 }

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.IO.Hashing;
 using System.Text;
 using Iridium.Palladium.Debugging;
@@ -14,17 +15,20 @@ namespace Iridium.Runtime.Backtests;
 internal sealed class RequestSummary
 {
     private readonly OutsideRequest _request;
+    private readonly ServedFunction? _served;
 
     /// <summary>The arguments of a host function by their names or positions; null for any other request.</summary>
     private readonly OrderedDictionary<string, Value>? _arguments;
 
-    public RequestSummary(OutsideRequest request)
+    public RequestSummary(OutsideRequest request, ImmutableArray<ServedFunction> functions)
     {
         _request = request;
+        if (request.HostFunction is { Target: null })
+            _served = functions.FirstOrDefault(one => one.Names.Contains(request.Function));
         if (request.HostFunction is { } function && CallPreview.Read(function.Arguments) is { IsBound: true } given)
             _arguments = ByName(function, CallPreview.ItemsOf(given));
         var hash = new XxHash128();
-        hash.Append(Encoding.UTF8.GetBytes($"{request.Name}\n"));
+        hash.Append(Encoding.UTF8.GetBytes($"{_served?.Names[0] ?? request.Name}\n"));
         hash.Append(request.Target.Span);
         if (_arguments is null)
             hash.Append(request.Arguments.Span);
@@ -39,6 +43,9 @@ internal sealed class RequestSummary
     /// <summary>Equal for equal requests, such as <c>charge(5)</c> and <c>await call(charge, cents=5)</c>.</summary>
     public Guid Key { get; }
 
+    /// <summary>Differs between versions that were compiled against different forms of its host function.</summary>
+    public long SignatureHash => (long)Call.HashOf(_request.HostFunction?.Signature ?? "", []);
+
     /// <summary>The name under which it is counted. The instances of another deployment share one.</summary>
     public string Function =>
         Excerpt.Of(
@@ -47,7 +54,7 @@ internal sealed class RequestSummary
                 { Program: [_, ..] program } => $"{program.Split('/')[0]}.{_request.Function}",
                 { HostFunction: null } => _request.Function[ProgramsModule.Prefix.Length..],
                 { Function: HttpLibrary.SendFunction } => $"http.{ArgumentAt(0).String?.ToLowerInvariant()}",
-                _ => _request.Function,
+                _ => _served?.Names[0] ?? _request.Function,
             }
         );
 
@@ -64,7 +71,9 @@ internal sealed class RequestSummary
 
     private Value ArgumentAt(int index) => _arguments?.Values.ElementAtOrDefault(index) ?? default;
 
-    private static OrderedDictionary<string, Value> ByName(HostCallRequest.HostFunction function, Value[] given)
+    private string CurrentNameOf(string parameter) => _served?.CurrentNameOf(parameter) ?? parameter;
+
+    private OrderedDictionary<string, Value> ByName(HostCallRequest.HostFunction function, Value[] given)
     {
         DeclaredParameter[] declared =
         [
@@ -73,15 +82,19 @@ internal sealed class RequestSummary
         Value[] positional = function.IsArranged ? given : CallPreview.ItemsOf(given.FirstOrDefault());
         OrderedDictionary<string, Value> arguments = [];
         foreach ((int index, Value value) in positional.Index().Where(one => one.Item.IsBound))
-            arguments[index < declared.Length ? declared[index].Name : $"{index}"] = value;
+            arguments[index < declared.Length ? CurrentNameOf(declared[index].Name) : $"{index}"] = value;
         if (!function.IsArranged && given is [_, { Ref: DictObject named }])
         {
             foreach (int index in named.Indexes)
-                arguments[named.KeyAt(index).String ?? ""] = named.ItemAt(index);
+                arguments[CurrentNameOf(named.KeyAt(index).String ?? "")] = named.ItemAt(index);
         }
         // A stub passes its literal defaults, and call() bypasses the stub.
-        foreach (DeclaredParameter parameter in declared.Where(one => one.Literal.IsBound))
-            arguments.TryAdd(parameter.Name, parameter.Literal);
+        // The host adds those of parameters that are newer than the version.
+        IEnumerable<DeclaredParameter> today =
+            from one in _served?.Parameters ?? []
+            select new DeclaredParameter(one.Names[0], IsRest: false, Default: one.Default);
+        foreach (DeclaredParameter parameter in declared.Concat(today).Where(one => one.Literal.IsBound))
+            arguments.TryAdd(CurrentNameOf(parameter.Name), parameter.Literal);
         return arguments;
     }
 }

@@ -35,6 +35,9 @@ internal sealed class SubjectTrace(SubjectHistory history)
     /// <summary>How often it has published each event, which makes the ids of equal ones differ.</summary>
     public Dictionary<Guid, int> Published { get; } = [];
 
+    /// <summary>The real calls whose errors a copy was given, with that copy and the time.</summary>
+    public Dictionary<Guid, (string Program, DateTimeOffset At)> Outages { get; } = [];
+
     public bool SawToday { get; set; }
 
     /// <summary>When it became inconclusive; otherwise null.</summary>

@@ -33,6 +33,7 @@ internal sealed class VersionComparison(
             return new GroupOutcome([]) { Reads = reads };
         return new GroupOutcome([.. Compare(before, after)])
         {
+            Listed = [.. after.Listed.Concat(before?.Listed ?? []).DistinctBy(one => (one.Subject, one.Request))],
             Reached = [.. after.Reached.Union(before?.Reached ?? [])],
         };
     }
@@ -72,6 +73,10 @@ internal sealed class VersionComparison(
         var known = (was?.Failures ?? [])
             .GroupBy(one => one.Trigger)
             .ToDictionary(same => same.Key, same => same.ToList());
+        // A request that differs from the real one is listed as successful, although the outage would have hit it too.
+        var outages = now
+            .Outages.ExceptBy(was?.Outages.Keys.AsEnumerable() ?? [], one => one.Key)
+            .ToLookup(one => one.Value.Program, one => one.Value.At);
         foreach (TracedFailure failure in now.Failures)
         {
             List<TracedFailure> candidates = known.GetValueOrDefault(failure.Trigger, []);
@@ -84,6 +89,8 @@ internal sealed class VersionComparison(
                 was is null ? Excuse.FirstVersion
                 : match >= 0 ? Excuse.FailsAlready
                 : failure.At > was.StoppedAt ? Excuse.CurrentUnknown
+                : failure.At > now.StoppedAt && !failure.Description.IsPlain ? Excuse.IncompleteHistory
+                : outages[failure.Description.Program].Any(at => at <= failure.At) ? Excuse.PastOutage
                 : failure.Description.Excuse;
             yield return failure.Description with
             {

@@ -234,10 +234,6 @@ internal sealed class EventGate(
         }
     }
 
-    /// <summary>Returns why a version's handlers would not get an event; null if they would.</summary>
-    public static string? FindMismatch(VerifiedImage image, StoredEvent stored) =>
-        Fit(image, ArgumentsOf(stored, image), stored.Signature).Mismatch;
-
     /// <summary>Returns a handler's arguments as a version knows them, or else how they differ from that.</summary>
     /// <remarks>The call keeps the original event, because a retry can begin it on another version.</remarks>
     public static (ReadOnlyMemory<byte> Arguments, string? Mismatch) Fit(

@@ -108,7 +108,7 @@ internal sealed partial class StoredEvent
     /// <param name="salt">Makes the keys differ from those of an earlier event that has had the same id.</param>
     public IEnumerable<EventRoute> Route(string deployment, IEnumerable<Handler> handlers, long salt) =>
         handlers
-            .Where(handler => IsFor(deployment, handler) && !HealthEvents.Skips(this, deployment))
+            .Where(handler => IsFor(deployment, handler))
             .DistinctBy(handler => handler.Function)
             .Select(handler =>
             {
@@ -133,7 +133,7 @@ internal sealed partial class StoredEvent
 
     public bool IsFor(string deployment, Handler handler) =>
         handler.Times is null
-            ? !IsOccurrence && EventNames.Matches(handler.Pattern, Type)
+            ? !IsOccurrence && EventNames.Matches(handler.Pattern, Type) && !HealthEvents.Skips(this, deployment)
             : Source == SourceOfSchedule(deployment, handler.Function);
 
     private string DescribeLoop(EventRoute route) =>

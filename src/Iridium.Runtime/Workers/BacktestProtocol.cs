@@ -4,7 +4,8 @@ using Iridium.Runtime.Backtests;
 namespace Iridium.Runtime.Workers;
 
 /// <summary>Replays histories to list what they asked and were told. The answer is <see cref="AnswersRead"/>.</summary>
-internal sealed record ReadAnswers(ImmutableArray<RecordedHistory> Programs) : WorkerRequest;
+internal sealed record ReadAnswers(ImmutableArray<RecordedHistory> Programs, ImmutableArray<ServedFunction> Functions)
+    : WorkerRequest;
 
 /// <param name="Programs">Those of the first programs, and at least one.</param>
 internal sealed record AnswersRead(ImmutableArray<ProgramAnswers> Programs) : CopyResponse;

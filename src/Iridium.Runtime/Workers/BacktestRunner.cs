@@ -19,7 +19,8 @@ internal sealed class BacktestRunner(ImageCache images, CopyRunner copies)
         new([
             .. TakeSome(
                 request.Programs,
-                history => ProgramAnswers.Read(() => images.ContextOf(history), history.Stored, copies),
+                history =>
+                    ProgramAnswers.Read(() => images.ContextOf(history), history.Stored, request.Functions, copies),
                 answers => answers.Bytes
             ),
         ]);

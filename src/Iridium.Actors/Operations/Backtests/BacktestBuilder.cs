@@ -150,6 +150,7 @@ internal sealed class BacktestBuilder(bool hasCurrent, Func<DraftFailure, Record
             Excuse.TodaysData => "today's data may be the cause",
             Excuse.IncompleteHistory => "the subject's history is incomplete",
             Excuse.OutdatedEvent => "the event's type has changed since",
+            Excuse.PastOutage => "a request really failed then, and the current version does not repeat it",
             _ => null,
         };
         return new(first.Location, first.Error, subject, same.Sum(one => (long)one.Failure.Runs), excuse)

@@ -5,7 +5,7 @@ using Iridium.Runtime.Backtests;
 namespace Iridium.Actors.Operations;
 
 /// <summary>The logged events that concern either version of a deployment, by subject.</summary>
-/// <param name="Subjects">The most recent comes first.</param>
+/// <param name="Subjects">The most recent comes first, and that of the schedules last.</param>
 /// <param name="Events">Those of each subject, the oldest first.</param>
 internal sealed record BacktestLog(string[] Subjects, ILookup<string, EventOutline> Events)
 {
@@ -51,7 +51,9 @@ internal sealed record BacktestLog(string[] Subjects, ILookup<string, EventOutli
         if (handlers.Any(handler => handler.Times is not null))
             start = Shorten(FindRealStart(candidate, events) ?? oldest, now, handlers);
         events.RemoveAll(logged => logged.Header.IsOccurrence && logged.Header.At <= start);
-        IEnumerable<string> subjects = events.Select(SubjectOf).Union(start is null ? [] : [SubjectHistory.NoSubject]);
+        // A frequent schedule is always recent, and reading its histories could use up the time of all other subjects.
+        string[] last = start is null ? [] : [SubjectHistory.NoSubject];
+        IEnumerable<string> subjects = events.Select(SubjectOf).Except(last).Concat(last);
         return new([.. subjects], Enumerable.Reverse(events).ToLookup(SubjectOf))
         {
             SchedulesStart = start,

@@ -31,6 +31,9 @@ internal sealed class Backtester : IDisposable
     /// <summary>Each round answers one more read of each copy, and runs its group from the start.</summary>
     private const int MaxRounds = 200;
 
+    /// <summary>A subject with this many of today's answers gets no further rejections of arguments.</summary>
+    private const int MaxRejections = 1000;
+
     /// <summary>With the 20 seconds for instances, a plan ends before its HTTP request times out.</summary>
     private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(25);
 
@@ -98,7 +101,7 @@ internal sealed class Backtester : IDisposable
             {
                 foreach (string[][] batch in Batch(groups, log))
                 {
-                    SubjectHistory[] subjects = await LoadAsync([.. batch.SelectMany(group => group)], log)
+                    SubjectHistory[] subjects = await LoadAsync(settings, [.. batch.SelectMany(group => group)], log)
                         .ConfigureAwait(false);
                     await RunAsync(settings, [.. batch], subjects).ConfigureAwait(false);
                 }
@@ -113,7 +116,7 @@ internal sealed class Backtester : IDisposable
         BacktestSettings settings = await SettingsAsync(end).ConfigureAwait(false) with { IsSingleEvent = true };
         await WithinBudgetAsync(async () =>
             {
-                SubjectHistory subject = (await LoadAsync(log.Subjects, log).ConfigureAwait(false))[0];
+                SubjectHistory subject = (await LoadAsync(settings, log.Subjects, log).ConfigureAwait(false))[0];
                 IEnumerable<PastEvent> caused = subject.Events.Where(past =>
                     past.Cause is not null && past.Number != only.Number
                 );
@@ -157,7 +160,10 @@ internal sealed class Backtester : IDisposable
     {
         Tenant owner = await _node.Tenants.GetAsync(_deployment.Tenant).ConfigureAwait(false);
         HostFunctions host = await _node.Hosts.GetAsync(owner).ConfigureAwait(false);
-        return new(owner.Name, owner.ProgramLimits, _node.RuntimeOptions, [.. host.ReadOnlyNames], end);
+        return new(owner.Name, owner.ProgramLimits, _node.RuntimeOptions, [.. host.ReadOnlyNames], end)
+        {
+            Functions = ServedFunction.ListOf(host),
+        };
     }
 
     private async Task WithinBudgetAsync(Func<Task> run)
@@ -179,15 +185,18 @@ internal sealed class Backtester : IDisposable
         }
     }
 
-    private async Task<SubjectHistory[]> LoadAsync(string[] names, BacktestLog log)
+    private async Task<SubjectHistory[]> LoadAsync(BacktestSettings settings, string[] names, BacktestLog log)
     {
         long[] numbers = [.. names.SelectMany(name => log.Events[name]).Select(logged => logged.Number)];
         var whole = (await _queries.ReadAsync(numbers).WaitAsync(_stop.Token).ConfigureAwait(false)).ToDictionary();
         SubjectHistory[] subjects = Array.ConvertAll(names, name => new SubjectHistory(name, [.. EventsOf(name)])
         {
             SchedulesStart = name == SubjectHistory.NoSubject ? log.SchedulesStart : null,
+            IsIncomplete = log.Events[name].Any(logged => !whole.ContainsKey(logged.Number)),
         });
-        subjects = await _answers.AddToAsync(subjects, log.Events, _stop.Token).ConfigureAwait(false);
+        subjects = await _answers
+            .AddToAsync(subjects, log.Events, settings.Functions, _stop.Token)
+            .ConfigureAwait(false);
         foreach (SubjectHistory subject in subjects)
         {
             _links.Add(subject);
@@ -225,6 +234,11 @@ internal sealed class Backtester : IDisposable
             List<string[]> repeated = [];
             foreach ((string[] group, GroupOutcome outcome) in groups.Zip(run.Groups))
             {
+                if (await RejectArgumentsAsync(outcome.Listed, subjects).ConfigureAwait(false))
+                {
+                    repeated.Add(group);
+                    continue;
+                }
                 Add([.. group.Select(name => subjects[name])], outcome);
                 rounds[group] = rounds.GetValueOrDefault(group) + 1;
                 if (outcome.Reads.IsEmpty || subjects[group[0]].IsOutOfReads)
@@ -254,6 +268,35 @@ internal sealed class Backtester : IDisposable
         }
     }
 
+    /// <summary>Only the node has the types of the parameters, so a worker cannot check them.</summary>
+    /// <returns>Whether a request has got an error, with which its group must run again.</returns>
+    private async Task<bool> RejectArgumentsAsync(
+        ImmutableArray<WantedRead> listed,
+        Dictionary<string, SubjectHistory> subjects
+    )
+    {
+        Tenant owner = await _node.Tenants.GetAsync(_deployment.Tenant).ConfigureAwait(false);
+        HostFunctions host = await _node.Hosts.GetAsync(owner).ConfigureAwait(false);
+        bool isRejected = false;
+        foreach (WantedRead request in listed)
+        {
+            _stop.Token.ThrowIfCancellationRequested();
+            if (
+                request.Function.Target is not null
+                || !subjects.TryGetValue(request.Subject, out SubjectHistory? subject)
+            )
+                throw TenantCopies.Impossible("it lists a request that is not of the backtest");
+            if (
+                subject.Today.Length >= MaxRejections
+                || HostCalls.CheckArguments(host, request.Function) is not { } error
+            )
+                continue;
+            subjects[request.Subject] = subject with { Today = subject.Today.Add((request.Request, error)) };
+            isRejected = true;
+        }
+        return isRejected;
+    }
+
     /// <returns>False if the answers are too large for a request.</returns>
     private async Task<bool> TryReadAsync(
         ImmutableArray<WantedRead> reads,
@@ -270,6 +313,7 @@ internal sealed class Backtester : IDisposable
         {
             if (!group.Contains(read.Subject) || read.Program.Split('/')[0] != _deployment.Name)
                 throw TenantCopies.Impossible("it reads for a program that is not in the backtest");
+            CallAdmission.ThrowIfSuspended(owner);
             HostResultData result = await _node
                 .Functions.ReadAsync(owner, grants, read.Program, read.Function, _stop.Token)
                 .ConfigureAwait(false)

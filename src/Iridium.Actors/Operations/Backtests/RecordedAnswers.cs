@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Iridium.Actors.Node;
 using Iridium.Actors.Store;
 using Iridium.Runtime.Backtests;
@@ -20,11 +21,12 @@ internal sealed class RecordedAnswers(ProgramId deployment, NodeServices node, P
     public async Task<SubjectHistory[]> AddToAsync(
         SubjectHistory[] subjects,
         ILookup<string, EventOutline> log,
+        ImmutableArray<ServedFunction> functions,
         CancellationToken cancellationToken
     )
     {
         List<Source> sources = await FindAsync(subjects, log).WaitAsync(cancellationToken).ConfigureAwait(false);
-        List<ProgramAnswers> answers = await ReadAsync(sources, cancellationToken).ConfigureAwait(false);
+        List<ProgramAnswers> answers = await ReadAsync(sources, functions, cancellationToken).ConfigureAwait(false);
         var found = sources
             .Select((source, index) => (source, answers.ElementAtOrDefault(index) ?? new([], IsComplete: false)))
             .ToLookup(one => one.source.Subject);
@@ -48,11 +50,12 @@ internal sealed class RecordedAnswers(ProgramId deployment, NodeServices node, P
             IEnumerable<RecordedAnswer> kept = read.Answers.Where(answer =>
                 !isOlder || answer.At > start?.AddMilliseconds(-1)
             );
-            answers.AddRange(kept.Select(answer => answer with { Run = run }));
+            bool hasEnded = program.State.Status.IsFinal;
+            answers.AddRange(kept.Select(answer => answer with { Run = run, IsOpen = answer.IsOpen && !hasEnded }));
             if (run is "")
                 subject = subject with
                 {
-                    IsIncomplete = isOlder || !read.IsComplete,
+                    IsIncomplete = subject.IsIncomplete || isOlder || !read.IsComplete,
                     ClosedFailures = program.DismissedFailures,
                 };
         }
@@ -98,7 +101,11 @@ internal sealed class RecordedAnswers(ProgramId deployment, NodeServices node, P
     }
 
     /// <returns>The answers of as many of the first programs as there is room for.</returns>
-    private async Task<List<ProgramAnswers>> ReadAsync(List<Source> sources, CancellationToken cancellationToken)
+    private async Task<List<ProgramAnswers>> ReadAsync(
+        List<Source> sources,
+        ImmutableArray<ServedFunction> functions,
+        CancellationToken cancellationToken
+    )
     {
         List<ProgramAnswers> answers = [];
         List<RecordedHistory> loaded = [];
@@ -114,7 +121,7 @@ internal sealed class RecordedAnswers(ProgramId deployment, NodeServices node, P
                 loaded.Add(await LoadAsync(next).WaitAsync(cancellationToken).ConfigureAwait(false));
             }
             AnswersRead read = await copies
-                .AskAsync<AnswersRead>(_ => new ReadAnswers([.. loaded]))
+                .AskAsync<AnswersRead>(_ => new ReadAnswers([.. loaded], functions))
                 .ConfigureAwait(false);
             if (read.Programs.IsEmpty || read.Programs.Length > loaded.Count)
                 throw TenantCopies.Impossible("it has read other histories than it was given");

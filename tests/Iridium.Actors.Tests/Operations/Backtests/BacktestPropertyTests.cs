@@ -8,6 +8,18 @@ namespace Iridium.Actors.Tests.Operations.Backtests;
 /// <summary>Generated scripts really handle generated events for days, and are then backtested.</summary>
 public sealed class BacktestPropertyTests
 {
+    private const string Helpers = """
+        total = 0
+        def later(subject): mail(subject, f'timer {total}')
+        async def wait_for_change(seconds):
+            before = total
+            try:
+                async with asyncio.timeout(seconds): await until(lambda: total != before)
+            except TimeoutError: return 'timed out'
+            return 'changed'
+
+        """;
+
     /// <summary>Handlers cause only events of later types, so that no script loops.</summary>
     private static readonly string[] Types = ["issued", "paid", "voided", "noted"];
 
@@ -50,7 +62,7 @@ public sealed class BacktestPropertyTests
     {
         string[] outward =
         [
-            "import kv; kv.set('a', kv.get('a', 0))",
+            "import kv; kv.set('a', kv.get('a', 0) + 1)",
             "send(instance('audit').note)",
             "instance('audit').note()",
             "end(instance('audit'))",
@@ -72,6 +84,8 @@ public sealed class BacktestPropertyTests
         }
 
         Assert.Equal(before, await DescribeAsync(app));
+        await app.DeployAsync("import kv\ndef read(): return kv.get('a', 0)", new() { SkipPlan = true });
+        Assert.Equal(0, await app.Client.GetProgram(InvoicingApplication.Name, "reader").Call<int>("read"));
     }
 
     /// <summary>Counts the calls of the host and the rows that any event, call or commit would add.</summary>
@@ -107,20 +121,21 @@ public sealed class BacktestPropertyTests
     /// </remarks>
     private static string Generate(Random random)
     {
-        var script = new StringBuilder("total = 0\ndef later(subject): mail(subject, f'timer {total}')\n");
+        var script = new StringBuilder(Helpers);
         foreach ((int index, string type) in Types.Index())
         {
-            string form = Choose("", ", per='subject'", ", per='subject'");
+            string form = Choose("", ", per='subject'", ", per='subject'", ", per='subject', serial=True");
             string ending = index switch
             {
                 < 2 => Choose(
                     "pass",
                     "void(who)",
+                    "end(me())",
                     "void(who + 'x')",
                     "publish('noted', event.data, subject=who + 'y')"
                 ),
                 2 => Choose("pass", "publish('noted', event.data, subject=who)"),
-                _ => "pass",
+                _ => Choose("pass", "end(me())"),
             };
             string[] body =
             [
@@ -148,6 +163,7 @@ public sealed class BacktestPropertyTests
                 "mail(who, str(12 // event.data.amount))",
                 $"await asyncio.sleep({random.Next(100, 150_000)})",
                 $"await asyncio.sleep({random.Next(100, 150_000)})",
+                $"mail(who, await wait_for_change({random.Next(100, 150_000)}))",
                 $"send(later, who, after={random.Next(100, 150_000)})"
             );
     }

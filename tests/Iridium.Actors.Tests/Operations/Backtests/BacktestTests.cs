@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Iridium.Actors.Store;
 using Microsoft.Extensions.DependencyInjection;
 using static Iridium.Actors.Tests.Operations.Backtests.InvoicingApplication;
 
@@ -360,6 +361,132 @@ public sealed class BacktestTests : IAsyncLifetime
         Assert.Equal(BacktestStepKind.Omitted, (await RunAsync(Script, "iridium.schedule"))[^1].Kind);
         await Assert.ThrowsAsync<ArgumentException>(() => RunAsync(Script, "webhook.shop"));
         await Assert.ThrowsAsync<ArgumentException>(() => RunAsync(Script, "unknown"));
+    }
+
+    [Fact]
+    public async Task Run_makes_samples_of_health_events()
+    {
+        const string Script = "@on('iridium.*')\ndef alert(event): print(*event.data.values())";
+
+        Assert.Equal("sample sample ValueError sample.py 1", (await RunAsync(Script, ""))[1].Text);
+        foreach (string type in EventNames.HealthTypes)
+            Assert.Equal("7", (await RunAsync(Script, type, JsonElement.Parse("""{"id": 7}""")))[1].Text);
+    }
+
+    [Fact]
+    public async Task The_events_about_a_deployments_own_health_are_not_counted()
+    {
+        await _app.DeployAsync(Plain("1 / 0"));
+        await _app.PublishAsync("issued", "a");
+        await TestNode.Until(async () =>
+            await _app.Client.ListEventsAsync(new() { Type = EventNames.Failing }).AnyAsync()
+        );
+
+        Assert.Equal(1, (await _app.BacktestAsync("@on('iridium.*')\ndef alert(event): pass")).Events);
+    }
+
+    [Fact]
+    public async Task Schedules_come_after_all_other_subjects()
+    {
+        await _app.DeployAsync(Plain("mail('a')") + "\n@on(every=3600)\ndef report(event): mail('boss')");
+        await _app.PublishAsync("issued", "a");
+        await _app.AdvanceAsync(TimeSpan.FromHours(1));
+
+        Assert.Equal<string>(["a", "(no subject)"], (await _app.BacktestAsync("")).ChangedSubjects);
+    }
+
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task A_copy_that_still_waits_for_an_interrupted_request_is_inconclusive(bool isDisabled)
+    {
+        await _app.DeployAsync(
+            Plain(
+                "try: await asyncio.wait_for(call(refund), DAY)\n    except TimeoutError: await asyncio.sleep(9 * DAY)"
+            )
+        );
+        await _app.PublishAsync("issued", "a");
+        string draft = Plain("await call(refund)");
+
+        Backtest waiting = await _app.BacktestAsync(draft);
+        if (isDisabled)
+            await _app.Rules.SetStateAsync(DeploymentState.Disabled);
+        await _app.AdvanceAsync(TimeSpan.FromDays(2));
+        Backtest interrupted = await _app.BacktestAsync(draft);
+
+        Assert.Equal(
+            (0, 1, 0),
+            (waiting.Draft.Inconclusive, interrupted.Draft.Inconclusive, interrupted.Current!.Inconclusive)
+        );
+    }
+
+    [Fact]
+    public async Task No_function_is_called_once_the_tenant_is_suspended()
+    {
+        await _app.PublishAsync("issued", "a");
+        await _app.PublishAsync("issued", "a");
+        _app.IsPaid = _ => Tenants.SuspendAsync(_app.Client.Tenant).Wait(TestNode.Patience);
+
+        await Assert.ThrowsAsync<TenantSuspendedException>(() => _app.PlanAsync(Plain("is_paid(event.id)")));
+
+        Assert.Single(_app.Reads);
+    }
+
+    [Fact]
+    public async Task An_event_that_is_removed_during_the_backtest_makes_its_subject_incomplete()
+    {
+        const string Script = """
+            due = []
+            @on("issued", per="subject")
+            def issue(event): due.append(1)
+            @on("paid", per="subject")
+            def pay(event): due.clear()
+            @on("asked")
+            def ask(event): is_paid("b")
+            """;
+        await _app.PublishAsync("issued", "a");
+        await _app.PublishAsync("paid", "a");
+        // These fill the first batch, whose read removes an event of the second.
+        for (int count = 0; count < 10; count++)
+            await _app.PublishAsync("asked", "b");
+        await _app.DeployAsync(Script);
+        (_, ProgramStore store) = await _app.Services.GetRequiredService<ClientContext>().GetStoreAsync(default);
+        _app.IsPaid = _ =>
+            store.Database.DeleteAsync($"DELETE FROM iridium_event WHERE type = {"issued"}").Wait(TestNode.Patience);
+
+        Backtest backtest = await _app.BacktestAsync(Script.Replace("clear", "pop"));
+
+        Assert.Contains("incomplete", Assert.Single(backtest.Failures).Excuse);
+    }
+
+    [Fact]
+    public async Task A_listed_request_fails_if_the_host_would_reject_its_arguments()
+    {
+        await _app.DeployAsync(Plain("pass"));
+        await _app.PublishAsync("issued", "a");
+
+        foreach (
+            string line in (string[])["mail('a', event.data.amount)", "print(await call(charge, event.data.amount))"]
+        )
+        {
+            var rejected = await Assert.ThrowsAsync<DeploymentRejectedException>(() =>
+                _app.DeployAsync(Plain($"mail('a'); {line}"))
+            );
+            Assert.Matches("would newly fail.*TypeError.*must be str, not int", rejected.Message);
+        }
+        Assert.Empty(_app.Effects);
+    }
+
+    [Fact]
+    public async Task A_past_outage_counts_only_if_both_versions_meet_it()
+    {
+        await _app.DeployAsync(Plain("try: mail('a')\n    except Exception: pass"));
+        _app.IsDown = true;
+        await _app.PublishAsync("issued", "a");
+
+        Backtest unguarded = await _app.BacktestAsync(Plain("mail('a')"));
+        await _app.DeployAsync(Plain("mail('a', 'another text')"));
+        Backtest reverted = await _app.BacktestAsync(Plain("mail('a')"));
+
+        Assert.Equal((1, 1, 0), (unguarded.NewlyFailingRuns, reverted.Draft.Failed, reverted.NewlyFailingRuns));
     }
 
     private IIridiumTenants Tenants => _app.Services.GetRequiredService<IIridiumTenants>();

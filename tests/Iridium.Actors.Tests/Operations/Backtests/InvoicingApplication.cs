@@ -12,7 +12,7 @@ internal sealed class InvoicingApplication : IAsyncDisposable
 
     private const string Prelude = """
         import asyncio, random, time
-        from books import charge, is_paid, mail, void
+        from books import charge, is_paid, mail, refund, void
         from iridium import call, end, http, instance, me, on, publish, send, until
         DAY = 86400
 
@@ -38,6 +38,8 @@ internal sealed class InvoicingApplication : IAsyncDisposable
     public ConcurrentQueue<(DateTimeOffset At, string Text)> Effects { get; } = [];
 
     public ConcurrentQueue<string> Reads { get; } = [];
+
+    public bool IsDown { get; set; }
 
     public Func<string, bool> IsPaid { get; set; } = _ => false;
 
@@ -81,6 +83,7 @@ internal sealed class InvoicingApplication : IAsyncDisposable
                 Note($"books.charge('{invoice}')");
                 return Interlocked.Increment(ref _receipts);
             })
+            .Add("books.refund", () => true, new HostFunctionOptions { RequiresApproval = true })
             .Add("books.void", async (string invoice) =>
             {
                 Note($"books.void('{invoice}')");
@@ -96,5 +99,10 @@ internal sealed class InvoicingApplication : IAsyncDisposable
                 new HostFunctionOptions { IsReadOnly = true }
             );
 
-    private void Note(string text) => Effects.Enqueue((_host.Clock.UtcNow, text));
+    private void Note(string text)
+    {
+        if (IsDown)
+            throw new IOException("The server is down.");
+        Effects.Enqueue((_host.Clock.UtcNow, text));
+    }
 }

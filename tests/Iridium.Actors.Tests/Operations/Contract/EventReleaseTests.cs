@@ -21,6 +21,7 @@ public sealed class EventReleaseTests : IAsyncLifetime
     private readonly TestStore _store = new();
     private readonly Channel<string> _notes = Channel.CreateUnbounded<string>();
     private TestNode? _node;
+    private string _echoName = "echo";
 
     private enum State
     {
@@ -51,6 +52,8 @@ public sealed class EventReleaseTests : IAsyncLifetime
         int Added,
         decimal Fee = 1.5m
     );
+
+    private sealed record Moved([FormerName("Email")] string Contact, decimal Amount, State State);
 
     private sealed record Cents(string Email, long Amount, State State);
 
@@ -165,11 +168,109 @@ public sealed class EventReleaseTests : IAsyncLifetime
         Assert.Equal(["Open", "Paid"], await Client.GetProgram("old").Call<string[]>("run"));
     }
 
+    [Fact]
+    public async Task Events_are_checked_without_the_grant_of_host()
+    {
+        await ReleaseAsync<Moved>();
+        await _node!.Tenants.SetGrantsAsync(Client.Tenant, new Grants { HostModules = ["kv"] });
+        const string Script = "from iridium import on\n@on('issued')\ndef see(event): print(event.data.email)";
+
+        await Assert.ThrowsAsync<InvalidScriptException>(() => DeployAsync("a", Script.Replace("email", "amuont")));
+        Assert.Empty((await DeployAsync("b", Script)).Warnings);
+        Assert.Single((await DeployAsync("c", Script.Replace("issued", "isued"))).Warnings);
+    }
+
+    [Fact]
+    public async Task A_former_name_is_no_key_and_stays_an_attribute_when_fields_are_added()
+    {
+        await ReleaseAsync<Moved>();
+        string script =
+            Handler("note(event.data.email)")
+            + "\n    if not event.id: print(event.data['email'], event.data.get('email'))";
+        Deployment deployed = await DeployAsync("old", script);
+
+        await ReleaseAsync<Renamed>();
+
+        Assert.Equal(2, deployed.Warnings.Count(warning => warning.Hint == "it is now named 'contact'"));
+        Assert.Equal("b", await HandleAsync(new Renamed("b", 3, RenamedState.Paid, 0)));
+    }
+
+    [Fact]
+    public async Task An_outdated_event_does_not_stop_the_repair_and_a_rollback_to_its_form_is_rejected()
+    {
+        const string Script = """
+            from iridium import on
+            due = {}
+            @on("issued", per="subject")
+            def issue(event): due["total"] = event.data.amount
+            @on("paid", per="subject")
+            def pay(event): print(due["total"])
+            """;
+        await ReleaseAsync<First>();
+        await Client.PublishAsync(new IridiumEvent("issued", new First("a", 2, State.Open)) { Subject = "a" });
+        await Client.PublishAsync(new IridiumEvent("paid", 0) { Subject = "a" });
+        await DeployAsync("old", Script);
+        await ReleaseAsync<Cents>();
+
+        Deployment repaired = await Client.DeployAsync(
+            "old",
+            new ProgramSource(Script.Replace(".amount", ".amount / 100"), "old.py")
+        );
+        DeploymentHandle handle = Client.GetDeploymentHandle("old");
+        var rejected = await Assert.ThrowsAsync<DeploymentRejectedException>(() => handle.RollbackAsync());
+
+        Assert.Equal(1, repaired.Plan!.Backtest!.Draft.Inconclusive);
+        Assert.Contains("from Decimal to int", rejected.Message);
+        Assert.Equal(3, (await handle.RollbackAsync(new() { AllowFailures = true })).Version);
+    }
+
+    [Fact]
+    public async Task A_backtest_repeats_the_answer_of_an_earlier_release_only_if_it_fits_the_draft()
+    {
+        await ReleaseAsync<First>(echo: () => new First("a", 2, State.Open));
+        await DeployAsync("old", Handler("note(echo().email)"));
+        await HandleAsync(new First("a", 2, State.Open));
+
+        await ReleaseAsync<First>(echo: () => new Renamed("today", 3, RenamedState.Paid, 0));
+        Backtest renamed = await BacktestAsync("note(echo()['contact'])");
+        Backtest added = await BacktestAsync("print(echo().added)");
+        await ReleaseAsync<First>(echo: () => new Cents("today", 300, State.Open));
+        Backtest cents = await BacktestAsync("print(echo().amount)");
+
+        Assert.Equal((0, 0, 0), (renamed.Draft.Failed, renamed.Draft.Inconclusive, renamed.ChangedSubjects.Length));
+        Assert.Equal((0, 1), (added.Draft.Failed, added.Draft.Inconclusive));
+        Assert.Equal((0, 1), (cents.Draft.Failed, cents.Draft.Inconclusive));
+    }
+
+    [Fact]
+    public async Task A_backtest_recognizes_a_request_after_renames_and_a_new_optional_parameter()
+    {
+        await ReleaseAsync<First>(echo: (string text) => text);
+        await DeployAsync("old", Handler("note(echo('a'))"));
+        await HandleAsync(new First("a", 2, State.Open));
+        _echoName = "repeat";
+        await ReleaseAsync<First>(
+            echo: [FormerName("echo")]
+            ([FormerName("text")] string words, int times = 1) => words
+        );
+
+        Backtest backtest = await BacktestAsync("note(repeat('a'))");
+
+        Assert.Equal((0, 0), (backtest.Draft.Inconclusive, backtest.ChangedSubjects.Length));
+        Assert.Equal(1, backtest.Current!.Effects["host.repeat"]);
+    }
+
+    private string Handler(string line) =>
+        $"from host import {_echoName}, note\nfrom iridium import on\n@on('issued')\ndef see(event):\n    {line}";
+
+    private async Task<Backtest> BacktestAsync(string line) =>
+        (await Client.GetDeploymentHandle("old").PlanAsync(new ProgramSource(Handler(line), "old.py"))).Backtest!;
+
     private void Register<T>(IIridiumBuilder iridium, string declared, Delegate? echo = null) =>
         iridium
             .AddEvent<T>(declared)
             .AddHostFunctions(host =>
-                host.Add("note", (string text) => _notes.Writer.TryWrite(text)).Add("echo", echo ?? (() => 0))
+                host.Add("note", (string text) => _notes.Writer.TryWrite(text)).Add(_echoName, echo ?? (() => 0))
             );
 
     private async Task ReleaseAsync<T>(string declared = "issued", Delegate? echo = null)
