@@ -317,6 +317,13 @@ public sealed class StoreOptions
     /// </summary>
     [Range(2, int.MaxValue)]
     public int KeptVersions { get; set; } = 10;
+
+    /// <summary>
+    /// How many ids a tenant keeps, outside its quotas, after their events have left the log. Each of its webhooks
+    /// keeps another tenth of this. An event that is repeated after its id has been removed runs again.
+    /// </summary>
+    [Range(10, int.MaxValue)]
+    public int MaxEventIds { get; set; } = 1_000_000;
 }
 
 /// <summary>The worker processes in which programs run. See <see cref="TenantIsolation"/>.</summary>

@@ -362,9 +362,9 @@ internal sealed class Importer(
         DateTimeOffset at = ArchiveFormat.ToTime(Math.Min(id.PublishedAt, now));
         string? webhook = OperatorKeys is not null && id.Webhook.Length > 0 ? id.Webhook : null;
         _eventIds++;
-        if (OperatorKeys is null && _eventIds > EventLog.MaxIds)
+        if (OperatorKeys is null && _eventIds > store.Database.Storage.MaxEventIds)
             throw new QuotaExceededException(
-                $"The archive has over {EventLog.MaxIds:N0} ids of events. Have an operator import it."
+                $"The archive has over {store.Database.Storage.MaxEventIds:N0} ids of events. Have an operator import it."
             );
         _batch.AddRow(0, write => _session.Events.AddId(write, identity, webhook, at));
     }

@@ -102,6 +102,7 @@ internal sealed class ProgramStore(SqlDatabase database, StoreOptions options, I
     /// </summary>
     public async Task<string> OpenAsync()
     {
+        database.Storage.MaxEventIds = options.MaxEventIds;
         string id = await database.OpenAsync().ConfigureAwait(false);
         if (database.LatestDeletion.Value is null)
             await DeletionLog.ReadLatestAsync(database).ConfigureAwait(false);

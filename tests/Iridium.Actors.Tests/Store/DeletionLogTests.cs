@@ -70,6 +70,25 @@ public sealed class DeletionLogTests : StoreTest
     }
 
     [Fact]
+    public async Task Deletions_are_history_once_no_failover_can_need_them()
+    {
+        await Store.Deletions.DeleteProgramAsync((await CreateAsync("old")).Instance);
+        Database.Execute($"UPDATE iridium_deletion SET number = number - {2 * DeletionLog.MinRetention.Ticks}");
+        await Store.Deletions.DeleteProgramAsync((await CreateAsync("recent")).Instance);
+        await Store.Deletions.DeleteProgramAsync((await CreateAsync("latest")).Instance);
+        long old = await LatestOfAsync("old");
+        Assert.NotEqual(0, (await UsageAsync()).HistoryBytes);
+        // This is newer than all deletions, so the budget's cutoff passes them all.
+        await CommitAsync(Creation(NewProgram("printer")) with { Output = [new(0, Now, "x", false)] });
+
+        await Store.Tenants.UpdateAsync(Tenant, new() { Limits = new() { MaxHistoryBytes = 1 } });
+        await Store.Database.Storage[Tenant].MaintainAsync();
+
+        Assert.Equal(2, Database.Count("iridium_deletion"));
+        Assert.Equal((old, old), (await LatestOfAsync("old"), await LatestOfAsync("other")));
+    }
+
+    [Fact]
     public async Task Lookups_that_share_a_transaction_get_their_own_rows_and_deletions()
     {
         ProgramRecord kept = await CreateAsync("kept");

@@ -44,7 +44,7 @@ public sealed class StoredBytesTests(ITestOutputHelper output) : IDisposable
         "iridium_usage_sample",
         // A row takes the place of a billed one until the program's data is purged.
         "iridium_tombstone",
-        // A row of a few numbers takes the place of a billed program until the retention of its name has passed.
+        // A row takes the place of a billed program for ten minutes. DeletionLogTests shows that it is then history.
         "iridium_deletion",
     ];
 

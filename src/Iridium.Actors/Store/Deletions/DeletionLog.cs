@@ -41,7 +41,10 @@ internal static class DeletionLog
     /// <summary>With a shorter retention, a request that has only waited for a failover could be rejected.</summary>
     public static readonly TimeSpan MinRetention = TimeSpan.FromMinutes(10);
 
-    /// <summary>The deletions in one archive, and the rows up to which imports add them, unbilled.</summary>
+    /// <summary>The condition, for <see cref="StoreTable"/>, that a row has passed that and is history.</summary>
+    public static readonly string MayExpire = "@number < {ticks {now}} - " + MinRetention.Ticks;
+
+    /// <summary>The deletions in one archive, and the rows up to which imports add them.</summary>
     public const int MaxExported = 50_000;
 
     /// <summary>Keeps the sweep's transactions short when many deletions expire together.</summary>
@@ -194,10 +197,21 @@ internal static class DeletionLog
 
     /// <summary>Removes a page of the rows before a time. The latest stays, so that numbers never go back.</summary>
     /// <returns>Whether there may be more.</returns>
-    public static async Task<bool> SweepAsync(SqlDatabase database, DateTimeOffset cutoff)
+    public static Task<bool> SweepAsync(SqlDatabase database, DateTimeOffset cutoff) =>
+        ExpirePageAsync(database, cutoff, SqlText.Empty);
+
+    /// <summary>Removes the rows before a time that are a part of a tenant's history.</summary>
+    public static async Task PruneAsync(SqlDatabase database, string tenant, DateTimeOffset cutoff)
     {
-        SqlText old = $"FROM iridium_deletion WHERE number < {StoredTime.TicksOf(cutoff)} AND number < {Latest}";
-        SqlText query = $"SELECT tenant, subject, number {old} ORDER BY number LIMIT {PageSize}";
+        SqlText isHistory = $"AND tenant = {tenant} AND {StoreTable.Expand(MayExpire)}";
+        while (await ExpirePageAsync(database, cutoff, isHistory).ConfigureAwait(false))
+            continue;
+    }
+
+    private static async Task<bool> ExpirePageAsync(SqlDatabase database, DateTimeOffset cutoff, SqlText filter)
+    {
+        SqlText old = $"FROM iridium_deletion r WHERE number < {StoredTime.TicksOf(cutoff)} AND number < {Latest}";
+        SqlText query = $"SELECT tenant, subject, number {old} {filter} ORDER BY number LIMIT {PageSize}";
         IReadOnlyList<Expired> page = await database.QueryAsync<Expired>(query).ConfigureAwait(false);
         // One transaction for each tenant, and no waiting for a row, because deletions lock both in other orders.
         foreach (var expired in page.GroupBy(row => row.Tenant))

@@ -34,11 +34,11 @@ internal sealed record Publication(bool IsDuplicate, string[] Deployments, Event
 /// <summary>Stores each event once, with its data, and removes it together with its runs.</summary>
 internal sealed class EventLog(SqlDatabase database)
 {
-    /// <summary>The ids that a tenant keeps after their events have been removed, apart from its webhooks'.</summary>
-    public const int MaxIds = 1_000_000;
-
-    /// <summary>The same for each webhook, so that no sender can push out the ids of another.</summary>
-    public const int MaxIdsOfWebhook = 100_000;
+    /// <summary>
+    /// Each webhook may keep this fraction of <see cref="StoreOptions.MaxEventIds"/>, apart from the other events, so
+    /// that no sender can push out the ids of another.
+    /// </summary>
+    private const int WebhookDivisor = 10;
 
     /// <summary>The handlers of one event, and about those of one transaction, which delays others on SQLite.</summary>
     private const int MaxRoutes = 4096,
@@ -168,7 +168,6 @@ internal sealed class EventLog(SqlDatabase database)
         IAsyncEnumerable<Logged> oldest = Paging.ReadAllAsync<Logged>(RemovalPage, ReadAfter, CancellationToken.None);
         await foreach (long[] page in oldest.Select(one => one.Number).Chunk(RemovalPage).ConfigureAwait(false))
             await database.DeleteAsync(transaction => RemoveAsync(transaction, tenant, page)).ConfigureAwait(false);
-        await TrimIdsAsync(tenant).ConfigureAwait(false);
 
         Task<IReadOnlyList<Logged>> ReadAfter(Logged? last) =>
             database.QueryAsync<Logged>(
@@ -358,8 +357,8 @@ internal sealed class EventLog(SqlDatabase database)
     public async Task TrimIdsAsync(long tenant)
     {
         SqlText ids = $"FROM iridium_event WHERE tenant = {tenant} AND data IS NULL";
-        SqlText surplus =
-            $"COUNT(*) - CASE WHEN webhook IS NULL THEN {MaxIds:literal} ELSE {MaxIdsOfWebhook:literal} END";
+        int most = database.Storage.MaxEventIds;
+        SqlText surplus = $"COUNT(*) - CASE WHEN webhook IS NULL THEN {most} ELSE {most / WebhookDivisor} END";
         SqlText query =
             $"SELECT COALESCE(webhook, '') AS webhook, {surplus} AS ids {ids} GROUP BY iridium_event.webhook";
         foreach ((string webhook, long count) in await database.QueryAsync<Surplus>(query).ConfigureAwait(false))

@@ -193,17 +193,20 @@ internal sealed class StorageAccount(string tenant, SqlDatabase database, Semaph
         return Count;
     }
 
-    /// <summary>Counts, and removes the oldest history if that exceeds its budget.</summary>
+    /// <summary>Counts, and removes the oldest history and ids of events that exceed their limits.</summary>
     public async Task MaintainAsync()
     {
         StorageCount count = await CountAsync().ConfigureAwait(false);
         // The budget is read again, because this node may have missed that it was raised.
-        if (count.History == 0 || await ReadTenantAsync().ConfigureAwait(false) is not { } row)
+        if (await ReadTenantAsync().ConfigureAwait(false) is not { } row)
             return;
-        if ((row.Budget ?? _defaultLimit) is not { } budget || count.History <= budget)
-            return;
-        await new HistoryBudget(database, ScanOf(row)).EnforceAsync(budget).ConfigureAwait(false);
-        await CountAsync().ConfigureAwait(false);
+        if ((row.Budget ?? _defaultLimit) is { } budget && count.History > budget)
+        {
+            await new HistoryBudget(database, ScanOf(row)).EnforceAsync(budget).ConfigureAwait(false);
+            await CountAsync().ConfigureAwait(false);
+        }
+        // The age limit and erasures also leave ids behind, in a tenant that never reaches its budget.
+        await new EventLog(database).TrimIdsAsync(row.Id).ConfigureAwait(false);
     }
 
     private static long ShareOf(long limit) => Math.Max(limit / 4, MinShareBytes);

@@ -10,6 +10,9 @@ internal sealed class StorageMeter(SqlDatabase database, ILogger logger)
     private readonly ConcurrentDictionary<string, StorageAccount> _accounts = [];
     private readonly SemaphoreSlim _scans = new(1);
 
+    /// <inheritdoc cref="StoreOptions.MaxEventIds"/>
+    public int MaxEventIds { get; set; } = new StoreOptions().MaxEventIds;
+
     public StorageAccount this[string tenant] =>
         _accounts.TryGetValue(tenant, out StorageAccount? known)
             ? known

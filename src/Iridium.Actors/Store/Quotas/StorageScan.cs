@@ -33,6 +33,8 @@ internal sealed class StorageScan(SqlDatabase database, SemaphoreSlim turns, lon
 
     public long Tenant => tenant;
 
+    public string TenantName => name;
+
     public async Task<StorageCount> CountAsync()
     {
         Dictionary<string, long> deployments = [];
@@ -215,8 +217,9 @@ internal sealed class StorageScan(SqlDatabase database, SemaphoreSlim turns, lon
         {
             if (table.History is not var (condition, time))
                 return $"CAST(NULL AS BIGINT)";
+            SqlText ticks = table.HasTimeInTicks ? StoreTable.Expand(time) : Db.Ticks(StoreTable.Expand(time));
             // Converting a time costs PostgreSQL more than the rest of a row, and a count has only one period.
-            SqlText number = SqlText.If(Ticks == long.MaxValue, $"0", $"{Db.Ticks(StoreTable.Expand(time))} / {Ticks}");
+            SqlText number = SqlText.If(Ticks == long.MaxValue, $"0", $"{ticks} / {Ticks}");
             if (Within is var (first, last))
                 number = $"""
                     CASE WHEN {number} < {first} THEN {first - 1} WHEN {number} > {last} THEN {last + 1}
