@@ -15,7 +15,7 @@ namespace Iridium.Actors;
 /// <param name="Failures">
 /// The latest failures of the programs that ran there, oldest first, one for each program, without tracebacks.
 /// </param>
-/// <param name="Rejections">What the node has rejected most recently; null from an earlier release.</param>
+/// <param name="Rejections">What the node has rejected most recently.</param>
 internal sealed record NodeActivity(
     string Node,
     int ActivePrograms,
@@ -23,7 +23,7 @@ internal sealed record NodeActivity(
     long BudgetBytes,
     ImmutableArray<ActivityInterval> Intervals,
     ImmutableArray<RecentFailure> Failures,
-    RecentRejection[]? Rejections
+    RecentRejection[] Rejections
 );
 
 /// <summary>The rejections of one kind of call or event, with the reason for the latest.</summary>

@@ -178,10 +178,7 @@ internal sealed class HostCallLedger(
             .FindAsync(Instance, effect.Number, node.Clock.Now)
             .ConfigureAwait(false);
         // A callback follows the approval of the same call.
-        StoredPendingCall? latest = rows.Where(row =>
-                row.Row == RowOf(row.Call.Kind) || row.Row == RowOf(row.Call.Kind, hasSignature: false)
-            )
-            .MaxBy(row => row.Call.Kind);
+        StoredPendingCall? latest = rows.Where(row => row.Row == RowOf(row.Call.Kind)).MaxBy(row => row.Call.Kind);
         if (latest is null)
             return;
         _hasRows = true;
@@ -315,11 +312,7 @@ internal sealed class HostCallLedger(
     /// <remarks>
     /// The id depends on neither the tenant nor the store, so a callback still finds a program that has been moved.
     /// </remarks>
-    /// <param name="hasSignature">
-    /// False for the id of a row that was stored before calls had signatures. No new row gets such an id, because a
-    /// worker could then swap approved arguments by swapping their names.
-    /// </param>
-    private HostCallRow RowOf(PendingCallKind kind, bool hasSignature = true)
+    private HostCallRow RowOf(PendingCallKind kind)
     {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         byte[][] parts =
@@ -333,7 +326,7 @@ internal sealed class HostCallLedger(
             request.Arguments,
             ColumnCodec.Encode(request.Signature ?? ""),
         ];
-        foreach (byte[] part in hasSignature ? parts : parts[..^1])
+        foreach (byte[] part in parts)
         {
             hash.AppendData(BitConverter.GetBytes(part.Length));
             hash.AppendData(part);

@@ -54,28 +54,19 @@ internal sealed record BatchDefinition(JobAction Action, ProgramQuery Query)
     public bool DependsOnState =>
         Where is not null || Query is { Labels.Count: > 0 } or { Status: not null } or { WaitingAt: not null };
 
-    /// <summary>
-    /// How the query's <see cref="ProgramQuery.IsShownStatus"/> is stored. Batches from before it existed lack this,
-    /// and must go on including failing services.
-    /// </summary>
+    /// <summary>Stores <see cref="ProgramQuery.IsShownStatus"/>, which is not in the query's JSON.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public bool ExcludesFailing { get; init; }
+    public bool IsShownStatus { get; init; }
 
     public static BatchDefinition Parse(byte[] stored)
     {
         BatchDefinition parsed = JsonSerializer.Deserialize<BatchDefinition>(stored)!;
-        return parsed with { Query = parsed.Query with { IsShownStatus = !parsed.ExcludesFailing } };
+        return parsed with { Query = parsed.Query with { IsShownStatus = parsed.IsShownStatus } };
     }
 
     public static bool HasEnded(ProgramRecord program) => program.State.Status.IsFinal;
 
-    public byte[] ToStored() =>
-        JsonSerializer.SerializeToUtf8Bytes(
-            this with
-            {
-                ExcludesFailing = Query is { Status: ProgramStatus.Failed, IsShownStatus: false },
-            }
-        );
+    public byte[] ToStored() => JsonSerializer.SerializeToUtf8Bytes(this with { IsShownStatus = Query.IsShownStatus });
 
     /// <summary>Returns a text that is the same for each repetition of the request for a batch.</summary>
     /// <remarks>

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Iridium.Actors.Diagnostics;
 using Iridium.Actors.Node;
 using Iridium.Actors.Store;
+using Iridium.Actors.Tenants;
 using Iridium.Palladium.Errors;
 using Iridium.Palladium.Exchange;
 using Iridium.Palladium.Linkage;
@@ -151,7 +152,7 @@ internal sealed class ContractCheck(ClientContext context, NodeServices node, Ho
             Template template = Template.Parser.ParseFrom(templates[version.Template]);
             IEnumerable<(string Name, string Signature)> calls =
                 version.OldCalls == 0
-                    ? await node.Hosts.ListCallsAsync(version.Tenant, template).ConfigureAwait(false)
+                    ? TenantHosts.ListCalls(template)
                     : template
                         .OldHostFunctions.Where((_, index) => (version.OldCalls & OldHostCalls.BitOf(index)) != 0)
                         .Select(old => (old.Name, old.Signature));

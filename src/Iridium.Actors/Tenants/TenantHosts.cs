@@ -1,5 +1,4 @@
 using Iridium.Actors.Diagnostics;
-using Iridium.Actors.Workers;
 using Iridium.Palladium;
 using Iridium.Palladium.Errors;
 using Iridium.Palladium.Exchange;
@@ -16,8 +15,6 @@ internal sealed class TenantHosts(
     HostFunctions ofNode,
     IReadOnlyList<ITenantHostFunctions> suppliers,
     TenantRegistry tenants,
-    ProgramCatalog catalog,
-    WorkerPool workers,
     LimitOptions limits,
     ILogger logger
 )
@@ -67,26 +64,13 @@ internal sealed class TenantHosts(
         ofNode.ContractOf(function) ?? (await GetAsync(tenants[tenant]).ConfigureAwait(false)).ContractOf(function);
 
     /// <summary>Returns the host functions that a version uses, with the signatures that it has recorded.</summary>
-    public async ValueTask<IEnumerable<(string Name, string Signature)>> ListCallsAsync(string tenant, Template version)
-    {
-        IEnumerable<(string Name, string Signature)> calls = version.HostFunctions.Zip(version.HostSignatures);
-        if (version.HostSignatures.Count < version.HostFunctions.Count)
-        {
-            // Only the image has the signatures of an old template. It also has those of earlier versions' code.
-            var examine = new Examine(await catalog.GetImageAsync(tenant, version.Image).ConfigureAwait(false));
-            Examined image = await new TenantTools(workers, await tenants.GetAsync(tenant).ConfigureAwait(false))
-                .AskBesideProgramsAsync<Examined>(examine, CancellationToken.None)
-                .ConfigureAwait(false);
-            calls = image.Summary.HostFunctions.IntersectBy(version.HostFunctions, call => call.Name);
-        }
-        // A version that uses the former module http still runs. Only its requests fail.
-        return calls.Where(call => call.Name is not ("http.get" or "http.request"));
-    }
+    public static IEnumerable<(string Name, string Signature)> ListCalls(Template version) =>
+        version.HostFunctions.Zip(version.HostSignatures);
 
     /// <summary>Returns a change that keeps this node from serving a version's host calls; null if it can.</summary>
     public async ValueTask<string?> FindObstacleAsync(string tenant, Template version)
     {
-        foreach ((string function, string signature) in await ListCallsAsync(tenant, version).ConfigureAwait(false))
+        foreach ((string function, string signature) in ListCalls(version))
         {
             FunctionContract? today = await FindContractAsync(tenant, function).ConfigureAwait(false);
             if (new ContractComparison(signature, today).Changes is [var change, ..])

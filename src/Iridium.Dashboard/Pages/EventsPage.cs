@@ -45,7 +45,7 @@ internal static class EventsPage
     {
         activity ??= await visit.Client.GetActivityAsync(visit.Cancellation);
         IEnumerable<IGrouping<string, RecentRejection>> rejected = activity
-            .SelectMany(node => node.Rejections ?? [])
+            .SelectMany(node => node.Rejections)
             .Where(one => one.LastAt >= since)
             .OrderByDescending(one => one.LastAt)
             .GroupBy(one => one.What);

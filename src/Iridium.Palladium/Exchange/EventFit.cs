@@ -68,7 +68,7 @@ internal sealed partial class EventFit(
 
     private static string KeepNames(FunctionContract declared)
     {
-        if (declared.HasRenamedFields != true && !declared.Text.Contains("Literal[", StringComparison.Ordinal))
+        if (!declared.HasRenamedFields && !declared.Text.Contains("Literal[", StringComparison.Ordinal))
             return "";
         var kept = new FunctionContract
         {

@@ -48,11 +48,10 @@ internal sealed class FunctionContract
     /// <summary>The members that have former names, for each <c>Literal</c> that stands for an enum.</summary>
     public Dictionary<string, Members?>? Enums { get; init; }
 
-    /// <summary>
-    /// Whether records answer to the former names of their fields. Versions that 1.0.0-rc.1 compiled lack it, so that a
-    /// journal in which such a name has failed replays the same.
-    /// </summary>
-    public bool? HasRenamedFields { get; init; }
+    /// <summary>Whether a field of any record has a former name.</summary>
+    [JsonIgnore]
+    public bool HasRenamedFields =>
+        Records?.Values.Any(fields => fields?.Values.Any(one => one.FormerNames is not null) == true) == true;
 
     /// <summary>The JSON, on one line.</summary>
     [JsonIgnore]
@@ -127,9 +126,6 @@ internal sealed class FunctionContract
             Parameters = parameters,
             Result = result,
             Records = records.Count == 0 ? null : records,
-            HasRenamedFields = records.Values.Any(fields => fields!.Values.Any(one => one.FormerNames is not null))
-                ? true
-                : null,
         };
     }
 

@@ -305,13 +305,7 @@ internal sealed class HostCalls(PythonMachine machine, HostFunctions? functions,
     }
 
     private static string DescribeMissing(string function) =>
-        function switch
-        {
-            HttpLibrary.SendFunction => HttpLibrary.NoNode,
-            "http.get" or "http.request" => $"{function}() was not called: iridium.http has replaced the module http. "
-                + "Write `from iridium import http` in the script, and deploy it again",
-            _ => $"this host has no function {function}()",
-        };
+        function == HttpLibrary.SendFunction ? HttpLibrary.NoNode : $"this host has no function {function}()";
 
     /// <summary>Returns the duration of a sleep request; null for any other request.</summary>
     public static TimeSpan? SleepOf(HostRequest request) =>

@@ -27,7 +27,7 @@ internal sealed class HostRenames
                     _functions.TryAdd(one, (name, contract));
         _fields = (
             from contract in _functions.Values.Select(one => one.Contract).Distinct()
-            where contract.HasRenamedFields == true
+            where contract.HasRenamedFields
             from record in contract.Records?.Values.OfType<Dictionary<string, ContractMember>>() ?? []
             let all = record.SelectMany(NamesOf).ToHashSet()
             from names in record.Select(NamesOf)

@@ -1,8 +1,6 @@
 using Google.Protobuf;
 using Iridium.Palladium.Exchange;
-using Iridium.Palladium.Linkage;
 using Iridium.Runtime.Protocol;
-using Iridium.Vm.Image;
 
 namespace Iridium.Runtime.Programs;
 
@@ -314,16 +312,10 @@ internal sealed class Operations(
             Abandon(number, 0);
     }
 
-    /// <param name="image">Gives the operations of an old snapshot their signatures, before any upgrade.</param>
-    public void Restore(LoopState saved, VerifiedImage image)
+    public void Restore(LoopState saved)
     {
         foreach (Operation operation in saved.Operations)
-        {
-            bool lacksSignature = operation is { Message: 0, HasSignature: false };
-            if (lacksSignature && HostSignatures.Find(image, operation.Function) is { } signature)
-                operation.Signature = signature;
             Add(operation);
-        }
         foreach (HostResult result in saved.Results)
             AddResult(result);
         _taken.AddRange(saved.Taken);

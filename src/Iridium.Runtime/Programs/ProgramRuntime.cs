@@ -62,7 +62,7 @@ internal sealed class ProgramRuntime
         Requests = new RequestHandler(this, context, _gate, Inbox, _input, Host, Execution);
         Deadlocks = new DeadlockDetector(this, Journal, Inbox, Host);
         if (snapshot.Loop is { } loop)
-            Host.Operations.Restore(loop, Current.Machine.Image);
+            Host.Operations.Restore(loop);
     }
 
     public ProgramContext Context { get; }

@@ -291,24 +291,6 @@ public sealed class HttpModuleTests : IAsyncLifetime
             );
     }
 
-    [Fact]
-    public async Task A_version_with_the_former_module_runs_until_it_sends_a_request()
-    {
-        await using TestNode node = await StartAsync(WebServer.PublicNetwork, http => http.AllowedHosts = "*");
-        const string Former =
-            "import http\nn = 0\ndef add():\n    global n\n    n += 1\n    return n\ndef get(url): http.get(url)";
-        var stub = new PythonModule("def get(url: str, headers: dict | None = None): ...", "http.pyi");
-        await node.Client.DeployAsync(
-            "app",
-            new ProgramSource(Former, "app.py") { Modules = new Dictionary<string, PythonModule> { ["http"] = stub } }
-        );
-        ProgramHandle app = node.Client.GetProgram("app");
-
-        Assert.Equal(1, await app.Call<int>("add"));
-        var failure = await Assert.ThrowsAsync<UncaughtException>(() => app.Call("get", _server.Url));
-        Assert.Contains("iridium.http has replaced the module http", failure.Message);
-    }
-
     private Task<TestNode> StartAsync(
         HttpNetwork network,
         Action<HttpOptions>? configure = null,

@@ -7,12 +7,6 @@ task = None
 class Variables:
     """The values of context variables. The dict is replaced and never changed, so contexts can share it."""
 
-    # Objects that an earlier build has stored lack the attribute, and take the decimal context that is current.
-    def __getattr__(self, name):
-        if name != "arithmetic":
-            raise AttributeError(name)
-        return arithmetic_context()
-
     def __init__(self, values, arithmetic=None):
         self.values = values
         self.arithmetic = arithmetic           # the decimal context, which the machine holds while these variables are current
