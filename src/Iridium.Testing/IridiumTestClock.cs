@@ -150,9 +150,10 @@ public sealed class IridiumTestClock
                 : (UtcNow, $"Events of tenant {range.Tenant} keep being published or delivered.");
         }
         IReadOnlyList<DueProgram> programs = await store
-            .Catalog.ListDueProgramsAsync(DateTimeOffset.MaxValue, DueProgram.Start, MaxWaking)
+            .Catalog.ListDueProgramsAsync(DateTimeOffset.MaxValue, after: null, MaxWaking)
             .ConfigureAwait(false);
-        DueProgram[] due = [.. programs.TakeWhile(program => program.WakeAt <= UtcNow)];
+        IReadOnlyList<ProgramId> stalled = await store.Catalog.ListStalledAsync(null, MaxWaking).ConfigureAwait(false);
+        ProgramId[] due = [.. stalled, .. programs.TakeWhile(one => one.WakeAt <= UtcNow).Select(one => one.Id)];
         if (due.Length == 0)
         {
             DateTimeOffset timer = programs.Count > 0 ? programs[0].WakeAt : DateTimeOffset.MaxValue;
@@ -160,8 +161,8 @@ public sealed class IridiumTestClock
             return (occurrence < timer ? occurrence.Value : timer, null);
         }
         // The transmitter repeats these until they succeed, and the next probe waits for that.
-        foreach (DueProgram program in due)
-            node.Transmitter.Submit(new PendingRequest(program.Id, new Wake()));
-        return (UtcNow, $"'{due[0].Id}' is due, but cannot run. Describe it to see why.");
+        foreach (ProgramId program in due)
+            node.Transmitter.Submit(new PendingRequest(program, new Wake()));
+        return (UtcNow, $"'{due[0]}' is due, but cannot run. Describe it to see why.");
     }
 }

@@ -277,7 +277,7 @@ internal sealed record Activation(ProgramRecord Record, bool IsNew, Template Tem
             Restarts = state.Restarts,
             ExitCode = state.ExitCode,
             EndedAt = state.EndedAt,
-            NextWakeUp = state.WakeAt == DueProgram.Stalled ? null : state.WakeAt,
+            NextWakeUp = state.WakeAt,
             LastFailure = state.LastFailure,
             Failures = state.Failures,
             Rejection = RejectionOf(record),

@@ -14,7 +14,7 @@ internal sealed class SourceHold(string tenant, StoreSession session)
 {
     private int _unsettled;
 
-    public BlobOwner Owner { get; } = new(tenant, $"/{Guid.NewGuid():N}");
+    public BlobOwner Owner { get; } = new(tenant, $"{Guid.NewGuid():N}", BlobOwnerKind.Starter);
 
     public void BeginStart() => Interlocked.Increment(ref _unsettled);
 

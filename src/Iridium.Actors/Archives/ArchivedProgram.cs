@@ -28,7 +28,7 @@ internal sealed partial class ArchivedProgram
         }
     }
 
-    /// <param name="now">When a program that is active has to be woken, because its timers are not in its row.</param>
+    /// <param name="now">When an active or stalled program is woken, because its timers are not in its row.</param>
     public static ArchivedProgram Of(ProgramRecord record, long lastSequence, long outputEnd, DateTimeOffset now)
     {
         CatalogState state = record.State;
@@ -56,7 +56,7 @@ internal sealed partial class ArchivedProgram
             LastSequence = lastSequence,
             OutputEnd = outputEnd,
         };
-        if ((state.Owner is null ? state.WakeAt : now) is { } wakeAt)
+        if ((state is { Owner: null, Status: not ProgramStatus.Stalled } ? state.WakeAt : now) is { } wakeAt)
             program.WakeAt = Math.Clamp(ArchiveFormat.TimeOf(wakeAt), 0, ArchiveFormat.MaxTime);
         if (record.Parent is { } parent)
             program.Parent = parent.NameHash;

@@ -180,14 +180,12 @@ internal sealed class Exporter(
     {
         var deletions = new ArchivedDeletions();
         foreach (Deletion one in await DeletionLog.ExportAsync(store.Database, tenant).ConfigureAwait(false))
-            deletions.Items.Add(
-                new ArchivedDeletion
-                {
-                    Subject = one.Subject,
-                    Number = one.Number,
-                    IsReplacement = one.IsReplacement,
-                }
-            );
+        {
+            var item = new ArchivedDeletion { Number = one.Number, IsReplacement = one.IsReplacement };
+            if (one.Subject is { } subject)
+                item.Subject = subject;
+            deletions.Items.Add(item);
+        }
         if (deletions.Items.Count > 0)
             await WriteAsync(new() { Deletions = deletions }).ConfigureAwait(false);
     }

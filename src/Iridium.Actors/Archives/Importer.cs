@@ -118,7 +118,8 @@ internal sealed class Importer(
             AddSettings(settings, reader);
         foreach (ArchivedDeletion deletion in record.Deletions?.Items ?? [])
         {
-            _batch.AddDeletion(new Deletion(deletion.Subject, deletion.Number, deletion.IsReplacement));
+            long? subject = deletion.HasSubject ? deletion.Subject : null;
+            _batch.AddDeletion(new Deletion(subject, deletion.Number, deletion.IsReplacement));
             if (_batch.IsFull)
                 await StageAsync(cancellationToken).ConfigureAwait(false);
         }
@@ -343,7 +344,8 @@ internal sealed class Importer(
         long instance = _program!.Record.Instance;
         var row = OutputRow.Of(instance, chunk);
         int bytes = row.Data.Length;
-        _batch.AddData(_program, bytes, write => OutputTable.Insert(write, instance, row), canExpire: true);
+        SqlText sequence = $"{_program.LastSequence}";
+        _batch.AddData(_program, bytes, write => OutputTable.Insert(write, instance, row, sequence), canExpire: true);
     }
 
     private void AddResult(ArchivedResult result)

@@ -90,7 +90,7 @@ internal sealed class KvModule(NodeAccessor accessor)
         Examined examined = await AskAsync<Examined>(new Examine(image)).ConfigureAwait(false);
         var template = Template.For(examined.Summary, image.Hash, "kv.py", ProgramKind.Service);
         BlobHash hash = await node
-            .Catalog.PutAsync(new BlobOwner(tenant, ""), template, image.Bytes)
+            .Catalog.PutAsync(new BlobOwner(tenant, "kv", BlobOwnerKind.BuiltIn), template, image.Bytes)
             .ConfigureAwait(false);
         return new Creation(hash.Hex, null);
 

@@ -72,7 +72,7 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers, ISchedulerHost
 
     private sealed record Woken(DueProgram Program, bool IsActive);
 
-    private sealed record Retried(DueProgram? Last, bool HasResumed);
+    private sealed record Retried(ProgramId? Last, bool HasResumed);
 
     private sealed record Released(int Programs);
 
@@ -128,12 +128,10 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers, ISchedulerHost
             .Transmitter.WakeAsync(program.Id)
             .PipeTo(Self, success: response => new Woken(program, response is Done));
 
-    void ISchedulerHost.RetryStalled(DueProgram after) => Run(new Retried(null, false), async store =>
+    void ISchedulerHost.RetryStalled(ProgramId? after) => Run(new Retried(null, false), async store =>
         {
-            var page = await store
-                .Catalog.ListDueProgramsAsync(DueProgram.Stalled, after, StalledPage)
-                .ConfigureAwait(false);
-            var responses = await Task.WhenAll(page.Select(one => _parts.Transmitter.WakeAsync(one.Id)))
+            var page = await store.Catalog.ListStalledAsync(after, StalledPage).ConfigureAwait(false);
+            var responses = await Task.WhenAll(page.Select(one => _parts.Transmitter.WakeAsync(one)))
                 .ConfigureAwait(false);
             return new Retried(page.Count < StalledPage ? null : page[^1], responses.OfType<Done>().Any());
         });
@@ -161,13 +159,14 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers, ISchedulerHost
         {
             if (!await _parts.Session.PeekAsync().ConfigureAwait(false))
                 return new Maintained();
-            var due = await store.Catalog.ListDueProgramsAsync(Horizon, DueProgram.Start, 1).ConfigureAwait(false);
+            bool hasPrograms = await store.Catalog.HasDueOrStalledAsync(Horizon).ConfigureAwait(false);
             IReadOnlyList<JobRecord> jobs = await store.Jobs.ListRunningAsync().ConfigureAwait(false);
             (InboxRange[] inbox, bool hasOccurrences) = await store
                 .Inbox.PollAsync(Horizon, withHealth: store.HealthNotices.HasHandler)
                 .ConfigureAwait(false);
             bool hasDueWork =
-                due.Count + inbox.Length > 0
+                hasPrograms
+                || inbox.Length > 0
                 || hasOccurrences
                 || jobs.Any(job => !job.IsDeletion)
                 || await store.Health.HasWorkAsync(_parts.Clock.Now).ConfigureAwait(false);

@@ -29,7 +29,7 @@ internal interface ISchedulerHost
     void Wake(DueProgram program);
 
     /// <summary>Tries a page of stalled programs, and calls <see cref="SchedulerMachine.OnRetried"/>.</summary>
-    void RetryStalled(DueProgram after);
+    void RetryStalled(ProgramId? after);
 
     /// <summary>Releases a page of a node's programs, and calls <see cref="SchedulerMachine.OnReleased"/>.</summary>
     void Release(NodeRecord node);
@@ -81,7 +81,7 @@ internal sealed class SchedulerMachine(ISchedulerHost host)
     private bool _isSweeping;
     private bool _isRetrying;
     private bool _isInFullPass;
-    private DueProgram _retriedUpTo = DueProgram.Start;
+    private ProgramId? _retriedUpTo;
 
     /// <summary>The nodes that every stalled program is tried on, in the latest full pass.</summary>
     private long[] _triedHosts = [];
@@ -141,9 +141,9 @@ internal sealed class SchedulerMachine(ISchedulerHost host)
     /// is hope: a node has joined, or the last page had a program that can run again.
     /// </summary>
     /// <param name="last">Null at the end of the stalled programs.</param>
-    public void OnRetried(DueProgram? last, bool hasResumed)
+    public void OnRetried(ProgramId? last, bool hasResumed)
     {
-        _retriedUpTo = last ?? DueProgram.Start;
+        _retriedUpTo = last;
         _isInFullPass &= last is not null;
         _isRetrying = last is not null && (hasResumed || _isInFullPass) && IsResponsible;
         if (_isRetrying)
@@ -230,7 +230,7 @@ internal sealed class SchedulerMachine(ISchedulerHost host)
     {
         long[] hosts = [.. host.View.Hosts.Select(peer => peer.Profile.Id)];
         if (hosts.Except(_triedHosts).Any())
-            (_triedHosts, _retriedUpTo, _isInFullPass) = (hosts, DueProgram.Start, true);
+            (_triedHosts, _retriedUpTo, _isInFullPass) = (hosts, null, true);
         _isRetrying = isSweepDue || _isInFullPass;
         if (_isRetrying)
             host.RetryStalled(_retriedUpTo);

@@ -246,15 +246,10 @@ internal static class PlacementPolicy
     public static CatalogState? Stall(Request request, CatalogState state, Needs needs, ClusterView view)
     {
         string? reason = DescribeOutdated(needs.Level, view) ?? FindStall(request, needs, view);
-        if (reason is null || (reason == state.Detail && state.WakeAt == DueProgram.Stalled) || !state.Status.CanRun)
+        bool isStalled = state is { Status: ProgramStatus.Stalled, WakeAt: null };
+        if (reason is null || (reason == state.Detail && isStalled) || !state.Status.CanRun)
             return null;
-        return state with
-        {
-            Status = ProgramStatus.Stalled,
-            Detail = reason,
-            Owner = null,
-            WakeAt = DueProgram.Stalled,
-        };
+        return state with { Status = ProgramStatus.Stalled, Detail = reason, Owner = null, WakeAt = null };
     }
 
     /// <summary>Refuses a program whose deployment is not active. Its callers wait only for a pause.</summary>

@@ -93,7 +93,7 @@ internal sealed class NotebookCode(NotebookOptions options)
             StoredVersion code = await GetCompiledAsync(node).ConfigureAwait(false);
             Blob image = node.Catalog.Intern(tenant, code.Image!);
             BlobHash template = await node
-                .Catalog.PutAsync(new BlobOwner(tenant, "/notebooks"), code.Template, image.Bytes)
+                .Catalog.PutAsync(new BlobOwner(tenant, "notebooks", BlobOwnerKind.BuiltIn), code.Template, image.Bytes)
                 .ConfigureAwait(false);
             return new Creation(template.Hex, null);
         });

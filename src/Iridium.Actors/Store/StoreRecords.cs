@@ -392,13 +392,4 @@ internal sealed record DeploymentRecord(
 }
 
 /// <summary>A passivated program whose time has come.</summary>
-internal readonly record struct DueProgram(ProgramId Id, long Instance, DateTimeOffset WakeAt)
-{
-    /// <summary>
-    /// The wake-up time of a program that no node can run. It sorts before all real ones, so that a read of due
-    /// programs can start behind any number of them. Only a read that starts at <see cref="Start"/> finds them.
-    /// </summary>
-    public static readonly DateTimeOffset Stalled = DateTimeOffset.UnixEpoch;
-
-    public static readonly DueProgram Start = default;
-}
+internal readonly record struct DueProgram(ProgramId Id, long Instance, DateTimeOffset WakeAt);

@@ -89,6 +89,15 @@ public sealed class DeletionLogTests : StoreTest
     }
 
     [Fact]
+    public async Task A_program_with_the_name_of_its_tenant_is_not_the_tenant()
+    {
+        await Store.Deletions.DeleteProgramAsync((await CreateAsync(Tenant)).Instance);
+
+        Assert.NotEqual(0, await LatestOfAsync(Tenant));
+        Assert.Equal(0, await LatestOfAsync("other"));
+    }
+
+    [Fact]
     public async Task Lookups_that_share_a_transaction_get_their_own_rows_and_deletions()
     {
         ProgramRecord kept = await CreateAsync("kept");
@@ -165,7 +174,8 @@ public sealed class DeletionLogTests : StoreTest
         Database.Execute(
             $"""
             WITH RECURSIVE n (i) AS (SELECT 2 UNION ALL SELECT i + 1 FROM n WHERE i < {DeletionLog.MaxExported})
-            INSERT INTO iridium_deletion (tenant, subject, is_replacement, number) SELECT '{Tenant}', i, FALSE, 1 FROM n
+            INSERT INTO iridium_deletion (tenant, scope, subject, is_replacement, number)
+            SELECT '{Tenant}', 'program', i, FALSE, 1 FROM n
             """
         );
 

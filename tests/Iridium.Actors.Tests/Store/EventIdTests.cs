@@ -17,7 +17,12 @@ public sealed class EventIdTests : StoreTest
         [
             .. from source in (string[])["/shop", $"{EventNames.WebhookSourcePrefix}bank"]
             from number in Enumerable.Range(0, 12)
-            select new StoredEvent { Id = $"{number}", Type = "paid", Source = source },
+            select new StoredEvent
+            {
+                Id = $"{number}",
+                Type = "paid",
+                Source = source,
+            },
         ];
         await store.Events.AppendAsync(Tenant, events, Now);
 

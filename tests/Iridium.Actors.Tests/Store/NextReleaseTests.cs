@@ -108,7 +108,9 @@ public sealed class NextReleaseTests : IDisposable
         );
         ProgramRecord row = (await store.FindProgramAsync(Id))!;
         Assert.Equal((Next, 0), (row.State.Crashes!.NeededLevel, row.State.Crashes.Strikes));
-        Assert.NotNull(row.State.WakeAt);
+        Assert.Equal([Id], await store.Catalog.ListStalledAsync(after: null, limit: 10));
+        Assert.Empty(await store.Catalog.ListStalledAsync(after: Id, limit: 10));
+        Assert.True(await store.Catalog.HasDueOrStalledAsync(DateTimeOffset.UnixEpoch));
         Assert.Equal(entries, (await store.History.LoadAsync(row.Instance)).SequenceNr);
     }
 

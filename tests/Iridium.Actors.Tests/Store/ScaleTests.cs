@@ -1,6 +1,7 @@
 using Iridium.Actors.Store;
 using Iridium.Actors.Store.Sql;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Iridium.Actors.Tests.Store;
 
@@ -8,13 +9,10 @@ public sealed class ScaleTests : StoreTest
 {
     private const int Page = 10;
 
-    [Trait("Category", "Long")]
     [Fact]
     public async Task No_operation_does_more_work_in_a_larger_store()
     {
-        var database = new MeasuredDatabase(
-            SqlDatabase.Create(StoreLocation.Parse(Database.Location), NullLogger.Instance)
-        );
+        MeasuredDatabase database = Measure();
         await using var store = new ProgramStore(database, Options, NullLogger.Instance);
         DeploymentRecord[] deployments =
         [
@@ -86,6 +84,38 @@ public sealed class ScaleTests : StoreTest
         }
     }
 
+    [Fact]
+    public async Task Dormant_programs_are_listed_but_the_count_for_the_limit_does_not_read_them()
+    {
+        const int Dormant = 2000;
+        MeasuredDatabase database = Measure();
+        await using var store = new ProgramStore(database, Options, NullLogger.Instance);
+        await CreateAsync("app/1a", of: await DeployAsync("app"));
+        Database.Execute(
+            $"""
+            WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < {Dormant})
+            INSERT INTO iridium_program (instance, tenant, name, origin, created_at, epoch, status, is_dormant)
+            SELECT i, tenant, 'app/' || i, origin, created_at, epoch, status, TRUE FROM n, iridium_program
+            """
+        );
+        if (TestStore.IsPostgreSql)
+            Database.Execute("ANALYZE iridium_program");
+        var page = await store.Catalog.ListAsync(Tenant, new() { Deployment = "app", After = "app/1998" }, 3);
+        Assert.Equal(["app/1999", "app/1a", "app/2"], page.Select(program => program.Id.Name));
+
+        database.Work = 0;
+        Assert.Equal(1, await database.WriteAsync("test", write => TenantTable.LockQuotaAsync(write, Tenant, 10)));
+
+        Assert.InRange(database.Work, 1, Dormant / 2);
+    }
+
+    /// <summary>Its clock stands still, or the background count of stored bytes would be measured too.</summary>
+    private MeasuredDatabase Measure() =>
+        new(SqlDatabase.Create(StoreLocation.Parse(Database.Location), NullLogger.Instance))
+        {
+            Environment = new(new FakeTimeProvider(Now), Random.Shared),
+        };
+
     private static ProgramCommit Loaded(ProgramCommit commit, long sequenceNr) =>
         commit with
         {
@@ -127,6 +157,8 @@ public sealed class ScaleTests : StoreTest
         yield return ("find", () => store.FindProgramAsync(program.Id));
         yield return ("load", () => store.History.LoadAsync(program.Instance));
         yield return ("output", () => store.Output.ReadAsync(program.Instance, 0, 10));
+        yield return ("stalled", () => store.Catalog.ListStalledAsync(null, Page));
+        yield return ("any due", () => store.Catalog.HasDueOrStalledAsync(Now.AddDays(-1)));
         yield return ("due", () => store.Catalog.ListDueProgramsAsync(Now, null, Page));
         yield return ("later page of due", () =>
             store.Catalog.ListDueProgramsAsync(

@@ -76,11 +76,15 @@ public sealed class SchemaTests : StoreTest
     public void The_key_of_a_tenants_rows_begins_with_the_tenant()
     {
         IEnumerable<string> others = StatementsOf(SqlDialect.PostgreSql)
-            .Where(sql => Regex.IsMatch(sql, @"\btenant (BIGINT|TEXT)") && !sql.Contains("PRIMARY KEY (tenant"))
+            .Where(sql => Regex.IsMatch(sql, @"\btenant (BIGINT|TEXT)"))
+            // A primary key cannot have a column that may be null.
+            .Where(sql =>
+                !sql.Contains(Regex.IsMatch(sql, @"\btenant [^,]*NOT NULL") ? "KEY (tenant" : "UNIQUE (tenant")
+            )
             .Select(sql => sql.Split(' ')[2]);
 
-        // The first is the store's own log, and a row of the others need not have a tenant.
-        Assert.Equal(["iridium_revision", "iridium_token", "iridium_rate_limit"], others);
+        // This is the store's own log.
+        Assert.Equal(["iridium_revision"], others);
     }
 
     [PostgreSqlFact]

@@ -53,4 +53,30 @@ public sealed class TokenTests : StoreTest
         Assert.Equal(other.Token, await Tokens.ValidateAsync(other.Secret));
         Assert.Equal(3, await Tokens.ListAsync().CountAsync());
     }
+
+    [Fact]
+    public async Task An_old_move_revives_only_the_tokens_that_nobody_has_revoked_since()
+    {
+        IssuedToken kept = await Tokens.CreateAsync("kept", IridiumRoles.Call, Tenant);
+        IssuedToken here = await Tokens.CreateAsync("here", IridiumRoles.Call, Tenant);
+        IssuedToken elsewhere = await Tokens.CreateAsync("elsewhere", IridiumRoles.Call, Tenant);
+        TenantSettings old = await TenantSettings.ReadAsync(Store, (await Store.Tenants.FindAsync(Tenant))!);
+        await Tokens.RevokeAsync(here.Token.Id);
+        await MoveBackAsync(old with { Tokens = [.. old.Tokens.Where(one => one.Token.Name != "elsewhere")] });
+
+        List<string> omissions = await MoveBackAsync(old);
+
+        Assert.NotNull(await Tokens.ValidateAsync(kept.Secret));
+        Assert.Null(await Tokens.ValidateAsync(here.Secret));
+        Assert.Null(await Tokens.ValidateAsync(elsewhere.Secret));
+        Assert.Equal(2, omissions.Count);
+
+        async Task<List<string>> MoveBackAsync(TenantSettings settings)
+        {
+            await DeleteTenantAsync();
+            return await Store.Database.WriteAsync("test", async write =>
+                await settings.WriteAsync(write, await TenantTable.CreateAndLockAsync(write, Tenant))
+            );
+        }
+    }
 }

@@ -13,7 +13,7 @@ internal sealed class CatalogFilter
     private const string KeyIndex = "key";
 
     private readonly ProgramQuery _query;
-    private readonly (string Key, string Value)[] _labels;
+    private readonly SqlText[] _labels;
     private readonly List<SqlText> _conditions = [];
     private string? _tenant;
 
@@ -21,9 +21,9 @@ internal sealed class CatalogFilter
     public CatalogFilter(ProgramQuery query)
     {
         _query = query;
-        _labels = [.. query.Labels?.Select(label => (label.Key, label.Value)) ?? []];
+        _labels = [.. query.Labels?.Select(label => LabelTable.IsLabel(label.Key, label.Value)) ?? []];
         if (query.FailureGroup is { } group)
-            _labels = [(LabelTable.FailureKey, group), .. _labels];
+            _labels = [LabelTable.IsInGroup(group), .. _labels];
         if (query.Instances is { } instances)
             Where($"p.instance IN {instances}");
         if (query.Parent is { } parent)
@@ -91,9 +91,9 @@ internal sealed class CatalogFilter
             Where($"{TableOf(index)}.tenant = {TenantTable.IdOf(_tenant)}");
         LimitNames($"{TableOf(index)}.name");
         LimitTimes();
-        foreach ((int position, (string key, string value)) in _labels.Index())
+        foreach ((int position, SqlText hasTerm) in _labels.Index())
         {
-            SqlText label = $"l.instance = p.instance AND l.key = {key:encoded} AND l.value = {value:encoded}";
+            SqlText label = $"l.instance = p.instance AND {hasTerm}";
             bool isJoined = index == LabelIndex && position == 0;
             Where(
                 SqlText.If(
@@ -105,7 +105,7 @@ internal sealed class CatalogFilter
         }
         SqlText tables = index switch
         {
-            LabelIndex => (SqlText)$"iridium_label l {Db.Index("iridium_label_value")} CROSS JOIN iridium_program p",
+            LabelIndex => (SqlText)$"iridium_label l {Db.Index("iridium_label_term")} CROSS JOIN iridium_program p",
             KeyIndex => (SqlText)$"iridium_program p {Db.ByKey}",
             "name" => (SqlText)$"iridium_program p {Db.ByName}",
             _ => (SqlText)$"iridium_program p {Db.Index("iridium_program_" + index)}",

@@ -15,6 +15,12 @@ internal sealed class CatalogQueries(SqlDatabase database)
         (left, right) => left.AsSpan().SequenceCompareTo(right)
     );
 
+    /// <summary>The programs that no node could run at the last attempt, except the paused ones.</summary>
+    private static readonly SqlText Stalled = $"""
+        FROM iridium_program p {Db.Index("iridium_program_status")}
+        WHERE p.status = 'stalled' AND p.status <> 'idle' AND {PauseTable.ProgramMayRun} AND {CatalogTable.IsVisible}
+        """;
+
     /// <summary>Reads one page of the rows that any of some queries with the same order finds.</summary>
     /// <remarks>All read one snapshot, so a program that is activated or passivated meanwhile is not missed.</remarks>
     public Task<IReadOnlyList<ProgramRecord>> ListUnionAsync(string tenant, ProgramQuery[] queries, int limit)
@@ -91,10 +97,20 @@ internal sealed class CatalogQueries(SqlDatabase database)
         }
         else if (origins is not null)
         {
-            foreach (long origin in origins)
+            List<long> withDormant = await transaction.QueryAsync<long>(
+                $"""
+                SELECT o.id FROM iridium_origin o WHERE o.id IN {origins.ToArray()}
+                    AND (SELECT 1 FROM iridium_program p {Db.Index("iridium_program_origin")}
+                        WHERE p.origin = o.id AND p.status IN {StoredName.List(statuses)} AND p.is_dormant = TRUE
+                        ORDER BY p.status LIMIT 1) IS NOT NULL
+                """
+            );
+            foreach (ProgramStatus status in statuses)
             {
-                foreach (ProgramStatus status in statuses)
-                    AddPage(OfOrigin(origin).Where($"p.status = {status}"), "origin");
+                foreach (long origin in origins)
+                    AddPage(OfOrigin(origin).Where($"p.status = {status} AND p.is_dormant = FALSE"), "origin");
+                foreach (long origin in withDormant)
+                    AddPage(OfOrigin(origin).Where($"p.status = {status} AND p.is_dormant = TRUE"), "origin");
             }
         }
         else if (hasStatus)
@@ -243,8 +259,8 @@ internal sealed class CatalogQueries(SqlDatabase database)
                 AND {PauseTable.ProgramMayRun} AND {CatalogTable.IsVisible}
             """;
         SqlText page = $"ORDER BY p.wake_at, p.instance LIMIT {limit}";
-        DateTimeOffset time = after?.WakeAt ?? DueProgram.Stalled;
-        long instance = after?.Instance ?? long.MaxValue;
+        DateTimeOffset time = after?.WakeAt ?? DateTimeOffset.UnixEpoch;
+        long instance = after?.Instance ?? long.MinValue;
         // Two ranges, because SQLite would seek only by the time of a row value, and many programs can be due at the
         // same time.
         return database.QueryAsync(
@@ -260,6 +276,28 @@ internal sealed class CatalogQueries(SqlDatabase database)
             )
         );
     }
+
+    /// <summary>Reads a page of the stalled programs of all tenants.</summary>
+    /// <param name="after">Null for the first page. If its tenant has been deleted, the list begins again.</param>
+    public Task<IReadOnlyList<ProgramId>> ListStalledAsync(ProgramId? after, int limit) =>
+        database.QueryAsync(
+            $"""
+            SELECT (SELECT t.name FROM iridium_tenant t WHERE t.id = p.tenant) AS tenant_name, p.name {Stalled}
+                AND (p.tenant, p.name) > (COALESCE({TenantTable.IdOf(after?.Tenant)}, 0), {after?.Name ?? ""})
+            ORDER BY p.tenant, p.name LIMIT {limit}
+            """,
+            row => new ProgramId(row.Text("tenant_name"), row.Text("name"))
+        );
+
+    public Task<bool> HasDueOrStalledAsync(DateTimeOffset until) =>
+        database.FindAsync<bool>(
+            $"""
+            SELECT 1 WHERE EXISTS (SELECT 1 {Stalled}) OR (
+                SELECT 1 FROM iridium_program p {Db.Index("iridium_program_wake")}
+                WHERE NOT p.is_parked AND p.wake_at <= {until} AND {PauseTable.ProgramMayRun}
+                    AND {CatalogTable.IsVisible} ORDER BY p.wake_at LIMIT 1) IS NOT NULL
+            """
+        );
 
     /// <summary>Returns those of the instances that have not been deleted.</summary>
     public Task<IReadOnlyList<long>> FindInstancesAsync(long[] instances) =>

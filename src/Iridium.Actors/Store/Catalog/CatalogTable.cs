@@ -54,6 +54,7 @@ internal static class CatalogTable
             ("preferred_node", program.PreferredNode),
             ("proven_sequence", commit.Entry?.SequenceNr ?? 0),
             ("previous_deletion", program.PreviousDeletion),
+            ("oldest_at", OutputTable.TimeOf(commit)),
         ];
         string name = program.Id.Name;
         SqlText hasNoNamesake =
@@ -67,7 +68,7 @@ internal static class CatalogTable
             SELECT o.tenant, o.id, {columns:values} {OriginTable.ByKey(origin)} AND {PauseTable.OfOrigin} IS NULL
                 AND {DeploymentStates.Of($"o.tenant", $"o.deployment")} IS NULL
                 AND NOT EXISTS (SELECT 1 FROM iridium_tombstone WHERE instance = {program.Instance})
-                AND NOT EXISTS (SELECT 1 FROM iridium_deletion WHERE tenant = {origin.Tenant}
+                AND NOT EXISTS (SELECT 1 FROM iridium_deletion WHERE tenant = {origin.Tenant} AND scope = 'program'
                     AND subject = {DeletionLog.SubjectOf(name)} AND number > {program.PreviousDeletion})
                 {Db.IfConcurrent(hasNoNamesake)} {isNotDeployed}
             ON CONFLICT DO NOTHING
@@ -90,20 +91,11 @@ internal static class CatalogTable
                 status = CASE WHEN {state.Status == StoredStatus.Passivated}
                     AND {state.UnobservedFailures} > dismissed_failures THEN 'failing'
                     ELSE {status} END,
-                {HistoryTables.ProveJournal}
+                oldest_at = COALESCE(oldest_at, {OutputTable.TimeOf(commit)}), {HistoryTables.ProveJournal}
             WHERE instance = {commit.Program.Instance}
             """
         );
     }
-
-    /// <summary>Records who has started a program that the transaction has inserted.</summary>
-    public static void SetParent(SqlTransaction transaction, long instance, Parentage parent) =>
-        transaction.Add(
-            $"""
-            UPDATE iridium_program SET parent = {parent.NameHash}, parent_sender = {parent.Sender}
-            WHERE instance = {instance}
-            """
-        );
 
     /// <summary>Writes the labels of a commit that has no checkpoint.</summary>
     public static void SetLabels(SqlTransaction transaction, long instance, LabelChange labels) =>
@@ -231,6 +223,8 @@ internal static class CatalogTable
             ("created_at", program.Origin.CreatedAt),
             ("epoch", program.Epoch),
             ("started_by", program.StartedBy == 0 ? null : (long?)program.StartedBy),
+            ("parent", program.Parent?.NameHash),
+            ("parent_sender", program.Parent?.Sender),
             ("status", StoredStatus.Of(state, dismissed: 0)),
             .. ColumnsOf(state),
         ];

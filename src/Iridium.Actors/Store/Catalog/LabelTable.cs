@@ -6,10 +6,11 @@ namespace Iridium.Actors.Store;
 /// <summary>Indexes programs by their labels, and by the groups in which they have failed.</summary>
 internal static class LabelTable
 {
-    /// <summary>
-    /// The key whose values are the ids of the groups in which a program has failed. No label has it.
-    /// </summary>
-    public const string FailureKey = "#failure";
+    /// <summary>Returns the condition that a row has a label.</summary>
+    public static SqlText IsLabel(string key, string value) => $"kind = 'label' AND term = {TermOf(key, value)}";
+
+    /// <summary>Returns the condition that a row puts its program into a group of failures.</summary>
+    public static SqlText IsInGroup(string group) => $"kind = 'failure_group' AND term = {group:encoded}";
 
     /// <summary>Indexes a change of a program's labels. The transaction must hold the program's row.</summary>
     public static void Replace(SqlTransaction transaction, long instance, string before, string after)
@@ -17,17 +18,22 @@ internal static class LabelTable
         SortedDictionary<string, string> old = ProgramLabels.Parse(before) ?? [];
         SortedDictionary<string, string> current = ProgramLabels.Parse(after) ?? [];
         foreach (string key in old.Keys.Except(current.Keys))
-            transaction.Add($"DELETE FROM iridium_label WHERE {Owned.By(instance)} AND key = {key:encoded}");
+            transaction.Add($"DELETE FROM iridium_label WHERE {Owned.By(instance)} AND {IsLabel(key, old[key])}");
         foreach ((string key, string value) in current.Except(old))
         {
-            SqlText update =
-                $"UPDATE iridium_label SET value = {value:encoded} WHERE {Owned.By(instance)} AND key = {key:encoded}";
-            SqlText insert = $"""
-                INSERT INTO iridium_label (instance, tenant, name, key, value)
-                SELECT instance, tenant, name, {key:encoded}, {value:encoded} FROM iridium_program
-                WHERE instance = {instance} ON CONFLICT DO NOTHING
-                """;
-            transaction.Add(old.ContainsKey(key) ? update : insert);
+            byte[] term = TermOf(key, value);
+            if (old.TryGetValue(key, out string? previous))
+                transaction.Add(
+                    $"UPDATE iridium_label SET term = {term} WHERE {Owned.By(instance)} AND {IsLabel(key, previous)}"
+                );
+            else
+                transaction.Add(
+                    $"""
+                    INSERT INTO iridium_label (instance, tenant, name, kind, term)
+                    SELECT instance, tenant, name, 'label', {term} FROM iridium_program
+                    WHERE instance = {instance} ON CONFLICT DO NOTHING
+                    """
+                );
         }
     }
 
@@ -35,8 +41,8 @@ internal static class LabelTable
     public static void AddToFailureGroup(SqlTransaction transaction, string group, long[] instances) =>
         transaction.Add(
             $"""
-            INSERT INTO iridium_label (instance, tenant, name, key, value)
-            SELECT instance, tenant, name, {FailureKey:encoded}, {group:encoded} FROM iridium_program
+            INSERT INTO iridium_label (instance, tenant, name, kind, term)
+            SELECT instance, tenant, name, 'failure_group', {group:encoded} FROM iridium_program
             WHERE instance IN {instances} ORDER BY instance {Db.Share}
             ON CONFLICT DO NOTHING
             """
@@ -47,13 +53,16 @@ internal static class LabelTable
         transaction.Add(
             $"""
             UPDATE iridium_label SET ordinal = {ordinal}
-            WHERE {Owned.By(instance)} AND key = {FailureKey:encoded} AND value = {group:encoded}
+            WHERE {Owned.By(instance)} AND {IsInGroup(group)}
             """
         );
 
     public static SqlStatement RemoveFromFailureGroup(SqlTransaction transaction, long tenant, string group, int limit)
     {
-        SqlText isMember = $"tenant = {tenant} AND key = {FailureKey:encoded} AND value = {group:encoded}";
+        SqlText isMember = $"tenant = {tenant} AND {IsInGroup(group)}";
         return transaction.Add(Db.DeletePage("iridium_label", isMember, limit));
     }
+
+    /// <summary>No key has an equals sign, so different labels have different terms.</summary>
+    private static byte[] TermOf(string key, string value) => ColumnCodec.Encode($"{key}={value}");
 }

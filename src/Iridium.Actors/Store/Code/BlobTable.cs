@@ -2,9 +2,26 @@ using Iridium.Actors.Store.Sql;
 
 namespace Iridium.Actors.Store;
 
+/// <summary>What the name of a <see cref="BlobOwner"/> refers to.</summary>
+internal enum BlobOwnerKind
+{
+    Deployment,
+
+    /// <summary>An import, until its rows refer to its blobs.</summary>
+    Import,
+
+    /// <summary>A script without a deployment, which starts programs from its modules.</summary>
+    Starter,
+
+    /// <summary>A feature that has code of its own, such as notebooks.</summary>
+    BuiltIn,
+
+    /// <summary>A table whose reference was deleted. The hold has ended, so the sweep checks the blob.</summary>
+    Table,
+}
+
 /// <summary>What a blob is stored for.</summary>
-/// <param name="Deployment">For a program that has none, it is empty or starts with a slash.</param>
-internal readonly record struct BlobOwner(string Tenant, string Deployment)
+internal readonly record struct BlobOwner(string Tenant, string Name, BlobOwnerKind Kind = BlobOwnerKind.Deployment)
 {
     /// <summary>
     /// Whether the tenant must exist. A program of a deleted tenant runs until its node notices the deletion, and must
@@ -94,8 +111,8 @@ internal sealed class BlobTable(SqlDatabase database)
             Write(transaction, hash.Hex, blob);
         transaction.Add(
             $"""
-            INSERT INTO iridium_blob_hold (tenant, holder, id, hash, held_since)
-            SELECT id, {owner.Deployment}, {Db.Random}, {hash.Hex}, {Db.Now}
+            INSERT INTO iridium_blob_hold (tenant, kind, holder, id, hash, held_since)
+            SELECT id, {owner.Kind}, {owner.Name}, {Db.Random}, {hash.Hex}, {Db.Now}
             FROM iridium_tenant WHERE name = {owner.Tenant}
             """
         );
@@ -195,8 +212,8 @@ internal sealed class BlobTable(SqlDatabase database)
         SqlText rows = $"FROM {SqlText.Raw(table)} WHERE {condition}";
         transaction.Add(
             $"""
-            INSERT INTO iridium_blob_hold (tenant, holder, id, hash)
-            SELECT tenant, '', {Db.Random}, hash
+            INSERT INTO iridium_blob_hold (tenant, kind, holder, id, hash)
+            SELECT tenant, {BlobOwnerKind.Table}, {table}, {Db.Random}, hash
             FROM (SELECT tenant, template AS hash {rows} UNION SELECT tenant, image {rows}) released
             """
         );
@@ -207,7 +224,9 @@ internal sealed class BlobTable(SqlDatabase database)
     public Task ReleaseAsync(BlobOwner owner) =>
         database.ExecuteAsync(
             "blob",
-            $"{Release} WHERE tenant = {TenantTable.IdOf(owner.Tenant)} AND holder = {owner.Deployment}"
+            $"""
+            {Release} WHERE tenant = {TenantTable.IdOf(owner.Tenant)} AND kind = {owner.Kind} AND holder = {owner.Name}
+            """
         );
 
     public static void ReleaseTenant(SqlTransaction transaction, long tenant) =>
@@ -219,8 +238,8 @@ internal sealed class BlobTable(SqlDatabase database)
             $"{Release} WHERE tenant = {tenant} AND NOT EXISTS (SELECT 1 FROM iridium_tenant t WHERE t.id = {tenant})"
         );
 
-    public static void ReleaseDeployment(SqlTransaction transaction, long tenant, string deployment) =>
-        transaction.Add($"{Release} WHERE tenant = {tenant} AND holder = {deployment}");
+    public static void ReleaseOwner(SqlTransaction transaction, long tenant, BlobOwnerKind kind, string name) =>
+        transaction.Add($"{Release} WHERE tenant = {tenant} AND kind = {kind} AND holder = {name}");
 
     /// <summary>
     /// Has the holds on the blobs of a version that is being pruned end soon. They cannot end at once, because a deploy
@@ -239,7 +258,8 @@ internal sealed class BlobTable(SqlDatabase database)
         transaction.Add(
             $"""
             UPDATE iridium_blob_hold SET held_since = {heldAt}
-            WHERE +tenant = {tenant} AND holder = {deployment} AND held_since > {heldAt} AND hash IN (
+            WHERE +tenant = {tenant} AND kind = 'deployment' AND holder = {deployment}
+                AND held_since > {heldAt} AND hash IN (
                 SELECT template FROM iridium_origin WHERE {ofVersion} AND deployment = {deployment}
                 UNION SELECT template FROM iridium_deployment WHERE {ofVersion} AND name = {deployment}
                 UNION SELECT image FROM iridium_deployment WHERE {ofVersion} AND name = {deployment})

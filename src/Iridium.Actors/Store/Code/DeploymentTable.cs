@@ -190,7 +190,7 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
         );
         OriginTable.DeleteUnused(transaction, tenant, name);
         DeploymentStates.Delete(transaction, tenant, name);
-        BlobTable.ReleaseDeployment(transaction, tenant, name);
+        BlobTable.ReleaseOwner(transaction, tenant, BlobOwnerKind.Deployment, name);
         return deletion;
     }
 

@@ -6,7 +6,7 @@ namespace Iridium.Actors.Store;
 /// <remarks>
 /// <para>
 /// Each commit begins with one guard statement, which locks the program's row, checks its epoch and the end of its
-/// journal, and writes either one row or none. The rest of the commit is written only if it wrote one. Under read
+/// journal, and writes or finds one row or none. The rest of the commit is written only if there is one. Under read
 /// committed, a guard that had to wait for the lock checks the row again, so it sees a concurrent activation or
 /// deletion.
 /// </para>
@@ -182,19 +182,13 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
         if (commit.Kind == CommitKind.Create && pending.Entry is { } entry)
             HistoryTables.Insert(transaction, pending.Instance, entry);
         if (commit is { Kind: CommitKind.Create, Program.Parent: { } parent })
-        {
-            CatalogTable.SetParent(transaction, pending.Instance, parent);
             Deletions.RenewIfDeleted(transaction, pending.Instance, parent);
-        }
         if (commit.Output.Count > 0)
-            OutputTable.Append(transaction, pending.Instance, commit.Output, options.MaxOutputCharacters);
+            OutputTable.Append(transaction, commit, options.MaxOutputCharacters);
         if (commit.ReopenedCall is { } reopened)
             ResultTable.Delete(transaction, pending.Instance, reopened);
         foreach (StoredResult result in commit.Results)
             ResultTable.Put(transaction, pending.Instance, result);
-        // A new row, a checkpoint and output have the proof already.
-        if (commit is { Results.Count: > 0, State: null, Output.Count: 0 })
-            HistoryTables.Prove(transaction, pending.Instance);
         if (commit.Labels is { } labels)
             LabelTable.Replace(transaction, pending.Instance, labels.Before, labels.After);
         if (commit is { Labels: not null, State: null })

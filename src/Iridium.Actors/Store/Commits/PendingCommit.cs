@@ -96,7 +96,7 @@ internal sealed class PendingCommit : TaskCompletionSource<CommitOutcome>
     public PendingCommit[] Alone => field ??= [this];
 
     /// <summary>
-    /// The statement that changes one row if the commit is accepted; null if it was rejected without one.
+    /// The statement that changes or returns one row if the commit is accepted; null if it was rejected without one.
     /// </summary>
     public SqlStatement? Guard { get; set; }
 
@@ -106,7 +106,7 @@ internal sealed class PendingCommit : TaskCompletionSource<CommitOutcome>
     public SqlQuery<ProgramRecord>? Namesake { get; set; }
 
     public CommitOutcome Outcome =>
-        Guard?.Changes == 1 ? CommitOutcome.Committed
+        Guard?.Count == 1 ? CommitOutcome.Committed
         : Namesake is { } found && (found.Count == 0 || Commit.StartsAgain) ? CommitOutcome.TooManyPrograms
         : CommitOutcome.Fenced;
 

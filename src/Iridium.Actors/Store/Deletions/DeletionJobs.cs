@@ -156,8 +156,7 @@ internal sealed class DeletionJobs(SqlDatabase database)
     {
         JobTable.Insert(transaction, job);
         Revisions.Advance(transaction, job.Description.Tenant);
-        bool isOfTenant = job.Description.Action == JobAction.DeleteTenant;
-        DeletionLog.Add(transaction, job.Description.Tenant, isOfTenant ? DeletionLog.WholeTenant : job.Id);
+        DeletionLog.Add(transaction, job);
         return job;
     }
 

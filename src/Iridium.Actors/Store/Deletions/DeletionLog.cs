@@ -10,8 +10,25 @@ namespace Iridium.Actors.Store;
 /// <param name="LatestExceptReplacement">The same, unless that one only made room for <c>start()</c>.</param>
 internal readonly record struct NameDeletions(long Latest, long LatestExceptReplacement);
 
-/// <summary>A row of the <see cref="DeletionLog"/>, without its tenant.</summary>
-internal sealed record Deletion(long Subject, long Number, bool IsReplacement);
+/// <summary>The programs for which a row of the <see cref="DeletionLog"/> counts.</summary>
+internal enum DeletionScope
+{
+    /// <summary>The subject is the hash of a program's name.</summary>
+    Program,
+
+    /// <summary>The subject is the id of the job that deletes a deployment.</summary>
+    Deployment,
+
+    /// <summary>All, because the tenant was deleted. The subject is the hash of its name.</summary>
+    Tenant,
+
+    /// <summary>All, because an import has not said which were deleted. The subject is as for a tenant.</summary>
+    Unlisted,
+}
+
+/// <summary>A deletion in an archive.</summary>
+/// <param name="Subject">The hash of a program's name; null if it counts for every name.</param>
+internal sealed record Deletion(long? Subject, long Number, bool IsReplacement);
 
 /// <summary>
 /// Numbers deletions in the store's order, and remembers the latest for each name. What a program knows of the requests
@@ -29,15 +46,12 @@ internal sealed record Deletion(long Subject, long Number, bool IsReplacement);
 /// deletion may take a number in between, which such a request could have; see <see cref="Hold"/>.
 /// </para>
 /// <para>
-/// The subject of a row is the hash of a program's name, the id of the job that deletes a deployment, or
-/// <see cref="WholeTenant"/>. An expired row leaves its number in its tenant's row, where it counts for every name. A
-/// request that is older than the retention can then be rejected needlessly, but it never runs twice.
+/// A row expires by its age, or with its tenant's oldest history. It leaves its number in its tenant's row, where it
+/// counts for every name. An older request can then be rejected needlessly, but it never runs twice.
 /// </para>
 /// </remarks>
 internal static class DeletionLog
 {
-    public const long WholeTenant = 0;
-
     /// <summary>With a shorter retention, a request that has only waited for a failover could be rejected.</summary>
     public static readonly TimeSpan MinRetention = TimeSpan.FromMinutes(10);
 
@@ -55,10 +69,12 @@ internal static class DeletionLog
     private static readonly SqlText Next =
         $"(SELECT MAX(n) FROM (SELECT {Latest} + 1 AS n UNION ALL SELECT {Db.Ticks(Db.Now)}) later)";
 
-    private static readonly SqlText Insert = $"INSERT INTO iridium_deletion (tenant, subject, is_replacement, number)";
+    private static readonly SqlText Insert =
+        $"INSERT INTO iridium_deletion (tenant, scope, subject, is_replacement, number)";
 
     private static readonly SqlText KeepLater = $"""
-        ON CONFLICT (tenant, subject) DO UPDATE SET number = excluded.number, is_replacement = excluded.is_replacement
+        ON CONFLICT (tenant, subject, scope) DO UPDATE
+            SET number = excluded.number, is_replacement = excluded.is_replacement
             WHERE excluded.number > iridium_deletion.number
         """;
 
@@ -86,10 +102,11 @@ internal static class DeletionLog
             SELECT MAX(number) AS of_name, MAX(CASE WHEN NOT is_replacement THEN number END) AS except_replacement,
                 {Latest} AS latest FROM (
                 SELECT number, is_replacement FROM iridium_deletion
-                WHERE tenant = {id.Tenant} AND subject IN ({SubjectOf(id.Name)}, {WholeTenant}, (
+                WHERE tenant = {id.Tenant} AND subject IN ({SubjectOf(id.Name)}, {SubjectOf(id.Tenant)}, (
                     SELECT o.deleted_by FROM iridium_program p {Db.ByName}
                         JOIN iridium_origin o ON o.id = p.origin
                     WHERE p.tenant = {TenantTable.IdOf(id.Tenant)} AND p.name = {id.Name}))
+                    AND (scope <> 'program' OR subject = {SubjectOf(id.Name)})
                 UNION ALL SELECT expired_deletion, FALSE FROM iridium_tenant WHERE name = {id.Tenant}) found
             """,
             row =>
@@ -125,9 +142,10 @@ internal static class DeletionLog
             // were made for its successor since.
             transaction.Add(
                 $"""
-                {Insert} SELECT {id.Tenant}, {SubjectOf(id.Name)}, {isReplacement}, number FROM (
+                {Insert} SELECT {id.Tenant}, 'program', {SubjectOf(id.Name)}, {isReplacement}, number FROM (
                     SELECT CASE WHEN o.deleted_by IS NULL THEN {Next}
-                        ELSE (SELECT number FROM iridium_deletion WHERE tenant = {id.Tenant} AND subject = o.deleted_by)
+                        ELSE (SELECT number FROM iridium_deletion
+                            WHERE tenant = {id.Tenant} AND subject = o.deleted_by AND scope = 'deployment')
                         END AS number
                     FROM iridium_origin o WHERE o.id = {program.Origin}) found
                 WHERE number IS NOT NULL {KeepLater}
@@ -139,13 +157,21 @@ internal static class DeletionLog
 
     public static ValueTask<bool> IsTenantDeletedAsync(SqlTransaction transaction, string tenant) =>
         transaction.FindAsync<bool>(
-            $"SELECT TRUE FROM iridium_deletion WHERE tenant = {tenant} AND subject = {WholeTenant}"
+            $"""
+            SELECT TRUE FROM iridium_deletion
+            WHERE tenant = {tenant} AND subject = {SubjectOf(tenant)} AND scope = 'tenant'
+            """
         );
 
     /// <summary>Records the deletion of a deployment or a tenant.</summary>
-    public static void Add(SqlTransaction transaction, string tenant, long subject)
+    public static void Add(SqlTransaction transaction, JobRecord job)
     {
-        transaction.Add($"{Insert} VALUES ({tenant}, {subject}, FALSE, {Next}) {KeepLater}");
+        string tenant = job.Description.Tenant;
+        (DeletionScope scope, long subject) =
+            job.Description.Action == JobAction.DeleteTenant
+                ? (DeletionScope.Tenant, SubjectOf(tenant))
+                : (DeletionScope.Deployment, job.Id);
+        transaction.Add($"{Insert} VALUES ({tenant}, {scope}, {subject}, FALSE, {Next}) {KeepLater}");
         ReadLatest(transaction);
     }
 
@@ -156,18 +182,17 @@ internal static class DeletionLog
     public static async Task<List<Deletion>> ExportAsync(SqlDatabase database, string tenant)
     {
         SqlText query = $"""
-            SELECT CASE WHEN EXISTS (SELECT 1 FROM iridium_origin o
-                WHERE o.tenant = {TenantTable.IdOf(
-                tenant
-            )} AND o.deployment IS NULL AND o.deleted_by = subject) THEN {WholeTenant}
-                ELSE subject END AS subject, number, is_replacement FROM iridium_deletion WHERE tenant = {tenant}
-            UNION ALL SELECT {WholeTenant}, expired_deletion, FALSE FROM iridium_tenant WHERE name = {tenant}
+            SELECT CASE WHEN scope = 'program' THEN subject END AS subject, number, is_replacement
+            FROM iridium_deletion WHERE tenant = {tenant} AND (scope <> 'deployment' OR EXISTS (
+                SELECT 1 FROM iridium_origin o
+                WHERE o.tenant = {TenantTable.IdOf(tenant)} AND o.deployment IS NULL AND o.deleted_by = subject))
+            UNION ALL SELECT NULL, expired_deletion, FALSE FROM iridium_tenant WHERE name = {tenant}
             ORDER BY number DESC LIMIT {MaxExported}
             """;
         IReadOnlyList<Deletion> latest = await database.QueryAsync<Deletion>(query).ConfigureAwait(false);
-        List<Deletion> named = [.. latest.Take(MaxExported - 1).Where(one => one.Subject != WholeTenant)];
+        List<Deletion> named = [.. latest.Take(MaxExported - 1).Where(one => one.Subject is not null)];
         long rest = latest.Except(named).Select(one => one.Number).DefaultIfEmpty().Max();
-        return rest == 0 ? named : [new Deletion(WholeTenant, rest, IsReplacement: false), .. named];
+        return rest == 0 ? named : [new Deletion(Subject: null, rest, IsReplacement: false), .. named];
     }
 
     /// <summary>Records an archive's deletions. Those for which the tenant has no room count for every name.</summary>
@@ -180,11 +205,12 @@ internal static class DeletionLog
         );
         foreach ((int index, Deletion deletion) in deletions.Index())
         {
-            (long subject, bool isReplacement) =
-                rows + index < MaxExported ? (deletion.Subject, deletion.IsReplacement) : (WholeTenant, false);
-            transaction.Add(
-                $"{Insert} VALUES ({tenant}, {subject}, {isReplacement}, {Imported(deletion.Number)}) {KeepLater}"
+            SqlText what = SqlText.If(
+                deletion.Subject is not null && rows + index < MaxExported,
+                $"{DeletionScope.Program}, {deletion.Subject}, {deletion.IsReplacement}",
+                $"{DeletionScope.Unlisted}, {SubjectOf(tenant)}, FALSE"
             );
+            transaction.Add($"{Insert} VALUES ({tenant}, {what}, {Imported(deletion.Number)}) {KeepLater}");
         }
     }
 
@@ -232,8 +258,8 @@ internal static class DeletionLog
         );
         return transaction.Add(
             $"""
-            DELETE FROM iridium_deletion WHERE tenant = {tenant} AND subject IN (
-                SELECT subject FROM iridium_deletion
+            DELETE FROM iridium_deletion WHERE tenant = {tenant} AND subject IN {subjects} AND (subject, scope) IN (
+                SELECT subject, scope FROM iridium_deletion
                 WHERE tenant = {tenant} AND subject IN {subjects} AND number <= {number} {Db.SkipLocked})
             """
         );

@@ -136,6 +136,7 @@ internal sealed class Sweeper(ProgramStore store, StoreOptions options)
         && (
             state.WaitsAt is not null
             || state.Owner is not null
+            || state.Status == ProgramStatus.Stalled
             || state.WakeAt <= now
             || state.LastFailure?.Time > cutoff
         );

@@ -203,7 +203,7 @@ internal sealed class RunTable(SqlDatabase database)
             SELECT cause FROM iridium_run {Db.Index("iridium_run_event")}
             WHERE tenant = {TenantTable.IdOf(program.Id.Tenant)}
                 AND event = (SELECT event FROM iridium_run WHERE {IsOfCall(program, key)} AND retry = 0)
-                AND deployment || '' = {program.Origin.Deployment} AND status NOT IN ('skipped', 'retried')
+                AND {Db.Unindexed("deployment")} = {program.Origin.Deployment} AND status NOT IN ('skipped', 'retried')
             """,
             row => RunCause.Parser.ParseFrom(row.Bytes("cause"))
         );
@@ -244,7 +244,9 @@ internal sealed class RunTable(SqlDatabase database)
             $"""
             SELECT COUNT(*) FROM iridium_run r {Db.Index("iridium_run_status")}
             WHERE tenant = {TenantTable.IdOf(tenant)} AND status IN ('queued', 'running', 'waiting')
-                AND status <> 'succeeded' AND deployment || '' = {deployment} AND {ImportTable.IsPublished("r")}
+                AND status <> 'succeeded' AND {Db.Unindexed("deployment")} = {deployment} AND {ImportTable.IsPublished(
+                "r"
+            )}
             """
         );
 

@@ -173,7 +173,7 @@ internal sealed class ScheduleTable(SqlDatabase database, EventLog log)
             SELECT e.id_hash FROM iridium_event e WHERE e.tenant = {tenant} AND e.id_hash IN {schedule.Unfinished}
                 AND (SELECT 1 FROM iridium_run r {Db.Index("iridium_run_event")}
                     WHERE r.tenant = e.tenant AND r.event = e.number AND r.ended_at IS NULL
-                        AND r.deployment || '' = {subscriber.Deployment} LIMIT 1) IS NOT NULL
+                        AND {Db.Unindexed("r.deployment")} = {subscriber.Deployment} LIMIT 1) IS NOT NULL
             """
         );
         // A node whose clock is behind can start a schedule anew before an occurrence that has been published.

@@ -161,7 +161,7 @@ internal sealed class FailureInbox(SqlDatabase database)
                 $"""
                 UPDATE iridium_failure SET health = 'opened', open_instance = {opener.Instance},
                     open_ordinal = {first.Ordinal}, depth = {first.Depth}
-                WHERE {isGroup} AND health || '' = 'closed'
+                WHERE {isGroup} AND {Db.Unindexed("health")} = 'closed'
                 """
             );
     }

@@ -195,8 +195,8 @@ internal sealed class HealthSweep(ProgramStore store, ILogger logger)
         transaction.FindAsync<Member>(
             $"""
             SELECT l.instance, l.ordinal
-            FROM iridium_label l {Db.Index("iridium_label_value")} CROSS JOIN iridium_program p
-            WHERE l.value = {group:encoded} AND l.key = {LabelTable.FailureKey:encoded} AND l.tenant = {tenant}
+            FROM iridium_label l {Db.Index("iridium_label_term")} CROSS JOIN iridium_program p
+            WHERE {LabelTable.IsInGroup(group)} AND l.tenant = {tenant}
                 AND l.ordinal IS NOT NULL AND p.instance = l.instance AND {IsOpen($"l.ordinal")}
             ORDER BY l.name DESC LIMIT 1
             """

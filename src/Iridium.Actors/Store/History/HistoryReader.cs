@@ -107,8 +107,10 @@ internal sealed class HistoryReader(SqlDatabase database, ILogger logger)
     )
     {
         SqlText ofProgram = $"WHERE {Owned.By(instance)}";
-        SqlText program =
-            $"SELECT proven_sequence AS proven, output_end FROM iridium_program WHERE instance = {instance}";
+        SqlText program = $"""
+            SELECT {HistoryTables.Proven} AS proven, {OutputTable.End} AS output_end
+            FROM iridium_program p WHERE instance = {instance}
+            """;
         SqlText snapshots = $"{HistoryTables.SelectSnapshots} {ofProgram} {ofSnapshots} ORDER BY sequence";
         SqlText entries = $"{HistoryTables.SelectEntries} {ofProgram} {ofEntries} ORDER BY sequence";
         Rows rows = await database

@@ -14,9 +14,18 @@ internal static class HistoryTables
             proven_sequence)
         """;
 
-    /// <summary>Records the journal's end, so that a result cannot outlive the loss of its entry unnoticed.</summary>
-    public static void Prove(SqlTransaction transaction, long instance) =>
-        transaction.Add($"UPDATE iridium_program SET {ProveJournal} WHERE instance = {instance}");
+    /// <summary>
+    /// An expression over a program <c>p</c>: the latest entry that its row, a result or its output proves to have been
+    /// written. So neither of those can outlive the loss of its entry unnoticed.
+    /// </summary>
+    public static readonly SqlText Proven = $"""
+        (SELECT MAX(sequence) FROM (
+            SELECT p.proven_sequence AS sequence
+            UNION ALL SELECT (SELECT sequence FROM iridium_call {Db.Index("iridium_call_sequence")}
+                WHERE tenant = p.tenant AND instance = p.instance AND sequence > 0 ORDER BY sequence DESC LIMIT 1)
+            UNION ALL SELECT (SELECT sequence FROM iridium_output
+                WHERE tenant = p.tenant AND instance = p.instance ORDER BY end_offset DESC LIMIT 1)) proofs)
+        """;
 
     /// <summary>The sequence number of the latest entry of a program.</summary>
     public static SqlText LatestSequence(long instance) =>
@@ -77,18 +86,18 @@ internal static class HistoryTables
         );
 
     /// <summary>
-    /// Locks a program's row, and counts it as changed, if it has the epoch and its history ends at a sequence number.
+    /// Locks a program's row, and returns it, if it has the epoch and its history ends at a sequence number.
     /// </summary>
     /// <param name="end">0 for any.</param>
     public static SqlStatement CheckEnd(SqlTransaction transaction, long instance, long epoch, long fuel, long end) =>
-        transaction.Add(
+        transaction.Add<long>(
             $"""
-            UPDATE iridium_program SET epoch = epoch WHERE instance = {instance} AND epoch = {epoch}
+            SELECT instance FROM iridium_program WHERE instance = {instance} AND epoch = {epoch}
                 AND ({end} = 0 OR {end} = (
                 SELECT MAX(sequence) FROM (
                     SELECT MAX(sequence) AS sequence FROM iridium_journal WHERE {Owned.By(instance)}
                     UNION ALL SELECT MAX(sequence) FROM iridium_snapshot WHERE {Owned.By(instance)}) latest))
-                AND {fuel} IN (-1, fuel) AND {CatalogTable.IsVisible}
+                AND {fuel} IN (-1, fuel) AND {CatalogTable.IsVisible} {Db.Lock}
             """
         );
 

@@ -2,38 +2,47 @@ using Iridium.Actors.Store.Sql;
 
 namespace Iridium.Actors.Store;
 
-/// <summary>What programs printed. The catalog keeps the end offset, so that it outlives the chunks.</summary>
+/// <summary>What programs printed. When the last chunk is removed, the catalog keeps its end.</summary>
 internal sealed class OutputTable(SqlDatabase database)
 {
-    public static void Append(
-        SqlTransaction transaction,
-        long instance,
-        IReadOnlyList<OutputChunk> chunks,
-        int maxCharacters
-    )
+    /// <summary>An expression over a program <c>p</c>: the offset at which its output ends.</summary>
+    public static readonly SqlText End = $"""
+        COALESCE((SELECT MAX(end_offset) FROM iridium_output
+            WHERE tenant = p.tenant AND instance = p.instance AND end_offset > p.output_end), p.output_end)
+        """;
+
+    public static void Append(SqlTransaction transaction, ProgramCommit commit, int maxCharacters)
     {
-        foreach (OutputChunk chunk in chunks.Where(chunk => chunk.Text.Length > 0))
-            Insert(transaction, instance, OutputRow.Of(instance, chunk));
-        long end = chunks[^1].End;
-        transaction.Add(
-            $"""
-            UPDATE iridium_program SET output_end = {end},
-                oldest_at = COALESCE(oldest_at, {chunks[0].Timestamp}),
-                {HistoryTables.ProveJournal} WHERE instance = {instance}
-            """
-        );
-        if (end > maxCharacters)
-            DeleteUpTo(transaction, instance, end - maxCharacters);
+        long instance = commit.Program.Instance;
+        foreach (OutputChunk chunk in commit.Output.Where(chunk => chunk.Text.Length > 0))
+            Insert(transaction, instance, OutputRow.Of(instance, chunk), HistoryTables.LatestSequence(instance));
+        // Only the first output changes the row. A commit with a state writes the time with that.
+        if (commit.State is null)
+            transaction.Add(
+                $"""
+                UPDATE iridium_program SET oldest_at = {TimeOf(commit)}
+                WHERE instance = {instance} AND oldest_at IS NULL
+                """
+            );
+        OutputChunk last = commit.Output[^1];
+        bool keepsLast = last.Text.Length > 0 && maxCharacters > 0;
+        if (!keepsLast)
+            transaction.Add(SaveEnd(instance, $"{last.End}"));
+        if (last.End > maxCharacters)
+            transaction.Add(Deletion(instance, last.End - maxCharacters));
     }
 
-    public static void Insert(SqlTransaction transaction, long instance, OutputRow row) =>
+    /// <summary>Returns when a commit's output begins; null if it has none.</summary>
+    public static DateTimeOffset? TimeOf(ProgramCommit commit) =>
+        commit.Output is [var first, ..] ? first.Timestamp : null;
+
+    /// <param name="sequence">That of the program's latest entry.</param>
+    public static void Insert(SqlTransaction transaction, long instance, OutputRow row, SqlText sequence) =>
         transaction.Add(
             $"""
-            INSERT INTO iridium_output (tenant, instance, {OutputRow.Columns})
-            VALUES ({Owned.TenantOf(
-                instance
-            )}, {instance}, {row.StartOffset}, {row.EndOffset}, {row.WrittenAt}, {row.IsError}, {row.Checksum},
-                {row.Data}) ON CONFLICT DO NOTHING
+            INSERT INTO iridium_output (tenant, instance, sequence, {OutputRow.Columns})
+            VALUES ({Owned.TenantOf(instance)}, {instance}, {sequence}, {row.StartOffset}, {row.EndOffset},
+                {row.WrittenAt}, {row.IsError}, {row.Checksum}, {row.Data}) ON CONFLICT DO NOTHING
             """
         );
 
@@ -53,8 +62,11 @@ internal sealed class OutputTable(SqlDatabase database)
             row => (row.Long("start_offset"), row.Time("written_at"))
         );
 
-    public static void DeleteUpTo(SqlTransaction transaction, long instance, long offset) =>
-        transaction.Add($"DELETE FROM iridium_output WHERE {Owned.By(instance)} AND end_offset <= {offset}");
+    public static void DeleteUpTo(SqlTransaction transaction, long instance, long offset)
+    {
+        transaction.Add($"{SaveEnd(instance, End)} AND {End} BETWEEN output_end + 1 AND {offset}");
+        transaction.Add(Deletion(instance, offset));
+    }
 
     /// <summary>
     /// Reads the chunks that end after an offset, in order, until about <paramref name="maxCharacters"/> are reached.
@@ -81,4 +93,13 @@ internal sealed class OutputTable(SqlDatabase database)
             )
         );
     }
+
+    private static SqlText SaveEnd(long instance, SqlText end) =>
+        $"""
+            UPDATE iridium_program AS p SET output_end = {end}, proven_sequence = {HistoryTables.Proven}
+            WHERE instance = {instance}
+            """;
+
+    private static SqlText Deletion(long instance, long offset) =>
+        $"DELETE FROM iridium_output WHERE {Owned.By(instance)} AND end_offset <= {offset}";
 }

@@ -281,7 +281,7 @@ internal sealed class InboxTable(SqlDatabase database)
     private static SqlText RowOf(ProgramId program, AcceptedEvent accepted) =>
         $"""
             FROM iridium_inbox WHERE tenant = {TenantTable.IdOf(program.Tenant)} AND key = {accepted.Key}
-                AND target || '' = {program.Name}
+                AND {Db.Unindexed("target")} = {program.Name}
             """;
 
     /// <remarks>It does not wait for a lock, because the changes of all tenants share a transaction.</remarks>

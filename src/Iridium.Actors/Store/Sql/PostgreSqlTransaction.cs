@@ -224,7 +224,10 @@ internal sealed class PostgreSqlTransaction(
             throw conflict;
         }
         for (int i = 0; i < _pending.Count; i++)
-            _pending[i].Changes = _required.Contains(_pending[i]) ? 1 : batch.BatchCommands[i].RecordsAffected;
+        {
+            _pending[i].IsConfirmed = _required.Contains(_pending[i]);
+            _pending[i].Changes = _pending[i].IsConfirmed ? 1 : batch.BatchCommands[i].RecordsAffected;
+        }
     }
 
     private async Task ReadResultsAsync(NpgsqlBatch batch)

@@ -110,6 +110,9 @@ internal class SqlStatement(SqlText sql)
     /// <summary>The number of rows that it inserted, updated or deleted.</summary>
     public int Changes { get; set; }
 
+    /// <summary>Whether the database has confirmed that it had exactly one row, instead of returning that.</summary>
+    public bool IsConfirmed { get; set; }
+
     /// <inheritdoc cref="SqlTransaction.Subject"/>
     public object? Subject { get; set; }
 
@@ -126,7 +129,7 @@ internal sealed class SqlQuery<T>(SqlText sql, Func<SqlRow, T> map) : SqlStateme
 {
     public List<T> Rows { get; } = [];
 
-    public override int Count => Rows.Count;
+    public override int Count => IsConfirmed ? 1 : Rows.Count;
 
     public override bool ReturnsRows => true;
 

@@ -17,13 +17,14 @@ internal sealed partial record StoreTable(string Name, string Size)
     /// The condition that a run <c>u</c> keeps its event. A finished one does while the event's own instance lives,
     /// because only the run leads an erasure there.
     /// </summary>
-    public const string KeepsEvent = $"""
-        (u.status || '' IN ('queued', 'running', 'waiting', 'failed') OR (u.program LIKE '%/{EventNames.OwnKeyPrefix}%'
+    public static readonly string KeepsEvent = $"""
+        ({Db.Unindexed("u.status")} IN ('queued', 'running', 'waiting', 'failed')
+            OR (u.program LIKE '%/{EventNames.OwnKeyPrefix}%'
             AND (SELECT k.ended_at IS NULL FROM iridium_program k WHERE k.tenant = u.tenant AND k.name = u.program)))
         """;
 
     /// <summary>A deployment that still needs an event; null if the event is history.</summary>
-    private const string UnfinishedDeployment = $"""
+    private static readonly string UnfinishedDeployment = $"""
         (SELECT MAX(CASE WHEN {KeepsEvent} THEN u.deployment END) FROM iridium_run u
             WHERE u.tenant = @tenant AND u.event = @number)
         """;
@@ -75,12 +76,12 @@ internal sealed partial record StoreTable(string Name, string Size)
             History = ($"@sequence < {HistoryEnd}", "@written_at"),
         },
         new("iridium_output", "64 + #data") { IsPartOfProgram = true, History = ("TRUE", "@written_at") },
-        new("iridium_call", "64 + 2 * #key + #data")
+        new("iridium_call", "100 + 2 * #key + #data")
         {
             IsPartOfProgram = true,
             History = ("@handled_at IS NOT NULL", "@handled_at"),
         },
-        new("iridium_label", "100 + 3 * #key + 3 * #value + 2 * #name") { IsPartOfProgram = true },
+        new("iridium_label", "130 + 3 * #term + 2 * #name") { IsPartOfProgram = true },
         new(
             "iridium_pending",
             "400 + #call_key + #function + #decided_by + #message + #description + #arguments + #result"
@@ -105,7 +106,7 @@ internal sealed partial record StoreTable(string Name, string Size)
             HasTenantName = true,
             IsCounted = "@kind <> 'delete_tenant'",
         },
-        new("iridium_token", "500 + #name") { HasTenantName = true, IsCounted = "NOT @is_revoked" },
+        new("iridium_token", "500 + #name") { HasTenantName = true, IsCounted = "@state = 'active'" },
         new("iridium_deletion", "120 + 2 * #tenant")
         {
             HasTenantName = true,

@@ -113,20 +113,19 @@ CREATE TABLE iridium_usage_sample (
 -- The samples that have expired.
 CREATE INDEX iridium_usage_sample_age ON iridium_usage_sample (minutes, ends_at);
 
--- Access tokens. An operator's token has no tenant, so the key is the id alone.
+-- Access tokens. A request names one by its id alone, and an operator's has no tenant.
 CREATE TABLE iridium_token (
-    id TEXT COLLATE "C" NOT NULL,
     tenant TEXT COLLATE "C",                -- A name, because a revoked token outlives its tenant.
+    id TEXT COLLATE "C" NOT NULL PRIMARY KEY,
     name TEXT NOT NULL,
     roles BIGINT NOT NULL,                  -- The flags of IridiumRoles.
     created_at TIMESTAMPTZ NOT NULL,
     expires_at TIMESTAMPTZ,
-    is_revoked BOOLEAN NOT NULL DEFAULT FALSE,
+    state TEXT NOT NULL,                    -- If its tenant moves back, 'tenant_deleted' becomes 'active' again.
     secret_hash BYTEA NOT NULL,
-    PRIMARY KEY (id)
+    UNIQUE (tenant, id),
+    CHECK (state IN ('active', 'revoked', 'tenant_deleted'))
 );
--- The tokens to revoke with a tenant.
-CREATE INDEX iridium_token_tenant ON iridium_token (tenant) WHERE tenant IS NOT NULL;
 
 -- The credentials that nodes add to programs' HTTP requests.
 CREATE TABLE iridium_secret (
@@ -202,11 +201,12 @@ CREATE INDEX iridium_blob_piece_piece ON iridium_blob_piece (piece);
 -- Keeps a blob for a day, in which a version can come to refer to it. When a hold ends, the sweep checks its blob.
 CREATE TABLE iridium_blob_hold (
     tenant BIGINT NOT NULL,
-    holder TEXT COLLATE "C" NOT NULL,       -- The name under which it is released, such as a deployment's.
+    kind TEXT NOT NULL CHECK (kind IN ('deployment', 'import', 'starter', 'built_in', 'table')),
+    holder TEXT COLLATE "C" NOT NULL,       -- Its name among those of that kind. BlobOwnerKind explains them.
     id BIGINT NOT NULL,                     -- Random, so that adding a hold never waits for another.
     hash TEXT COLLATE "C" NOT NULL,
     held_since TIMESTAMPTZ,                 -- Null once it is released.
-    PRIMARY KEY (tenant, holder, id)
+    PRIMARY KEY (tenant, kind, holder, id)
 );
 -- The holds that have ended.
 CREATE INDEX iridium_blob_hold_time ON iridium_blob_hold (held_since, tenant);
@@ -263,8 +263,8 @@ CREATE INDEX iridium_origin_image ON iridium_origin (image, tenant);
 -- Programs
 -- ============================================================
 
--- The catalog of named programs. An ordinary commit only locks its row. One with results or output also advances
--- proven_sequence and output_end, which no index has. The rest is written at checkpoints, such as a passivation.
+-- The catalog of named programs. An ordinary commit locks its row and does not change it: it only adds rows to the
+-- journal, the results and the output. The row is written at checkpoints, such as an activation or a passivation.
 CREATE TABLE iridium_program (
     -- Identity
     tenant BIGINT NOT NULL,
@@ -283,7 +283,7 @@ CREATE TABLE iridium_program (
     status TEXT NOT NULL,                   -- It is 'running' while in memory, whatever it does there.
     owner BIGINT,                           -- The node that has it in memory.
     preferred_node TEXT,
-    wake_at TIMESTAMPTZ,                    -- When it is due. A stalled program is due since 1970, before all timers.
+    wake_at TIMESTAMPTZ,                    -- When it is due.
     is_parked BOOLEAN NOT NULL DEFAULT FALSE, -- It is due, but an operator's pause holds it, so no poll reads it.
     reserved_until TIMESTAMPTZ,             -- A restore keeps it inactive until then.
     imported_by BIGINT,                     -- The import that has brought it, unless it was resumed on its own.
@@ -291,10 +291,10 @@ CREATE TABLE iridium_program (
     is_dormant BOOLEAN NOT NULL DEFAULT FALSE, -- Only links or a failed run keep this instance of one event.
 
     -- Journal and output
-    -- An entry that was written, so that the loss of the last ones is noticed.
+    -- An entry that was written, so that the loss of the last ones is noticed. Results and output prove later ones.
     proven_sequence BIGINT NOT NULL DEFAULT 0,
     history_end BIGINT NOT NULL DEFAULT 0,  -- The oldest snapshot that recovery or a waiting call needs.
-    output_end BIGINT NOT NULL DEFAULT 0,
+    output_end BIGINT NOT NULL DEFAULT 0,   -- Its output has reached this offset, even if no chunk is left.
     oldest_at TIMESTAMPTZ,                  -- The time of the oldest entry or output that the age limit can remove.
 
     -- What lists show without activating it
@@ -319,16 +319,20 @@ CREATE TABLE iridium_program (
     CHECK (status IN ('running', 'idle', 'waiting', 'failing', 'stalled', 'faulted', 'completed',
         'failed', 'terminated', 'lost'))
 );
--- Lists and counts by deployment and version, and the count for MaxPrograms.
-CREATE INDEX iridium_program_origin ON iridium_program (origin, status, name, old_calls, is_dormant);
+-- Lists and counts by deployment and version, and the count for MaxPrograms, which reads no dormant program.
+CREATE INDEX iridium_program_origin ON iridium_program (origin, status, is_dormant, name, old_calls);
 -- Lists in the order of time.
 CREATE INDEX iridium_program_created ON iridium_program (tenant, created_at, origin);
--- Lists by a condition that few programs meet. An idle program is usually in none of the remaining indexes.
-CREATE INDEX iridium_program_status ON iridium_program (tenant, status, name) WHERE status <> 'idle';
+-- Lists by status, and the stalled programs of all tenants. An idle program is usually in no index from here on.
+CREATE INDEX iridium_program_status ON iridium_program (status, tenant, name) WHERE status <> 'idle';
+-- Lists and counts by the line at which programs wait.
 CREATE INDEX iridium_program_waiting ON iridium_program (tenant, waits_at, name, origin, status)
     WHERE waits_at IS NOT NULL;
+-- The programs that have had a failure.
 CREATE INDEX iridium_program_failure ON iridium_program (tenant, name) WHERE last_failure IS NOT NULL;
+-- The programs that have rejected an upgrade.
 CREATE INDEX iridium_program_rejection ON iridium_program (origin, name) WHERE rejection IS NOT NULL;
+-- A program's children.
 CREATE INDEX iridium_program_parent ON iridium_program (tenant, parent, name) WHERE parent IS NOT NULL;
 -- The children to delete with a program.
 CREATE INDEX iridium_program_parent_sender ON iridium_program (tenant, parent_sender) WHERE parent_sender IS NOT NULL;
@@ -377,6 +381,7 @@ CREATE TABLE iridium_output (
     instance BIGINT NOT NULL,
     end_offset BIGINT NOT NULL,
     start_offset BIGINT NOT NULL,
+    sequence BIGINT NOT NULL,               -- The program's latest entry when the chunk was stored.
     written_at TIMESTAMPTZ NOT NULL,
     is_error BOOLEAN NOT NULL,
     checksum BIGINT NOT NULL,
@@ -398,6 +403,8 @@ CREATE TABLE iridium_call (
 );
 -- The results that have expired.
 CREATE INDEX iridium_call_expiry ON iridium_call (expires_at);
+-- The latest entry that a result proves. The condition keeps the planner from choosing it for a search by key.
+CREATE INDEX iridium_call_sequence ON iridium_call (tenant, instance, sequence) WHERE sequence > 0;
 
 -- The stages of host calls that must survive a crash: the wait for an approval, the start of a function that runs at
 -- most once, and the wait for a callback. One call can have all three.
@@ -436,14 +443,14 @@ CREATE INDEX iridium_pending_purge ON iridium_pending (purge_at) WHERE purge_at 
 CREATE TABLE iridium_label (
     tenant BIGINT NOT NULL,
     instance BIGINT NOT NULL,
-    key BYTEA NOT NULL,                     -- The key of the groups is '#failure', which no program can set.
-    value BYTEA NOT NULL,
+    kind TEXT NOT NULL CHECK (kind IN ('label', 'failure_group')),
+    term BYTEA NOT NULL,                    -- What a search gives: key=value, or the group's id.
     name TEXT COLLATE "C" NOT NULL,         -- The program's, so that the index is in the order of a list.
     ordinal BIGINT,                         -- That of the program's latest unobserved failure in the group.
-    PRIMARY KEY (tenant, instance, key, value)
+    PRIMARY KEY (tenant, instance, kind, term)
 );
 -- Lists by label or by group.
-CREATE INDEX iridium_label_value ON iridium_label (value, key, tenant, name, instance);
+CREATE INDEX iridium_label_term ON iridium_label (term, kind, tenant, name, instance);
 
 -- Deleted programs whose rows in other tables have not been purged yet.
 CREATE TABLE iridium_tombstone (
@@ -456,10 +463,11 @@ CREATE TABLE iridium_tombstone (
 -- The latest deletion of each name, which keeps a repeated request from running again in a successor.
 CREATE TABLE iridium_deletion (
     tenant TEXT COLLATE "C" NOT NULL,       -- A name, because a request can outlive its tenant.
-    subject BIGINT NOT NULL,                -- Identifies what was deleted without naming it. See DeletionLog.
+    subject BIGINT NOT NULL,                -- Identifies what was deleted without naming it. See DeletionScope.
+    scope TEXT NOT NULL CHECK (scope IN ('program', 'deployment', 'tenant', 'unlisted')),
     number BIGINT NOT NULL,                 -- Its place among all deletions.
     is_replacement BOOLEAN NOT NULL,        -- The program had ended, and only made room for start().
-    PRIMARY KEY (tenant, subject)
+    PRIMARY KEY (tenant, subject, scope)
 );
 -- The latest deletion, and those that have expired.
 CREATE INDEX iridium_deletion_number ON iridium_deletion (number);

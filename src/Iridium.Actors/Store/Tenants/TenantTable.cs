@@ -40,12 +40,12 @@ internal sealed class TenantTable(SqlDatabase database)
     /// The programs that count toward a limit: those that are neither ended nor dormant. Deleted ones are exempt only
     /// up to that limit, or else slow deletions would let a tenant keep any number of rows.
     /// </summary>
-    /// <remarks>It reads an index entry for each that has not ended.</remarks>
+    /// <remarks>It reads an index entry for each that counts.</remarks>
     private static SqlText Limited(long limit) =>
         $"""
             ((SELECT COUNT(*) FROM iridium_origin o CROSS JOIN iridium_program p {Db.Index("iridium_program_origin")}
                 WHERE o.tenant = iridium_tenant.id AND o.deleted_by IS NULL
-                    AND p.origin = o.id AND {StoredStatus.IsAlive("p")} AND NOT p.is_dormant)
+                    AND p.origin = o.id AND {StoredStatus.IsAlive("p")} AND p.is_dormant = FALSE)
                 + CASE WHEN {Deleted} > {limit} THEN {Deleted} - {limit} ELSE 0 END)
             """;
 

@@ -11,7 +11,7 @@ internal sealed record TokenRecord(AccessToken Token, byte[] SecretHash);
 internal sealed class TokenTable(SqlDatabase database)
 {
     private static readonly SqlText Columns =
-        $"id, name, roles, tenant, created_at, expires_at, is_revoked, secret_hash";
+        $"id, name, roles, tenant, created_at, expires_at, state <> 'active' AS is_revoked, secret_hash";
 
     public Task AddAsync(TokenRecord record) => database.WriteAsync("token", async transaction =>
         {
@@ -24,14 +24,14 @@ internal sealed class TokenTable(SqlDatabase database)
     {
         AccessToken token = record.Token;
         return $"""
-            INSERT INTO iridium_token (id, name, roles, tenant, created_at, expires_at, is_revoked, secret_hash)
+            INSERT INTO iridium_token (id, name, roles, tenant, created_at, expires_at, state, secret_hash)
             VALUES ({token.Id}, {token.Name}, {(long)token.Roles}, {token.Tenant}, {token.CreatedAt},
-                {token.ExpiresAt}, {token.IsRevoked}, {record.SecretHash})
+                {token.ExpiresAt}, {(token.IsRevoked ? "revoked" : "active")}, {record.SecretHash})
             """;
     }
 
     public Task<IReadOnlyList<TokenRecord>> ListUnrevokedAsync(string tenant) =>
-        database.QueryAsync($"SELECT {Columns} FROM iridium_token WHERE tenant = {tenant} AND NOT is_revoked", Read);
+        database.QueryAsync($"SELECT {Columns} FROM iridium_token WHERE tenant = {tenant} AND state = 'active'", Read);
 
     public Task<TokenRecord?> FindAsync(string id) =>
         database.FindAsync($"SELECT {Columns} FROM iridium_token WHERE id = {id}", Read);
@@ -43,10 +43,12 @@ internal sealed class TokenTable(SqlDatabase database)
         );
 
     public Task RevokeAsync(string id) =>
-        database.ExecuteAsync("token", $"UPDATE iridium_token SET is_revoked = TRUE WHERE id = {id}");
+        database.ExecuteAsync("token", $"UPDATE iridium_token SET state = 'revoked' WHERE id = {id}");
 
     public static void RevokeTenant(SqlTransaction transaction, string tenant) =>
-        transaction.Add($"UPDATE iridium_token SET is_revoked = TRUE WHERE tenant = {tenant}");
+        transaction.Add(
+            $"UPDATE iridium_token SET state = 'tenant_deleted' WHERE tenant = {tenant} AND state = 'active'"
+        );
 
     private static TokenRecord Read(SqlRow row) =>
         new(

@@ -274,8 +274,6 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
             ("proven_sequence", part.Program.LastSequence),
             ("output_end", part.Program.OutputEnd),
             ("oldest_at", OldestOf(part)),
-            ("parent", program.Parent?.NameHash),
-            ("parent_sender", program.Parent?.Sender),
         ];
         SqlStatement insert = transaction.Add(
             $"""

@@ -52,8 +52,8 @@ internal sealed class ImportTable(SqlDatabase database)
         );
     }
 
-    /// <summary>An import holds its blobs under a name that no deployment has, until its rows refer to them.</summary>
-    public static BlobOwner OwnerOf(string tenant, long id) => new(tenant, HoldName(id));
+    /// <summary>An import holds its blobs until its rows refer to them.</summary>
+    public static BlobOwner OwnerOf(string tenant, long id) => new(tenant, $"{id}", BlobOwnerKind.Import);
 
     /// <summary>Makes an import's rows visible. They stay paused.</summary>
     public static void Publish(SqlTransaction transaction, long id, long tenant)
@@ -65,7 +65,7 @@ internal sealed class ImportTable(SqlDatabase database)
     private static void Release(SqlTransaction transaction, long id, long tenant)
     {
         transaction.Add($"UPDATE iridium_tenant SET is_provisional = FALSE WHERE id = {tenant}");
-        BlobTable.ReleaseDeployment(transaction, tenant, HoldName(id));
+        BlobTable.ReleaseOwner(transaction, tenant, BlobOwnerKind.Import, $"{id}");
     }
 
     /// <summary>Locks the import's row, unless it has been abandoned.</summary>
@@ -105,8 +105,6 @@ internal sealed class ImportTable(SqlDatabase database)
             await RemovePageAsync(id, HasExpired).ConfigureAwait(false);
         return expired.Count > 0;
     }
-
-    private static string HoldName(long id) => $"/{id:x}";
 
     /// <summary>Adds an import's row. If its tenant has none, it adds a provisional one.</summary>
     /// <returns>The tenant's id; null if the tenant has another import.</returns>

@@ -62,11 +62,16 @@ internal sealed record TenantSettings(
         foreach (TokenRecord token in Tokens)
             Add(
                 $"""
-                {TokenTable.Insert(token)} ON CONFLICT (id) DO UPDATE SET is_revoked = FALSE
+                {TokenTable.Insert(token)} ON CONFLICT (id) DO UPDATE SET state = excluded.state
                 WHERE iridium_token.tenant = excluded.tenant AND iridium_token.secret_hash = excluded.secret_hash
+                    AND iridium_token.state <> 'revoked'
                 """,
-                $"The token '{token.Token.Name}' belongs to another tenant here. Create a new one."
+                $"The token '{token.Token.Name}' has been revoked here, or is another tenant's. Create a new one."
             );
+        // Those that have not come back were revoked elsewhere, and an older archive must not revive them either.
+        transaction.Add(
+            $"UPDATE iridium_token SET state = 'revoked' WHERE tenant = {own.Name} AND state = 'tenant_deleted'"
+        );
         if (Secrets.Count > 0 && own.Isolation is { Kind: IsolationKind.Shared })
             throw SecretTable.SharedWorker(own.Name);
         foreach (StoredSecret secret in Secrets)

@@ -199,7 +199,8 @@ internal sealed class ProgramScanner(SqlDatabase database)
     private static ValueTask<List<ProgramRows>> ReadCatalogAsync(SqlTransaction transaction, long[] instances) =>
         transaction.QueryAsync(
             $"""
-            SELECT t.name AS tenant, {CatalogTable.Columns}, p.proven_sequence, p.output_end
+            SELECT t.name AS tenant, {CatalogTable.Columns}, {HistoryTables.Proven} AS proven_sequence,
+                {OutputTable.End} AS output_end
             FROM iridium_program p
             JOIN iridium_origin o ON o.id = p.origin JOIN iridium_tenant t ON t.id = p.tenant
             WHERE p.instance IN {instances} AND o.deleted_by IS NULL

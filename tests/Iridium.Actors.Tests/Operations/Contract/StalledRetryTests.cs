@@ -43,7 +43,7 @@ public sealed class StalledRetryTests : ISchedulerHost
         Assert.Equal([0, 1, 2, 3], Run(seconds: 2, resumes: page => page < 3));
     }
 
-    void ISchedulerHost.RetryStalled(DueProgram after) => _asked.Enqueue(after.Instance);
+    void ISchedulerHost.RetryStalled(ProgramId? after) => _asked.Enqueue(long.Parse(after?.Name[1..] ?? "0"));
 
     void ISchedulerHost.Survey() { }
 
@@ -77,7 +77,7 @@ public sealed class StalledRetryTests : ISchedulerHost
             while (_asked.TryDequeue(out long page))
             {
                 tried.Add(page);
-                DueProgram? last = page + 1 < Pages ? DueProgram.Start with { Instance = page + 1 } : null;
+                ProgramId? last = page + 1 < Pages ? ProgramId.Parse("acme", $"p{page + 1}") : null;
                 _machine.OnRetried(last, resumes?.Invoke(page) ?? false);
             }
         }

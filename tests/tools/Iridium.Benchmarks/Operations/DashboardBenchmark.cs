@@ -134,8 +134,8 @@ internal sealed class DashboardBenchmark : IBenchmark
     {
         store.Execute(
             $"""
-            INSERT INTO iridium_label (instance, tenant, name, key, value)
-            SELECT p.instance, p.tenant, p.name, l.key, l.value FROM iridium_label l CROSS JOIN iridium_program p
+            INSERT INTO iridium_label (instance, tenant, name, kind, term)
+            SELECT p.instance, p.tenant, p.name, l.kind, l.term FROM iridium_label l CROSS JOIN iridium_program p
             WHERE l.name = 'shop/bad' AND p.instance > {count - count / 10} AND p.instance <= {count}
             """
         );

@@ -7,7 +7,8 @@ internal sealed class StoreChecks(Simulation world, Clients clients)
 {
     public const string RunningJobs = "SELECT COUNT(*) FROM iridium_job WHERE ended_at IS NULL";
 
-    private const string Overdue = "SELECT COUNT(*) FROM iridium_program WHERE wake_at < {now} - 50000000";
+    private const string Overdue =
+        "SELECT COUNT(*) FROM iridium_program WHERE wake_at < {now} - 50000000 OR status = 'stalled'";
 
     private const string DueWatches = "SELECT COUNT(*) FROM iridium_inbox WHERE kind <> 'event' AND due_at IS NOT NULL";
 
