@@ -102,6 +102,7 @@ internal abstract record HostCallRequest
                 ),
                 "start" => new Start(Text(0), Text(1), Text(2)),
                 "find" or "testing.find_link" or "testing.use_link" => new Find(Text(0)),
+                "testing.active" or "testing.paused" or "testing.disabled" => new Find(Text(0)),
                 "call" => new Call(Text(0), Text(1), Bytes(2)),
                 "send" => new Send(given[1].String, Text(2), Bytes(3), Duration(4) ?? TimeSpan.Zero)
                 {

@@ -44,7 +44,7 @@ internal sealed class EventGate(
     /// <summary>How many turns have ended since the next event was first turned away.</summary>
     private int _missedTurns;
 
-    /// <summary>Null for a copy of the program, whose timers wait for no event.</summary>
+    /// <summary>Null if the timers wait for no event, as in a copy of the program.</summary>
     private NextEvent? _next;
 
     /// <summary>The program is not upgraded to this version, because it has rejected it or was restored.</summary>
@@ -152,8 +152,8 @@ internal sealed class EventGate(
     /// An event gets its time before its commit, so that can be earlier than a check that has found nothing. Its
     /// handler must count all the same, or a serial handler that sleeps would wait for its own next event.
     /// </remarks>
-    public void Expect(NextEvent next) =>
-        _next = next.PublishedAt < _next?.PublishedAt ? next with { PublishedAt = _next.PublishedAt } : next;
+    public void Expect(NextEvent? next) =>
+        _next = next?.PublishedAt < _next?.PublishedAt ? next with { PublishedAt = _next.PublishedAt } : next;
 
     /// <summary>Returns why a new event must wait; null if its handler can start now.</summary>
     /// <param name="current">The call whose code is running, or is blocked.</param>

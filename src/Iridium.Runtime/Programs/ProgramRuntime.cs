@@ -178,6 +178,10 @@ internal sealed class ProgramRuntime
             ? Journal.Clock.ToWall(next)
             : EndOfEvent ?? Expiry;
 
+    /// <summary>Takes the place of <see cref="NextWakeUp"/> while the program <see cref="AwaitsEvents"/>.</summary>
+    public DateTimeOffset? NextWakeUpWithoutTimers =>
+        Earliest(Deadlocks.NextProbe, NextDeadlineWithoutTimers) is { } next ? Journal.Clock.ToWall(next) : null;
+
     /// <summary>Whether it is an event's own instance that only its links or a failed run keep from ending.</summary>
     /// <remarks>With a schedule or a task, a link would let any number of instances keep working.</remarks>
     public bool IsDormant =>

@@ -80,8 +80,12 @@ internal sealed class TestEnvironment : VirtualEnvironment
             "iridium.testing.fake_call" => _cluster.Fakes!.Arguments,
             "iridium.testing.dismiss" => DismissFailures(),
             "iridium.testing.failures" => TakeFailures(),
-            "iridium.testing.find_link" => FindLink(UrlOf(test)),
-            "iridium.testing.use_link" => _cluster.Links.NoteUse(UrlOf(test)),
+            "iridium.testing.active" => _cluster.SetState(TextOf(test), VirtualState.Active),
+            "iridium.testing.paused" => _cluster.SetState(TextOf(test), VirtualState.Paused),
+            "iridium.testing.disabled" => _cluster.SetState(TextOf(test), VirtualState.Disabled),
+            "iridium.testing.nearly_full" => ReportNearlyFull(),
+            "iridium.testing.find_link" => FindLink(TextOf(test)),
+            "iridium.testing.use_link" => _cluster.Links.NoteUse(TextOf(test)),
             _ => Perform(test.ReadHostCall(int.MaxValue)),
         };
     }
@@ -91,6 +95,14 @@ internal sealed class TestEnvironment : VirtualEnvironment
         HostResultData failures = TakeFailures();
         _cluster.DismissFailures();
         return failures;
+    }
+
+    private HostResultData ReportNearlyFull()
+    {
+        StoredEvent published = HealthEvents.NearlyFull(storedBytes: 800_000_000, maxStoredBytes: 1_000_000_000);
+        published.Id = $"{Guid.NewGuid():N}";
+        published.At = _cluster.Now;
+        return _cluster.Wait(done => done(_cluster.Publish(published)));
     }
 
     private HostResultData TakeFailures()
@@ -110,7 +122,7 @@ internal sealed class TestEnvironment : VirtualEnvironment
     private StoredEvent EventOf(HostCallRequest.Publish sent) =>
         WebhookEvent.Of(sent.Type, $"{Guid.NewGuid():N}", DataReader.ToHostValue(sent.Data), _cluster.Now);
 
-    private static string UrlOf(PythonCalls test) =>
+    private static string TextOf(PythonCalls test) =>
         (test.ReadHostCall(int.MaxValue) as HostCallRequest.Find)?.Program ?? "";
 
     /// <returns>The link's program and function. Its arguments are fetched like those of a timer.</returns>

@@ -64,6 +64,11 @@ internal class VirtualCluster(
     private readonly Queue<Action> _fakeCalls = [];
 
     private readonly VirtualHealth _health = new();
+    private readonly List<VirtualSchedule> _schedules = [];
+    private readonly Dictionary<string, VirtualState> _states = [];
+
+    /// <summary>The deployment of each started program, which is that of the program that has started it.</summary>
+    private readonly Dictionary<string, string> _origins = [];
 
     /// <summary>The programs that may have something to do. A step must not visit thousands that only wait.</summary>
     private readonly HashSet<string> _awake = [];
@@ -125,8 +130,24 @@ internal class VirtualCluster(
         foreach (ProgramRuntime program in _programs.Values)
             program.Host.Events.CloseFailures(program.Execution.Failures.Count);
         _awake.UnionWith(_programs.Keys);
-        _health.CloseAll();
+        _health.Close(deployment: null);
         RunAt(Now);
+    }
+
+    /// <summary>Changes the state of a deployment, and runs what that releases.</summary>
+    public HostResultData SetState(string deployment, VirtualState state)
+    {
+        if (!IsDeployed(deployment))
+            return HostResultData.Error("ValueError", $"import the module {deployment} in the test to deploy it");
+        _states[deployment] = state;
+        string[] names = [.. _programs.Keys.Union(_events.Keys).Where(name => DeploymentOf(name) == deployment)];
+        _awake.UnionWith(names);
+        if (state == VirtualState.Disabled)
+            Disable(deployment, names);
+        foreach (VirtualSchedule schedule in _schedules.Where(one => one.Deployment == deployment))
+            schedule.Follow(state);
+        RunAt(Now);
+        return HostResultData.None;
     }
 
     public void Advance(TimeSpan time)
@@ -174,7 +195,10 @@ internal class VirtualCluster(
             case HostCallRequest.Start started:
                 string name = started.Name.Length > 0 ? started.Name : $"{started.Module}-{++_requests}";
                 if (!IsRunning(name))
+                {
+                    _origins[name] = DeploymentOf(caller);
                     Create(name, started.Module);
+                }
                 Invoke(name, new Invoke("", [], CallMode.Call), result =>
                     done(result.Value is null ? result : HostResultData.OfProgram(name))
                 );
@@ -232,7 +256,8 @@ internal class VirtualCluster(
     {
         foreach ((string deployment, Handler[] handlers) in Deployments)
         foreach (var schedules in handlers.Where(one => one.Times is not null).GroupBy(one => one.Function))
-            new VirtualSchedule(this, deployment, [.. schedules]).SetAlarm();
+            _schedules.Add(new VirtualSchedule(this, deployment, [.. schedules]));
+        _schedules.ForEach(schedule => schedule.Follow(VirtualState.Active));
     }
 
     /// <summary>Returns whether the handler of an event has yet to start, or to end.</summary>
@@ -290,6 +315,60 @@ internal class VirtualCluster(
             program.DiscardCommit();
     }
 
+    private string DeploymentOf(string name) => _origins.GetValueOrDefault(name) ?? name.Split('/')[0];
+
+    private VirtualState StateOf(string name) =>
+        _states.Count == 0 ? VirtualState.Active : _states.GetValueOrDefault(DeploymentOf(name));
+
+    private bool TakesTurns(string name) => !IsHalted(name) && StateOf(name) != VirtualState.Paused;
+
+    private void Disable(string deployment, string[] names)
+    {
+        foreach (string name in names)
+        {
+            // The first event is on its way, and leaves its queue when it is answered.
+            if (_events.TryGetValue(name, out Queue<Invoke>? waiting))
+                _events[name] = new Queue<Invoke>(waiting.Take(1));
+            Send(name, new Terminate(), Test, message: 0, _ => { });
+        }
+        _health.Close(deployment);
+        RunAt(Now);
+        Array.ForEach(names, Forget);
+    }
+
+    /// <summary>Returns the response of a deployment that is not active; null if the request reaches its program.</summary>
+    private IResponse? FindRefusal(string name, IRequest body, long sender)
+    {
+        return (StateOf(name), body) switch
+        {
+            (VirtualState.Disabled, Invoke { Event: not null }) => new Done(),
+            (VirtualState.Disabled, Protocol.Invoke) => Refuse("disabled"),
+            (VirtualState.Paused, Invoke { Event: null }) when sender == Test => Refuse("paused"),
+            (VirtualState.Paused, _) => new Busy("its deployment is paused"),
+            _ => null,
+        };
+
+        Failed Refuse(string state) => new(FailureKind.Suspended, $"the deployment '{DeploymentOf(name)}' is {state}");
+    }
+
+    /// <summary>Fires the timers that are due, up to the time of the first event that waits for the program.</summary>
+    private void FireTimers(string name, ProgramRuntime program)
+    {
+        NextEvent? next = null;
+        if (_events.TryGetValue(name, out Queue<Invoke>? waiting) && waiting.TryPeek(out Invoke? first))
+            next = new NextEvent(first.Event!.PublishedAt, first.Function, first.IdempotencyKey!);
+        program.Host.Events.Expect(next);
+        if (program.NextWakeUp <= Now)
+            program.Tick(Now);
+    }
+
+    private DateTimeOffset? FindWakeUp(string name)
+    {
+        if (!TakesTurns(name) || _programs.GetValueOrDefault(name) is not { } program)
+            return null;
+        return program.AwaitsEvents(Now) ? program.NextWakeUpWithoutTimers : program.NextWakeUp;
+    }
+
     private void SendFirstEvent(string name)
     {
         if (_events[name].TryPeek(out Invoke? first))
@@ -325,6 +404,9 @@ internal class VirtualCluster(
             Module = module,
             Kind = (int)ProgramKind.Service,
             Deployment = module,
+            Handlers = _origins.ContainsKey(name)
+                ? ""
+                : Handler.Format(Deployments.First(one => one.Name == module).Handlers),
             Version = 1,
             OldestLevel = Compatibility.Level,
         };
@@ -372,6 +454,11 @@ internal class VirtualCluster(
     {
         if (IsHalted(name))
             return;
+        if (FindRefusal(name, body, sender) is { } refusal)
+        {
+            done(refusal);
+            return;
+        }
         string deployment = name.Split('/')[0];
         ProgramRuntime? program = _programs.GetValueOrDefault(name)
             ?? (body is Invoke && IsDeployed(deployment) ? Create(name, deployment) : null);
@@ -391,10 +478,13 @@ internal class VirtualCluster(
         Wake(name);
         _unanswered.Add(request.Correlation, (request, done));
         var delivery = new DeliveredRequest(request.Correlation, request);
-        if (body is Invoke { Event: not null })
-            program.Requests.HandleEvent(delivery, Now, catchUp: () => RunSlice(program));
-        else
+        if (body is not Invoke { Event: not null })
+        {
             program.Requests.Handle(delivery, Now);
+            return;
+        }
+        FireTimers(name, program);
+        program.Requests.HandleEvent(delivery, Now, catchUp: () => RunSlice(program));
     }
 
     protected void RunAt(DateTimeOffset time)
@@ -433,7 +523,10 @@ internal class VirtualCluster(
 
     private bool NotifyWatchers()
     {
-        (string Watcher, HostCallRequest.Watch Watch)[] due = [.. _watches.Where(one => !IsRunning(one.Watch.Watched))];
+        (string Watcher, HostCallRequest.Watch Watch)[] due =
+        [
+            .. _watches.Where(one => !IsRunning(one.Watch.Watched) && StateOf(one.Watcher) != VirtualState.Paused),
+        ];
         _watches.RemoveAll(due.Contains);
         foreach ((string watcher, HostCallRequest.Watch watch) in due)
         {
@@ -459,7 +552,7 @@ internal class VirtualCluster(
         {
             if (Run(name, _programs[name]))
                 Wake(name);
-            DateTimeOffset? next = IsHalted(name) ? null : _programs.GetValueOrDefault(name)?.NextWakeUp;
+            DateTimeOffset? next = FindWakeUp(name);
             if (next == _due.GetValueOrDefault(name))
                 continue;
             _due[name] = next;
@@ -473,10 +566,9 @@ internal class VirtualCluster(
     protected virtual bool Run(string name, ProgramRuntime program)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        if (IsHalted(name))
+        if (!TakesTurns(name))
             return false;
-        if (program.NextWakeUp <= Now)
-            program.Tick(Now);
+        FireTimers(name, program);
         bool isBusy = program.CanRun;
         long before = program.Execution.Fuel;
         if (isBusy)

@@ -2,7 +2,7 @@ using Iridium.Runtime.Programs;
 
 namespace Iridium.Runtime.Testing;
 
-/// <summary>Decides the health events of one test, in which only a dismissal closes failures.</summary>
+/// <summary>Decides the health events of one test, in which only dismissing and disabling close failures.</summary>
 internal sealed class VirtualHealth
 {
     private readonly HashSet<(string Deployment, string Type, SourceLocation Place)> _groups = [];
@@ -19,10 +19,12 @@ internal sealed class VirtualHealth
             Events.Enqueue(HealthEvents.Failing(deployment, $"{_groups.Count:x12}", type, place, reported.Depth));
     }
 
-    public void CloseAll()
+    /// <param name="deployment">Null for all.</param>
+    public void Close(string? deployment)
     {
-        foreach (string deployment in _groups.Select(group => group.Deployment).Distinct())
-            Events.Enqueue(HealthEvents.Recovered(deployment, depth: 0));
-        _groups.Clear();
+        var closed = _groups.Where(group => deployment is null || group.Deployment == deployment).ToList();
+        foreach (string recovered in closed.Select(group => group.Deployment).Distinct())
+            Events.Enqueue(HealthEvents.Recovered(recovered, depth: 0));
+        _groups.ExceptWith(closed);
     }
 }

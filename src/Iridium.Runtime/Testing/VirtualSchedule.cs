@@ -7,17 +7,37 @@ namespace Iridium.Runtime.Testing;
 /// <param name="handlers">Occurrences of several that coincide are one event, as they are on a node.</param>
 internal sealed class VirtualSchedule(VirtualCluster cluster, string deployment, Handler[] handlers)
 {
-    private readonly DateTimeOffset _start = cluster.Now;
     private readonly List<EventRoute> _unfinished = [];
+    private VirtualState _state = VirtualState.Disabled;
+    private DateTimeOffset _start;
+    private DateTimeOffset? _next;
 
-    public void SetAlarm()
+    public string Deployment => deployment;
+
+    /// <summary>What a pause has missed occurs once in all. A schedule that was disabled starts anew.</summary>
+    public void Follow(VirtualState state)
     {
-        if (handlers.Min(handler => handler.Times!.After(_start, cluster.Now)) is { } due)
-            cluster.SetAlarm(due - cluster.Now, () => Occur(due));
+        bool starts = _state == VirtualState.Disabled;
+        _state = state;
+        if (starts)
+        {
+            _start = cluster.Now;
+            SetAlarm();
+        }
+        OccurIfDue();
     }
 
-    private void Occur(DateTimeOffset due)
+    private void SetAlarm()
     {
+        _next = handlers.Min(handler => handler.Times!.After(_start, cluster.Now));
+        if (_next is { } due)
+            cluster.SetAlarm(due - cluster.Now, OccurIfDue);
+    }
+
+    private void OccurIfDue()
+    {
+        if (_state != VirtualState.Active || _next is not { } due || due > cluster.Now)
+            return;
         foreach (EventRoute ended in _unfinished.FindAll(route => !cluster.IsUnfinished(route)))
         {
             _unfinished.Remove(ended);

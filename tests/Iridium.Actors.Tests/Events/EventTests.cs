@@ -238,6 +238,20 @@ public sealed class EventTests : EventTest
     }
 
     [Fact]
+    public async Task An_event_does_not_wait_for_the_serial_handler_of_an_erased_instance()
+    {
+        await DeployAsync("app", Sync);
+        await PublishAsync("sync", "slow", "a");
+        await NotesAsync("begin slow");
+
+        // Unlike the client, the store does not tell the activation, which goes on to turn the next event away.
+        await new SubjectEraser(Host.Services.Session.Store!.Database, Client.Tenant, "a").ErasePageAsync();
+        await PublishAsync("sync", "next", "a");
+
+        await NotesAsync("begin next", "end next");
+    }
+
+    [Fact]
     public async Task A_refusal_that_precedes_a_wake_up_postpones_nothing()
     {
         await DeployAsync("app", Sync);

@@ -299,6 +299,87 @@ public sealed class VirtualTimeTests
         );
 
     [Fact]
+    public void A_test_changes_the_state_of_a_deployment() =>
+        AssertPass(
+            6,
+            """
+            import other, pytest
+            from iridium import instance, publish, testing
+            @pytest.fixture
+            def seen():
+                lines = []
+                other.page = lines.append
+                return lines
+            @pytest.mark.parametrize("delay, expected", [(30, "thanks"), (90, "reminder")])
+            def test_order(seen, delay, expected):
+                publish("issued")
+                testing.set_state("other", "paused")
+                publish("viewed")
+                testing.advance(delay)
+                publish("paid")
+                testing.advance(600)
+                with pytest.raises(RuntimeError, match="is paused"): instance("other").page("no")
+                assert not seen
+                testing.set_state("other", "active")
+                assert seen == [expected, "cleanup"]
+            def test_missed_occurrences(seen):
+                testing.set_state("other", "paused")
+                testing.advance(3.5 * 3600)
+                assert not seen
+                testing.set_state("other", "active")
+                assert seen == ["digest"]
+                testing.advance(1800)
+                assert seen == ["digest"] * 2
+            def test_disabled(seen):
+                publish("issued")
+                testing.set_state("other", "paused")
+                for _ in range(3): publish("issued")
+                testing.set_state("other", "disabled")
+                publish("issued")
+                with pytest.raises(RuntimeError, match="is disabled"): instance("other").page("no")
+                testing.advance(5400)
+                testing.set_state("other", "active")
+                testing.advance(3599)
+                assert not seen
+                publish("issued")
+                testing.advance(60)
+                assert seen == ["digest", "reminder", "cleanup"]
+            def test_mistakes():
+                with pytest.raises(ValueError, match="import the module"): testing.set_state("none", "paused")
+                with pytest.raises(ValueError, match="not 'off'"): testing.set_state("other", "off")
+            def test_nearly_full(seen):
+                testing.report_nearly_full()
+                assert seen == [0.8]
+            """,
+            other: """
+            import asyncio
+            from iridium import on, until
+            is_paid = False
+            def page(text): pass
+            @on("issued", per="subject")
+            async def chase(event):
+                try:
+                    async with asyncio.timeout(60):
+                        await until(lambda: is_paid)
+                    page("thanks")
+                except TimeoutError:
+                    page("reminder")
+                finally:
+                    page("cleanup")
+            @on("viewed", per="subject")
+            def view(event): pass
+            @on("paid", per="subject")
+            def pay(event):
+                global is_paid
+                is_paid = True
+            @on(every=3600)
+            def digest(event): page("digest")
+            @on("iridium.tenant.nearly_full")
+            def warn(event): page(event.data.stored_bytes / event.data.max_stored_bytes)
+            """
+        );
+
+    [Fact]
     public void A_test_gets_health_events() =>
         AssertPass(
             1,

@@ -276,7 +276,7 @@ public sealed class SharedResourceTests
     {
         const string Source = """
             from iridium import send
-            def fail(): raise Exception("x" * 15_000)
+            def fail(): raise type("x" * 15_000, (Exception,), {})
             def begin():
                 for _ in range(300): send(fail)
             """;

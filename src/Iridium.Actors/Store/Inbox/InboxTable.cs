@@ -144,17 +144,33 @@ internal sealed class InboxTable(SqlDatabase database)
             : new NextEvent(now);
 
     /// <summary>Postpones the first row of a queue.</summary>
+    /// <remarks>
+    /// Only an instance that is still in the store can wake a blocked event. An activation that has yet to learn of its
+    /// deletion also turns events away, and those must not wait for it.
+    /// </remarks>
     /// <returns>False if the row has changed since it was read, or is being changed.</returns>
-    public Task<bool> PostponeAsync(InboxRow row, Postponement postponement) =>
-        WriteAsync(transaction =>
+    public Task<bool> PostponeAsync(InboxRow row, Postponement postponement)
+    {
+        SqlText due = Db.NowPlus(postponement.Delay);
+        if (postponement.State == InboxState.Blocked)
+        {
+            due = $"""
+                CASE WHEN EXISTS (
+                    SELECT 1 FROM iridium_program p {Db.ByName}
+                    WHERE p.tenant = iridium_inbox.tenant AND p.name = iridium_inbox.target)
+                THEN {due} ELSE {Db.NowPlus(Grace)} END
+                """;
+        }
+        return WriteAsync(transaction =>
             transaction.Add(
                 $"""
-                UPDATE iridium_inbox SET state = {postponement.State}, due_at = {Db.NowPlus(postponement.Delay)},
+                UPDATE iridium_inbox SET state = {postponement.State}, due_at = {due},
                     attempts = attempts + 1, revision = revision + 1, reason = {postponement.Reason}
                 WHERE {Db.Rows(Unchanged(row))}
                 """
             )
         );
+    }
 
     /// <summary>Takes the due times from a page of the events that follow a postponed one.</summary>
     /// <param name="from">The position of the first that is known to be due.</param>

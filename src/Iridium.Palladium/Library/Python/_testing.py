@@ -86,6 +86,20 @@ def failures(dismiss=False):
     return ask("iridium.testing.dismiss" if dismiss else "iridium.testing.failures") if _has_programs else []
 
 
+def set_state(deployment, state):
+    """iridium.testing.set_state."""
+    from _host import ask
+    if state not in ("active", "paused", "disabled"):
+        raise ValueError(f"the state must be 'active', 'paused' or 'disabled', not {state!r}")
+    ask("iridium.testing." + state, deployment)
+
+
+def report_nearly_full():
+    """iridium.testing.report_nearly_full."""
+    from _host import ask
+    ask("iridium.testing.nearly_full")
+
+
 def _require_no_failures():
     if unexpected := failures():
         first = unexpected[0]

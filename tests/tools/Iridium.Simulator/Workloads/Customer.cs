@@ -75,6 +75,7 @@ internal sealed class Customer(Simulation world, Clients clients, string name)
                 RepeatAsync,
                 SuspendAsync,
                 PauseAsync,
+                AnswerInTimeAsync,
                 DisableAsync,
                 LimitAsync,
                 DiscardAsync,
@@ -156,14 +157,16 @@ internal sealed class Customer(Simulation world, Clients clients, string name)
     private static int CountUndecided(Subject state) =>
         state.Waiting.Sum(one => state[one.Event].Purposes.Length) + state.Runs.Count(run => run.Timer is not null);
 
-    private async Task PublishAsync(Ticket ticket)
+    private Task PublishAsync(Ticket ticket) => PublishAsync(ticket, Random.Pick(_acts));
+
+    private async Task PublishAsync(Ticket ticket, Act act)
     {
         ticket.CheckEffects();
         if (!ticket.IsSurely(state => CountUndecided(state) < MaxUndecided))
             return;
         string id = world.Items.Next();
         bool isInCanary = Rollout.IsInCanary($"/desk\n{id}", CanaryPercent);
-        await PublishAsync(ticket, new Event(id, Random.Pick("a", "a", "ab"), Random.Pick(_acts), isInCanary));
+        await PublishAsync(ticket, new Event(id, Random.Pick("a", "a", "ab"), act, isInCanary));
     }
 
     private Task RepeatAsync(Ticket ticket) =>
@@ -241,6 +244,19 @@ internal sealed class Customer(Simulation world, Clients clients, string name)
     {
         await SetStateAsync(DeploymentState.Paused, state => state with { IsPaused = true });
         await MeanwhileAsync(ticket, PublishAsync, PublishAsync, PublishAsync, DeployAsync, DeployAsync);
+        await SetStateAsync(DeploymentState.Active, state => state with { IsPaused = false });
+    }
+
+    /// <summary>An event precedes a timer, and a pause outlasts both. Single operations rarely add up to that.</summary>
+    private async Task AnswerInTimeAsync(Ticket ticket)
+    {
+        await PublishAsync(ticket, Random.Pick(Act.Chase, Act.Remind));
+        await world.DelayAsync(0.2, 1);
+        await SetStateAsync(DeploymentState.Paused, state => state with { IsPaused = true });
+        if (Random.Chance(0.5))
+            await PublishAsync(ticket);
+        await PublishAsync(ticket, Random.Pick(Act.Pay, Act.End));
+        await world.DelayAsync(CustomerScript.TimeoutSeconds, CustomerScript.TimeoutSeconds + 2);
         await SetStateAsync(DeploymentState.Active, state => state with { IsPaused = false });
     }
 

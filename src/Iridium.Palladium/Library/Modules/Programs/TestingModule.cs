@@ -11,7 +11,7 @@ internal static class TestingModule
 
     public const string Stub = """"
         from datetime import timedelta
-        from typing import Any
+        from typing import Any, Literal
 
         def advance(seconds: float | timedelta, /) -> None:
             """Moves a test's virtual clock forward, and runs the timers that become due.
@@ -37,6 +37,16 @@ internal static class TestingModule
             handlers continue and deployments recover.
             """
 
+        def set_state(deployment: str, state: Literal["active", "paused", "disabled"], /) -> None:
+            """Pauses, disables or activates the deployment of a module that the test has imported.
+
+            Events and timers wait during a pause, and are then taken in the order of their times. Disabling ends the
+            instances without running their code. It raises `ValueError` for an unknown deployment or state.
+            """
+
+        def report_nearly_full() -> None:
+            """Publishes `iridium.tenant.nearly_full`, as for a tenant that stores 800 MB of 1,000 MB."""
+
         """";
 
     private const string Driver = "_testing";
@@ -48,6 +58,8 @@ internal static class TestingModule
             {
                 { "advance", "seconds, /", Advance },
                 { "failures", "*, dismiss=False", Failures },
+                { "set_state", "deployment, state, /", SetState },
+                { "report_nearly_full", "", ReportNearlyFull },
                 { "click", "url, /, **arguments", Click },
                 {
                     "deliver",
@@ -76,21 +88,21 @@ internal static class TestingModule
             ? call.Defer("in_webhooks", "deliver", call.String(0), call[1], call[2], call[3], call[4], call[5], call[6])
             : call.Raise(ErrorKind.RuntimeError, "deliver() can be called only by a test that `iridium test` runs");
 
-    private static Value Click(ref NativeCall call) =>
-        DriverOf(call.Machine) is { } driver
-        && call.Machine.Modules.GetVariable(driver, "click") is { IsBound: true } click
-            ? call.Call(click, call.String(0), call[1])
-            : call.Raise(ErrorKind.RuntimeError, "click() can be called only by a test that `iridium test` runs");
+    private static Value Click(ref NativeCall call) => CallDriver(ref call, "click", call.String(0), call[1]);
 
-    private static Value Failures(ref NativeCall call) =>
-        DriverOf(call.Machine) is { } driver
-        && call.Machine.Modules.GetVariable(driver, "failures") is { IsBound: true } failures
-            ? call.Call(failures, call[0])
-            : call.Raise(ErrorKind.RuntimeError, "failures() can be called only by a test that `iridium test` runs");
+    private static Value Failures(ref NativeCall call) => CallDriver(ref call, "failures", call[0]);
+
+    private static Value SetState(ref NativeCall call) =>
+        CallDriver(ref call, "set_state", call.String(0), call.String(1));
+
+    private static Value ReportNearlyFull(ref NativeCall call) => CallDriver(ref call, "report_nearly_full");
 
     private static Value Advance(ref NativeCall call) =>
+        CallDriver(ref call, "advance", TimerObject.DelayOf(ref call, 0, "advance(): the time"));
+
+    private static Value CallDriver(ref NativeCall call, string name, params ReadOnlySpan<Value> arguments) =>
         DriverOf(call.Machine) is { } driver
-        && call.Machine.Modules.GetVariable(driver, "advance") is { IsBound: true } advance
-            ? call.Call(advance, TimerObject.DelayOf(ref call, 0, "advance(): the time"))
-            : call.Raise(ErrorKind.RuntimeError, "advance() can be called only by a test that `iridium test` runs");
+        && call.Machine.Modules.GetVariable(driver, name) is { IsBound: true } function
+            ? call.Call(function, arguments)
+            : call.Raise(ErrorKind.RuntimeError, $"{name}() can be called only by a test that `iridium test` runs");
 }
