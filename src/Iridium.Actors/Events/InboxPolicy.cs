@@ -24,7 +24,7 @@ internal static class InboxPolicy
     public static IRequest RequestOf(InboxRow row, Subscriber? subscriber) =>
         row.Kind switch
         {
-            InboxKind.Event => CallOf(row, subscriber!.For(row.Target.Name)),
+            InboxKind.Event => CallOf(row, subscriber!),
             InboxKind.Watch => new Invoke(row.Function, row.Payload!, CallMode.OneWay) { IdempotencyKey = row.Key },
             InboxKind.Result => new CheckCall(row.Call),
             InboxKind.Dismissal => new FailuresClosed(Instance: 0, Dismissed: 0),
@@ -86,8 +86,9 @@ internal static class InboxPolicy
         };
     }
 
-    private static Invoke CallOf(InboxRow row, VersionHandlers version)
+    private static Invoke CallOf(InboxRow row, Subscriber subscriber)
     {
+        VersionHandlers version = subscriber.For(row.Target.Name);
         var mark = new EventMark(row.Position, row.IsSerial)
         {
             PublishedAt = row.PublishedAt,
@@ -95,12 +96,11 @@ internal static class InboxPolicy
             Handlers = row.PinnedVersion is null ? version.Hash : 0,
         };
         StoredEvent stored = StoredEvent.Parser.ParseFrom(row.Payload);
+        // During a canary, the instance's version can have a plain handler of that name which is not for this event.
         bool isRemoved =
             row.PinnedVersion is null
             && !stored.IsOccurrence
-            && !version.Handlers.Any(one =>
-                one.Function == row.Function && EventNames.Matches(one.Pattern, stored.Type)
-            );
+            && !subscriber.Route(stored, salt: 0).Any(route => route.Function == row.Function);
         // A call without a function only waits for its turn; see Subscriber.KeepPlace.
         return stored.ToCall(isRemoved ? row.Route with { Function = "" } : row.Route, mark, row.Payload!);
     }

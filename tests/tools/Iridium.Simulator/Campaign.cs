@@ -11,6 +11,9 @@ internal sealed class Campaign
 
     private readonly Stopwatch _clock = Stopwatch.StartNew();
     private readonly HashSet<RareBranch> _reached = [];
+
+    /// <summary>A crashed node disposes of nothing, and .NET would keep its meters, and with them its whole run.</summary>
+    private readonly List<Meter> _metersOfNodes = [];
     private TimeSpan _reportedAt;
     private TimeSpan _simulated;
     private long _events;
@@ -67,6 +70,8 @@ internal sealed class Campaign
         _events += simulation.Timeline.Events;
         _transactions += simulation.Store.Transactions;
         Report(seed, simulation);
+        _metersOfNodes.ForEach(meter => meter.Dispose());
+        _metersOfNodes.Clear();
     }
 
     private void Report(int seed, Simulation simulation)
@@ -106,6 +111,8 @@ internal sealed class Campaign
         {
             if (instrument.Meter.Name == Coverage.MeterName)
                 listener.EnableMeasurementEvents(instrument);
+            else if (instrument.Meter.Scope is not null)
+                _metersOfNodes.Add(instrument.Meter);
         };
         listener.SetMeasurementEventCallback<long>((_, _, tags, _) => _reached.Add((RareBranch)tags[0].Value!));
         listener.Start();
