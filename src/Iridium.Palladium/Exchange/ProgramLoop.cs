@@ -127,7 +127,7 @@ internal sealed class ProgramLoop
     public bool IsExecuting => _programSlot >= 0 && Variable(TasksModule.LoopModule, "_running").Ref is InstanceObject;
 
     /// <summary>The async call that the executing task belongs to; 0 if there is none.</summary>
-    public long CurrentCall => CallOf(Instance?.GetAttribute("_current").Ref as InstanceObject);
+    public long CurrentCall => CallOf(CurrentTask);
 
     /// <summary>
     /// Whether the executing task is that of <see cref="CurrentCall"/> itself, and not one that it has created.
@@ -156,7 +156,7 @@ internal sealed class ProgramLoop
     public (long Call, bool IsMain) FindWaiter()
     {
         int visits = MaxWaiters * MaxWaiters;
-        return FindWaiter(Instance?.GetAttribute("_current").Ref as InstanceObject, ref visits);
+        return FindWaiter(CurrentTask, ref visits);
     }
 
     /// <summary>Like <see cref="FindWaiter()"/>, for the host call in flight that has this number.</summary>
@@ -205,6 +205,8 @@ internal sealed class ProgramLoop
             FunctionObject function => (0, Excerpt.Of(function.Name)),
             _ => (0, "callback"),
         };
+
+    internal InstanceObject? CurrentTask => Instance?.GetAttribute("_current").Ref as InstanceObject;
 
     internal InstanceObject? Instance => ProgramSlot < 0 ? null : Values.Globals[ProgramSlot].Ref as InstanceObject;
 
@@ -319,6 +321,23 @@ internal sealed class ProgramLoop
         && calls.TryFind(Heap.Unlimited(), CallOf(task), out int index)
         && index >= 0
         && calls.ItemAt(index).Ref == task;
+
+    /// <summary>Lists the handles of the ready callbacks, with null for anything else in their queue.</summary>
+    internal IEnumerable<InstanceObject?> ListReady(bool isBackward)
+    {
+        DequeObject? ready = Ready;
+        for (int index = 0; ready is not null && index < ready.Count; index++)
+            yield return ready[isBackward ? ready.Count - 1 - index : index].Ref as InstanceObject;
+    }
+
+    /// <summary>Returns the task that a handle continues; null for another callback.</summary>
+    internal static InstanceObject? TaskOf(InstanceObject handle) =>
+        handle.GetAttribute("_callback").Ref is BoundMethod { Self.Ref: InstanceObject task }
+        && task.GetAttribute("_coro").IsBound
+            ? task
+            : null;
+
+    internal static string? NameOf(InstanceObject task) => task.GetAttribute("_name").String;
 
     internal static long CallOf(InstanceObject? task) =>
         task?.GetAttribute("_call") is { IsInteger: true } number ? number.Bits : 0;

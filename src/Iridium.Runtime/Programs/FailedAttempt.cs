@@ -168,8 +168,13 @@ internal sealed class FailedAttempt
     /// Returns the reads that have followed both the call's last wait and its last completed effect, and the steps that
     /// have failed since. A retry takes them back, because the answers on which the call has decided may have changed.
     /// </summary>
+    /// <remarks>
+    /// The last wait is that of the task whose step has failed, when it requested that step. A later sleep, such as one
+    /// of the task that receives the exception, does not make the step's reason any older.
+    /// </remarks>
     public HashSet<RecordedStep> FindStaleSteps()
     {
+        int lastWait = FailedSteps.Count > 0 ? FailedSteps.Min(step => step.LastWait) : Failure.LastWait;
         HashSet<RecordedStep> stale = [];
         HashSet<RecordedStep> inFlight = [];
         foreach (RecordedItem item in Failure.IsFailure ? _items[(_start + 1).._end] : [])
@@ -180,7 +185,7 @@ internal sealed class FailedAttempt
                     when step.Owner is null || Failure.Call is null || IsOwn(step):
                     if (!CanBeTakenBack(step))
                         stale.Clear();
-                    else if (step.IsRead || stale.Count > 0)
+                    else if ((step.IsRead && step.Ordinal >= lastWait) || stale.Count > 0)
                         stale.Add(step);
                     if (!step.Request.IsMessage)
                         inFlight.Add(step);
@@ -189,13 +194,6 @@ internal sealed class FailedAttempt
                     inFlight.Remove(step);
                     if (!CanBeTakenBack(step))
                         stale.Clear();
-                    break;
-                // While a step is in flight, these are its timeout or another call's work, and not the end of a wait.
-                case RecordedItem.TimerFired
-                or RecordedItem.Woke
-                or RecordedItem.Started
-                or RecordedItem.Taken when inFlight.Count == 0:
-                    stale.Clear();
                     break;
             }
         }

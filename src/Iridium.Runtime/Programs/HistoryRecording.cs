@@ -1,5 +1,6 @@
 using System.Text;
 using Google.Protobuf;
+using Iridium.Palladium.Exchange;
 using Iridium.Runtime.Protocol;
 
 namespace Iridium.Runtime.Programs;
@@ -32,8 +33,12 @@ internal sealed class HistoryRecording : IRequestTracker
     /// For each segment, what to add to an offset in its output to get one in the output that no retry has taken back.
     /// </summary>
     private readonly List<long> _outputShifts = [];
+
+    /// <summary>Null if no function is read-only, so that waits do not matter.</summary>
+    private readonly TaskWaits? _waits;
     private int _segment;
     private int _started;
+    private bool _isOpening;
     private long _outputEnd;
     private long _endedSteps = -1;
 
@@ -49,6 +54,7 @@ internal sealed class HistoryRecording : IRequestTracker
     )
     {
         _readOnly = [.. readOnly ?? []];
+        _waits = _readOnly.Count > 0 ? new TaskWaits() : null;
         _footprint = footprint;
         _segments = segments;
         _copies = copies;
@@ -60,6 +66,8 @@ internal sealed class HistoryRecording : IRequestTracker
 
     /// <summary>The program after its last record, when it has done all that it can without another.</summary>
     public ProgramRuntime Present { get; private set; } = null!;
+
+    private int LastWait => _waits?.LastWait ?? 0;
 
     /// <summary>Returns the version on which a call has begun, or on which a retry has last resumed it.</summary>
     public int VersionOf(FailedAttempt attempt) =>
@@ -94,7 +102,7 @@ internal sealed class HistoryRecording : IRequestTracker
         if (record.HostResult is { RetryDue: 0 } result && _byNumber.TryGetValue(result.Number, out RecordedStep? step))
             Answer(step, result);
         if (record.HasTimerFired)
-            LoopTimerFired();
+            Items.Add(new RecordedItem.TimerFired());
         // The runtime changes an accepted call as it runs.
         if (IsInput(record))
             Items.Add(new RecordedItem.Input(record.Clone()));
@@ -111,6 +119,8 @@ internal sealed class HistoryRecording : IRequestTracker
             {
                 Handling = program.Calls!.HandledException,
                 Owner = Present.RunningCall,
+                Ordinal = _waits?.CountStep() ?? 0,
+                LastWait = LastWait,
                 At = arrival > Present.Now ? arrival : Present.Now,
                 IsRead = request is { Program: "", Target.IsEmpty: true } && _readOnly.Contains(request.Function),
             };
@@ -119,6 +129,9 @@ internal sealed class HistoryRecording : IRequestTracker
             if (request.Cause != Guid.Empty)
                 _byCause.Add(request.Cause, step);
         }
+        // The previous segment has run into this one, so a wait before this step must not count as a later one.
+        if (isKnown && !_isOpening)
+            _waits?.ContinueFrom(step);
         if (request.IsMessage)
             return;
         bool wasInFlight = _byNumber.Remove(step.Request.Number) && step.Result is null;
@@ -150,14 +163,33 @@ internal sealed class HistoryRecording : IRequestTracker
     public void HostCallCompleted(HostResult result)
     {
         if (_byNumber.Remove(result.Number, out RecordedStep? step))
+        {
             Items.Add(new RecordedItem.Taken(step));
-        else
-            Items.Add(new RecordedItem.Woke());
+            return;
+        }
+        Items.Add(new RecordedItem.Woke());
+        if (_waits is not null && !IsLoopAwaitingStep())
+            _waits.Wake();
     }
 
-    public void GaveUp(long number) => _byNumber.GetValueOrDefault(number)?.IsGivenUp = true;
+    public void GaveUp(long number)
+    {
+        if (!_byNumber.TryGetValue(number, out RecordedStep? step))
+            return;
+        step.IsGivenUp = true;
+        // The timer that has woken the task was the timeout of this step, and no wait.
+        if (Present.Current.Loop.CurrentTask is not null)
+            _waits?.ContinueFrom(step);
+    }
 
-    public void LoopTimerFired() => Items.Add(new RecordedItem.TimerFired());
+    public void LoopStepStarted(LoopStep step)
+    {
+        _waits?.Begin(step);
+        if (step == LoopStep.Fire)
+            Items.Add(new RecordedItem.TimerFired());
+        if (step == LoopStep.Run)
+            _footprint?.BeginTurn(Present, Present.Current.Loop.FirstReady.Call);
+    }
 
     public void CallStarted(Call call)
     {
@@ -165,10 +197,9 @@ internal sealed class HistoryRecording : IRequestTracker
         _copies.Spend(Present.Current.Loop.TaskCount);
         Items.Add(new RecordedItem.Started(call, _segment, _started, Present.Version, tasks));
         _started++;
+        _waits?.Begin(LoopStep.None);
         _footprint?.BeginTurn(Present, call.Key);
     }
-
-    public void TaskResumed(long call) => _footprint?.BeginTurn(Present, call);
 
     public void TurnEnded() => _footprint?.EndTurn(Present);
 
@@ -178,11 +209,11 @@ internal sealed class HistoryRecording : IRequestTracker
         if (call is null || Present.Steps <= _endedSteps)
             return;
         _endedSteps = Present.Steps;
-        Items.Add(new RecordedItem.Ended(call, call.Function, result, Present.Steps));
+        Items.Add(new RecordedItem.Ended(call, call.Function, result, Present.Steps) { LastWait = LastWait });
     }
 
     public void TaskFailed(string function, CallResult result) =>
-        Items.Add(new RecordedItem.Ended(null, function, result, Present.Steps));
+        Items.Add(new RecordedItem.Ended(null, function, result, Present.Steps) { LastWait = LastWait });
 
     private static bool IsInput(JournalRecord record) =>
         record
@@ -234,7 +265,11 @@ internal sealed class HistoryRecording : IRequestTracker
         // A retry leaves its call in the middle of a turn, with requests that no journal has.
         if (followsRetry && _segments[_segment - 1].FinalRestore!.Retry is { Call.Length: > 0 } resumed)
             _footprint?.BeginTurn(Present, CallKey.Parse(resumed.Call));
+        if (Present.Execution.Current?.Calls is { } calls)
+            _waits?.Follow(calls.Loop, followsRetry);
+        _isOpening = true;
         Present.Track(this, includesMessages: followsRetry);
+        _isOpening = false;
         _outputShifts.Add(
             followsRetry
                 ? _outputEnd - ProgramSnapshot.Parser.ParseFrom(segment.Snapshot!.Value.Data.Span).OutputEnd
@@ -257,6 +292,15 @@ internal sealed class HistoryRecording : IRequestTracker
                 Replaying(record);
         }
     }
+
+    /// <summary>
+    /// All tasks of an <c>asyncio.run()</c> share one turn. Its loop blocks for results as it does for timers, so they
+    /// have waited only if none of them has a step in flight.
+    /// </summary>
+    private bool IsLoopAwaitingStep() =>
+        Present.Current.Loop is { IsExecuting: true, CurrentTask: null }
+        && Present.RunningCall is { } call
+        && _byNumber.Values.Any(step => step.Owner is { } owner && FailedAttempt.IsSame(owner, call));
 
     private bool TryRunOn() => Present.Current.IsRunning && _copies.ReplaySlice(Present);
 
@@ -294,7 +338,12 @@ internal sealed class HistoryRecording : IRequestTracker
                 Answer(step, result);
         }
         foreach (EndedCall ended in retry.Ended)
-            Items.Add(new RecordedItem.Ended(ended.Call, ended.Call.Function, ended.Result, Present.Steps));
+            Items.Add(
+                new RecordedItem.Ended(ended.Call, ended.Call.Function, ended.Result, Present.Steps)
+                {
+                    LastWait = LastWait,
+                }
+            );
         Items.Add(new RecordedItem.Postponed(retry.Postponed, retry.Kept));
         bool isKept = retry.LaterOutput >= 0 && retry.LaterOutput <= _output.Length;
         _output.Length = isKept ? _output.Length - (int)retry.LaterOutput : 0;

@@ -26,12 +26,8 @@ internal interface IRequestTracker : IRuntimeObserver
     /// <summary>The program stops waiting for the host call of this number, or cancels it.</summary>
     void GaveUp(long number) { }
 
-    /// <summary>A timer of the event loop is about to fire.</summary>
-    void LoopTimerFired() { }
-
-    /// <summary>A task is about to continue.</summary>
-    /// <param name="call">The number of the async call that it belongs to; 0 for none.</param>
-    void TaskResumed(long call) { }
+    /// <summary>A step of the event loop is about to begin.</summary>
+    void LoopStepStarted(LoopStep step) { }
 
     /// <summary>A task that no call waits for has failed.</summary>
     void TaskFailed(string function, CallResult result) { }

@@ -41,6 +41,9 @@ internal abstract record RecordedItem
     /// <param name="Steps">The program's <see cref="Progress.Steps"/> at that point.</param>
     public sealed record Ended(Call? Call, string Function, CallResult Result, long Steps) : RecordedItem
     {
+        /// <inheritdoc cref="RecordedStep.LastWait"/>
+        public int LastWait { get; init; }
+
         /// <summary>A call that was cancelled has done what it was asked to.</summary>
         public bool IsFailure => Result.Failure != 0 && Result.Type != CallResult.Cancelled;
 
@@ -111,6 +114,12 @@ internal sealed class RecordedStep(OutsideRequest request, string text)
 
     /// <summary>The latest time that the program is known to have seen before it made the request.</summary>
     public DateTimeOffset At { get; init; }
+
+    /// <summary>How many steps precede it in a recording that knows of read-only functions.</summary>
+    public int Ordinal { get; init; }
+
+    /// <summary>The <see cref="Ordinal"/> of the first step after the last wait of the task behind it.</summary>
+    public int LastWait { get; init; }
 
     /// <summary>Whether it calls a host function that only reads.</summary>
     public bool IsRead { get; init; }

@@ -386,6 +386,7 @@ internal sealed class RuntimeCallRunner(
     void ILoopHost<CallResult>.BeginStep(LoopStep step, long argument)
     {
         RuntimeMachine current = machine();
+        log.Tracker?.LoopStepStarted(step);
         switch (step)
         {
             case LoopStep.Cancel:
@@ -395,11 +396,7 @@ internal sealed class RuntimeCallRunner(
                 host.Ending.NoteTasksCancelled();
                 inbox.DropParked(_ => true);
                 break;
-            case LoopStep.Run:
-                log.Tracker?.TaskResumed(current.Loop.FirstReady.Call);
-                break;
             case LoopStep.Fire:
-                log.Tracker?.LoopTimerFired();
                 host.Causation.BeginLoopTimer(current, current.Loop.NextTimer!.Value);
                 break;
         }

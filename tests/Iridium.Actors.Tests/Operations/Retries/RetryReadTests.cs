@@ -32,7 +32,83 @@ public sealed class RetryReadTests : RetryTestBase
             return first
         """;
 
+    private const string Fine = """
+
+        tried = False
+        async def fine():
+            global tried
+            try:
+                if not await call(host.is_paid): await call(host.step, "fee")
+            finally: tried = True
+        """;
+
+    private const string AnotherTaskSleepsLater = """
+        async def place():
+            first = host.is_paid()
+            host.step("mail")
+            task = asyncio.create_task(fine())
+            await until(lambda: tried)
+            await asyncio.sleep(0.001)
+            await task
+            return first
+        """;
+
+    private const string AnotherTaskSleepsBetween = """
+        async def doze(): time.sleep(0.001)
+        async def place():
+            first = host.is_paid()
+            host.step("mail")
+            paid = await call(host.is_paid)
+            asyncio.create_task(doze())
+            await asyncio.sleep(0)
+            if not paid: await call(host.step, "fee")
+            return first
+        """;
+
+    private const string InRun = """
+        async def main():
+            first = await call(host.is_paid)
+            await asyncio.sleep(0.05)
+            await fine()
+            return first
+        def place():
+            host.step("mail")
+            return asyncio.run(main())
+        """;
+
+    [Theory]
+    [InlineData("await asyncio.sleep(0.001)")]
+    [InlineData("time.sleep(0.001)")]
+    [InlineData("await asyncio.gather(asyncio.sleep(0.001))")]
+    [InlineData("send(note, after=0.001); await until(lambda: log)")]
+    public async Task A_wait_counts_while_another_task_has_a_step_in_flight(string wait)
+    {
+        Shop.Break("fee");
+        CallId call = await FailAsync(
+            $"""
+            def note(): log.append("noted")
+            async def place():
+                asyncio.create_task(call(host.approved, "refund"))
+                await asyncio.sleep(0)
+                first = await call(host.is_paid)
+                {wait}
+                await asyncio.gather(fine())
+                return first
+            {Fine}
+            """
+        );
+        Shop.Repair();
+        Shop.IsPaid = true;
+
+        RetryResult retry = await Order.RetryAsync();
+
+        Assert.Single(retry.Answers);
+        Assert.False(await Shop.ResultAsync<bool>(call));
+        Assert.Empty(Shop.Effects());
+    }
+
     [Theory, InlineData(Blocking), InlineData(Awaiting), InlineData(WithoutWait)]
+    [InlineData(AnotherTaskSleepsLater + Fine), InlineData(AnotherTaskSleepsBetween), InlineData(InRun + Fine)]
     public async Task An_invoice_that_has_been_paid_since_is_not_fined(string source)
     {
         Shop.Break("fee");
