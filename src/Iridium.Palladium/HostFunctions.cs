@@ -158,6 +158,9 @@ public sealed class HostFunctions
         EventStub = null;
     }
 
+    /// <summary>The file of <see cref="EventStub"/>. As <c>host.pyi</c>, it would allow that import.</summary>
+    internal const string EventStubFile = "iridium/_events.pyi";
+
     /// <summary>The stub of the declared events alone, for checking scripts that cannot import <c>host</c>.</summary>
     internal PythonModule? EventStub
     {
@@ -257,6 +260,8 @@ public sealed class HostFunctions
     public IEnumerable<PythonModule> GetStubs()
     {
         IEnumerable<PythonModule> own = Modules().Select(name => Find(name)!);
+        if (!Modules().Contains(MainModule) && EventStub is { } events)
+            own = own.Append(new PythonModule(events.Text, EventStubFile));
         return AllowsPrograms
             ?
             [

@@ -128,9 +128,13 @@ internal sealed class CheckCommand(TextWriter output, TextWriter errors, bool js
         var files = new PythonFiles(path) { Imported = _imported, Dependencies = Dependencies };
         TenantConnections? tenant = ReadConnections(Path.Combine(files.Folders[0], TenantConnections.StubFile));
         var grants = new GrantCheck(tenant?.Tenant ?? "", tenant?.Grants ?? new Grants(), new Grants());
+        var host = new HostFunctions { MissingGrants = grants.ListMissing([]) };
+        string events = Path.Combine(files.Folders[0], HostFunctions.EventStubFile);
+        if (File.Exists(events))
+            host.EventStub = new PythonModule(SourceFiles.ReadBytes(events).Text ?? "", events);
         PythonScript script = ProjectFile.IsInPackage(path)
             ? new ProjectFile(path, named, _imported, Dependencies).CompileModule(text)
-            : files.Compile(text, path, new HostFunctions { MissingGrants = grants.ListMissing([]) });
+            : files.Compile(text, path, host);
         _hasUncheckedConnections |= tenant is null && !script.Connections.IsEmpty;
         return Of(
             script.Errors,

@@ -1,5 +1,6 @@
 using Iridium.Node.Options;
 using Iridium.Node.Programs;
+using Iridium.Palladium;
 
 namespace Iridium.Node.Tests.Programs;
 
@@ -8,6 +9,8 @@ public sealed class CheckCommandTests : IDisposable
     private readonly TemporaryFolder _folder = new();
     private readonly StringWriter _output = new();
     private readonly StringWriter _errors = new();
+
+    private sealed record Invoice(string Email);
 
     public void Dispose() => _folder.Dispose();
 
@@ -26,6 +29,22 @@ public sealed class CheckCommandTests : IDisposable
         Assert.Contains("bad.iasm:3:1", _output.ToString());
         Assert.DoesNotContain("never", _output.ToString());
         Assert.Equal("3 programs, 3 errors.\n", _errors.ToString());
+    }
+
+    [Fact]
+    public void Events_are_checked_for_a_tenant_that_may_not_import_host()
+    {
+        var host = new HostFunctions();
+        host.AddEvent("issued", typeof(Invoice));
+        host.Copy(new Dictionary<string, string> { ["host"] = "it is not granted" }).WriteStubs(_folder.Path);
+
+        new CheckCommand(_output, _errors, json: false).Run([
+            _folder.File("rules.py", "from iridium import on\n@on('issued')\ndef see(event): print(event.data.emial)"),
+            _folder.File("other.py", "import host"),
+        ]);
+
+        Assert.Contains("did you mean 'email'?", _output.ToString());
+        Assert.Contains("No module named 'host'", _output.ToString());
     }
 
     [Fact]
