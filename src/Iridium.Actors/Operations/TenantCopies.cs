@@ -12,10 +12,11 @@ namespace Iridium.Actors.Operations;
 /// </summary>
 internal sealed class TenantCopies(string tenant, ClientContext context, CancellationToken cancellationToken)
 {
+    private long _fuel;
     private long _unrecordedFuel;
 
     /// <summary>All that has been charged.</summary>
-    public long Fuel { get; private set; }
+    public long Fuel => Interlocked.Read(ref _fuel);
 
     /// <summary>Whether the owner calls <see cref="RecordUsageAsync"/> itself, once for many requests.</summary>
     public bool DefersUsage { get; init; }
@@ -73,15 +74,15 @@ internal sealed class TenantCopies(string tenant, ClientContext context, Cancell
     public void Charge(Tenant owner, long fuel)
     {
         owner.FuelRate?.Spend(fuel);
-        _unrecordedFuel += fuel;
-        Fuel += fuel;
+        // A backtest has two requests in flight.
+        Interlocked.Add(ref _unrecordedFuel, fuel);
+        Interlocked.Add(ref _fuel, fuel);
     }
 
     /// <summary>Adds the charged fuel to the tenant's usage. An outage must not replace the copies' outcome.</summary>
     public async Task RecordUsageAsync()
     {
-        long fuel = _unrecordedFuel;
-        _unrecordedFuel = 0;
+        long fuel = Interlocked.Exchange(ref _unrecordedFuel, 0);
         if (fuel == 0)
             return;
         (NodeServices node, ProgramStore store) = await context

@@ -181,7 +181,7 @@ internal sealed class RolloutCommands
     /// <summary>Runs a plan, and shows its progress.</summary>
     private static async Task<Received<PlanResult>> PlanAsync(ClientSession session, string path, RolloutRequest body)
     {
-        using ProgressBar bar = session.ShowProgress("plan", "instances and subjects");
+        using ProgressBar bar = session.ShowProgress("plan", "trials");
         Received<PlanResult> result = new(default);
         await foreach (var progress in session.Api.ReadEventsAsync<ProgressEvent<PlanResult>>(path, body))
         {

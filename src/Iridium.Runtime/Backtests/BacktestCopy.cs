@@ -271,8 +271,7 @@ internal sealed class BacktestCopy(BacktestCluster cluster, SubjectTrace subject
             cluster.SetAlarm(recorded.Delay, () => Repeat(request, recorded with { Delay = TimeSpan.Zero }));
             return;
         }
-        // The arguments alone decide these errors, so they would happen again.
-        if (recorded.Result is { Type: not ("" or "TypeError" or "ValueError" or "OverflowError") })
+        if (recorded.IsOutage)
             subject.Outages.TryAdd(recorded.Call, (Name, cluster.Now));
         if (recorded.Result is { } result)
             Complete(request, result);

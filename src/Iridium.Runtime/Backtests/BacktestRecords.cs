@@ -72,6 +72,9 @@ internal sealed record RecordedAnswer(
     /// <summary>Whether the real program still waits for it.</summary>
     public bool IsOpen { get; init; }
 
+    /// <summary>Whether it has failed for a reason other than its arguments, which would fail it again.</summary>
+    public bool IsOutage { get; init; }
+
     /// <summary>Its <see cref="RequestSummary.SignatureHash"/>.</summary>
     public long SignatureHash { get; init; }
 

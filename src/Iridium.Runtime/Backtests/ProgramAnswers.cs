@@ -88,6 +88,10 @@ internal sealed record ProgramAnswers(ImmutableArray<RecordedAnswer> Answers, bo
         return new([.. answers], isComplete);
     }
 
+    private static bool IsOutage(RecordedStep step) =>
+        step.Result is { Type: not ("" or "TypeError" or "ValueError" or "OverflowError") }
+        || step.ReadHttpFailure()?.Status is 408 or 429 or >= 500;
+
     private static RecordedAnswer Of(RecordedStep step, DateTimeOffset at, ImmutableArray<ServedFunction> functions)
     {
         OutsideRequest request = step.Request;
@@ -102,6 +106,7 @@ internal sealed record ProgramAnswers(ImmutableArray<RecordedAnswer> Answers, bo
         )
         {
             IsOpen = step is { Result: null, IsGivenUp: false },
+            IsOutage = !step.IsInterrupted && IsOutage(step),
             SignatureHash = summary.SignatureHash,
         };
     }

@@ -18,9 +18,6 @@ namespace Iridium.Actors.Operations;
 /// </remarks>
 internal sealed class Backtester : IDisposable
 {
-    /// <summary>The benchmark <c>backtest</c> prints what 10,000 events need.</summary>
-    private const long MaxFuel = 3_000_000_000;
-
     /// <summary>The first batch is small, so that even a slow script has some subjects covered in time.</summary>
     private const int FirstBatchEvents = 10,
         BatchEvents = 500;
@@ -53,6 +50,7 @@ internal sealed class Backtester : IDisposable
     /// <summary>The subjects that have logged events which the deployment itself has caused.</summary>
     private readonly HashSet<string> _dependent = [];
 
+    /// <param name="time">Measures the time limit; null for the machine's clock.</param>
     public Backtester(
         string tenant,
         ClientContext context,
@@ -60,12 +58,13 @@ internal sealed class Backtester : IDisposable
         ProgramStore store,
         StoredVersion draft,
         StoredVersion? current,
-        CancellationToken cancellationToken
+        CancellationToken cancellationToken,
+        TimeProvider? time = null
     )
     {
         _deployment = new ProgramId(tenant, draft.Template.Deployment);
         (_node, _draft, _current, _cancellation) = (node, draft, current, cancellationToken);
-        _timeout = new CancellationTokenSource(Timeout.InfiniteTimeSpan, context.Time);
+        _timeout = new CancellationTokenSource(Timeout.InfiniteTimeSpan, time ?? context.Time);
         _stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _timeout.Token);
         _copies = new TenantCopies(tenant, context, _stop.Token) { DefersUsage = true };
         _queries = new BacktestQueries(store.Database, tenant);
@@ -77,6 +76,9 @@ internal sealed class Backtester : IDisposable
 
     /// <summary>Whether neither the fuel nor the time of the whole backtest is limited.</summary>
     public bool IsExhaustive { get; init; }
+
+    /// <summary>The benchmark <c>backtest</c> prints what 10,000 events need.</summary>
+    public long MaxFuel { get; init; } = 3_000_000_000;
 
     /// <summary>Is told how many subjects are done.</summary>
     public Action<int>? Progress { get; init; }
@@ -98,14 +100,7 @@ internal sealed class Backtester : IDisposable
         async Task RunAllAsync()
         {
             for (string[][] groups = [.. log.Subjects.Chunk(1)]; groups.Length > 0; groups = _links.TakeGrown())
-            {
-                foreach (string[][] batch in Batch(groups, log))
-                {
-                    SubjectHistory[] subjects = await LoadAsync(settings, [.. batch.SelectMany(group => group)], log)
-                        .ConfigureAwait(false);
-                    await RunAsync(settings, [.. batch], subjects).ConfigureAwait(false);
-                }
-            }
+                await RunBatchesAsync(settings, [.. Batch(groups, log)], log).ConfigureAwait(false);
         }
     }
 
@@ -185,6 +180,47 @@ internal sealed class Backtester : IDisposable
         }
     }
 
+    /// <summary>
+    /// Loads each batch while the previous one runs. With plain handlers, each event has a history to read and replay,
+    /// which is about two fifths of the work in the benchmark <c>backtest</c>.
+    /// </summary>
+    private async Task RunBatchesAsync(BacktestSettings settings, string[][][] batches, BacktestLog log)
+    {
+        Task<SubjectHistory[]>? next = null;
+        try
+        {
+            foreach ((int index, string[][] batch) in batches.Index())
+            {
+                SubjectHistory[] subjects = await (next ?? LoadBatchAsync(batch)).ConfigureAwait(false);
+                // The first batch shares the worker and the fuel with no other, so that something is covered.
+                next = index > 0 && index + 1 < batches.Length ? LoadBatchAsync(batches[index + 1]) : null;
+                Link(subjects, log);
+                await RunAsync(settings, [.. batch], subjects).ConfigureAwait(false);
+            }
+        }
+        catch when (next is not null)
+        {
+            // A load that outlived the backtest would use fuel that is never recorded.
+            await _stop.CancelAsync().ConfigureAwait(false);
+            await ((Task)next).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            throw;
+        }
+
+        Task<SubjectHistory[]> LoadBatchAsync(string[][] batch) =>
+            LoadAsync(settings, [.. batch.SelectMany(group => group)], log);
+    }
+
+    private void Link(SubjectHistory[] subjects, BacktestLog log)
+    {
+        foreach (SubjectHistory subject in subjects)
+        {
+            _links.Add(subject);
+            if (subject.Events.Count(past => past.Cause is null) < log.Events[subject.Name].Count())
+                _dependent.Add(subject.Name);
+        }
+    }
+
+    /// <remarks>It runs beside another batch, so it must change no field.</remarks>
     private async Task<SubjectHistory[]> LoadAsync(BacktestSettings settings, string[] names, BacktestLog log)
     {
         long[] numbers = [.. names.SelectMany(name => log.Events[name]).Select(logged => logged.Number)];
@@ -194,16 +230,7 @@ internal sealed class Backtester : IDisposable
             SchedulesStart = name == SubjectHistory.NoSubject ? log.SchedulesStart : null,
             IsIncomplete = log.Events[name].Any(logged => !whole.ContainsKey(logged.Number)),
         });
-        subjects = await _answers
-            .AddToAsync(subjects, log.Events, settings.Functions, _stop.Token)
-            .ConfigureAwait(false);
-        foreach (SubjectHistory subject in subjects)
-        {
-            _links.Add(subject);
-            if (subject.Events.Count(past => past.Cause is null) < log.Events[subject.Name].Count())
-                _dependent.Add(subject.Name);
-        }
-        return subjects;
+        return await _answers.AddToAsync(subjects, log.Events, settings.Functions, _stop.Token).ConfigureAwait(false);
 
         // The copies publish their own events, and have their own schedules.
         IEnumerable<PastEvent> EventsOf(string subject) =>

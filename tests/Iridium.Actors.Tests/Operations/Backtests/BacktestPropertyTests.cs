@@ -53,7 +53,7 @@ public sealed class BacktestPropertyTests
             from step in listed.Timelines.SelectMany(subject => subject.Current)
             where step.Kind == BacktestStepKind.Effect && step.Text.StartsWith("books.", StringComparison.Ordinal)
             select (step.At, step.Text);
-        Assert.NotEmpty(app.Effects);
+        Assert.Contains(app.Effects, effect => effect.Text == "books.charge('fees')");
         Assert.Equal(app.Effects.Order(), effects.Order());
     }
 
@@ -149,6 +149,18 @@ public sealed class BacktestPropertyTests
             ];
             script.Append($"@on('{type}'{form})\nasync def on_{type}(event):\n    {string.Join("\n    ", body)}\n");
         }
+        // An occurrence has neither a subject nor data. A long sleep overlaps the next one.
+        script.Append(
+            $"""
+            @on({Choose($"every={random.Next(20_000, 60_000)}", $"cron='{random.Next(60)} */12 * * *'")})
+            async def on_schedule(event):
+                mail('boss', str(charge('fees')))
+                {Choose("pass", $"await asyncio.sleep({random.Next(100, 100_000)})")}
+                {Choose("", "if is_paid('fees'): ")}mail('boss', event.time.isoformat())
+                {Choose("pass", "void('fees')", "publish('noted', dict(amount=2), subject='fees')")}
+
+            """
+        );
         return script.ToString();
 
         string Choose(params string[] options) => options[random.Next(options.Length)];

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Iridium.Actors.Store;
+using Iridium.Actors.Tests.HostModules;
 using Microsoft.Extensions.DependencyInjection;
 using static Iridium.Actors.Tests.Operations.Backtests.InvoicingApplication;
 
@@ -487,6 +488,26 @@ public sealed class BacktestTests : IAsyncLifetime
         Backtest reverted = await _app.BacktestAsync(Plain("mail('a')"));
 
         Assert.Equal((1, 1, 0), (unguarded.NewlyFailingRuns, reverted.Draft.Failed, reverted.NewlyFailingRuns));
+    }
+
+    [Theory, InlineData(503, 0), InlineData(429, 0), InlineData(404, 1)]
+    public async Task A_recorded_response_counts_against_a_return_to_its_request_unless_it_was_an_outage(
+        int status,
+        int newlyFailing
+    )
+    {
+        await using WebServer server = await WebServer.StartAsync();
+        server.Statuses.Enqueue(status);
+        await Tenants.SetGrantsAsync(_app.Client.Tenant, new Grants { PrivateHosts = ["127.0.0.1"] });
+        string first = Plain($"http.get('http://127.0.0.1:{server.PlainPort}/flaky').raise_for_status()");
+        await _app.DeployAsync(first);
+        await _app.PublishAsync("issued", "a");
+        await _app.DeployAsync(Plain("pass"));
+
+        Backtest reverted = await _app.BacktestAsync(first);
+
+        Assert.Empty(server.Statuses);
+        Assert.Equal((1, newlyFailing), (reverted.Draft.Failed, reverted.NewlyFailingRuns));
     }
 
     private IIridiumTenants Tenants => _app.Services.GetRequiredService<IIridiumTenants>();

@@ -55,15 +55,18 @@ internal sealed class BacktestBenchmark : IBenchmark
         DeploymentHandle rules = node.Client.GetDeploymentHandle("rules");
         var draft = new ProgramSource(script.Replace("2 * 86400", "3 * 86400"), "rules.py");
         DeploymentPlan plan = null!;
-        Figure planned = Time("plan", "20", () => plan = rules.PlanAsync(draft).Result);
-        if (
-            plan.Backtest is not { Draft.Inconclusive: 0, ChangedSubjects: [_, ..] }
-            || plan.Backtest.Subjects < subjects
-        )
-            throw new InvalidOperationException($"The backtest is not complete:\n{plan.ToText()}");
+        long covered = subjects;
+        Figure planned = Time("plan", "20", () =>
+        {
+            plan = rules.PlanAsync(draft).Result;
+            covered = Math.Min(covered, plan.Backtest!.Subjects);
+        });
+        if (plan.Backtest is not ({ Subjects: 0 } or { Draft.Inconclusive: 0, ChangedSubjects: [_, ..] }))
+            throw new InvalidOperationException($"The backtest has a wrong result:\n{plan.ToText()}");
+        string miss = covered < subjects ? $"; MISSED: a round ran out of time after {covered:N0} subjects" : "";
         yield return planned with
         {
-            Name = $"{form}: {plan.Backtest.Coverage}, {plan.Fuel:N0} fuel",
+            Name = $"{form}: {plan.Backtest.Coverage}, {plan.Fuel:N0} fuel{miss}",
         };
         yield return Time($"{form}: Run on one event", "0.5", () => rules.TryEventAsync(draft, "0-0").Wait());
 
