@@ -336,7 +336,7 @@ internal class VirtualCluster(
         Array.ForEach(names, Forget);
     }
 
-    /// <summary>Returns the response of a deployment that is not active; null if the request reaches its program.</summary>
+    /// <summary>Returns the response of a deployment that is not active; null if its program answers.</summary>
     private IResponse? FindRefusal(string name, IRequest body, long sender)
     {
         return (StateOf(name), body) switch

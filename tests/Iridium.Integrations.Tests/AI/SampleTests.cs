@@ -68,7 +68,10 @@ public sealed class SampleTests : IDisposable
     private Process Start(string tenant, string line)
     {
         string sample = Path.Combine(AppContext.BaseDirectory, "SupportAgent.dll");
-        var start = new ProcessStartInfo("dotnet", [sample, tenant, _folder.FullName])
+        // This folder lacks the assemblies that ASP.NET Core has, so the sample needs the frameworks of the tests.
+        string tests = Path.ChangeExtension(typeof(SampleTests).Assembly.Location, null);
+        string[] host = ["exec", "--runtimeconfig", $"{tests}.runtimeconfig.json", "--depsfile", $"{tests}.deps.json"];
+        var start = new ProcessStartInfo("dotnet", [.. host, sample, tenant, _folder.FullName])
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,

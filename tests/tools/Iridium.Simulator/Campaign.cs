@@ -12,7 +12,7 @@ internal sealed class Campaign
     private readonly Stopwatch _clock = Stopwatch.StartNew();
     private readonly HashSet<RareBranch> _reached = [];
 
-    /// <summary>A crashed node disposes of nothing, and .NET would keep its meters, and with them its whole run.</summary>
+    /// <summary>A crashed node disposes of nothing, and its meters would keep the whole run in memory.</summary>
     private readonly List<Meter> _metersOfNodes = [];
     private TimeSpan _reportedAt;
     private TimeSpan _simulated;

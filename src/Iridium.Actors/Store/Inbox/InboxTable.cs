@@ -157,7 +157,8 @@ internal sealed class InboxTable(SqlDatabase database)
             due = $"""
                 CASE WHEN EXISTS (
                     SELECT 1 FROM iridium_program p {Db.ByName}
-                    WHERE p.tenant = iridium_inbox.tenant AND p.name = iridium_inbox.target)
+                    WHERE p.tenant = iridium_inbox.tenant AND p.name = iridium_inbox.target
+                        AND {CatalogTable.IsVisible})
                 THEN {due} ELSE {Db.NowPlus(Grace)} END
                 """;
         }

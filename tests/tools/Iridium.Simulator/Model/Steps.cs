@@ -90,7 +90,9 @@ internal static class Steps
                 {
                     { IsPlain: true } when !logged.IsAmbiguous => false,
                     { IsPlain: false } => IsOwed(state, delivery, own),
-                    _ => !own.IsPlain && IsOwed(state, delivery with { Purposes = logged.Purposes }, own),
+                    // A plain handler that is gone can be taken for a new one, of another name and form.
+                    _ => (!own.IsPlain || logged.IsAmbiguous)
+                        && IsOwed(state, delivery with { Purposes = logged.Purposes }, own),
                 }
             );
     }

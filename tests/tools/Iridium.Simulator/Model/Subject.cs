@@ -144,7 +144,7 @@ internal sealed record Subject(Timing Timing, bool IsInCanary, Release Latest, R
         var due = new Window(acknowledged.Earliest + Timing.Timeout - Timing.Skew, TimeSpan.MaxValue);
         // A handler that is plain only in the version on which its instance stays takes the deployed form.
         Handler? form = handler.IsPlain
-            ? Array.Find(HandlersOf(logged), one => one.Purpose == handler.Purpose)
+            ? HandlersOf(logged).Where(one => !one.IsPlain).MaxBy(one => one.Purpose == handler.Purpose)
             : handler;
         var run = new Run(logged.Id, handler, isOfInstance, RunStatus.Succeeded)
         {

@@ -247,7 +247,7 @@ internal sealed class Customer(Simulation world, Clients clients, string name)
         await SetStateAsync(DeploymentState.Active, state => state with { IsPaused = false });
     }
 
-    /// <summary>An event precedes a timer, and a pause outlasts both. Single operations rarely add up to that.</summary>
+    /// <summary>An event precedes a timer, and a pause outlasts both. Chance alone rarely arranges that.</summary>
     private async Task AnswerInTimeAsync(Ticket ticket)
     {
         await PublishAsync(ticket, Random.Pick(Act.Chase, Act.Remind));
