@@ -320,7 +320,8 @@ public sealed class StoreOptions
 
     /// <summary>
     /// How many ids a tenant keeps, outside its quotas, after their events have left the log. Each of its webhooks
-    /// keeps another tenth of this. An event that is repeated after its id has been removed runs again.
+    /// keeps another tenth of this. An event that is repeated after its id has been removed runs again. It also
+    /// limits the hashes of deleted programs' names.
     /// </summary>
     [Range(10, int.MaxValue)]
     public int MaxEventIds { get; set; } = 1_000_000;

@@ -70,22 +70,23 @@ public sealed class DeletionLogTests : StoreTest
     }
 
     [Fact]
-    public async Task Deletions_are_history_once_no_failover_can_need_them()
+    public async Task A_tenant_keeps_a_limited_number_and_all_that_a_failover_can_need()
     {
-        await Store.Deletions.DeleteProgramAsync((await CreateAsync("old")).Instance);
-        Database.Execute($"UPDATE iridium_deletion SET number = number - {2 * DeletionLog.MinRetention.Ticks}");
-        await Store.Deletions.DeleteProgramAsync((await CreateAsync("recent")).Instance);
-        await Store.Deletions.DeleteProgramAsync((await CreateAsync("latest")).Instance);
-        long old = await LatestOfAsync("old");
-        Assert.NotEqual(0, (await UsageAsync()).HistoryBytes);
-        // This is newer than all deletions, so the budget's cutoff passes them all.
-        await CommitAsync(Creation(NewProgram("printer")) with { Output = [new(0, Now, "x", false)] });
-
+        Options.MaxEventIds = 10;
+        await Store.OpenAsync();
         await Store.Tenants.UpdateAsync(Tenant, new() { Limits = new() { MaxHistoryBytes = 1 } });
+        for (int index = 0; index < 12; index++)
+            await Store.Deletions.DeleteProgramAsync((await CreateAsync($"p{index}")).Instance);
+        await Store.Database.Storage[Tenant].MaintainAsync();
+        Assert.Equal(12, Database.Count("iridium_deletion"));
+
+        long age = 2 * DeletionLog.MinRetention.Ticks;
+        long second = await LatestOfAsync("p1") - age;
+        Database.Execute($"UPDATE iridium_deletion SET number = number - {age}");
         await Store.Database.Storage[Tenant].MaintainAsync();
 
-        Assert.Equal(2, Database.Count("iridium_deletion"));
-        Assert.Equal((old, old), (await LatestOfAsync("old"), await LatestOfAsync("other")));
+        Assert.Equal(10, Database.Count("iridium_deletion"));
+        Assert.Equal((second, second), (await LatestOfAsync("p0"), await LatestOfAsync("other")));
     }
 
     [Fact]

@@ -44,7 +44,7 @@ public sealed class StoredBytesTests(ITestOutputHelper output) : IDisposable
         "iridium_usage_sample",
         // A row takes the place of a billed one until the program's data is purged.
         "iridium_tombstone",
-        // A row takes the place of a billed program for ten minutes. DeletionLogTests shows that it is then history.
+        // A row of a few numbers takes the place of a billed program. MaxEventIds limits them.
         "iridium_deletion",
     ];
 

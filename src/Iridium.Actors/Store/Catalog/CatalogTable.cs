@@ -84,6 +84,14 @@ internal static class CatalogTable
     {
         CatalogState state = commit.State!;
         ProgramStatus status = StoredStatus.Of(state, dismissed: long.MaxValue);
+        // The result that has revealed a lost entry can expire before anybody resumes the program.
+        if (status == ProgramStatus.Faulted)
+            transaction.Add(
+                $"""
+                UPDATE iridium_program AS p SET proven_sequence = {HistoryTables.Proven}
+                WHERE instance = {commit.Program.Instance}
+                """
+            );
         transaction.Add(
             $"""
             UPDATE iridium_program SET epoch = {commit.Program.Epoch}, {ColumnsOf(state):assignments},

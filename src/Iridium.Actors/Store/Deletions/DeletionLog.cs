@@ -46,7 +46,7 @@ internal sealed record Deletion(long? Subject, long Number, bool IsReplacement);
 /// deletion may take a number in between, which such a request could have; see <see cref="Hold"/>.
 /// </para>
 /// <para>
-/// A row expires by its age, or with its tenant's oldest history. It leaves its number in its tenant's row, where it
+/// A row expires by its age, or when its tenant has too many. It leaves its number in its tenant's row, where it
 /// counts for every name. An older request can then be rejected needlessly, but it never runs twice.
 /// </para>
 /// </remarks>
@@ -54,9 +54,6 @@ internal static class DeletionLog
 {
     /// <summary>With a shorter retention, a request that has only waited for a failover could be rejected.</summary>
     public static readonly TimeSpan MinRetention = TimeSpan.FromMinutes(10);
-
-    /// <summary>The condition, for <see cref="StoreTable"/>, that a row has passed that and is history.</summary>
-    public static readonly string MayExpire = "@number < {ticks {now}} - " + MinRetention.Ticks;
 
     /// <summary>The deletions in one archive, and the rows up to which imports add them.</summary>
     public const int MaxExported = 50_000;
@@ -223,28 +220,44 @@ internal static class DeletionLog
 
     /// <summary>Removes a page of the rows before a time. The latest stays, so that numbers never go back.</summary>
     /// <returns>Whether there may be more.</returns>
-    public static Task<bool> SweepAsync(SqlDatabase database, DateTimeOffset cutoff) =>
-        ExpirePageAsync(database, cutoff, SqlText.Empty);
-
-    /// <summary>Removes the rows before a time that are a part of a tenant's history.</summary>
-    public static async Task PruneAsync(SqlDatabase database, string tenant, DateTimeOffset cutoff)
+    public static async Task<bool> SweepAsync(SqlDatabase database, DateTimeOffset cutoff)
     {
-        SqlText isHistory = $"AND tenant = {tenant} AND {StoreTable.Expand(MayExpire)}";
-        while (await ExpirePageAsync(database, cutoff, isHistory).ConfigureAwait(false))
-            continue;
+        SqlText old = $"number < {StoredTime.TicksOf(cutoff)} AND number < {Latest} ORDER BY number";
+        return await ExpirePageAsync(database, old).ConfigureAwait(false) is not null;
     }
 
-    private static async Task<bool> ExpirePageAsync(SqlDatabase database, DateTimeOffset cutoff, SqlText filter)
+    /// <summary>Removes a tenant's oldest rows beyond a number, once they exceed it by an eighth.</summary>
+    /// <remarks>
+    /// The budget for history must not do this. A small one reaches back only minutes, and a message that has waited
+    /// longer, as during a pause, would be rejected although its target was never deleted.
+    /// </remarks>
+    public static async Task TrimAsync(SqlDatabase database, string tenant, long most)
     {
-        SqlText old = $"FROM iridium_deletion r WHERE number < {StoredTime.TicksOf(cutoff)} AND number < {Latest}";
-        SqlText query = $"SELECT tenant, subject, number {old} {filter} ORDER BY number LIMIT {PageSize}";
+        SqlText rows = $"FROM iridium_deletion WHERE tenant = {tenant}";
+        if (await database.FindAsync<long>($"SELECT COUNT(*) {rows}").ConfigureAwait(false) <= most + most / 8)
+            return;
+        SqlText oldestKept = $"SELECT number {rows} ORDER BY +number DESC LIMIT 1 OFFSET {most - 1}";
+        long kept = await database.FindAsync<long>(oldestKept).ConfigureAwait(false);
+        SqlText isOld = $"+number < {kept} AND +number < {Db.Ticks(Db.Now)} - {MinRetention.Ticks}";
+        for (long? after = long.MinValue; after is not null; )
+        {
+            SqlText page = $"tenant = {tenant} AND subject > {after} AND {isOld} ORDER BY subject";
+            after = await ExpirePageAsync(database, page).ConfigureAwait(false);
+        }
+    }
+
+    /// <param name="condition">It ends with an <c>ORDER BY</c>.</param>
+    /// <returns>The last subject, if the page was full.</returns>
+    private static async Task<long?> ExpirePageAsync(SqlDatabase database, SqlText condition)
+    {
+        SqlText query = $"SELECT tenant, subject, number FROM iridium_deletion WHERE {condition} LIMIT {PageSize}";
         IReadOnlyList<Expired> page = await database.QueryAsync<Expired>(query).ConfigureAwait(false);
         // One transaction for each tenant, and no waiting for a row, because deletions lock both in other orders.
         foreach (var expired in page.GroupBy(row => row.Tenant))
             await database
                 .WriteAsync("sweep", write => ValueTask.FromResult(Expire(write, expired)))
                 .ConfigureAwait(false);
-        return page.Count == PageSize;
+        return page.Count == PageSize ? page[^1].Subject : null;
     }
 
     private static SqlStatement Expire(SqlTransaction transaction, IGrouping<string, Expired> rows)

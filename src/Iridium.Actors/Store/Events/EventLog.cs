@@ -38,7 +38,7 @@ internal sealed class EventLog(SqlDatabase database)
     /// Each webhook may keep this fraction of <see cref="StoreOptions.MaxEventIds"/>, apart from the other events, so
     /// that no sender can push out the ids of another.
     /// </summary>
-    private const int WebhookDivisor = 10;
+    public const int WebhookDivisor = 10;
 
     /// <summary>The handlers of one event, and about those of one transaction, which delays others on SQLite.</summary>
     private const int MaxRoutes = 4096,
@@ -356,7 +356,9 @@ internal sealed class EventLog(SqlDatabase database)
     /// <summary>Deletes the oldest ids of each webhook, and of the other events, that exceed their limits.</summary>
     public async Task TrimIdsAsync(long tenant)
     {
-        SqlText ids = $"FROM iridium_event WHERE tenant = {tenant} AND data IS NULL";
+        // The ids of an import that can still fail must not push out the tenant's own.
+        SqlText isPublished = ImportTable.IsPublished("iridium_event");
+        SqlText ids = $"FROM iridium_event WHERE tenant = {tenant} AND data IS NULL AND {isPublished}";
         int most = database.Storage.MaxEventIds;
         SqlText surplus = $"COUNT(*) - CASE WHEN webhook IS NULL THEN {most} ELSE {most / WebhookDivisor} END";
         SqlText query =

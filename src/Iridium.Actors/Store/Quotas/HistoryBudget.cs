@@ -19,7 +19,6 @@ internal sealed class HistoryBudget(SqlDatabase database, StorageScan scan)
             return;
         var cutoff = DateTimeOffset.FromUnixTimeMilliseconds(first);
         await new EventLog(database).PruneAsync(scan.Tenant, cutoff).ConfigureAwait(false);
-        await DeletionLog.PruneAsync(database, scan.TenantName, cutoff).ConfigureAwait(false);
         await foreach (List<StoredPortion> page in scan.ReadAsync(Millisecond, (first, first)).ConfigureAwait(false))
         {
             IEnumerable<long> programs = page.Where(one => one.Period < first)

@@ -193,7 +193,7 @@ internal sealed class StorageAccount(string tenant, SqlDatabase database, Semaph
         return Count;
     }
 
-    /// <summary>Counts, and removes the oldest history and ids of events that exceed their limits.</summary>
+    /// <summary>Counts, and removes the oldest history, ids and deletions that exceed their limits.</summary>
     public async Task MaintainAsync()
     {
         StorageCount count = await CountAsync().ConfigureAwait(false);
@@ -205,8 +205,11 @@ internal sealed class StorageAccount(string tenant, SqlDatabase database, Semaph
             await new HistoryBudget(database, ScanOf(row)).EnforceAsync(budget).ConfigureAwait(false);
             await CountAsync().ConfigureAwait(false);
         }
+        int most = database.Storage.MaxEventIds;
+        await DeletionLog.TrimAsync(database, tenant, most).ConfigureAwait(false);
         // The age limit and erasures also leave ids behind, in a tenant that never reaches its budget.
-        await new EventLog(database).TrimIdsAsync(row.Id).ConfigureAwait(false);
+        if (count.Rows + StorageScan.PageRows > most / EventLog.WebhookDivisor)
+            await new EventLog(database).TrimIdsAsync(row.Id).ConfigureAwait(false);
     }
 
     private static long ShareOf(long limit) => Math.Max(limit / 4, MinShareBytes);

@@ -26,14 +26,13 @@ internal sealed class StorageScan(SqlDatabase database, SemaphoreSlim turns, lon
 {
     private const int PageSize = 256;
 
-    private const int PageRows = 10_000;
+    /// <summary>A count can omit this many rows without a size from <see cref="StorageCount.Rows"/>.</summary>
+    public const int PageRows = 10_000;
 
     /// <summary>What the row of a blob takes besides its data, and what the link to a piece takes.</summary>
     private const int BlobRowBytes = 400;
 
     public long Tenant => tenant;
-
-    public string TenantName => name;
 
     public async Task<StorageCount> CountAsync()
     {
@@ -217,9 +216,8 @@ internal sealed class StorageScan(SqlDatabase database, SemaphoreSlim turns, lon
         {
             if (table.History is not var (condition, time))
                 return $"CAST(NULL AS BIGINT)";
-            SqlText ticks = table.HasTimeInTicks ? StoreTable.Expand(time) : Db.Ticks(StoreTable.Expand(time));
             // Converting a time costs PostgreSQL more than the rest of a row, and a count has only one period.
-            SqlText number = SqlText.If(Ticks == long.MaxValue, $"0", $"{ticks} / {Ticks}");
+            SqlText number = SqlText.If(Ticks == long.MaxValue, $"0", $"{Db.Ticks(StoreTable.Expand(time))} / {Ticks}");
             if (Within is var (first, last))
                 number = $"""
                     CASE WHEN {number} < {first} THEN {first - 1} WHEN {number} > {last} THEN {last + 1}

@@ -107,13 +107,6 @@ internal sealed partial record StoreTable(string Name, string Size)
             IsCounted = "@kind <> 'delete_tenant'",
         },
         new("iridium_token", "500 + #name") { HasTenantName = true, IsCounted = "@state = 'active'" },
-        new("iridium_deletion", "120 + 2 * #tenant")
-        {
-            HasTenantName = true,
-            IsCounted = DeletionLog.MayExpire,
-            History = ("TRUE", "@number"),
-            HasTimeInTicks = true,
-        },
         new("iridium_outcome", "150 + 3 * #name + #detail") { IsDeletedWithProgram = true },
         new("iridium_occurrence", "100 + #type + #place + #message"),
         new("iridium_failure", "200 + #deployment + #program + #type + #place + #message")
@@ -158,9 +151,6 @@ internal sealed partial record StoreTable(string Name, string Size)
 
     /// <summary>The condition that a row is history, and the time by which it is removed; null if none is.</summary>
     public (string Condition, string Time)? History { get; init; }
-
-    /// <summary>Whether the time of its <see cref="History"/> is a number, as <see cref="Db.Ticks"/> returns.</summary>
-    public bool HasTimeInTicks { get; init; }
 
     /// <summary>An expression for the name of the deployment that has caused a row.</summary>
     public string Deployment { get; init; } = "CAST(NULL AS TEXT)";
