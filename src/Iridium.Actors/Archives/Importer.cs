@@ -366,7 +366,8 @@ internal sealed class Importer(
         _eventIds++;
         if (OperatorKeys is null && _eventIds > store.Database.Storage.MaxEventIds)
             throw new QuotaExceededException(
-                $"The archive has over {store.Database.Storage.MaxEventIds:N0} ids of events. Have an operator import it."
+                $"The archive has over {store.Database.Storage.MaxEventIds:N0} ids of events. "
+                    + "Have an operator import it."
             );
         _batch.AddRow(0, write => _session.Events.AddId(write, identity, webhook, at));
     }
