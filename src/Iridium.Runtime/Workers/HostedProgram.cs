@@ -124,7 +124,7 @@ internal sealed class HostedProgram
             return;
         _observer.Note(new StepNotice.WentLive(_runtime.Execution.Calls, _runtime.Execution.Fuel));
         _runtime.Activate(step.Now, step.SkipsCall);
-        ApplySettings();
+        ApplySettings(step);
         // Missed timers come before the requests that activated the program.
         if (step.FiresTimers)
             _runtime.Tick(step.Now);
@@ -133,9 +133,7 @@ internal sealed class HostedProgram
     /// <summary>Applies what must come before the step's requests.</summary>
     private void Apply(Step step)
     {
-        ApplySettings();
-        _runtime.Host.Events.CloseFailures(step.ClosedFailures);
-        _runtime.Host.Events.HeldVersion = step.HeldVersion;
+        ApplySettings(step);
         if (step.NextEvent is { } next)
             _runtime.Host.Events.Expect(next);
         foreach (StepInput input in step.Inputs)
@@ -143,7 +141,8 @@ internal sealed class HostedProgram
         FireTimers(step);
     }
 
-    private void ApplySettings()
+    /// <summary>This precedes any timer, because timers wait only behind a failure known to be open.</summary>
+    private void ApplySettings(Step step)
     {
         if (_newOffer is { } offer)
             _runtime.Upgrades.Offer(_images.Load(offer));
@@ -151,6 +150,8 @@ internal sealed class HostedProgram
             _runtime.Execution.SetLimits(limits);
         _newOffer = null;
         _newLimits = null;
+        _runtime.Host.Events.CloseFailures(step.ClosedFailures);
+        _runtime.Host.Events.HeldVersion = step.HeldVersion;
     }
 
     private void Apply(StepInput input, DateTimeOffset now)

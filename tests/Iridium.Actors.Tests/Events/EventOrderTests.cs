@@ -324,6 +324,28 @@ public sealed class EventOrderTests : EventTest
     }
 
     [Fact]
+    public async Task Timers_wait_behind_a_failed_serial_handler_that_was_removed_before_a_restart()
+    {
+        const string WithoutHandlers = "def ring(): note('ring')\ndef ping(): note('ping')";
+        FakeTimeProvider time = await RestartWithClockAsync();
+        ProgramHandle app = await DeployAsync("app", Alarm("send(ring, after=3600)") + Sync);
+        await PublishAsync("set");
+        await PublishAsync("sync", "bad");
+        await Until(() => Runs("failed") == 1);
+        await ForceAsync(WithoutHandlers);
+        await app.Call("ping");
+        await Host.DisposeAsync();
+        time.Advance(TimeSpan.FromHours(2));
+        await StartNodeAsync(faults: null, time);
+
+        await Client.GetProgram("app").Call("ping");
+        await NotesAsync("begin bad", "ping", "ping");
+
+        await Client.GetProgram("app").DismissFailuresAsync();
+        await NotesAsync("ring");
+    }
+
+    [Fact]
     public async Task An_event_that_is_discarded_on_its_way_never_starts()
     {
         FaultyStore faults = await RestartWithFaultsAsync();
