@@ -18,6 +18,9 @@ internal sealed class Customer(Simulation world, Clients clients, string name)
     /// <summary>The model's states multiply with each waiting handler and each timer.</summary>
     private const int MaxUndecided = 5;
 
+    /// <summary>Only a look at the runs rules states out. Without one, a seed can compute for minutes.</summary>
+    private const int MaxStates = 100;
+
     private const string OfTenant = "tenant = (SELECT id FROM iridium_tenant WHERE name = $1)";
 
     private readonly List<Release> _releases = [];
@@ -91,6 +94,8 @@ internal sealed class Customer(Simulation world, Clients clients, string name)
             {
                 Func<Ticket, Task> operation = Random.Chance(0.5) ? PublishAsync : Random.Pick(habits);
                 await operation(Random.Pick(_tickets));
+                if (_tickets.Any(ticket => ticket.Model.States.Count > MaxStates))
+                    await SettleAsync();
                 await world.DelayAsync(0.002, 2);
             }
         });
