@@ -285,6 +285,14 @@ internal static class Telemetry
         return span.SetTag("iridium.tenant", program.Tenant).SetTag("iridium.program", program.Name);
     }
 
+    /// <summary>Makes room for new names in the attributes, for a test that shares its process with others.</summary>
+    public static void ForgetNames()
+    {
+        Tenants.Clear();
+        Deployments.Clear();
+        Functions.Clear();
+    }
+
     /// <summary>
     /// An attribute that takes the first values that it sees, and reports all later ones as <c>_OTHER</c>.
     /// </summary>
@@ -292,6 +300,12 @@ internal static class Telemetry
     {
         private readonly ConcurrentDictionary<string, bool> _values = [];
         private int _count;
+
+        public void Clear()
+        {
+            _values.Clear();
+            Volatile.Write(ref _count, 0);
+        }
 
         public KeyValuePair<string, object?> Of(string value, bool mayAdd = true)
         {

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
+using Iridium.Actors.Diagnostics;
 
 namespace Iridium.Actors.Tests.Diagnostics;
 
@@ -136,6 +137,7 @@ public sealed class TelemetryTests
         await using TestNode node = await TestNode.StartAsync(":memory:");
         await node.DeployAsync("measured", Sources.Counter, tenant: "metered");
         ProgramHandle counter = node.Client.ForTenant("metered").GetProgram("measured", "secret key");
+        Telemetry.ForgetNames();
 
         await counter.Call("add", 1);
         await Assert.ThrowsAsync<Palladium.UncaughtException>(() => counter.Call("fail"));
