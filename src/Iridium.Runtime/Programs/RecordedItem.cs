@@ -60,7 +60,9 @@ internal abstract record RecordedItem
         public string Key => IsDelivered ? Call!.Key.ToString() : "";
 
         /// <summary>The idempotency key under which a failed call is sent again.</summary>
-        public string AgainKey => $"again-{Steps}";
+        /// <remarks>An event's run outlives its instance, and a successor counts its steps from the start.</remarks>
+        public string AgainKey =>
+            Call?.Event is null ? $"again-{Steps}" : $"again-{Steps}-{ProgramRun.KeyOf(Call.IdempotencyKey):x}";
 
         public string Summary => Result.Message.Split('\n')[0];
 

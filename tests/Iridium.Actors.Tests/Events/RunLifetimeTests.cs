@@ -78,6 +78,24 @@ public sealed class RunLifetimeTests : EventTest
     }
 
     [Fact]
+    public async Task A_run_that_starts_anew_does_not_replace_one_of_an_earlier_instance()
+    {
+        ProgramHandle app = await DeployAsync("app", Sync);
+
+        foreach (int round in (int[])[1, 2])
+        {
+            await PublishAsync("sync", "bad");
+            await RunsAsync(RunStatus.Failed, 1);
+            await app.RetryAsync(new() { Again = true });
+            await RunsAsync(RunStatus.Retried, round);
+            await RunsAsync(RunStatus.Failed, 1);
+            await app.DeleteAsync();
+        }
+
+        Assert.Equal(2, Database.Count("iridium_run WHERE status = 'dismissed'"));
+    }
+
+    [Fact]
     public async Task Disabling_dismisses_a_failure_that_has_outlived_its_instance()
     {
         await DeployAsync("app", Closing);
