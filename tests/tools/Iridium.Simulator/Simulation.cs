@@ -188,9 +188,14 @@ internal sealed class Simulation : IDisposable
                 Store.Read("SELECT COUNT(*) FROM iridium_node WHERE id = $1 AND is_revoked = FALSE", cutOff.Id) == 0
             );
         }
-        await work;
+        // A node without the store and without a peer can answer nothing, and some of its clients have no deadline.
+        if (cutOff is { Gossip.IsKnownToOthers: false })
+            await Task.WhenAny(work, Timeline.DelayAsync(MaxPhase / 2));
+        else
+            await work;
         bool wasSilent = cutOff?.StoreOutage == SimulatedStore.Outage.Silent;
         cutOff?.StoreOutage = SimulatedStore.Outage.None;
+        await work;
         // The node can have its lease again while its other connections still hang, and the checks have deadlines.
         if (wasSilent)
             await Timeline.DelayAsync(SimulatedStore.MaxSilence);
