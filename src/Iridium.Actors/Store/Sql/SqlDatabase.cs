@@ -187,6 +187,9 @@ internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IA
                     generation = CASE generation WHEN {Generation} THEN {fresh} ELSE generation END
                 """
             );
+            // The commit that has woken a blocked event can be among the lost ones, and nothing would repeat it.
+            SqlText blocked = $"FROM iridium_inbox WHERE state = 'blocked' {Db.SkipLocked}";
+            transaction.Add($"UPDATE iridium_inbox SET due_at = {Db.Now} WHERE {Db.Rows(blocked)}");
             return StoreSchema.ReadIdentityAsync(transaction);
         }
     }
