@@ -5,8 +5,8 @@ namespace Iridium.Actors.Tests.Store;
 
 /// <summary>What a commit waits for on PostgreSQL, where transactions overlap.</summary>
 /// <remarks>
-/// Each test has its own schema, but advisory locks belong to the database. Another test's lock on the quota of a
-/// tenant of the same name would make a commit repeat, so nothing runs beside these tests.
+/// A store ends the stalled transactions of its whole database, which would include those of other tests. So nothing
+/// runs beside these tests.
 /// </remarks>
 [CollectionDefinition(nameof(ContentionTests), DisableParallelization = true)]
 [Collection(nameof(ContentionTests))]
@@ -71,6 +71,19 @@ public sealed class ContentionTests : StoreTest
         }
         TenantUsage usage = await UsageAsync();
         Assert.Equal((2, 1), (usage.Programs, usage.Calls));
+    }
+
+    [PostgreSqlFact]
+    public async Task A_rejected_creation_does_not_wait_for_other_creations_from_the_same_code()
+    {
+        await CreateAsync("first");
+
+        // Another node's creation holds the origin like this while it waits for its turn at the tenant's limit.
+        using (Database.Begin("SELECT id FROM iridium_origin FOR KEY SHARE"))
+        {
+            ProgramCommit second = Creation(NewProgram("second")) with { MaxPrograms = 1 };
+            Assert.Equal(CommitOutcome.TooManyPrograms, await Store.CommitAsync(second).WaitAsync(Bound));
+        }
     }
 
     [PostgreSqlFact]

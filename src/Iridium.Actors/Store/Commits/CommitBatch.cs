@@ -52,7 +52,7 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
     private async ValueTask WriteOptimisticallyAsync(List<PendingCommit> commits)
     {
         foreach (PendingCommit[] same in ByOrigin(commits))
-            transaction.Require(await HoldOriginAsync(same));
+            transaction.Require((await HoldOriginAsync(same)).Id);
         foreach (PendingCommit commit in commits)
         {
             Guard(commit);
@@ -74,7 +74,7 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
     /// </summary>
     private async ValueTask WriteCheckedAsync(List<PendingCommit> commits)
     {
-        Dictionary<OriginKey, SqlQuery<long>> origins = [];
+        Dictionary<OriginKey, HeldOrigin> origins = [];
         foreach (PendingCommit[] same in ByOrigin(commits))
             origins[same[0].Origin!] = await HoldOriginAsync(same);
         Dictionary<PendingCommit, SqlStatement[]> events = [];
@@ -86,7 +86,7 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
         if (origins.Count > 0 || events.Values.Any(rows => rows.Length > 0))
             await transaction.FlushAsync();
         List<PendingCommit> possible = commits.FindAll(commit =>
-            (commit.Origin is null || origins[commit.Origin].Count > 0) && events[commit].All(row => row.Count > 0)
+            (commit.Origin is null || origins[commit.Origin].Id.Count > 0) && events[commit].All(row => row.Count > 0)
         );
         foreach (PendingCommit commit in possible.Where(commit => !commit.IsLimited))
             Guard(commit);
@@ -98,8 +98,12 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
         foreach (PendingCommit[] rejected in ByOrigin(commits.Except(accepted)))
         {
             transaction.Subject = rejected;
-            if (!accepted.Exists(commit => commit.Origin == rejected[0].Origin))
-                OriginTable.DeleteUnused(transaction, [.. origins[rejected[0].Origin!].Rows]);
+            HeldOrigin origin = origins[rejected[0].Origin!];
+
+            // An older origin may be held by creations that wait for the lock on the limit, which this transaction has.
+            // Deleting it would wait for them in turn. No other transaction can hold one that is not committed yet.
+            if (origin.IsNew && !accepted.Exists(commit => commit.Origin == rejected[0].Origin))
+                OriginTable.DeleteUnused(transaction, [.. origin.Id.Rows]);
         }
     }
 
@@ -127,8 +131,7 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
     }
 
     /// <summary>Interns the origin of some commits, and keeps it from being deleted.</summary>
-    /// <returns>A query for its id, which finds none if its version has been deleted.</returns>
-    private async ValueTask<SqlQuery<long>> HoldOriginAsync(PendingCommit[] commits)
+    private async ValueTask<HeldOrigin> HoldOriginAsync(PendingCommit[] commits)
     {
         transaction.Subject = commits;
         OriginKey origin = commits[0].Origin!;
@@ -141,7 +144,7 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
             foreach (ReadOnlyMemory<byte> blob in insert.Changes > 0 ? blobs : [])
                 BlobTable.Put(transaction, BlobHash.Of(blob.Span), blob, owner);
         }
-        return OriginTable.Hold(transaction, origin);
+        return new HeldOrigin(insert, OriginTable.Hold(transaction, origin));
     }
 
     private void Guard(PendingCommit pending)
@@ -286,5 +289,12 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
             if (commit.DropsWatches)
                 Notices.DeleteByTarget(transaction, TenantTable.IdOf(tenant), commit.Program.Id.Name);
         }
+    }
+
+    /// <param name="Id">Finds no row if the origin's version has been deleted.</param>
+    private sealed record HeldOrigin(SqlStatement Insert, SqlQuery<long> Id)
+    {
+        /// <summary>Whether this transaction has added the origin. It is known after the next flush.</summary>
+        public bool IsNew => Insert.Changes > 0;
     }
 }
