@@ -109,6 +109,9 @@ internal sealed class ProgramStore(SqlDatabase database, StoreOptions options, I
         return id;
     }
 
+    /// <inheritdoc cref="SqlDatabase.AcceptRewindAsync" path="/summary"/>
+    public Task AcceptRewindAsync() => database.AcceptRewindAsync(InboxTable.WakeBlocked);
+
     /// <summary>Writes one commit, in one transaction with the commits of other programs that are waiting.</summary>
     /// <remarks>
     /// A commit with a snapshot also applies the history's retention, and one with output the output's. A commit with a

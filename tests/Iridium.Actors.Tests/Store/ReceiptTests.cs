@@ -1,4 +1,5 @@
 using Iridium.Actors.Store;
+using Iridium.Tests;
 
 namespace Iridium.Actors.Tests.Store;
 
@@ -23,12 +24,29 @@ public sealed class ReceiptTests : StoreTest
             );
             Assert.Contains("gone back in time", error.Message);
             Assert.True(store.Database.HasGoneBack);
-            await store.Database.AcceptRewindAsync();
+            await store.AcceptRewindAsync();
         }
 
         Assert.Equal(Store.Database.Generation, bystander.Database.Generation);
         await CommitAsync(Append(program, 2));
         Assert.Equal(CommitOutcome.Committed, await bystander.CommitAsync(Append(program, 3)));
+    }
+
+    [Fact]
+    public async Task Accepting_a_loss_makes_blocked_events_due()
+    {
+        await CreateAsync("p");
+        Database.Execute(
+            $"""
+            INSERT INTO iridium_inbox (tenant, key, kind, target, deployment, position, state, due_at)
+            SELECT id, 'key', 'event', 'p', 'p', 1, 'blocked', {TestStore.Time(Now.AddYears(50))} FROM iridium_tenant
+            """
+        );
+        Assert.Empty((await Store.Inbox.PollAsync(Now)).Ranges);
+
+        await Store.AcceptRewindAsync();
+
+        Assert.Equal([new InboxRange(Tenant, "p", InboxState.Blocked)], (await Store.Inbox.PollAsync(Now)).Ranges);
     }
 
     [Fact]

@@ -130,6 +130,17 @@ internal sealed class InboxTable(SqlDatabase database)
         );
     }
 
+    /// <summary>Makes the blocked events of all tenants due, because the store has gone back in time.</summary>
+    /// <remarks>
+    /// The commit that has woken an event can be among the lost ones, and nothing would repeat it. A crash cannot lose
+    /// it: the notice of a dismissal is answered, and then deleted, only after that commit.
+    /// </remarks>
+    public static void WakeBlocked(SqlTransaction transaction)
+    {
+        SqlText blocked = $"FROM iridium_inbox WHERE state = 'blocked' {Db.SkipLocked}";
+        transaction.Add($"UPDATE iridium_inbox SET due_at = {Db.Now} WHERE {Db.Rows(blocked)}");
+    }
+
     /// <summary>Reads the first rows of a queue.</summary>
     /// <param name="from">A position before which the instance is known to have no event.</param>
     /// <param name="isLarge">Whether to read only one row, with a payload of any size.</param>

@@ -147,8 +147,7 @@ internal sealed class StoreActor : ReceiveActor, IWithTimers, ILeaseHost
 
     void ILeaseHost.Open() => _parts.Store.OpenAsync().PipeTo(Self, success: id => new Opened(id));
 
-    void ILeaseHost.AcceptRewind() =>
-        _parts.Store.Database.AcceptRewindAsync().PipeTo(Self, success: () => new Rewound());
+    void ILeaseHost.AcceptRewind() => _parts.Store.AcceptRewindAsync().PipeTo(Self, success: () => new Rewound());
 
     void ILeaseHost.ReadTable() => Leases.ReadAsync().PipeTo(Self);
 

@@ -170,7 +170,8 @@ internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IA
     /// Continues from what a store that has gone back now holds, and makes all other processes notice. The caller must
     /// first drop everything that it remembers of the store.
     /// </summary>
-    public async Task AcceptRewindAsync()
+    /// <param name="repair">Adds statements to the transaction that accepts the loss.</param>
+    public async Task AcceptRewindAsync(Action<SqlTransaction> repair)
     {
         (_, long generation) = await TranslateErrorsAsync(RunAsync(ReplaceGeneration, isWrite: true))
             .ConfigureAwait(false);
@@ -187,9 +188,7 @@ internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IA
                     generation = CASE generation WHEN {Generation} THEN {fresh} ELSE generation END
                 """
             );
-            // The commit that has woken a blocked event can be among the lost ones, and nothing would repeat it.
-            SqlText blocked = $"FROM iridium_inbox WHERE state = 'blocked' {Db.SkipLocked}";
-            transaction.Add($"UPDATE iridium_inbox SET due_at = {Db.Now} WHERE {Db.Rows(blocked)}");
+            repair(transaction);
             return StoreSchema.ReadIdentityAsync(transaction);
         }
     }
