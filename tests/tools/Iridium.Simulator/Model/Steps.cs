@@ -14,6 +14,10 @@ internal static class Steps
         if (state.IsPaused)
             yield break;
         Delivery? first = state.Waiting.FirstOrDefault(one => one.IsInLine || InInstance(state, one).Any());
+
+        // An event creates its instance before its handler starts, so a discard or a deploy can come in between.
+        if (first is not null && state.Instance is null)
+            yield return new(state with { Instance = state.Ready }, IsRequired: false);
         foreach (Step step in state.Waiting.SelectMany(one => Deliver(state, one, isFirst: one == first)))
             yield return step;
 
