@@ -5,7 +5,7 @@ on:
   schedule:
     - cron: "17 5 * * 1"
   pull_request:
-    paths: [Directory.Packages.props]
+    paths: [Directory.Packages.props, src/Iridium.Dashboard/package.json]
   workflow_dispatch:
   workflow_call:
 

@@ -32,6 +32,8 @@ jobs:
         run: |
           dotnet pack -o "$RUNNER_TEMP/packages" -p:ContinuousIntegrationBuild=true \
             "-p:RepositoryFilesUrl=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$GITHUB_REF_NAME"
+      - name: Write the bills of materials
+        run: scripts/dev/sbom "$RUNNER_TEMP/packages"
       - uses: actions/upload-artifact@v4
         with:
           name: release

@@ -57,6 +57,7 @@ internal static class EditorPage
               <button class="primary">Create</button>
               <button type="button" id="cancel-naming">Cancel</button></form></dialog>
             {stubs}
+            <script defer src="{Assets.Link("purify.min.js")}"></script>
             <script defer src="{Assets.Link("monaco/loader.js")}"></script>
             <script defer src="{Assets.Link("completion.js")}"></script>
             <script defer src="{Assets.Link("editor.js")}"></script>

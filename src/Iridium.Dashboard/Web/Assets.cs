@@ -1,5 +1,7 @@
 using System.Collections.Frozen;
 using System.IO.Compression;
+using System.Text;
+using System.Text.RegularExpressions;
 using Microsoft.Net.Http.Headers;
 
 namespace Iridium.Dashboard.Web;
@@ -7,7 +9,7 @@ namespace Iridium.Dashboard.Web;
 /// <summary>
 /// Serves the style sheets, the scripts and the icon from the assembly, so that the host needs no static files.
 /// </summary>
-internal static class Assets
+internal static partial class Assets
 {
     private const string AccentFile = "accent.css";
 
@@ -59,7 +61,8 @@ internal static class Assets
             if (isCompressed)
                 response.Headers.ContentEncoding = "gzip";
             // Anyone can ask for an asset and not read it, and the server would keep a copy of all that it is given.
-            await using Stream content = isCompressed ? new MemoryStream(Compressed[file].Value) : Open(file);
+            var stored = new MemoryStream(Compressed[file].Value);
+            await using Stream content = isCompressed ? stored : new GZipStream(stored, CompressionMode.Decompress);
             byte[] piece = new byte[PieceBytes];
             for (int length; (length = await content.ReadAsync(piece, context.RequestAborted)) > 0; )
                 await response.Body.WriteAsync(piece.AsMemory(0, length), context.RequestAborted);
@@ -81,7 +84,28 @@ internal static class Assets
     private static bool AcceptsGzip(HttpRequest request) =>
         request.GetTypedHeaders().AcceptEncoding.Any(encoding => encoding.Value == "gzip" && encoding.Quality != 0);
 
-    private static Stream Open(string resource) => typeof(Assets).Assembly.GetManifestResourceStream(resource)!;
+    private static Stream Open(string resource)
+    {
+        Stream content = typeof(Assets).Assembly.GetManifestResourceStream(resource)!;
+        if (!resource.StartsWith("monaco/editor.api-", StringComparison.Ordinal))
+            return content;
+        using var reader = new StreamReader(content);
+        return new MemoryStream(Encoding.UTF8.GetBytes(ReplaceSanitizer(reader.ReadToEnd())));
+    }
+
+    /// <summary>Has Monaco use the DOMPurify that the page has loaded, which <c>package.json</c> pins.</summary>
+    /// <remarks>Monaco bundles an older one that has public advisories, and NuGet has no later Monaco.</remarks>
+    private static string ReplaceSanitizer(string monaco) =>
+        BundledSanitizer().Count(monaco) == 1
+            ? BundledSanitizer().Replace(monaco, "var ${instance}=self.DOMPurify;")
+            : throw new InvalidOperationException("This version of Monaco bundles DOMPurify in another way.");
+
+    /// <summary>From the library's license to the statement that creates its instance.</summary>
+    [GeneratedRegex(
+        @"/\*! @license DOMPurify .*?\.removeAllHooks=.*?var (?<instance>[\w$]+)=[\w$]+\(\);",
+        RegexOptions.Singleline
+    )]
+    private static partial Regex BundledSanitizer();
 
     private static byte[] Compress(string resource)
     {
