@@ -150,9 +150,9 @@ internal sealed class IridiumEvents(string tenant, ClientContext context)
         EventNames.ValidateSubject(subject);
         (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         await store.Database.ReadAsync(read => PauseTable.RequireNoTransferAsync(read, tenant)).ConfigureAwait(false);
-        // Otherwise an event of a later page would start in a successor of the instance that has held it.
-        await CancelAsync(new EventQuery { Subject = subject }, cancellationToken).ConfigureAwait(false);
         var eraser = new SubjectEraser(store.Database, tenant, subject);
+        if (await eraser.FindSurplusAsync().WaitAsync(cancellationToken).ConfigureAwait(false) is { } surplus)
+            await CancelAsync(surplus, cancellationToken).ConfigureAwait(false);
         long count = 0;
         for (bool hasMore = true; hasMore; )
         {

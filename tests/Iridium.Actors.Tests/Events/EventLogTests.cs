@@ -3,6 +3,7 @@ using System.Text;
 using Iridium.Actors.Jobs;
 using Iridium.Actors.Tests.Archives;
 using Iridium.Palladium;
+using Iridium.Tests;
 using static Iridium.Tests.TestNode;
 
 namespace Iridium.Actors.Tests.Events;
@@ -10,6 +11,34 @@ namespace Iridium.Actors.Tests.Events;
 /// <summary>Events and their runs can be found, measured and erased.</summary>
 public sealed class EventLogTests : EventTest
 {
+    /// <summary>Without its waiting events, an instance would fire the timers that are behind them.</summary>
+    [Theory]
+    [InlineData(1)]
+    [InlineData(600)]
+    public async Task An_erasure_never_leaves_an_instance_without_its_first_waiting_event(int waiting)
+    {
+        FaultyStore faults = await RestartWithFaultsAsync();
+        await DeployAsync("app", Sync);
+        await PublishAsync("open", subject: "a");
+        await RunsAsync(RunStatus.Succeeded, 1);
+        await Client.GetDeploymentHandle("app").SetStateAsync(DeploymentState.Paused);
+        await Task.WhenAll(Enumerable.Range(0, waiting).Select(_ => PublishAsync("open", subject: "a")));
+        long first = Database.Scalar("SELECT MIN(number) FROM iridium_inbox WHERE kind = 'event'");
+        long gaps = 0;
+        faults.After = _ =>
+        {
+            const string Instances = "SELECT COUNT(*) FROM iridium_program WHERE name = 'app/a'";
+            string isGone = $"NOT EXISTS (SELECT 1 FROM iridium_inbox WHERE number = {first})";
+            Interlocked.Add(ref gaps, Database.Scalar($"{Instances} AND {isGone}"));
+            return Task.CompletedTask;
+        };
+
+        Assert.Equal(waiting + 1, await Client.EraseSubjectAsync("a"));
+
+        faults.After = FaultyStore.Pass;
+        Assert.Equal((0, 0), (gaps, Database.Count("iridium_inbox WHERE kind = 'event'")));
+    }
+
     [Fact]
     public async Task Events_and_runs_are_found_by_each_filter()
     {

@@ -12,7 +12,30 @@ internal sealed class SubjectEraser(SqlDatabase database, string tenant, string 
 {
     private const int PageSize = 256;
 
+    private const string Reason = "Its subject was erased.";
+
     private readonly SqlText _tenant = TenantTable.IdOf(tenant);
+
+    private EventQuery OfSubject => new() { Subject = subject };
+
+    /// <summary>
+    /// Returns the query for the waiting events that are too many for <see cref="ErasePageAsync()"/>; null if there are
+    /// none. The caller must cancel them first, or they would start in a successor of the erased instance.
+    /// </summary>
+    /// <remarks>
+    /// The earlier ones must stay until their instance goes. Its timers wait behind them, and a reminder would
+    /// otherwise be sent for an invoice whose payment has just been cancelled.
+    /// </remarks>
+    public async Task<EventQuery?> FindSurplusAsync()
+    {
+        SqlText last = $"SELECT r.number {EventQueries.Waiting(tenant, OfSubject)} LIMIT 1 OFFSET {PageSize - 1}";
+        return await database.FindAsync<long?>(last).ConfigureAwait(false) is { } run
+            ? OfSubject with
+            {
+                After = run,
+            }
+            : null;
+    }
 
     /// <returns>How many events it has removed, and whether it must be called again.</returns>
     public Task<(int Events, bool HasMore)> ErasePageAsync() => database.DeleteAsync(ErasePageAsync);
@@ -29,7 +52,7 @@ internal sealed class SubjectEraser(SqlDatabase database, string tenant, string 
 
     private async ValueTask<(int Events, bool HasMore)> ErasePageAsync(SqlTransaction transaction)
     {
-        SqlText logged = EventQueries.Logged(tenant, new EventQuery { Subject = subject });
+        SqlText logged = EventQueries.Logged(tenant, OfSubject);
         SqlText page = $"SELECT e.number {logged} {EventQueries.InOrder} LIMIT {PageSize}";
         long[] events = [.. await transaction.QueryAsync<long>(page)];
         (long[] expected, bool isComplete) = await FindInstancesAsync(transaction, events);
@@ -40,7 +63,12 @@ internal sealed class SubjectEraser(SqlDatabase database, string tenant, string 
         events = [.. await transaction.QueryAsync<long>(page)];
         // This waits for a commit that starts one of their handlers, so the next query sees its instance.
         SqlText keys = $"SELECT call_key {RunsOf(events)}";
-        var cancelled = await EventRouter.CancelAsync(transaction, id, keys, "Its subject was erased.");
+        var cancelled = await EventRouter.CancelAsync(transaction, id, keys, Reason);
+        if (events.Length == PageSize)
+        {
+            SqlText later = $"SELECT r.call_key {EventQueries.Waiting(tenant, OfSubject)} LIMIT {2 * PageSize}";
+            cancelled.AddRange(await EventRouter.CancelAsync(transaction, id, later, Reason));
+        }
         foreach (string target in cancelled.Select(row => row.Target).Distinct())
             InboxTable.Advance(transaction, _tenant, target);
         if ((await FindInstancesAsync(transaction, events)).Instances.Except(expected).Any())
